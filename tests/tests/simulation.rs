@@ -95,6 +95,7 @@ mod clusters {
             None,
             "it took a member's own snapshot from before its disk was lost for a new one",
         ),
+        (1798160787609817, None, "it looked for quiet in step with the checkpoints of leases"),
     ];
 
     fn check(scenario: Scenario) -> (Report, Faults) {

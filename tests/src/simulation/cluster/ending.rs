@@ -10,6 +10,10 @@ use crate::watch_history;
 /// How long a cluster may take to recover once nothing goes wrong any more.
 const RECOVERY_US: u64 = 60_000_000;
 
+/// Between two looks at whether it has. No whole second: a leader may log the time of its leases once a second, and
+/// each look would find that entry on its way.
+const LOOK_US: u64 = 937_000;
+
 /// Steps of the search for who made the revisions that nobody was told of. What was committed is
 /// known here, so there is little to search.
 const STEPS_MAX: usize = 200_000;
@@ -46,7 +50,7 @@ impl World {
         let until_us = self.now_us + RECOVERY_US;
         let mut complaint = "nothing happened".to_owned();
         while self.now_us < until_us {
-            self.run_until(self.now_us + 1_000_000);
+            self.run_until(self.now_us + LOOK_US);
             match self.is_well() {
                 Ok(()) => return,
                 Err(reason) => complaint = reason,
