@@ -2,18 +2,20 @@
 
 use std::sync::Arc;
 
+use mainstay_engine::runtime::timer;
 use rustls::RootCertStore;
 use rustls::client::WebPkiServerVerifier;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
-use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
+use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
 use rustls::sign::CertifiedKey;
 
 use super::TlsError;
 use super::allow::{AllowedNames, NameVerifier, ServerNameVerifier};
 use super::named::{ByName, Named};
 use super::policy::TlsPolicy;
+use super::tickets::Tickets;
 
 /// What a TLS door is made of; all PEM.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -56,6 +58,8 @@ pub fn server_config(
     let usual = CertifiedKey::from_der(chain, key("the server key", material)?, &provider)?;
     let all = ByName::new(usual, &material.named, &provider)?;
     let mut config = builder.with_cert_resolver(Arc::new(all));
+    config.ticketer = Arc::new(Tickets::new(timer::monotonic_ms));
+    config.session_storage = Arc::new(NoServerSessionStorage {});
     config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
     if rules.without_http2 {
         config.alpn_protocols.remove(0);

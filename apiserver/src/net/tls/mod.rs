@@ -1,7 +1,8 @@
 //! TLS: the handshake, what it is made of, and new certificates without a restart.
 //!
 //! `config` makes a configuration of PEM texts, `policy` says which versions and ciphers there are,
-//! `allow` which names clients may have, `named` which certificate they are shown, and `reload` reads the files again when they change.
+//! `allow` which names clients may have, `named` which certificate they are shown, `tickets` who may
+//! resume a session, and `reload` reads the files again when they change.
 
 mod allow;
 mod any;
@@ -9,6 +10,7 @@ mod config;
 mod named;
 mod policy;
 mod reload;
+mod tickets;
 
 use std::io;
 use std::path::PathBuf;
@@ -81,6 +83,13 @@ impl Acceptor {
             _ => None,
         };
         let chain = session.peer_certificates().unwrap_or_default();
+        let is_resumed = session.handshake_kind() == Some(rustls::HandshakeKind::Resumed);
+        let now = time::OffsetDateTime::from(timer::wall_clock()).unix_timestamp();
+        if is_resumed && chain.first().is_some_and(|own| tickets::has_expired(own, now)) {
+            return Err(io::Error::other(
+                "the client certificate of a resumed session has expired",
+            ));
+        }
         info.peer_certificates = chain.iter().map(|link| link.clone().into_owned()).collect();
         Ok(Box::new(stream))
     }

@@ -1,0 +1,133 @@
+//! Sessions that are resumed by tickets (RFC 8446, section 4.6.1; RFC 5077): no signatures, and no memory here
+//! however many clients there are.
+//!
+//! Who resumes is believed to have the certificate that was verified before, and gets a new ticket. That must
+//! not go on for ever, so the key is forgotten every hour, and with its configuration when authorities or
+//! revocation lists change.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use rustls::crypto::aws_lc_rs::Ticketer;
+use rustls::pki_types::CertificateDer;
+use rustls::server::ProducesTickets;
+use x509_parser::prelude::{FromDer, X509Certificate};
+
+const KEY_SECONDS: u32 = 3600;
+
+/// Makes and opens the tickets of one configuration, on all cores.
+#[derive(Debug)]
+pub(super) struct Tickets {
+    monotonic_ms: fn() -> u64,
+    /// With the number of its hour.
+    key: Mutex<Option<(u64, Arc<dyn ProducesTickets>)>>,
+}
+
+impl Tickets {
+    pub(super) fn new(monotonic_ms: fn() -> u64) -> Tickets {
+        Tickets { monotonic_ms, key: Mutex::default() }
+    }
+
+    fn key(&self) -> Option<Arc<dyn ProducesTickets>> {
+        let mut key = self.key.lock().unwrap_or_else(PoisonError::into_inner);
+        let hour = (self.monotonic_ms)() / 1000 / u64::from(KEY_SECONDS);
+        if key.as_ref().is_none_or(|(own, _)| *own != hour) {
+            *key = Ticketer::new().ok().map(|key| (hour, key));
+        }
+        key.as_ref().map(|(_, key)| key.clone())
+    }
+}
+
+impl ProducesTickets for Tickets {
+    fn enabled(&self) -> bool {
+        true
+    }
+
+    fn lifetime(&self) -> u32 {
+        KEY_SECONDS
+    }
+
+    fn encrypt(&self, session: &[u8]) -> Option<Vec<u8>> {
+        self.key()?.encrypt(session)
+    }
+
+    fn decrypt(&self, ticket: &[u8]) -> Option<Vec<u8>> {
+        self.key()?.decrypt(ticket)
+    }
+}
+
+/// Whether the time of a certificate that was verified before has run out since.
+pub(super) fn has_expired(certificate: &CertificateDer<'_>, now_unix_seconds: i64) -> bool {
+    let read = X509Certificate::from_der(certificate);
+    !read.is_ok_and(|(_, read)| now_unix_seconds <= read.validity().not_after.timestamp())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicU64, Ordering};
+
+    use rustls::{
+        ClientConfig, ClientConnection, Connection, HandshakeKind, ServerConfig, ServerConnection,
+    };
+
+    use super::super::{Material, Rules, client_config, server_config};
+    use super::*;
+
+    fn pass(from: &mut Connection, to: &mut Connection) {
+        let mut bytes = Vec::new();
+        while from.write_tls(&mut bytes).unwrap() > 0 {}
+        let mut rest = &bytes[..];
+        while !rest.is_empty() {
+            to.read_tls(&mut rest).unwrap();
+            to.process_new_packets().unwrap();
+        }
+    }
+
+    fn is_resumed(client: &Arc<ClientConfig>, server: &Arc<ServerConfig>) -> bool {
+        let name = "localhost".try_into().unwrap();
+        let mut client = ClientConnection::new(client.clone(), name).unwrap().into();
+        let mut server = ServerConnection::new(server.clone()).unwrap().into();
+        for _ in 0..3 {
+            pass(&mut client, &mut server);
+            pass(&mut server, &mut client);
+        }
+        assert_eq!(server.peer_certificates().map(<[_]>::len), Some(1));
+        server.handshake_kind() == Some(HandshakeKind::Resumed)
+    }
+
+    #[test]
+    fn many_clients_resume_until_the_configuration_is_another_one() {
+        let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+        let material = Material {
+            certificate: made.cert.pem().into_bytes(),
+            key: made.signing_key.serialize_pem().into_bytes(),
+            client_authorities: vec![made.cert.pem().into_bytes()],
+            ..Material::default()
+        };
+        let rules = Rules::default();
+        let server = server_config(&material, &rules).unwrap();
+        // More than rustls would keep sessions of.
+        let clients: Vec<_> = (0..300).map(|_| client_config(&material, &rules).unwrap()).collect();
+        assert!(clients.iter().all(|client| !is_resumed(client, &server)));
+        assert!(clients.iter().all(|client| is_resumed(client, &server)));
+        assert!(!is_resumed(&clients[0], &server_config(&material, &rules).unwrap()));
+    }
+
+    #[test]
+    fn no_ticket_outlives_its_hour() {
+        static NOW_MS: AtomicU64 = AtomicU64::new(3_599_999);
+        let tickets = Tickets::new(|| NOW_MS.load(Ordering::Relaxed));
+        let ticket = tickets.encrypt(b"session").unwrap();
+        assert_eq!(tickets.decrypt(&ticket).unwrap(), b"session");
+        NOW_MS.fetch_add(1, Ordering::Relaxed);
+        assert_eq!(tickets.decrypt(&ticket), None);
+    }
+
+    #[test]
+    fn certificates_expire() {
+        let mut wanted = rcgen::CertificateParams::default();
+        wanted.not_after = rcgen::date_time_ymd(2030, 1, 1);
+        let made = wanted.self_signed(&rcgen::KeyPair::generate().unwrap()).unwrap();
+        let end = wanted.not_after.unix_timestamp();
+        assert_eq!([end, end + 1].map(|now| has_expired(made.der(), now)), [false, true]);
+    }
+}
