@@ -121,6 +121,11 @@ impl Selection {
         Some((&exact.field, &exact.value))
     }
 
+    /// The same for labels.
+    pub fn exact_label(&self) -> Option<(&str, &str)> {
+        self.labels.exact()
+    }
+
     pub fn matches_object(&self, object: &Object) -> bool {
         let group = &self.entry.resource.group;
         let plural = &self.entry.resource.plural;
@@ -158,6 +163,11 @@ impl Seen {
         let selected: Selected = serde_json::from_slice(&self.value)
             .map_err(|error| ApiError::internal(format!("unable to decode an object: {error}")))?;
         Ok(self.metadata.get_or_init(|| selected.metadata))
+    }
+
+    /// Its labels, if it has any. An error for what is not stored as JSON.
+    pub fn labels(&self) -> Result<Option<&BTreeMap<String, String>>, ApiError> {
+        Ok(self.metadata()?.labels.as_ref())
     }
 
     /// The whole object in the version of `entry`.

@@ -44,6 +44,14 @@ impl LabelSelector {
         self.0.is_empty()
     }
 
+    /// A label that must have one value, if there is one.
+    pub fn exact(&self) -> Option<(&str, &str)> {
+        self.0.iter().find_map(|Requirement { key, operator }| match operator {
+            Operator::In(values) if values.len() == 1 => Some((key.as_str(), values[0].as_str())),
+            _ => None,
+        })
+    }
+
     pub fn matches(&self, labels: &BTreeMap<String, String>) -> bool {
         self.0.iter().all(|requirement| {
             requirement.operator.holds(labels.get(&requirement.key).map(String::as_str))

@@ -94,6 +94,17 @@ impl Event {
         Ok(values)
     }
 
+    /// The labels of the old and of the new object, each once, as `key=value`.
+    pub(super) fn labels(&self) -> Result<Vec<String>, ApiError> {
+        let mut labels = Vec::new();
+        for seen in self.before.iter().chain(&self.after) {
+            labels.extend(seen.labels()?.into_iter().flatten());
+        }
+        labels.sort_unstable();
+        labels.dedup();
+        Ok(labels.into_iter().map(|(key, value)| [key, "=", value].concat()).collect())
+    }
+
     /// Bytes of the objects in it.
     pub(super) fn size(&self) -> usize {
         self.before.iter().chain(&self.after).map(|seen| seen.value.len()).sum()

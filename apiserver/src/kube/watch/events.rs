@@ -43,7 +43,8 @@ impl EventWriter<'_> {
             return Ok(());
         }
         let bytes = event.written(kind, self.representation.encoding, || {
-            let mut bytes = BytesMut::new();
+            // With room for the kind of event and the revision.
+            let mut bytes = BytesMut::with_capacity(seen.value.len() + 80);
             if !self.splice(kind, &seen.value, event.revision, &mut bytes) {
                 let object = seen.object(self.registry, self.entry)?;
                 self.tree(kind, Object::clone(&object), &mut bytes);

@@ -5,13 +5,14 @@
 //! in a ring. Who is so slow that his are gone from there goes on with a cursor of his own (`stream`).
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
 use slab::Slab;
 
 use super::event::Event;
+use super::index::Index;
 use crate::kube::limits::{FEED_BYTES, FEED_CHANGES};
 use crate::kube::registry::Registry;
 use crate::kube::registry::catalog::Entry;
@@ -39,16 +40,6 @@ struct State {
     is_over: bool,
     places: Slab<Looker>,
     index: Index,
-}
-
-/// Who looks for what.
-#[derive(Default)]
-struct Index {
-    all: Vec<usize>,
-    /// By the directory of a namespace.
-    directories: HashMap<String, Vec<usize>>,
-    /// By a field and the value that it must have: `spec.nodeName` of pods, most of all.
-    fields: BTreeMap<String, HashMap<String, Vec<usize>>>,
 }
 
 /// What a watch looks for.
@@ -79,57 +70,6 @@ pub(super) enum Step {
     Shown(i64),
     /// It must go on elsewhere, from this revision on.
     Gone { from_revision: i64 },
-}
-
-impl Index {
-    fn bucket(&mut self, interest: &Interest) -> &mut Vec<usize> {
-        match interest.selection.exact_field() {
-            Some((field, value)) => {
-                let values = self.fields.entry(field.to_owned()).or_default();
-                values.entry(value.to_owned()).or_default()
-            }
-            None if interest.everywhere => &mut self.all,
-            None => self.directories.entry(interest.directory.clone()).or_default(),
-        }
-    }
-
-    /// Takes the one at this place of its bucket out; gives who stands there now, if anybody does.
-    fn remove(&mut self, at: usize, interest: &Interest) -> Option<usize> {
-        let bucket = self.bucket(interest);
-        bucket.swap_remove(at);
-        if !bucket.is_empty() {
-            return bucket.get(at).copied();
-        }
-        match interest.selection.exact_field() {
-            Some((field, value)) => {
-                let values = self.fields.get_mut(field)?;
-                values.remove(value);
-                if values.is_empty() {
-                    self.fields.remove(field);
-                }
-            }
-            None => drop(self.directories.remove(&interest.directory)),
-        }
-        None
-    }
-
-    /// Those who may want to see a change.
-    fn concerned(&self, event: &Event, entry: &Entry, registry: &Registry) -> Vec<usize> {
-        let mut found = self.all.clone();
-        let name = event.key.iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
-        let directory = std::str::from_utf8(&event.key[..name]).unwrap_or("");
-        found.extend(self.directories.get(directory).into_iter().flatten());
-        for (field, by_value) in &self.fields {
-            match event.values_of(field, entry, registry) {
-                Ok(values) => {
-                    found.extend(values.iter().filter_map(|value| by_value.get(value)).flatten());
-                }
-                // They will find out themselves what is wrong with it.
-                Err(_) => found.extend(by_value.values().flatten()),
-            }
-        }
-        found
-    }
 }
 
 impl Feed {

@@ -10,6 +10,7 @@ use proptest::prelude::*;
 
 use super::event::Event;
 use super::feed::{Feed, Interest, Place, Step};
+use super::index::Index;
 use crate::kube::limits::FEED_CHANGES;
 use crate::kube::registry::selection::Selection;
 use crate::kube::registry::tests::World;
@@ -36,13 +37,15 @@ fn change(revision: i64, key: Pod, before: Option<Pod>, after: Option<Pod>) -> C
     Change { key, revision, value: after.map(stored), previous: before.map(stored) }
 }
 
-const QUERIES: [&str; 6] = [
+const QUERIES: [&str; 8] = [
     "",
     "fieldSelector=spec.nodeName=node-0",
     "fieldSelector=spec.nodeName!=node-0",
     "labelSelector=l=1",
     "fieldSelector=spec.nodeName=node-1&labelSelector=l=0",
     "fieldSelector=metadata.name=p1",
+    "labelSelector=l in (0,1)",
+    "labelSelector=l!=0",
 ];
 
 struct Watch {
@@ -219,4 +222,19 @@ fn a_change_wakes_those_whom_it_concerns() {
     assert_eq!(step(&places[1]), Step::Shown(FEED_CHANGES as i64 + 2));
     feed.end();
     assert!(places.iter().all(is_ready));
+}
+
+#[test]
+fn a_change_touches_those_alone_who_look_for_its_labels() {
+    let (world, mut index) = (World::new(), Index::default());
+    for (number, namespace) in ["", "n0", "n1"].into_iter().enumerate() {
+        for label in 0..100 {
+            let watch = Watch::new(&world, &format!("labelSelector=l={label}"), namespace);
+            index.bucket(&watch.interest).push(100 * number + label);
+        }
+    }
+    let (before, after) = ((0, 0, 0, 7), (0, 0, 0, 8));
+    let event = Event::new(change(1, before, Some(before), Some(after)));
+    let entry = world.target("", "pods", "").entry;
+    assert_eq!(index.concerned(&event, &entry, &world.0), [7, 8, 107, 108]);
 }

@@ -9,6 +9,7 @@ mod feed;
 #[cfg(test)]
 mod feed_tests;
 mod feeds;
+mod index;
 mod stream;
 
 pub use feed::{Feed, Interest};
