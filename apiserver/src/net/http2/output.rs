@@ -13,6 +13,9 @@ const LARGE_BYTES: usize = 4 << 10;
 /// nearly all of many large answers and then waits would make the server hold far more than is counted.
 const LEAST_PART: usize = 8;
 
+/// The most room that is made for frames before they are written.
+const EXPECTED_BYTES: usize = 32 << 10;
+
 /// Pieces that are offered to the socket at once.
 pub(super) const PIECES: usize = 32;
 
@@ -24,6 +27,8 @@ pub struct Output {
     in_pieces: usize,
     /// What is behind them, and grows.
     tail: BytesMut,
+    /// Room that it gets when it is needed again: a little more than it held when it was sent last.
+    expected_bytes: usize,
 }
 
 impl Output {
@@ -37,6 +42,7 @@ impl Output {
 
     /// Where frames are written.
     pub(super) fn tail(&mut self) -> &mut BytesMut {
+        self.tail.reserve(std::mem::take(&mut self.expected_bytes));
         &mut self.tail
     }
 
@@ -71,12 +77,12 @@ impl Output {
             self.pieces.pop_front();
         }
         self.tail.advance(bytes);
-    }
-
-    /// Gives memory back, if nothing is to be sent and it is more than `bytes`.
-    pub(super) fn shrink(&mut self, bytes: usize) {
-        if self.is_empty() && self.tail.capacity() > bytes {
-            *self = Output::default();
+        // A node is silent for ten seconds now. Its memory is in the processor's cache, and the next one's.
+        if self.tail.is_empty() {
+            *self = Output {
+                expected_bytes: (bytes + bytes / 8).min(EXPECTED_BYTES),
+                ..Output::default()
+            };
         }
     }
 
@@ -105,6 +111,16 @@ mod tests {
             assert_eq!(output.pieces.iter().filter(|piece| !piece.is_empty()).count(), kept);
             assert_eq!(output.len(), length);
         }
+    }
+
+    #[test]
+    fn who_has_sent_everything_keeps_no_memory() {
+        let mut output = Output::default();
+        output.tail().reserve(100_000);
+        output.tail().extend_from_slice(&[0; 50_000]);
+        output.advance(50_000);
+        assert_eq!(output.tail.capacity(), 0);
+        assert_eq!(output.tail().capacity(), EXPECTED_BYTES);
     }
 
     proptest! {

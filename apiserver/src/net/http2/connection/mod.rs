@@ -161,14 +161,6 @@ impl Connection {
         &mut self.output
     }
 
-    /// Gives the output's memory back, if it is empty, larger than `bytes`, and nobody is going to
-    /// need it soon.
-    pub fn shrink_output(&mut self, bytes: usize) {
-        if self.streams.is_empty() {
-            self.output.shrink(bytes);
-        }
-    }
-
     /// So much waits to be written that nothing should be added, nor read.
     pub fn is_output_full(&self) -> bool {
         self.output.len() >= limits::CONNECTION_OUTPUT_BYTES

@@ -121,8 +121,6 @@ const STREAMS: u32 = 6;
 
 /// Rounds of reading, handling and writing before other tasks have their turn.
 const ROUNDS: usize = 8;
-/// What an idle connection keeps for its next output.
-const IDLE_OUTPUT_BYTES: usize = 16 << 10;
 
 /// What the timer is for.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -460,7 +458,6 @@ where
                     self.must_flush = false;
                 }
             }
-            self.connection.shrink_output(IDLE_OUTPUT_BYTES);
         }
         Ok(())
     }
