@@ -5,7 +5,7 @@
 //! handler once for each request; requests of one connection run beside each other.
 
 use std::any::Any;
-use std::cell::{Cell, OnceCell};
+use std::cell::{Cell, RefCell};
 use std::convert::Infallible;
 use std::fmt;
 use std::future::{Future, poll_fn};
@@ -55,7 +55,7 @@ pub struct ConnectionInfo {
 
 /// What a door has found out about a client and need not find out again.
 #[derive(Clone, Default)]
-pub struct Memory(OnceCell<Rc<dyn Any>>);
+pub struct Memory(RefCell<Vec<Rc<dyn Any>>>);
 
 impl fmt::Debug for Memory {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -64,10 +64,14 @@ impl fmt::Debug for Memory {
 }
 
 impl ConnectionInfo {
-    /// What the door knows of this client, made at the first request. A door keeps one type of thing.
+    /// What the door knows of this client, made at the first request. One thing of each type is kept.
     pub fn remembered<T: 'static>(&self, make: impl FnOnce() -> T) -> Rc<T> {
-        let kept = self.memory.0.get_or_init(|| Rc::new(make()));
-        kept.clone().downcast().expect("a door remembers one type of thing")
+        let known = self.memory.0.borrow().iter().find_map(|kept| kept.clone().downcast().ok());
+        known.unwrap_or_else(|| {
+            let made = Rc::new(make());
+            self.memory.0.borrow_mut().push(made.clone());
+            made
+        })
     }
 }
 

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use mainstay_gate::abac::{Asked, Policies};
 
 use super::node::Related;
+use super::precedent::Precedent;
 use super::rule::Rule;
 use super::webhook::{Answers, Webhook};
 use super::{Attributes, node};
@@ -15,6 +16,7 @@ use crate::kube::authn::{MASTERS_GROUP, User};
 use crate::kube::limits::{RELATED_OBJECTS, WEBHOOK_ANSWERS};
 use crate::kube::outside::Remembered;
 use crate::kube::registry::Registry;
+use crate::net::ConnectionInfo;
 
 /// One who is asked.
 #[derive(Debug, Clone)]
@@ -92,6 +94,14 @@ impl Decision {
         Decision { verdict: Verdict::NoOpinion, ..Decision::allow(reason) }
     }
 
+    fn of_roles(allowed: Result<String, Vec<String>>) -> Decision {
+        match allowed {
+            Ok(reason) => Decision::allow(reason),
+            Err(missing) if missing.is_empty() => Decision::no_opinion(""),
+            Err(missing) => Decision::no_opinion(format!("RBAC: {}", all_of(&missing))),
+        }
+    }
+
     pub fn is_allowed(&self) -> bool {
         self.verdict == Verdict::Allow
     }
@@ -108,6 +118,16 @@ impl Decision {
 
 /// Asks all until one knows.
 pub async fn decide(registry: &Registry, user: &User, asked: &Attributes<'_>) -> Decision {
+    decide_on(None, registry, user, asked).await
+}
+
+/// The same for a request on a connection, which remembers what roles have allowed.
+pub async fn decide_on(
+    connection: Option<&ConnectionInfo>,
+    registry: &Registry,
+    user: &User,
+    asked: &Attributes<'_>,
+) -> Decision {
     if user.is_in(MASTERS_GROUP) {
         return Decision::allow("");
     }
@@ -122,6 +142,10 @@ pub async fn decide(registry: &Registry, user: &User, asked: &Attributes<'_>) ->
                 },
             },
             Authorizer::Webhook(webhook) => Box::pin(webhook.decide(registry, user, asked)).await,
+            Authorizer::Rbac if let Some(connection) = connection => {
+                let precedent = connection.remembered(Precedent::default);
+                Decision::of_roles(precedent.allows(&registry.policy, user, asked))
+            }
             other => other.decide(registry, user, asked),
         };
         if decision.verdict != Verdict::NoOpinion {
@@ -192,11 +216,7 @@ impl Authorizer {
     fn decide(&self, registry: &Registry, user: &User, asked: &Attributes<'_>) -> Decision {
         match self {
             Authorizer::Node | Authorizer::Webhook(_) => Decision::no_opinion(""),
-            Authorizer::Rbac => match registry.policy.allows(user, asked) {
-                Ok(reason) => Decision::allow(reason),
-                Err(missing) if missing.is_empty() => Decision::no_opinion(""),
-                Err(missing) => Decision::no_opinion(format!("RBAC: {}", all_of(&missing))),
-            },
+            Authorizer::Rbac => Decision::of_roles(registry.policy.allows(user, asked)),
             Authorizer::Abac(policies) => match policies.allow(user, &asked_of_file(asked)) {
                 true => Decision::allow(""),
                 false => Decision::no_opinion("No policy matched."),

@@ -7,6 +7,7 @@ pub mod escalation;
 pub mod follow;
 pub mod impersonation;
 pub mod node;
+mod precedent;
 pub mod rbac;
 pub mod reconcile;
 mod review_rules;
@@ -17,7 +18,7 @@ pub mod webhook;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-pub use authorizers::{Decision, decide};
+pub use authorizers::{Decision, decide, decide_on};
 pub use bootstrap::objects as bootstrap_objects;
 use mainstay_gate::abac::Policies;
 

@@ -1,6 +1,6 @@
 //! Role-based access control: roles and bindings as they are now, and what they allow.
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::{OnceCell, RefCell, RefMut};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;
 
@@ -18,6 +18,8 @@ pub struct Policy(RefCell<State>);
 
 #[derive(Debug, Default)]
 struct State {
+    /// Another one after each change.
+    generation: u64,
     /// By [`key`].
     roles: HashMap<String, Role>,
     /// The keys of the cluster roles that are made of others.
@@ -73,6 +75,8 @@ struct Subject {
 /// A rule that applies to a user, and why.
 pub struct Grant<'a> {
     pub rule: &'a Rule,
+    /// All of its role.
+    rules: &'a Rc<[Rule]>,
     binding: &'a Binding,
     subject: &'a Subject,
 }
@@ -86,14 +90,30 @@ impl Grant<'_> {
     }
 }
 
+/// What one binding has given to a user at some time.
+pub(super) struct Allowance {
+    generation: u64,
+    /// Empty for the whole cluster.
+    namespace: String,
+    rules: Rc<[Rule]>,
+    pub(super) reason: String,
+}
+
 fn key(kind: &str, namespace: &str, name: &str) -> String {
     format!("{kind}/{namespace}/{name}")
 }
 
 impl Policy {
+    /// The one way to change anything: no [`Allowance`] outlives it.
+    fn change(&self) -> RefMut<'_, State> {
+        let mut state = self.0.borrow_mut();
+        state.generation += 1;
+        state
+    }
+
     /// Takes note of a role or a binding as it is now.
     pub fn put(&self, object: &Object) {
-        let mut state = self.0.borrow_mut();
+        let mut state = self.change();
         let (namespace, name) = (object::namespace(object), object::name(object));
         match object::text(object, "kind") {
             kind @ ("Role" | "ClusterRole") => {
@@ -107,12 +127,12 @@ impl Policy {
 
     /// Forgets a role or a binding.
     pub fn remove(&self, kind: &str, namespace: &str, name: &str) {
-        self.0.borrow_mut().remove(&key(kind, namespace, name));
+        self.change().remove(&key(kind, namespace, name));
     }
 
     /// Forgets all of one kind but these, by namespace and name.
     pub fn retain(&self, kind: &str, known: &BTreeSet<(String, String)>) {
-        let mut state = self.0.borrow_mut();
+        let mut state = self.change();
         let known: BTreeSet<String> =
             known.iter().map(|(namespace, name)| key(kind, namespace, name)).collect();
         let of_kind = format!("{kind}/");
@@ -147,7 +167,7 @@ impl Policy {
                         missing.push(binding.missing_role());
                         continue;
                     };
-                    if rules.iter().any(|rule| see(Grant { rule, binding, subject })) {
+                    if rules.iter().any(|rule| see(Grant { rule, rules, binding, subject })) {
                         return missing;
                     }
                 }
@@ -158,14 +178,31 @@ impl Policy {
 
     /// Why a request is allowed; otherwise the roles that were looked for in vain.
     pub fn allows(&self, user: &User, asked: &Attributes<'_>) -> Result<String, Vec<String>> {
-        let mut reason = None;
+        self.allowance(user, asked).map(|allowance| allowance.reason)
+    }
+
+    /// The same, with all else that the binding allows.
+    pub(super) fn allowance(
+        &self,
+        user: &User,
+        asked: &Attributes<'_>,
+    ) -> Result<Allowance, Vec<String>> {
+        let (generation, mut found) = (self.0.borrow().generation, None);
         let missing = self.visit(user, asked.namespace, &mut |grant| {
             if grant.rule.allows(asked) {
-                reason = Some(grant.reason());
+                let (namespace, rules) = (grant.binding.namespace.clone(), grant.rules.clone());
+                found = Some(Allowance { generation, namespace, rules, reason: grant.reason() });
             }
-            reason.is_some()
+            found.is_some()
         });
-        reason.ok_or(missing)
+        found.ok_or(missing)
+    }
+
+    /// Whether an allowance still holds, and covers another request of its user.
+    pub(super) fn allows_by(&self, allowance: &Allowance, asked: &Attributes<'_>) -> bool {
+        allowance.generation == self.0.borrow().generation
+            && (allowance.namespace.is_empty() || allowance.namespace == asked.namespace)
+            && allowance.rules.iter().any(|rule| rule.allows(asked))
     }
 
     /// The rules of a user in a namespace.
