@@ -4,10 +4,13 @@ use std::process::ExitCode;
 
 use mainstay_apiserver::cli::{Cli, Command};
 use mainstay_apiserver::serve;
+use mainstay_engine::runtime::recycling::Recycling;
 use mainstay_engine::runtime::{barriers, huge_pages};
 
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+#[allow(unsafe_code)]
+// SAFETY: it is the only one.
+static ALLOCATOR: Recycling<mimalloc::MiMalloc> = unsafe { Recycling::new(mimalloc::MiMalloc) };
 
 fn main() -> ExitCode {
     huge_pages::put_off();

@@ -15,6 +15,8 @@ fn every_mix_runs_without_errors() {
         ("lease", &["lease"][..]),
         ("node-status", &["node-status"]),
         ("events", &["event"]),
+        ("event-repeats", &["event-repeat"]),
+        ("lease-watched-protobuf", &["lease"]),
         ("configmap", &["configmap"]),
         ("get", &["get"]),
         ("list", &["list"]),

@@ -1,18 +1,21 @@
 //! The hot functions of the Kubernetes door, without sockets and disks.
 //!
-//! `cargo bench -p mainstay-apiserver --bench hot [NAME]` times them. `hot --count NAME TIMES` does one of
-//! them so often and nothing else, for who counts instructions (`.ci/instructions`).
+//! `cargo bench -p mainstay-apiserver --bench hot [NAME]` times them, with criterion.
+//! `hot --count NAME TIMES` does one of them so often and nothing else, for who counts instructions
+//! (`.ci/instructions`).
 
+mod below;
 mod work;
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use criterion::Criterion;
 use work::{Work, World};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-const TIMED: Duration = Duration::from_millis(300);
+const TIMED: Duration = Duration::from_secs(1);
 
 fn main() {
     let words: Vec<String> = std::env::args().skip(1).filter(|word| word != "--bench").collect();
@@ -29,11 +32,17 @@ fn main() {
         work();
         return measured(&mut work, times);
     }
+    let criterion = Criterion::default().warm_up_time(TIMED / 4).measurement_time(TIMED);
+    let mut criterion = criterion.configure_from_args();
     for (name, make) in work::ALL {
-        if words.is_empty() || words.iter().any(|word| word == name) {
-            time(name, make(&World::new()));
-        }
+        criterion.bench_function(name, |bencher| {
+            // Anew for each sample: storage in memory forgets nothing.
+            let mut work = make(&World::new());
+            work();
+            bencher.iter(work);
+        });
     }
+    criterion.final_summary();
 }
 
 /// The work that is counted: this function's name tells it from what is done before.
@@ -42,21 +51,4 @@ fn measured(work: &mut Work, times: usize) {
     for _ in 0..times {
         work();
     }
-}
-
-fn time(name: &str, mut work: Work) {
-    let mut times_ns = Vec::new();
-    let begin = Instant::now();
-    while begin.elapsed() < TIMED {
-        let one = Instant::now();
-        work();
-        times_ns.push(one.elapsed().as_nanos());
-    }
-    times_ns.sort_unstable();
-    let median_ns = times_ns[times_ns.len() / 2];
-    println!(
-        "{name:<24} {:>10.2} us at the median of {}",
-        median_ns as f64 / 1000.0,
-        times_ns.len()
-    );
 }

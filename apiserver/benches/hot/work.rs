@@ -33,18 +33,21 @@ pub(crate) type Work = Box<dyn FnMut()>;
 type Make = fn(&World) -> Work;
 
 /// By name.
-pub(crate) const ALL: [(&str, Make); 11] = [
+pub(crate) const ALL: [(&str, Make); 14] = [
     ("decode-lease", decode_lease),
     ("update-lease", update_lease),
     ("update-config-map", update_config_map),
     ("patch-node-status", patch_node_status),
     ("renew-node-status", renew_node_status),
+    ("repeat-event", repeat_event),
     ("get-pod", get_pod),
     ("get-pod-protobuf", get_pod_protobuf),
     ("list-pods", list_pods),
     ("create-pod", create_pod),
     ("match-event", match_event),
     ("log-entry", log_entry),
+    ("http2-request", |_| super::below::http2_request()),
+    ("transaction", |_| super::below::transaction()),
 ];
 
 /// Pods that are listed.
@@ -133,7 +136,11 @@ fn update(world: &World, target: Target, first: &str, member: &str) -> Work {
         let length = time.len() - 1;
         let body = format!("{}{}{}", &text[..place], &time[..length], &text[place + length..]);
         let context = context(seconds);
-        let renewed = done(registry.renew(&target, Format::Json, body.as_bytes(), &context));
+        let known = done(registry.recognize(&target, Format::Json, body.as_bytes(), &context));
+        let renewed = match known.expect("it can be read") {
+            Some((renewal, _)) => done(registry.store_renewal(&target.entry, &renewal)),
+            None => done(registry.renew(&target, Format::Json, body.as_bytes(), &context)),
+        };
         let stored = renewed.expect("it can be read").unwrap_or_else(|| {
             let decoded = target.entry.decode_body(Format::Json, body.as_bytes());
             let decoded = decoded.expect("an object").value;
@@ -145,7 +152,7 @@ fn update(world: &World, target: Target, first: &str, member: &str) -> Work {
     })
 }
 
-const LEASE: &str = r#"{"metadata":{"name":"node-1","ownerReferences":[{"apiVersion":"v1","kind":"Node","name":"node-1","uid":"5b1c0f4e-8d0a-4a57-9f3e-2f6f0b7d9a11"}]},"spec":{"holderIdentity":"node-1","leaseDurationSeconds":40,"renewTime":"2027-01-15T08:00:00.000000Z"}}"#;
+pub(crate) const LEASE: &str = r#"{"metadata":{"name":"node-1","ownerReferences":[{"apiVersion":"v1","kind":"Node","name":"node-1","uid":"5b1c0f4e-8d0a-4a57-9f3e-2f6f0b7d9a11"}]},"spec":{"holderIdentity":"node-1","leaseDurationSeconds":40,"renewTime":"2027-01-15T08:00:00.000000Z"}}"#;
 
 fn decode_lease(world: &World) -> Work {
     let entry = world.target("coordination.k8s.io", "leases", "").entry;
@@ -215,6 +222,32 @@ fn patch_node(
         let body = format!(r#"{{"status":{{"conditions":[{}]}}}}"#, conditions(seconds));
         let stored = patch(&registry, &target, body.as_bytes(), &context(seconds));
         black_box(shown(&registry, &target, &stored));
+    })
+}
+
+/// Counts an Event up, once the first patch was an ordinary one.
+fn repeat_event(world: &World) -> Work {
+    let event = r#"{"metadata":{"name":"e"},"involvedObject":{"kind":"Pod","namespace":"ns","name":"one"},"reason":"BackOff","message":"again"}"#;
+    world.create(&world.target("", "events", ""), event);
+    let (registry, target) = (world.0.clone(), world.target("", "events", "e"));
+    let patch = |count: u64| {
+        format!(
+            r#"{{"count":{count},"lastTimestamp":"{}","message":"again"}}"#,
+            at(count).seconds()
+        )
+    };
+    let (kind, mut count) = (PatchKind::Strategic, 1);
+    done(registry.patch(&target, kind, patch(count).as_bytes(), &context(count)))
+        .expect("it can be patched");
+    Box::new(move || {
+        count += 1;
+        let renewed =
+            done(registry.renew_by_patch(&target, kind, patch(count).as_bytes(), &context(count)));
+        black_box(shown(
+            &registry,
+            &target,
+            &renewed.expect("it can be read").expect("it is a renewal"),
+        ));
     })
 }
 

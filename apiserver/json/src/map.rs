@@ -16,7 +16,7 @@ mod iterate;
 const FEW: usize = 512;
 
 /// Up to so many are looked through one after another; the lengths of their names tell most apart.
-const LOOKED_THROUGH: usize = 8;
+const LOOKED_THROUGH: usize = 24;
 
 /// The members of an object, ordered by name.
 #[derive(Clone)]
@@ -156,8 +156,7 @@ fn find(list: &[(Text, Value)], name: &str) -> Option<usize> {
     if list.len() > LOOKED_THROUGH {
         return place(list, name).ok();
     }
-    let first = name.as_bytes().first();
-    list.iter().position(|(other, _)| other.as_bytes().first() == first && other.as_str() == name)
+    list.iter().position(|(other, _)| other.len() == name.len() && other.as_str() == name)
 }
 
 /// Where a member is or belongs.

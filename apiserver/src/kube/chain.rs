@@ -3,10 +3,13 @@
 //! The panic guard stands around all of it, in `net::http`: a request that panics is answered with
 //! 500 and costs nobody else anything.
 
+use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::FutureExt as _;
+use futures_util::future::LocalBoxFuture;
 use http::request::Parts;
 use http::{HeaderValue, Request};
 use http_body::Body;
@@ -22,6 +25,7 @@ use super::fairness::Turn;
 use super::limits::{BODY_BYTES, DRAINED_BYTES, WRITES_IN_FLIGHT};
 use super::measures::{self, Labels, Running};
 use super::registry::context::Warnings;
+use super::request::field_selector::FieldSelector;
 use super::request::negotiation::{self, Offer, Representation};
 use super::request::path::{self, RequestInfo};
 use super::request::query::Query;
@@ -44,6 +48,13 @@ pub struct Call {
     /// A number of its connection: what happens to all streams now and then may happen to those of a
     /// connection together.
     pub phase: u64,
+}
+
+/// What has become of a request that went through the chain.
+enum Reply {
+    Now(Answer),
+    /// A write. Many wait for the disk at once, so each keeps no more memory than its answer needs.
+    Later(LocalBoxFuture<'static, Result<Answer, ApiError>>),
 }
 
 /// Answers a request, whatever it is.
@@ -76,7 +87,9 @@ where
     answer.headers_mut().insert(AUDIT_ID, audit_id.clone());
     answer::add_warnings(answer.headers_mut(), &call.warnings.take());
     call.turn.add_headers(answer.headers_mut());
-    answer.headers_mut().extend(for_browsers);
+    if !for_browsers.is_empty() {
+        answer.headers_mut().extend(for_browsers);
+    }
     if terms.asks_to_connect_anew(&kube.registry.random) {
         answer.extensions_mut().insert(ConnectAnew);
     }
@@ -106,9 +119,16 @@ where
 {
     let longest = kube.options.terms.longest_request;
     let limit = deadline::of(call, longest)?;
-    // Boxed, as it is handed on: moving it costs more than all that most requests need.
-    let answering =
-        Box::pin(answer_to(kube, call, audit_id, connection, body, limit.unwrap_or(longest)));
+    // Boxed, so that its memory is the next request's while this one waits.
+    let replying =
+        Box::pin(reply_to(kube, call, audit_id, connection, body, limit.unwrap_or(longest)));
+    let answering = pin!(async {
+        let written = match replying.await? {
+            Reply::Now(answer) => return Ok(answer),
+            Reply::Later(written) => written,
+        };
+        written.await
+    });
     let answer = match limit {
         None => answering.await,
         // What goes on nevertheless keeps its seats.
@@ -120,14 +140,14 @@ where
 }
 
 /// Who, whether, what; then the work. Admission and storage are the registry's.
-async fn answer_to<B>(
+async fn reply_to<B>(
     kube: &Rc<Kube>,
     call: &Rc<Call>,
     audit_id: &HeaderValue,
     connection: &ConnectionInfo,
     body: B,
     limit: Duration,
-) -> Result<Answer, ApiError>
+) -> Result<Reply, ApiError>
 where
     B: Body<Data = Bytes> + 'static,
     B::Error: Into<BoxError>,
@@ -137,7 +157,7 @@ where
     let mut user = kube.authentication.user(registry, connection, headers, path).await?;
     let auditor = kube.options.audit.as_ref();
     if let Err(refusal) = call.trail.begin(auditor, call, audit_id, &user, connection).await {
-        return Ok(refusal);
+        return Ok(Reply::Now(refusal));
     }
     let asked = authz::Attributes::of(&call.info, &call.query);
     if let Some(wanted) = authn::impersonated(headers)? {
@@ -147,9 +167,9 @@ where
         user = Rc::new(other);
     }
     if let Err(refusal) = kube.fairness.admit(registry, call, &user, limit).await {
-        return Ok(refusal);
+        return Ok(Reply::Now(refusal));
     }
-    let decision = authz::decide(registry, &user, &asked).await;
+    let decision = authz::decide_on(Some(connection), registry, &user, &asked).await;
     call.trail.decided(&decision);
     authz::judge(&user, &asked, &decision)?;
     if proxy::is_connection(&call.info) {
@@ -158,18 +178,23 @@ where
             authz::authorize(registry, &user, &create).await?;
         }
         let body = BoxedBody::new(body.map_err(Into::into));
-        return Box::pin(proxy::serve(kube, call, connection, &user, body)).await;
+        return Box::pin(proxy::serve(kube, call, connection, &user, body)).await.map(Reply::Now);
     }
     if let Some(remote) = kube.remote(&call.info) {
         let body = BoxedBody::new(body.map_err(Into::into));
         let asking = aggregation::serve(kube, call, connection, &user, &remote, body);
-        return Ok(Box::pin(asking).await);
+        return Ok(Reply::Now(Box::pin(asking).await));
     }
     if !is_write(&call.info) {
-        return dispatch::dispatch(kube, call, user, Bytes::new()).await;
+        return dispatch::dispatch(kube, call, user, Bytes::new()).await.map(Reply::Now);
     }
     let body = read_body(body).await?;
-    write_to_the_end(kube.clone(), call.clone(), user, body).await
+    let write = WriteInFlight::begin(kube.clone())?;
+    // A heartbeat is one step, which is done or not done: it needs no task that outlives its client.
+    Ok(Reply::Later(match dispatch::heartbeat(kube, call, &user, &body).await? {
+        Some(storing) => Box::pin(storing.inspect(|_| drop(write))),
+        None => Box::pin(write_to_the_end(write, call.clone(), user, body)),
+    }))
 }
 
 /// One of the writes that are counted.
@@ -196,17 +221,16 @@ impl Drop for WriteInFlight {
 }
 
 /// Does a write, all of it, even when the client hangs up in the middle.
-async fn write_to_the_end(
-    kube: Rc<Kube>,
+fn write_to_the_end(
+    write: WriteInFlight,
     call: Rc<Call>,
     user: Rc<User>,
     body: Bytes,
-) -> Result<Answer, ApiError> {
-    let write = WriteInFlight::begin(kube)?;
+) -> impl Future<Output = Result<Answer, ApiError>> {
     let (working, waiting) =
         detached::part(async move { dispatch::dispatch(&write.0, &call, user, body).await });
     spawn_local(working);
-    waiting.await
+    waiting
 }
 
 /// Whether something may change. Of other requests the body means nothing: nobody waits for it.
@@ -238,7 +262,7 @@ async fn drain<B>(body: B)
 where
     B: Body<Data = Bytes>,
 {
-    let mut body = std::pin::pin!(body);
+    let mut body = pin!(body);
     let mut left = DRAINED_BYTES;
     while let Some(Ok(frame)) = std::future::poll_fn(|cx| body.as_mut().poll_frame(cx)).await {
         let length = frame.data_ref().map_or(0, Bytes::len);
@@ -257,10 +281,8 @@ impl Call {
     fn read(head: Parts, connection: &ConnectionInfo) -> Call {
         let query = Query::parse(head.uri.query().unwrap_or(""));
         let watch = query.boolean("watch").unwrap_or(false);
-        let fields =
-            super::request::field_selector::FieldSelector::parse(query.text("fieldSelector"));
-        let fields = fields.unwrap_or_default();
-        let name = fields.exact("metadata.name");
+        let fields = query.get("fieldSelector").and_then(|text| FieldSelector::parse(text).ok());
+        let name = fields.as_ref().and_then(|fields| fields.exact("metadata.name"));
         let info = path::parse(&head.method, head.uri.path(), watch, name);
         Call {
             head,
@@ -277,7 +299,7 @@ impl Call {
     fn audit_id(&self, kube: &Kube) -> HeaderValue {
         let given = self.head.headers.get(&AUDIT_ID).filter(|id| id.len() <= 64);
         given.cloned().unwrap_or_else(|| {
-            HeaderValue::from_str(&kube.registry.random.uuid()).expect("a UUID is ASCII")
+            HeaderValue::from_bytes(&kube.registry.random.uuid_letters()).expect("a UUID is ASCII")
         })
     }
 
@@ -308,8 +330,10 @@ impl Call {
 
     /// People with a browser or a command line get indented JSON.
     fn wants_pretty(&self) -> bool {
-        let agent = self.header(http::header::USER_AGENT);
-        let person = ["curl", "Wget", "Mozilla/5.0"].iter().any(|name| agent.starts_with(name));
+        let agent =
+            self.head.headers.get(http::header::USER_AGENT).map_or(&[][..], HeaderValue::as_bytes);
+        let person =
+            ["curl", "Wget", "Mozilla/5.0"].iter().any(|name| agent.starts_with(name.as_bytes()));
         self.query.boolean("pretty").unwrap_or(person)
     }
 }

@@ -15,6 +15,7 @@ use super::authz::reviews;
 use super::chain::Call;
 use super::codec::{self, Decoded, Format, ObjectError};
 use super::encoding::{self, BodyFormat};
+use super::limits::HEARTBEAT_BYTES;
 use super::measures::{Labels, Running};
 use super::registry::catalog::Entry;
 use super::registry::context::{Now, WriteContext};
@@ -24,7 +25,7 @@ use super::registry::patch::PatchKind;
 use super::registry::selection::Selection;
 use super::registry::update::Saved;
 use super::registry::{Target, into_object};
-use super::request::negotiation::{Offer, Representation};
+use super::request::negotiation::{Encoding, Offer, Representation};
 use super::request::options::{
     DeleteOptions, FieldValidation, ListOptions, WriteOptions, read_resource_version,
 };
@@ -58,7 +59,7 @@ pub async fn dispatch(
         call.warnings.add(warning.as_str());
     }
     let work = Work { kube, call, target, user };
-    // What is large is boxed, so that reads and heartbeats are small.
+    // What is large is boxed, so that reads are small.
     match (call.info.verb, call.info.subresource.as_str()) {
         ("get", "scale") => Box::pin(work.get_scale()).await,
         ("get" | "list", "") if work.is_components() => Box::pin(work.components()).await,
@@ -72,12 +73,45 @@ pub async fn dispatch(
         ("create", "") if !work.target.entry.resource.stored => Box::pin(work.review(&body)).await,
         ("create", "") => Box::pin(work.create(&body)).await,
         ("update", "scale") => Box::pin(work.update_scale(&body)).await,
-        ("update", _) => work.update(&body).await,
+        ("update", _) => Box::pin(work.update(&body)).await,
         ("patch", _) => Box::pin(work.patch(&body)).await,
         ("delete", "") => Box::pin(work.delete(&body)).await,
         ("deletecollection", "") => Box::pin(work.delete_collection(&body)).await,
         _ => Err(ApiError::method_not_allowed()),
     }
+}
+
+/// What stores and answers an update that is a heartbeat of a known form; `None` for any other request.
+pub async fn heartbeat(
+    kube: &Rc<Kube>,
+    call: &Rc<Call>,
+    user: &Rc<User>,
+    body: &[u8],
+) -> Result<Option<impl Future<Output = Result<Answer, ApiError>> + use<>>, ApiError> {
+    if call.info.verb != "update" || body.len() > HEARTBEAT_BYTES || call.trail.is_kept() {
+        return Ok(None);
+    }
+    let target = find_target(kube, call)?.filter(|target| target.entry.pulse.is_some());
+    let Some(target) = target else { return Ok(None) };
+    let work = Work { kube, call, target, user: user.clone() };
+    let context = work.context(WriteOptions::read(&call.query, "UpdateOptions")?);
+    let format = work.body_format()?.into();
+    let Ok(wanted) = call.representation(work.offer()) else { return Ok(None) };
+    let beat = kube.registry.recognize(&work.target, format, body, &context).await?;
+    let Some((renewal, echo)) = beat else { return Ok(None) };
+    let plain = Representation { encoding: Encoding::Protobuf, ..Representation::default() };
+    let echo = echo.filter(|_| wanted == plain);
+    let (registry, include, now) =
+        (kube.registry.clone(), IncludeObject::read(&call.query), context.now);
+    let Target { entry, name, .. } = work.target;
+    Ok(Some(async move {
+        let stored = registry.store_renewal(&entry, &renewal).await?;
+        let stored = stored.ok_or_else(|| ApiError::modified(entry.named_resource(), &name))?;
+        match echo.and_then(|echo| echo.at(stored.revision)) {
+            Some(object) => Ok(answer::encoded(StatusCode::OK, object.into(), plain.encoding)),
+            None => lists::stored(&registry, &entry, &stored, wanted, include, now),
+        }
+    }))
 }
 
 /// The resource that a path names; `None` below a group that there is not.

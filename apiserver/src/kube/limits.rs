@@ -62,6 +62,10 @@ pub const LEASE_OBJECTS: usize = 1000;
 /// Tries of a write that loses against other writers of the same object.
 pub const UPDATE_TRIES: usize = 32;
 
+/// The largest body that may be a heartbeat, which is done in the task of its connection. A Lease has one
+/// kilobyte.
+pub const HEARTBEAT_BYTES: usize = 4 << 10;
+
 /// Objects whose last version is known to have passed an ordinary update, on each core: so many are renewed
 /// without one. Sixteen bytes each.
 pub const VOUCHED_OBJECTS: usize = 1 << 20;

@@ -361,16 +361,16 @@ impl Kube {
         self.options.bootstrapped.load(Ordering::Acquire)
     }
 
-    /// Answers one request.
-    pub async fn handle<B>(
+    /// Answers one request. No `async fn`, which would have room for the request twice.
+    pub fn handle<B>(
         self: Rc<Self>,
         request: Request<B>,
         connection: Rc<ConnectionInfo>,
-    ) -> Answer
+    ) -> impl Future<Output = Answer>
     where
         B: Body<Data = Bytes> + 'static,
         B::Error: Into<BoxError>,
     {
-        chain::serve(self, request, connection).await
+        chain::serve(self, request, connection)
     }
 }

@@ -7,23 +7,14 @@ use std::rc::Rc;
 use bytes::Bytes;
 
 /// Whether a byte is one of them.
-const RAW: [bool; 256] = {
-    let mut raw = [false; 256];
-    let mut rest: &[u8] = b"\"<>^`";
-    while let [byte, behind @ ..] = rest {
-        raw[*byte as usize] = true;
-        rest = behind;
-    }
-    raw
-};
-
 fn is_raw(byte: u8) -> bool {
-    RAW[usize::from(byte)]
+    matches!(byte, b'"' | b'<' | b'>' | b'^' | b'`')
 }
 
 /// The same target with its raw characters encoded; `None` when it has none.
 pub(super) fn encode_raw(target: &[u8]) -> Option<Vec<u8>> {
-    if !target.iter().any(|byte| is_raw(*byte)) {
+    let found = memchr::memchr3(b'"', b'<', b'>', target);
+    if found.is_none() && memchr::memchr2(b'^', b'`', target).is_none() {
         return None;
     }
     let mut encoded = Vec::with_capacity(target.len() + 8);

@@ -34,8 +34,8 @@ pub struct KubeOptions {
     /// Names the server and our client certificate, as for kubectl.
     #[arg(long, env = "KUBECONFIG", default_value = "mainstay-data/admin.kubeconfig")]
     pub kubeconfig: PathBuf,
-    /// What to send: lease, node-status, configmap, get, list, events, pods, nodes, watch, or a file;
-    /// lease-protobuf, get-protobuf and list-protobuf are the same in protobuf.
+    /// What to send: lease, lease-watched, node-status, configmap, get, list, events, event-repeats, pods,
+    /// nodes, watch, or a file; lease, lease-watched, get and list with -protobuf are the same in protobuf.
     #[arg(long, default_value = "lease")]
     pub mix: String,
     /// Clients, each with one request in flight.

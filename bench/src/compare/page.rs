@@ -240,6 +240,11 @@ fn describe(comparison: &Comparison, workload: &str) -> String {
         "kube-lease" => {
             "Updates of nodes’ Leases over HTTPS, as kubelets send them every ten seconds"
         }
+        "kube-lease-watched" => "Updates of Leases, each of which is sent on to a watcher",
+        "kube-lease-watched-protobuf" => {
+            "Updates of Leases in protobuf, each of which is sent on to a watcher"
+        }
+        "kube-event-repeats" => "Patches of the count and the time of Events that happen again",
         "kube-lease-protobuf" => "The same in protobuf, which is what kubelets speak",
         "kube-get-protobuf" => "Reads of random pods in protobuf",
         "kube-list-protobuf" => {

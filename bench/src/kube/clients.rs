@@ -126,6 +126,10 @@ async fn open_watches(
         let client = &connected[watcher / plan.threads % connected.len()];
         measuring.push(Watch::config_maps(client, timeout).await?);
     }
+    for watcher in (number..mix.lease_watchers).step_by(plan.threads) {
+        let client = &connected[watcher / plan.threads % connected.len()];
+        idle.push(Watch::open(client, &format!("{LEASES}?watch=true"), timeout).await?);
+    }
     let nodes = if mix.watches_per_node > 0 { plan.key_space } else { 0 };
     for node in (number as u64..nodes).step_by(plan.threads) {
         let client = &connected[node as usize / plan.threads % connected.len()];
@@ -160,14 +164,27 @@ struct Player {
     random: Random,
     leases: Owned,
     config_maps: Owned,
+    events: Owned,
+    repeats: u64,
     names_made: u64,
 }
 
 impl Player {
     fn new(shared: Arc<Shared>, client: Rc<Client>, mix: &'static Mix, number: u64) -> Self {
         let random = Random::new(shared.plan.seed.wrapping_mul(0x1000_0001).wrapping_add(number));
-        let (leases, config_maps) = (Owned::default(), Owned::default());
-        Self { shared, client, mix, number, random, leases, config_maps, names_made: 0 }
+        let (leases, config_maps, events) = Default::default();
+        Self {
+            shared,
+            client,
+            mix,
+            number,
+            random,
+            leases,
+            config_maps,
+            events,
+            repeats: 0,
+            names_made: 0,
+        }
     }
 
     /// Makes this client's share of the objects that the mix needs.
@@ -179,6 +196,11 @@ impl Player {
             }
             if self.mix.has(&[Action::GetPod, Action::ListPods]) {
                 make(&self.client, &self.shared, PODS, objects::pod(&pod_name(number))).await?;
+            }
+            if self.mix.has(&[Action::EventRepeat]) {
+                let name = pod_name(number);
+                make(&self.client, &self.shared, EVENTS, objects::event(&name, &name)).await?;
+                self.events.objects.push((number, Bytes::new()));
             }
             if self.mix.has(&[Action::Lease]) {
                 let lease = self.own(LEASES, &lease_path(number), objects::lease(number)).await?;
@@ -260,8 +282,27 @@ impl Player {
                 let ask = Ask::json(Method::POST, EVENTS, objects::event(&own, &pod));
                 self.timed(context, "event", ask, intended).await
             }
+            Action::EventRepeat => self.repeat_event(context, intended).await,
             Action::Pod => self.pod(context, intended).await,
         }
+    }
+
+    /// Gives the next of its own Events a count that it has not had, so that each patch is written.
+    async fn repeat_event(
+        &mut self,
+        context: &Context,
+        intended: Instant,
+    ) -> Result<(), CallError> {
+        let turn = self.events.turn();
+        let (number, _) = self
+            .events
+            .objects
+            .get(turn)
+            .ok_or(CallError::Protocol("more clients than objects"))?;
+        let path = format!("{EVENTS}/{}", pod_name(*number));
+        self.repeats += 1;
+        let ask = patch(&path, objects::event_patch(1 + self.repeats));
+        self.timed(context, "event-repeat", ask, intended).await
     }
 
     /// A name that no object had before.

@@ -20,6 +20,8 @@ pub enum Action {
     ListPods,
     /// Post an Event about a pod, as schedulers and kubelets do at every turn of its life.
     Event,
+    /// Patch the count of an Event that has happened again.
+    EventRepeat,
     /// The life of a pod: create, bind, patch its status, delete.
     Pod,
 }
@@ -39,6 +41,9 @@ pub struct Mix {
     /// Watchers of all ConfigMaps; the events they receive are what is measured, then.
     #[serde(default)]
     pub watchers: usize,
+    /// Watchers of the Leases of all nodes; a cluster has one, its node lifecycle controller.
+    #[serde(default)]
+    pub lease_watchers: usize,
     /// Speak protobuf, as kubelets and controllers do, and not JSON.
     #[serde(default)]
     pub protobuf: bool,
@@ -64,11 +69,13 @@ impl Mix {
         let plain = |action| Self::of(&title, &[(action, 1)]);
         Ok(match name {
             "lease" => plain(Action::Lease),
+            "lease-watched" => Self { lease_watchers: 1, ..plain(Action::Lease) },
             "node-status" => plain(Action::NodeStatus),
             "configmap" => plain(Action::ConfigMap),
             "get" => plain(Action::GetPod),
             "list" => plain(Action::ListPods),
             "events" => plain(Action::Event),
+            "event-repeats" => plain(Action::EventRepeat),
             "pods" => plain(Action::Pod),
             // A Lease every 10 s and a status every 5 minutes.
             "nodes" => Self {
@@ -81,24 +88,34 @@ impl Mix {
     }
 
     /// The names that [`Mix::find`] knows.
-    pub const BUILT_IN: [&str; 12] = [
+    pub const BUILT_IN: [&str; 15] = [
         "lease",
+        "lease-watched",
         "node-status",
         "configmap",
         "get",
         "list",
         "events",
+        "event-repeats",
         "pods",
         "nodes",
         "watch",
         "lease-protobuf",
+        "lease-watched-protobuf",
         "get-protobuf",
         "list-protobuf",
     ];
 
     fn of(name: &str, actions: &[(Action, u32)]) -> Self {
         let actions = actions.iter().copied().collect();
-        Self { name: name.to_owned(), actions, watches_per_node: 0, watchers: 0, protobuf: false }
+        Self {
+            name: name.to_owned(),
+            actions,
+            watches_per_node: 0,
+            watchers: 0,
+            lease_watchers: 0,
+            protobuf: false,
+        }
     }
 
     fn read(path: &Path) -> Result<Self, String> {
@@ -173,7 +190,7 @@ mod tests {
             assert_eq!(mix.name, format!("kube-{name}"));
         }
         let error = Mix::find("no-such-mix").unwrap_err();
-        assert!(error.contains("lease, node-status"), "{error}");
+        assert!(error.contains("lease, lease-watched"), "{error}");
     }
 
     #[test]

@@ -147,6 +147,13 @@ pub fn event(name: &str, pod: &str) -> String {
     )
 }
 
+/// What client-go's recorder sends when an [`event`] happens again.
+#[must_use]
+pub fn event_patch(count: u64) -> String {
+    let now = time(OffsetDateTime::now_utc());
+    format!(r#"{{"count":{count},"lastTimestamp":"{now}","message":"Container started"}}"#)
+}
+
 /// What a scheduler posts.
 #[must_use]
 pub fn binding(pod: &str, node: &str) -> String {
@@ -169,7 +176,7 @@ pub fn pod_status_patch() -> String {
 #[must_use]
 pub fn string_member(document: &[u8], name: &str) -> Option<Range<usize>> {
     let wanted = format!("\"{name}\":\"");
-    let found = document.windows(wanted.len()).position(|window| window == wanted.as_bytes())?;
+    let found = memchr::memmem::find(document, wanted.as_bytes())?;
     let start = found + wanted.len();
     let length = document[start..].iter().position(|byte| *byte == b'"')?;
     Some(start..start + length)

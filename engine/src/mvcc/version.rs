@@ -67,6 +67,10 @@ impl Versions {
 
     /// What the key was worth at `revision`.
     pub(super) fn at(&self, revision: Revision) -> Seen<'_> {
+        // What most ask for. To find the revision before it would fetch older versions into the cache.
+        if self.newest.mod_revision() <= revision && !self.newest.is_tombstone() {
+            return Seen::Live(&self.newest);
+        }
         match self.settled(revision) {
             Some((record, _)) if record.is_tombstone() => Seen::Nothing,
             Some((record, _)) => Seen::Live(record),

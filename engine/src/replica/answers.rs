@@ -1,7 +1,5 @@
 //! From a transaction to its answer: evaluation, and what has to be so before the answer is shown.
 
-use std::sync::Arc;
-
 use super::confirming::Awaiting;
 use super::{Output, Replica, Ticket, owner};
 use crate::error::StoreError;
@@ -14,6 +12,7 @@ use crate::shard::{self, Done};
 /// An answer that depends on what is not committed.
 #[derive(Debug)]
 pub(super) struct Hidden {
+    visible_at: Revision,
     token: Token,
     outcome: Outcome,
     /// It waits for more than that.
@@ -23,7 +22,7 @@ pub(super) struct Hidden {
 impl Replica {
     pub(super) fn evaluate(&mut self, ticket: Ticket, transaction: Transaction, out: &mut Output) {
         let overloaded = self.shared.is_overloaded() && owner::writes(&transaction);
-        if overloaded || self.hidden_answers >= limits::HIDDEN_ANSWERS {
+        if overloaded || self.hidden.len() >= limits::HIDDEN_ANSWERS {
             let refused = shard::Outcome::Refused(StoreError::TooManyRequests);
             return self.finish(ticket, refused, out);
         }
@@ -34,7 +33,7 @@ impl Replica {
             return self.finish(ticket, shard::Outcome::Refused(StoreError::NoSpace), out);
         }
         let committed = self.shared.committed_revision();
-        let shared = Arc::clone(&self.shared);
+        let shared = &self.shared;
         let mut take = || shared.take_revision();
         let outcome = self.shard.evaluate(ticket.pack(), transaction, committed, &mut take);
         self.finish(ticket, outcome, out);
@@ -98,9 +97,13 @@ impl Replica {
             return self.answer(token, Err(StoreError::LeaderChanged), out);
         }
         if visible_at > self.shared.committed_revision() {
-            let hidden = Hidden { token, outcome, confirm };
-            self.hidden.entry(visible_at).or_default().push(hidden);
-            self.hidden_answers += 1;
+            let is_before = |other: &Hidden| other.visible_at <= visible_at;
+            // Nearly all come in order.
+            let place = match self.hidden.back().is_none_or(is_before) {
+                true => self.hidden.len(),
+                false => self.hidden.partition_point(is_before),
+            };
+            self.hidden.insert(place, Hidden { visible_at, token, outcome, confirm });
             self.show_interest();
             // Committed meanwhile, before the interest was known? Then nobody would wake us.
             if visible_at > self.shared.committed_revision() {
@@ -134,23 +137,15 @@ impl Replica {
     }
 
     fn reveal_up_to(&mut self, committed: Revision, out: &mut Output) {
-        while let Some(first) = self.hidden.first_entry() {
-            if *first.key() > committed {
-                break;
-            }
-            let answers = first.remove();
-            self.hidden_answers -= answers.len();
-            for Hidden { token, outcome, confirm } in answers {
-                self.show(token, outcome, confirm, out);
-            }
+        while let Some(first) = self.hidden.pop_front_if(|first| first.visible_at <= committed) {
+            self.show(first.token, first.outcome, first.confirm, out);
         }
     }
 
     /// What is not committed is undone: so is whatever depends on it.
     pub(super) fn fail_hidden(&mut self, out: &mut Output) {
         self.reveal(out);
-        self.hidden_answers = 0;
-        for hidden in std::mem::take(&mut self.hidden).into_values().flatten() {
+        for hidden in std::mem::take(&mut self.hidden) {
             self.answer(hidden.token, Err(StoreError::LeaderChanged), out);
         }
     }

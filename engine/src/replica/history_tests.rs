@@ -1,5 +1,7 @@
 //! Older versions that only the log has: one core, step by step, with a log that answers as told.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use mainstay_raft::{Config, HardState, Node};
 

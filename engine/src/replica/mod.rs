@@ -40,7 +40,7 @@ mod tests;
 mod usage;
 mod work;
 
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
 use crate::effect::{Control, Deleted, Item, SharedBatch};
@@ -84,9 +84,8 @@ pub struct Replica {
     member: Option<Member>,
     /// Messages of this core to itself.
     own: VecDeque<Message>,
-    /// Answers of this core's requests that depend on what is not committed yet.
-    hidden: BTreeMap<Revision, Vec<Hidden>>,
-    hidden_answers: usize,
+    /// Answers of this core's requests that depend on what is not committed yet, by that revision.
+    hidden: VecDeque<Hidden>,
     /// Transactions whose lease this shard does not know, to be tried again when everything that
     /// was committed when they came (up to this index) is applied.
     unknown_lease: VecDeque<(u64, Ticket, Transaction)>,
@@ -147,8 +146,7 @@ impl Replica {
             hub,
             member,
             own: VecDeque::new(),
-            hidden: BTreeMap::new(),
-            hidden_answers: 0,
+            hidden: VecDeque::new(),
             unknown_lease: VecDeque::new(),
             ending_leases: HashMap::new(),
             ending_freezes: HashMap::new(),

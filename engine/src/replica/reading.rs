@@ -129,6 +129,27 @@ impl Replica {
         self.begin_read(read, out);
     }
 
+    /// What lives at a key as of the committed revision, and that revision, as a range of this key would
+    /// answer. `None` when that takes another core, another member or the log.
+    pub fn at_hand(&self, key: &[u8], serializable: bool) -> Option<(Option<Record>, Revision)> {
+        let needs_confirmation = !serializable && self.shared.is_clustered();
+        if needs_confirmation || owner::of_key(key, self.cores) != self.core {
+            return None;
+        }
+        let committed = self.shared.committed_revision();
+        self.readable(committed).ok()?;
+        Some((self.live_at(key, committed)?, committed))
+    }
+
+    /// What lived at a key of this shard; `None` when only the log knows.
+    fn live_at(&self, key: &[u8], revision: Revision) -> Option<Option<Record>> {
+        match self.shard.mvcc().get_at(key, revision) {
+            Seen::Live(record) if self.shard.lives(record, revision) => Some(Some(record.clone())),
+            Seen::Live(_) | Seen::Nothing => Some(None),
+            Seen::Evicted { .. } => None,
+        }
+    }
+
     /// Reads a key of this shard; `None` when only the log knows.
     fn point_read(
         &self,
@@ -140,11 +161,7 @@ impl Replica {
         if let Err(error) = self.readable(revision) {
             return Some(Err(error));
         }
-        let records = match self.shard.mvcc().get_at(key, revision) {
-            Seen::Live(record) if self.shard.lives(record, revision) => vec![record.clone()],
-            Seen::Live(_) | Seen::Nothing => Vec::new(),
-            Seen::Evicted { .. } => return None,
-        };
+        let records = Vec::from_iter(self.live_at(key, revision)?);
         let count = records.len();
         Some(Ok(range::answer(request, records, count, committed)))
     }

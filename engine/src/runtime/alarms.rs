@@ -1,6 +1,9 @@
 //! Long sleeps of one core. glommio looks at every timer that there is whenever its loop turns, which is
 //! fine for a few; but each connection, each request and each watch has one, and hardly any is ever due. So
 //! these wait here in order, behind a single timer.
+//!
+//! Most are gone within a millisecond, with their request. They are put in order only if they are still there
+//! when that timer runs out.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -10,8 +13,16 @@ use std::pin::{Pin, pin};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
+use slab::Slab;
+
 use super::spawn_local;
 use super::timer::monotonic_us;
+
+/// Alarms that are put in order at once: about a millisecond of work.
+const UNSORTED: usize = 4096;
+
+/// When an alarm is due, and a number of its own.
+type Key = (u64, u64);
 
 thread_local! {
     static ALARMS: RefCell<Alarms> = const { RefCell::new(Alarms::new()) };
@@ -20,8 +31,9 @@ thread_local! {
 struct Alarms {
     /// The executor whose they are; a thread may have several, one after the other.
     executor: Option<usize>,
-    /// By when they are due, and a number of their own.
-    waiting: BTreeMap<(u64, u64), Waker>,
+    waiting: BTreeMap<Key, Waker>,
+    /// None of them is due before the keeper wakes.
+    unsorted: Slab<(Key, Waker)>,
     next_number: u64,
     /// Until when the keeper sleeps; `u64::MAX` while nobody waits.
     asleep_until_us: u64,
@@ -33,6 +45,7 @@ impl Alarms {
         Alarms {
             executor: None,
             waiting: BTreeMap::new(),
+            unsorted: Slab::new(),
             next_number: 0,
             asleep_until_us: u64::MAX,
             keeper: None,
@@ -41,10 +54,33 @@ impl Alarms {
 
     /// The keeper, if it sleeps for longer than until then.
     fn keeper_to_wake(&mut self, due_us: u64) -> Option<Waker> {
-        if due_us < self.asleep_until_us { self.keeper.take() } else { None }
+        if due_us >= self.asleep_until_us {
+            return None;
+        }
+        self.asleep_until_us = due_us;
+        self.keeper.take()
+    }
+
+    /// Gives its place among those that are not in order, if it has one.
+    fn add(&mut self, key: Key, waker: Waker) -> Option<usize> {
+        if self.unsorted.len() < UNSORTED {
+            return Some(self.unsorted.insert((key, waker)));
+        }
+        self.waiting.insert(key, waker);
+        None
+    }
+
+    fn remove(&mut self, key: Key, place: Option<usize>) -> Option<Waker> {
+        let is_there =
+            |place: &usize| self.unsorted.get(*place).is_some_and(|(own, _)| *own == key);
+        match place.filter(is_there) {
+            Some(place) => Some(self.unsorted.remove(place).1),
+            None => self.waiting.remove(&key),
+        }
     }
 
     fn take_due(&mut self, now_us: u64) -> Vec<Waker> {
+        self.waiting.extend(self.unsorted.drain());
         let mut due = Vec::new();
         while let Some(first) = self.waiting.first_entry()
             && first.key().0 <= now_us
@@ -60,12 +96,14 @@ pub(super) struct Alarm {
     due_us: u64,
     /// Once it waits.
     number: Option<u64>,
+    /// What [`Alarms::add`] said.
+    place: Option<usize>,
 }
 
 impl Alarm {
     pub(super) fn after(duration: Duration) -> Alarm {
         let duration_us = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX);
-        Alarm { due_us: monotonic_us().saturating_add(duration_us), number: None }
+        Alarm { due_us: monotonic_us().saturating_add(duration_us), number: None, place: None }
     }
 }
 
@@ -84,11 +122,13 @@ impl Future for Alarm {
                 let next_number = alarms.next_number;
                 mem::replace(alarms, Alarms { executor, next_number, ..Alarms::new() })
             });
+            let replaced =
+                self.number.and_then(|number| alarms.remove((self.due_us, number), self.place));
             let number = *self.number.get_or_insert_with(|| {
                 alarms.next_number += 1;
                 alarms.next_number
             });
-            let replaced = alarms.waiting.insert((self.due_us, number), context.waker().clone());
+            self.place = alarms.add((self.due_us, number), context.waker().clone());
             (others, replaced, alarms.keeper_to_wake(self.due_us))
         });
         if others.is_some() {
@@ -104,7 +144,7 @@ impl Drop for Alarm {
         if let Some(number) = self.number {
             // At the end of a thread there may be nothing left to take it out of.
             let _gone = ALARMS
-                .try_with(|alarms| alarms.borrow_mut().waiting.remove(&(self.due_us, number)));
+                .try_with(|alarms| alarms.borrow_mut().remove((self.due_us, number), self.place));
         }
     }
 }
@@ -113,13 +153,13 @@ impl Drop for Alarm {
 async fn keep() {
     loop {
         let now_us = monotonic_us();
-        let due = ALARMS.with_borrow_mut(|alarms| alarms.take_due(now_us));
-        due.into_iter().for_each(Waker::wake);
-        let until_us = ALARMS.with_borrow_mut(|alarms| {
+        let (due, until_us) = ALARMS.with_borrow_mut(|alarms| {
+            let due = alarms.take_due(now_us);
             let first = alarms.waiting.keys().next().map_or(u64::MAX, |(due_us, _)| *due_us);
             alarms.asleep_until_us = first;
-            first
+            (due, first)
         });
+        due.into_iter().for_each(Waker::wake);
         // Without an alarm: until there is one.
         let mut sleeping = pin!((until_us < u64::MAX).then(|| {
             let wait_us = until_us.saturating_sub(monotonic_us()).max(1);
@@ -128,8 +168,7 @@ async fn keep() {
         poll_fn(|context| {
             let (is_earlier, _replaced) = ALARMS.with_borrow_mut(|alarms| {
                 let replaced = alarms.keeper.replace(context.waker().clone());
-                let first = alarms.waiting.keys().next();
-                (first.is_some_and(|(due_us, _)| *due_us < until_us), replaced)
+                (alarms.asleep_until_us < until_us, replaced)
             });
             match sleeping.as_mut().as_pin_mut() {
                 _ if is_earlier => Poll::Ready(()),
@@ -169,5 +208,19 @@ mod tests {
                 assert!(ALARMS.with_borrow(|alarms| alarms.waiting.is_empty()));
             });
         }
+    }
+
+    #[test]
+    fn who_goes_takes_nobody_along_that_has_his_place_now() {
+        let (mut alarms, waker) = (Alarms::new(), Waker::noop());
+        let place = alarms.add((10, 0), waker.clone());
+        assert!(alarms.take_due(5).is_empty());
+        for number in 1..=2 * UNSORTED as u64 {
+            alarms.add((20, number), waker.clone());
+        }
+        assert_eq!(alarms.unsorted.len(), UNSORTED);
+        assert!(alarms.remove((10, 0), place).is_some());
+        assert!(alarms.take_due(19).is_empty());
+        assert_eq!(alarms.take_due(20).len(), 2 * UNSORTED);
     }
 }

@@ -3,6 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::collections::{HashMap, VecDeque};
 use std::future::poll_fn;
+use std::mem::take;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -27,7 +28,7 @@ use crate::limits::{LOOKUP_BUNCHES, LOOKUPS_AT_ONCE};
 use crate::message::{Answer, ByToken, Message, Outcome, Request, Token};
 use crate::mvcc::Lookup;
 use crate::peer::PeerMessage;
-use crate::record::Record;
+use crate::record::{Record, Revision};
 use crate::replica::{Heavy, Member, Output, Replica};
 use crate::shared::Shared;
 use crate::watch::WatcherId;
@@ -74,6 +75,8 @@ struct Slot {
 pub(super) struct CoreState {
     number: usize,
     replica: RefCell<Replica>,
+    /// Empty, for the next step: its lists have their memory already.
+    spare_output: Cell<Option<Box<Output>>>,
     shared: Arc<Shared>,
     mesh: Mesh<Message>,
     /// The log, on core 0.
@@ -114,6 +117,7 @@ impl CoreState {
             number,
             shared: Arc::clone(replica.shared()),
             replica: RefCell::new(replica),
+            spare_output: Cell::default(),
             mesh,
             snapshots_stop: Cell::new(false),
             snapshots_stopped: Flag::default(),
@@ -171,7 +175,7 @@ impl CoreState {
     /// Resolves when raft wants something of the log or of snapshots: all that it wants.
     pub(super) async fn wanted(&self) -> Wanted {
         self.is_wanted.lowered().await;
-        std::mem::take(&mut *self.wanted.borrow_mut())
+        take(&mut *self.wanted.borrow_mut())
     }
 
     pub(super) fn shared(&self) -> &Shared {
@@ -204,20 +208,22 @@ impl CoreState {
     /// Lets the replica act, and carries out what comes of it.
     pub(super) fn drive<R>(self: &Rc<Self>, act: impl FnOnce(&mut Replica, &mut Output) -> R) -> R {
         let _guard = AbortOnPanic;
-        let mut out = Output::default();
+        let mut out = self.spare_output.take().unwrap_or_default();
         let mut replica = self.replica.borrow_mut();
         let result = act(&mut replica, &mut out);
         let interest_rose = replica.take_interest_rose();
         drop(replica);
-        self.carry_out(out);
+        self.carry_out(&mut out);
+        self.spare_output.set(Some(out));
         if interest_rose {
             self.mesh.wake_self();
         }
         result
     }
 
-    fn carry_out(self: &Rc<Self>, out: Output) {
-        for batch in out.commits {
+    /// Leaves `out` empty.
+    fn carry_out(self: &Rc<Self>, out: &mut Output) {
+        for batch in out.commits.drain(..) {
             for core in (0..self.shared.cores()).filter(|&core| core != self.number) {
                 self.mesh.send_quietly(core, Message::Committed(Arc::clone(&batch)));
                 let wanted = self.shared.is_interested(core) || batch.compacts();
@@ -226,27 +232,27 @@ impl CoreState {
                 }
             }
         }
-        for (core, message) in out.messages {
+        for (core, message) in out.messages.drain(..) {
             self.mesh.send_quietly(core, message);
             self.mesh.wake(core);
         }
-        for write in out.writes {
+        for write in out.writes.drain(..) {
             self.journal.as_ref().expect("only core 0 has the log").write(write);
         }
         if !out.peer.is_empty() || out.members.is_some() {
-            self.tell_peers(out.peer, out.members.as_deref());
+            self.tell_peers(take(&mut out.peer), out.members.take().as_deref());
         }
         if !out.entries_wanted.is_empty()
             || !out.snapshots_wanted.is_empty()
             || out.install.is_some()
         {
             let mut wanted = self.wanted.borrow_mut();
-            wanted.entries.extend(out.entries_wanted);
-            wanted.snapshots.extend(out.snapshots_wanted);
-            wanted.install = out.install.or(wanted.install.take());
+            wanted.entries.append(&mut out.entries_wanted);
+            wanted.snapshots.append(&mut out.snapshots_wanted);
+            wanted.install = out.install.take().or(wanted.install.take());
             self.is_wanted.raise();
         }
-        for (token, outcome) in out.answers {
+        for (token, outcome) in out.answers.drain(..) {
             // A request that was dropped has no slot any more.
             if let Some(slot) = self.slots.borrow_mut().get_mut(&token) {
                 slot.outcome = Some(outcome);
@@ -255,28 +261,28 @@ impl CoreState {
                 }
             }
         }
-        for watcher in out.watchers {
+        for watcher in out.watchers.drain(..) {
             if let Some(waker) = self.watchers.borrow_mut().remove(&watcher) {
                 waker.wake();
             }
         }
-        for heavy in out.heavy {
+        for heavy in out.heavy.drain(..) {
             spawn_local(Rc::clone(self).evaluate(heavy));
         }
-        if out.work {
+        if take(&mut out.work) {
             self.work.raise();
         }
-        if out.pump {
+        if take(&mut out.pump) {
             self.pump.raise();
         }
-        if out.resume {
+        if take(&mut out.resume) {
             self.resume.raise();
         }
-        if out.compact {
+        if take(&mut out.compact) {
             self.compact.raise();
         }
         if !out.lookups.is_empty() {
-            self.lookups.borrow_mut().extend(out.lookups);
+            self.lookups.borrow_mut().extend(out.lookups.drain(..));
             self.look_up.raise();
         }
     }
@@ -292,6 +298,16 @@ impl CoreState {
             peers.set_members(members);
             peers.note_removed(self.removed_members());
         }
+    }
+
+    /// See [`Replica::at_hand`].
+    pub(super) fn at_hand(
+        &self,
+        key: &[u8],
+        serializable: bool,
+    ) -> Option<(Option<Record>, Revision)> {
+        let _guard = AbortOnPanic;
+        self.replica.borrow().at_hand(key, serializable)
     }
 
     /// Asks the replica and waits for the answer.

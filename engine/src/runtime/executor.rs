@@ -235,6 +235,7 @@ where
                 // A task that panics unwinds through its executor: the other cores can't go on
                 // without this one.
                 let _guard = AbortOnPanic;
+                super::recycling::begin_on_this_thread();
                 body(number, seat).await
             })
             .map_err(|error| StartError::Executor { core: number, reason: error.to_string() })

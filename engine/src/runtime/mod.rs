@@ -15,6 +15,7 @@ mod mesh;
 pub mod net;
 mod pacing;
 pub mod peers;
+pub mod recycling;
 mod restore;
 pub mod signal;
 mod snapshots;

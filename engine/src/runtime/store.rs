@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
+use futures_util::FutureExt as _;
 
 use super::core::CoreState;
 use super::random;
@@ -13,9 +14,9 @@ use crate::cluster::{MemberChange, MemberInfo, MemberUpdate};
 use crate::durations::DurationCounts;
 use crate::error::StoreError;
 use crate::message::{Answer, Request};
-use crate::record::{LeaseId, Revision};
+use crate::record::{LeaseId, Record, Revision};
 use crate::request::{
-    HashKv, LeaseStatus, PrefixUsage, RangeRequest, RangeResponse, Transaction,
+    HashKv, KeyRange, LeaseStatus, PrefixUsage, RangeRequest, RangeResponse, Transaction,
     TransactionResponse, WatchRequest,
 };
 
@@ -103,6 +104,26 @@ impl Store {
         answer!(self.core().ask(Request::Range(request)).await, Answer::Range(response) => response)
     }
 
+    /// Reads one key: what lives there, and the store's revision. A `serializable` read does not ask
+    /// other members whether this one has everything.
+    ///
+    /// # Errors
+    /// Those of [`range`](Store::range).
+    pub async fn get(
+        &self,
+        key: &[u8],
+        serializable: bool,
+    ) -> Result<(Option<Record>, Revision), StoreError> {
+        if let Some(found) = self.core().at_hand(key, serializable) {
+            return Ok(found);
+        }
+        let range = KeyRange::Single(Bytes::copy_from_slice(key));
+        let request = RangeRequest { serializable, ..RangeRequest::new(range) };
+        // Boxed, so that what is at hand has no room for it.
+        let mut response = Box::pin(self.range(request)).await?;
+        Ok((response.records.pop(), response.revision))
+    }
+
     /// One number for everything that lived at `revision` (0: the newest committed one). Members
     /// that hold the same have the same one. Takes slices, so it holds no core for long.
     ///
@@ -128,12 +149,13 @@ impl Store {
     }
 
     /// Evaluates and commits a transaction; put and delete are transactions of one operation.
-    pub async fn transact(
+    /// No `async fn`, which would keep room for the transaction while its commit is waited for.
+    pub fn transact(
         &self,
         transaction: Transaction,
-    ) -> Result<TransactionResponse, StoreError> {
-        let request = Request::Transact(transaction);
-        answer!(self.core().ask(request).await, Answer::Transact(response) => response)
+    ) -> impl Future<Output = Result<TransactionResponse, StoreError>> {
+        let asking = self.core().ask(Request::Transact(transaction));
+        asking.map(|outcome| answer!(outcome, Answer::Transact(response) => response))
     }
 
     /// Forgets history up to and including `revision`; with `physical`, answers when the memory

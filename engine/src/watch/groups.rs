@@ -63,7 +63,7 @@ impl Groups {
     }
 
     /// Calls `found` with the groups whose range holds `key`.
-    pub(super) fn find(&self, key: &[u8], mut found: impl FnMut(u32)) {
+    pub(super) fn find(&mut self, key: &[u8], mut found: impl FnMut(u32)) {
         let is_it = |group| match &self.get(group).range {
             KeyRange::Single(single) => single == key,
             _ => false,

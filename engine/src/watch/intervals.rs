@@ -14,6 +14,37 @@ pub(super) struct Intervals {
     root: u32,
     /// Priorities are any numbers that have nothing to do with the starts.
     next_priority: u64,
+    /// Around the key that was looked for last: the next one is mostly of the same resource.
+    last: Option<Stretch>,
+}
+
+/// Keys that lie in the same intervals.
+#[derive(Debug)]
+struct Stretch {
+    start: Bytes,
+    end: Option<Bytes>,
+    values: Vec<u32>,
+}
+
+/// The search for a key. Any other key between the nearest bounds that it meets would take the same way.
+struct Search<'a> {
+    key: &'a [u8],
+    start: Option<&'a Bytes>,
+    end: Option<&'a Bytes>,
+    values: Vec<u32>,
+}
+
+impl<'a> Search<'a> {
+    /// Whether the key comes before a bound; `None` is behind all.
+    fn is_before(&mut self, bound: Option<&'a Bytes>) -> bool {
+        let Some(bound) = bound else { return true };
+        let is_before = self.key < &bound[..];
+        match is_before {
+            true => self.end = Some(self.end.map_or(bound, |end| end.min(bound))),
+            false => self.start = self.start.max(Some(bound)),
+        }
+        is_before
+    }
 }
 
 #[derive(Debug)]
@@ -31,7 +62,7 @@ struct Node {
 
 impl Default for Intervals {
     fn default() -> Self {
-        Intervals { nodes: Slab::default(), root: NONE, next_priority: 0 }
+        Intervals { nodes: Slab::default(), root: NONE, next_priority: 0, last: None }
     }
 }
 
@@ -50,32 +81,41 @@ impl Intervals {
         let reach = end.clone();
         let node = Node { start, end, reach, value, priority, left: NONE, right: NONE };
         let index = self.nodes.insert(node);
+        self.last = None;
         self.root = self.insert_below(self.root, index);
     }
 
     pub(super) fn remove(&mut self, range: &KeyRange, value: u32) {
+        self.last = None;
         self.root = self.remove_below(self.root, (range.start(), value));
     }
 
     /// Calls `found` with the values of the intervals that hold `key`.
-    pub(super) fn find(&self, key: &[u8], found: &mut impl FnMut(u32)) {
-        self.find_below(self.root, key, found);
+    pub(super) fn find(&mut self, key: &[u8], found: &mut impl FnMut(u32)) {
+        let holds = |last: &Stretch| &last.start[..] <= key && is_after(&last.end, key);
+        if !self.last.as_ref().is_some_and(holds) {
+            let mut search = Search { key, start: None, end: None, values: Vec::new() };
+            self.find_below(self.root, &mut search);
+            let (start, end) = (search.start.cloned().unwrap_or_default(), search.end.cloned());
+            self.last = Some(Stretch { start, end, values: search.values });
+        }
+        self.last.iter().flat_map(|last| &last.values).copied().for_each(found);
     }
 
-    fn find_below(&self, tree: u32, key: &[u8], found: &mut impl FnMut(u32)) {
+    fn find_below<'a>(&'a self, tree: u32, search: &mut Search<'a>) {
         if tree == NONE {
             return;
         }
         let node = self.nodes.get(tree);
-        if !is_after(&node.reach, key) {
+        if !search.is_before(node.reach.as_ref()) {
             return;
         }
-        self.find_below(node.left, key, found);
-        if &node.start[..] <= key {
-            if is_after(&node.end, key) {
-                found(node.value);
+        self.find_below(node.left, search);
+        if !search.is_before(Some(&node.start)) {
+            if search.is_before(node.end.as_ref()) {
+                search.values.push(node.value);
             }
-            self.find_below(node.right, key, found);
+            self.find_below(node.right, search);
         }
     }
 
@@ -179,4 +219,39 @@ fn is_after(end: &Option<Bytes>, key: &[u8]) -> bool {
 fn later(one: Option<Bytes>, other: &Option<Bytes>) -> Option<Bytes> {
     let (one, other) = (one?, other.as_ref()?);
     Some(if one < *other { other.clone() } else { one })
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn what_was_found_before_changes_no_answer(
+            steps in prop::collection::vec((0..8_u8, 0..20_u8, 1..8_u8), 0..200),
+        ) {
+            let (mut intervals, mut model) = (Intervals::default(), Vec::new());
+            for (number, (kind, key, width)) in (0..).zip(steps) {
+                let (start, end) = (Bytes::from(vec![key]), Bytes::from(vec![key + width]));
+                if kind == 0 {
+                    let range = match width {
+                        7 => KeyRange::From(start),
+                        _ => KeyRange::Interval { start, end },
+                    };
+                    intervals.insert(&range, number);
+                    model.push((range, number));
+                } else if kind == 1 && model.len() > 2 {
+                    let (range, number) = model.remove(usize::from(key) % model.len());
+                    intervals.remove(&range, number);
+                }
+                let mut found = Vec::new();
+                intervals.find(&[key], &mut |value| found.push(value));
+                found.sort_unstable();
+                let holding = model.iter().filter(|(range, _)| range.contains(&[key]));
+                prop_assert_eq!(found, holding.map(|(_, number)| *number).collect::<Vec<_>>());
+            }
+        }
+    }
 }

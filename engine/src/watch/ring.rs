@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 #[derive(Debug)]
 pub(super) struct Ring {
-    /// Batches that hold effects, each with its bytes, in revision order without a gap.
-    batches: VecDeque<(SharedBatch, usize)>,
+    /// Batches that hold effects, in revision order without a gap.
+    batches: VecDeque<SharedBatch>,
     bytes: usize,
     max_bytes: usize,
 }
@@ -26,12 +26,13 @@ impl Ring {
         if batch.revision_before == batch.revision_after {
             return gone;
         }
-        let bytes = bytes_of(&batch);
-        self.bytes += bytes;
-        self.batches.push_back((batch, bytes));
+        self.bytes += bytes_of(&batch);
+        self.batches.push_back(batch);
         while self.bytes > self.max_bytes && self.batches.len() > 1 {
-            let Some((batch, bytes)) = self.batches.pop_front() else { break };
-            self.bytes -= bytes;
+            let Some(batch) = self.batches.pop_front() else { break };
+            // Counted anew: its records are in no cache by now, and this fetches them side by side, where
+            // dropping them would wait for one after the other.
+            self.bytes -= bytes_of(&batch);
             gone.extend(deleted(&batch).cloned());
         }
         gone
@@ -41,23 +42,23 @@ impl Ring {
     pub(super) fn clear(&mut self) -> Vec<Arc<Deleted>> {
         self.bytes = 0;
         let batches = std::mem::take(&mut self.batches);
-        batches.iter().flat_map(|(batch, _)| deleted(batch).cloned()).collect()
+        batches.iter().flat_map(|batch| deleted(batch).cloned()).collect()
     }
 
     /// The revision before the oldest batch, if there is one.
     pub(super) fn begins_after(&self) -> Option<Revision> {
-        self.batches.front().map(|(batch, _)| batch.revision_before)
+        self.batches.front().map(|batch| batch.revision_before)
     }
 
     /// Whether every revision from this one on is here, up to the newest.
     pub(super) fn reaches_back_to(&self, revision: Revision) -> bool {
-        self.batches.front().is_some_and(|(batch, _)| batch.revision_before < revision)
+        self.batches.front().is_some_and(|batch| batch.revision_before < revision)
     }
 
     /// What happened from a revision on, in order.
     pub(super) fn revised_from(&self, revision: Revision) -> impl Iterator<Item = Revised<'_>> {
-        let first = self.batches.partition_point(|(batch, _)| batch.revision_after < revision);
-        self.batches.range(first..).flat_map(move |(batch, _)| revised_from(batch, revision))
+        let first = self.batches.partition_point(|batch| batch.revision_after < revision);
+        self.batches.range(first..).flat_map(move |batch| revised_from(batch, revision))
     }
 }
 

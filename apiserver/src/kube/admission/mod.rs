@@ -149,12 +149,11 @@ pub async fn check_update(
 /// Whether nobody would have a word to say of an update that changes nothing but what no rule looks at
 /// ([`Strategy::renewed`](super::resources::Strategy)). The plugins that are on by default look at who writes,
 /// or at other things than those that can be renewed.
-pub fn ignores_renewals(registry: &Registry, target: &Target, user: &User) -> bool {
-    let (enabled, extensions) = (registry.admission.enabled, &registry.extensions);
-    enabled.has_no_more_than_default()
-        && extensions.changes_nothing()
-        && extensions.refuses_nothing()
-        && node_of(user).is_none_or(|node| node == target.name)
+pub fn ignores_renewals(registry: &Registry, target: &Target, context: &WriteContext) -> bool {
+    let is_its_own = |node| node == target.name || is_core(target, "events");
+    registry.admission.enabled.has_no_more_than_default()
+        && node_of(&context.user).is_none_or(is_its_own)
+        && outside::ignores_update(registry, target, context)
 }
 
 /// Plugins that add to the binding of a pod to its node.

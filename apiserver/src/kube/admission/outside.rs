@@ -37,6 +37,13 @@ fn attributes<'a>(
     request
 }
 
+/// Whether the rules of all webhooks and policies are about other things than this update.
+pub(super) fn ignores_update(registry: &Registry, target: &Target, context: &WriteContext) -> bool {
+    let (extensions, WriteContext { user, warnings, .. }) = (&registry.extensions, context);
+    (extensions.changes_nothing() && extensions.refuses_nothing())
+        || extensions.ignore(&Attributes::new(registry, Operation::Update, target, user, warnings))
+}
+
 /// Lets webhooks and policies change an object; gives whether they did.
 pub(super) async fn change(
     registry: &Registry,

@@ -12,6 +12,9 @@ use crate::kube::status::{ApiError, quoted};
 /// kind. Whether it may, and what else makes up that user, is authorization's business. A wish that
 /// can't be read is refused: taken for none, it would run with all that its sender may do.
 pub fn impersonated(headers: &HeaderMap) -> Result<Option<User>, ApiError> {
+    if !headers.keys().any(|name| name.as_str().starts_with("impersonate-")) {
+        return Ok(None);
+    }
     let mut wish = Wish::default();
     for (name, value) in headers {
         let known = ["impersonate-user", "impersonate-group", "impersonate-uid"];

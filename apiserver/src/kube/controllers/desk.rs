@@ -39,6 +39,8 @@ const SLEEP_MAX_MS: u64 = 60_000;
 const LOOK_INTERVAL_MS: u64 = 5;
 /// What changes all the time and matters to no controller.
 const PASSED_OVER: [&str; 2] = ["/registry/events/", "/registry/leases/"];
+/// The part of it that need not even be seen: the Lease of a kube-controller-manager is elsewhere.
+const UNSEEN: [&str; 2] = ["/registry/events/", "/registry/leases/kube-node-lease/"];
 
 /// What is to be done about a task that was worked on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -111,6 +113,7 @@ impl Desk {
         let revision = storage.revision(ROOT.as_bytes());
         let changes = storage.watch(ROOT.as_bytes(), false, revision + 1).await;
         let mut changes = changes.map_err(storage_error)?;
+        changes.pass_over(&UNSEEN);
         elsewhere::look(self).await?;
         self.look_at_everything(revision).await?;
         let mut working = FuturesUnordered::new();

@@ -105,7 +105,8 @@ impl Level {
     fn arrive(&self, seats: Seats, hash: u64, detail: Detail, now_us: u64) -> Verdict {
         let mut queues = self.queues.borrow_mut();
         let wanted = queues.seats_in_use() + seats.most();
-        if wanted > self.even_part.get() || !queues.has_room(seats.most()) {
+        let is_much = wanted > self.even_part.get() && !self.spec.borrow().is_exempt();
+        if is_much || !queues.has_room(seats.most()) {
             let mut part = queues.part();
             part.seats += seats.most();
             part.flows = part.flows.max(1);

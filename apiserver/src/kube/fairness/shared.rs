@@ -17,6 +17,7 @@ use mainstay_fairness::division::{Part, part_of_core};
 use mainstay_fairness::estimate::Stored;
 use mainstay_fairness::fingerprint;
 use mainstay_fairness::levels::{Bounds, Lent, Member, lend};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::report::Reports;
 
@@ -230,34 +231,42 @@ impl Drop for Counted {
     }
 }
 
-fn place(watched: &Watched<'_>) -> usize {
+/// The counters of those who watch the whole resource, the namespace, and the name in it.
+fn places(watched: &Watched<'_>) -> [usize; 3] {
     let Watched { group, resource, namespace, name } = watched;
-    (fingerprint::of([group, resource, namespace, name]) % WATCH_COUNTERS as u64) as usize
+    let narrower = |number, part: &str| match part {
+        "" => number,
+        part => xxh3_64_with_seed(part.as_bytes(), number),
+    };
+    let all = fingerprint::of([group, resource]);
+    let in_namespace = narrower(all, namespace);
+    // Or a name in no namespace would be taken for a namespace.
+    let named = if name.is_empty() { in_namespace } else { narrower(!in_namespace, name) };
+    [all, in_namespace, named].map(|number| (number % WATCH_COUNTERS as u64) as usize)
 }
 
 impl Watchers {
     pub fn count(shared: &Arc<Shared>, watched: &Watched<'_>) -> Counted {
-        let place = place(watched);
+        let [.., place] = places(watched);
         shared.watchers.0[place].fetch_add(1, Ordering::Relaxed);
         Counted { shared: shared.clone(), place }
     }
 
     /// Those who see a change of one object.
     pub fn interested(&self, changed: &Watched<'_>) -> u32 {
-        let all = Watched { namespace: "", name: "", ..*changed };
-        let in_namespace = Watched { name: "", ..*changed };
-        let mut count = self.read(&all);
+        let [all, in_namespace, named] = places(changed);
+        let mut count = self.read(all);
         if !changed.namespace.is_empty() {
-            count += self.read(&in_namespace);
+            count += self.read(in_namespace);
         }
         if !changed.name.is_empty() {
-            count += self.read(changed);
+            count += self.read(named);
         }
         count
     }
 
-    fn read(&self, watched: &Watched<'_>) -> u32 {
-        self.0[place(watched)].load(Ordering::Relaxed).max(0) as u32
+    fn read(&self, place: usize) -> u32 {
+        self.0[place].load(Ordering::Relaxed).max(0) as u32
     }
 }
 

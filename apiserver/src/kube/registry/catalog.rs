@@ -2,11 +2,13 @@
 //! Built-in ones are there from the start, custom ones come and go with their definitions.
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use hashbrown::HashTable;
 use mainstay_json::Value;
+use xxhash_rust::xxh3::xxh3_64;
 
 use crate::kube::codec::{self, Decoded, Format, ObjectError};
 use crate::kube::crd::conversion::Conversion;
@@ -16,6 +18,7 @@ use crate::kube::object::{self, Object};
 use crate::kube::patch::depth::nests_at_most;
 use crate::kube::registry::into_object;
 use crate::kube::registry::metadata::MetadataRules;
+use crate::kube::registry::renewal::Pulse;
 use crate::kube::resources::{self, Strategy};
 use crate::kube::schema::{GroupVersionKind, Resource, Schema};
 use crate::kube::status::{ApiError, Named};
@@ -31,6 +34,8 @@ pub struct Entry {
     stored_api_version: String,
     /// How its stored bytes begin, when they are those that clients of this version get.
     pub splice: Option<Splice>,
+    /// How the time is found that its heartbeats renew, if it has any.
+    pub pulse: Option<Box<Pulse>>,
     /// What its definition says; none for built-in resources.
     pub custom: Option<CustomType>,
 }
@@ -43,7 +48,21 @@ impl Entry {
         let splice =
             (api_version == stored_api_version).then(|| Splice::new(&api_version, &resource.kind));
         let strategy = resources::strategy_of(&resource);
-        Entry { resource, strategy, api_version, stored_api_version, splice, custom: None }
+        Entry {
+            resource,
+            strategy,
+            api_version,
+            stored_api_version,
+            splice,
+            pulse: None,
+            custom: None,
+        }
+    }
+
+    fn of_builtin(schema: &Schema, resource: Arc<Resource>) -> Entry {
+        let entry = Entry::new(resource);
+        let pulse = Pulse::of(schema, entry.resource.type_id, entry.strategy.renewed);
+        Entry { pulse: pulse.map(Box::new), ..entry }
     }
 
     fn of_custom(row: Row) -> Entry {
@@ -240,26 +259,28 @@ struct Custom {
 
 /// Resources to be found without making a key of group, version and plural: few share a plural.
 #[derive(Default)]
-struct ByPlural(HashMap<String, Vec<Rc<Entry>>>);
+struct ByPlural(HashTable<Rc<Entry>>);
 
 impl ByPlural {
+    fn hash(entry: &Rc<Entry>) -> u64 {
+        xxh3_64(entry.resource.plural.as_bytes())
+    }
+
     fn add(&mut self, entry: &Rc<Entry>) {
-        self.0.entry(entry.resource.plural.clone()).or_default().push(entry.clone());
+        self.0.insert_unique(ByPlural::hash(entry), entry.clone(), ByPlural::hash);
     }
 
     fn remove(&mut self, entry: &Rc<Entry>) {
-        if let Some(same) = self.0.get_mut(&entry.resource.plural) {
-            same.retain(|one| !Rc::ptr_eq(one, entry));
-            if same.is_empty() {
-                self.0.remove(&entry.resource.plural);
-            }
+        if let Ok(found) = self.0.find_entry(ByPlural::hash(entry), |one| Rc::ptr_eq(one, entry)) {
+            found.remove();
         }
     }
 
     fn find(&self, group: &str, version: &str, plural: &str) -> Option<&Rc<Entry>> {
-        let is_it =
-            |one: &&Rc<Entry>| one.resource.group == group && one.resource.version == version;
-        self.0.get(plural)?.iter().find(is_it)
+        self.0.find(xxh3_64(plural.as_bytes()), |one| {
+            let row = &one.resource;
+            row.group == group && row.version == version && row.plural == plural
+        })
     }
 }
 
@@ -273,7 +294,7 @@ impl Catalog {
     pub fn new(schema: &'static Schema) -> Catalog {
         let served = schema.resources().iter().filter(|resource| resource.served);
         let ordered: Vec<Rc<Entry>> =
-            served.map(|resource| Rc::new(Entry::new(resource.clone()))).collect();
+            served.map(|resource| Rc::new(Entry::of_builtin(schema, resource.clone()))).collect();
         let mut entries = ByPlural::default();
         ordered.iter().for_each(|entry| entries.add(entry));
         let (custom, generation) = (RefCell::default(), Cell::new(0));

@@ -157,19 +157,21 @@ impl Random {
 
     /// A random UUID (version 4).
     pub fn uuid(&self) -> String {
+        str::from_utf8(&self.uuid_letters()).expect("digits are ASCII").to_owned()
+    }
+
+    /// The same as ASCII.
+    pub fn uuid_letters(&self) -> [u8; 36] {
+        const PLACES: [usize; 16] = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34];
         let mut bytes = self.sixteen();
         bytes[6] = (bytes[6] & 0x0f) | 0x40;
         bytes[8] = (bytes[8] & 0x3f) | 0x80;
         let mut text = [b'-'; 36];
-        let mut place = 0;
-        for (index, byte) in bytes.into_iter().enumerate() {
-            place += usize::from(matches!(index, 4 | 6 | 8 | 10));
-            for digit in [byte >> 4, byte & 0x0f] {
-                text[place] = b"0123456789abcdef"[usize::from(digit)];
-                place += 1;
-            }
+        let digit = |half: u8| b"0123456789abcdef"[usize::from(half)];
+        for (place, byte) in PLACES.into_iter().zip(bytes) {
+            (text[place], text[place + 1]) = (digit(byte >> 4), digit(byte & 0x0f));
         }
-        str::from_utf8(&text).expect("digits are ASCII").to_owned()
+        text
     }
 
     /// The random end of a generated name.

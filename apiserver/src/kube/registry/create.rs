@@ -42,6 +42,10 @@ impl Registry {
         admission::create(self, target, &mut object, context).await?;
         check_namespace(target, &mut object)?;
         dedup_owners_after_admission(&mut object, context);
+        // Only a name that is made up takes another try, and a copy for it.
+        if object::meta_text(&object, "generateName").is_empty() {
+            return self.create_named(target, object, context).await;
+        }
         let mut tries = GENERATE_NAME_TRIES;
         loop {
             let generated = metadata::generated_name(&object, &self.random);
@@ -54,9 +58,6 @@ impl Registry {
             match self.create_named(target, attempt, context).await {
                 Err(error) if error.status().reason != "AlreadyExists" => return Err(error),
                 Err(_) if retry && tries > 0 => {}
-                Err(error) if object::meta_text(&object, "generateName").is_empty() => {
-                    return Err(error);
-                }
                 Err(error) => return Err(error.without_a_free_name()),
                 result => return result,
             }

@@ -71,7 +71,8 @@ impl Registry {
 
     /// Keeps an object as it was just written, for who changes it next.
     pub fn remember(&self, entry: &Entry, stored: &Stored, object: Object) {
-        if entry.splice.is_some() {
+        // Events are many, and few are changed: they would take the place of pods.
+        if entry.splice.is_some() && !entry.strategy.expires {
             debug_assert_eq!(self.decode(entry, stored).as_ref().ok(), Some(&object));
             let written = Written { object, value: stored.value.clone() };
             self.kept.written.borrow_mut().put(stored, written, stored.value.len());

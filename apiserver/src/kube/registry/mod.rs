@@ -32,7 +32,7 @@ use mainstay_json::{Text, Value};
 use self::catalog::{Catalog, Entry};
 use self::context::Random;
 pub use self::kept::Kept;
-pub use self::renewal::Vouched;
+pub use self::renewal::{Renewal, Vouched};
 use super::admission::extension::Extensions;
 use super::authz::authorizers::Authorizers;
 use super::authz::rbac::Policy;

@@ -137,6 +137,21 @@ impl MediaRange<'_> {
 
 /// Picks the first representation of `accept` that can be given.
 pub fn negotiate(accept: &str, offer: Offer) -> Result<Representation, ApiError> {
+    // What client-go sends is not taken apart again and again.
+    match accept {
+        "application/json" | "application/json, */*" => Ok(Representation::default()),
+        "application/vnd.kubernetes.protobuf"
+        | "application/vnd.kubernetes.protobuf, */*"
+        | "application/vnd.kubernetes.protobuf,application/json"
+            if offer != Offer::Custom =>
+        {
+            Ok(Representation { encoding: Encoding::Protobuf, ..Representation::default() })
+        }
+        _ => negotiate_any(accept, offer),
+    }
+}
+
+fn negotiate_any(accept: &str, offer: Offer) -> Result<Representation, ApiError> {
     if accept.trim().is_empty() {
         return Ok(Representation::default());
     }

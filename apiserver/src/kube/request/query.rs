@@ -1,11 +1,13 @@
 //! The query of a request: parameters by name, in order, with repeats.
 
+use mainstay_json::Text;
+
 use super::path::percent_decode;
 use crate::kube::status::ApiError;
 
 /// Parsed parameters.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Query(Vec<(String, String)>);
+pub struct Query(Vec<(Text, Text)>);
 
 impl Query {
     pub fn parse(query: &str) -> Query {
@@ -52,8 +54,11 @@ impl Query {
     }
 }
 
-fn decode(text: &str) -> String {
-    percent_decode(&text.replace('+', " "))
+fn decode(text: &str) -> Text {
+    match text.bytes().any(|byte| matches!(byte, b'+' | b'%')) {
+        true => percent_decode(&text.replace('+', " ")).into(),
+        false => text.into(),
+    }
 }
 
 #[cfg(test)]

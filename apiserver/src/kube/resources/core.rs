@@ -56,7 +56,12 @@ pub(super) fn strategy(plural: &str) -> Strategy {
             returns_deleted: true,
             ..usual
         },
-        "events" => Strategy { create_on_update: true, expires: true, ..usual },
+        "events" => Strategy {
+            create_on_update: true,
+            expires: true,
+            repeated: &["count", "lastTimestamp"],
+            ..usual
+        },
         "endpoints" => Strategy { defaults: default_endpoints, create_on_update: true, ..usual },
         "limitranges" => Strategy {
             defaults: default_limit_range,

@@ -105,6 +105,8 @@ pub struct Strategy {
     /// a renewal, too. Only for a resource that has none of the others: what vouches for a status says
     /// nothing of the rest.
     pub renewed_conditions: &'static [&'static str],
+    /// Counts and times at the top of the object that no rule looks at: a patch of nothing else is a renewal.
+    pub repeated: &'static [&'static str],
     /// Objects vanish after a while, as events do.
     pub expires: bool,
 }
@@ -139,6 +141,7 @@ impl Default for Strategy {
             grace_seconds: |_, _| None,
             renewed: &[],
             renewed_conditions: &[],
+            repeated: &[],
             expires: false,
         }
     }
@@ -148,7 +151,7 @@ impl Strategy {
     /// Whether writes of the object, or of a part of it, may be renewals.
     pub fn has_renewals(&self, subresource: &str) -> bool {
         match subresource {
-            "" => !self.renewed.is_empty(),
+            "" => !self.renewed.is_empty() || !self.repeated.is_empty(),
             "status" => !self.renewed_conditions.is_empty(),
             _ => false,
         }
@@ -182,7 +185,7 @@ fn group_strategy(group: &str, plural: &str) -> Strategy {
         ("", _) => core::strategy(plural),
         ("apps", _) => apps::strategy(plural),
         ("batch", _) => batch::strategy(plural),
-        ("events.k8s.io", _) => core::strategy(plural),
+        ("events.k8s.io", _) => Strategy { repeated: &[], ..core::strategy(plural) },
         (crate::kube::crd::GROUP, _) => crate::kube::crd::definition::strategy(),
         ("storage.k8s.io", _) => storage::strategy(plural),
         _ => policies::strategy(group, plural),

@@ -31,14 +31,39 @@ pub struct Timestamp {
 impl Timestamp {
     /// Reads a timestamp; the message of an error is complete.
     pub fn parse(text: &str, precision: Precision) -> Result<Timestamp, String> {
+        if let Some(timestamp) = Timestamp::parse_written(text, precision) {
+            return Ok(timestamp);
+        }
         let mut parser = Parser { text, rest: text, precision };
         parser.timestamp()
     }
 
+    /// Reads a timestamp that is just as [`format`](Self::format) writes it, as nearly all are.
+    pub fn parse_written(text: &str, precision: Precision) -> Option<Timestamp> {
+        let (head, tail) = text.as_bytes().split_first_chunk::<19>()?;
+        let micros = match (precision, tail) {
+            (Precision::Seconds, b"Z") => 0,
+            (Precision::Micros, [b'.', digits @ .., b'Z']) if digits.len() == 6 => number(digits)?,
+            _ => return None,
+        };
+        if [head[4], head[7], head[10], head[13], head[16]] != *b"--T::" {
+            return None;
+        }
+        let two = |start: usize| number(&head[start..start + 2]).map(|number| number as u8);
+        let (year, month) = (number(&head[..4])? as i32, Month::try_from(two(5)?).ok()?);
+        let date = Date::from_calendar_date(year, month, two(8)?).ok()?;
+        let moment = date.with_hms(two(11)?, two(14)?, two(17)?).ok()?;
+        Some(Timestamp { seconds: moment.as_utc().unix_timestamp(), nanos: micros * 1_000 })
+    }
+
+    /// The nearest one whose year has four digits.
+    pub fn writable(self) -> Timestamp {
+        Timestamp { seconds: self.seconds.clamp(YEAR_0, YEAR_9999_END), ..self }
+    }
+
     /// The timestamp in UTC. A year that has no four digits is cut to the nearest that has.
     pub fn format(self, precision: Precision) -> String {
-        let seconds = self.seconds.clamp(YEAR_0, YEAR_9999_END);
-        let moment = OffsetDateTime::from_unix_timestamp(seconds);
+        let moment = OffsetDateTime::from_unix_timestamp(self.writable().seconds);
         let moment = moment.unwrap_or(OffsetDateTime::UNIX_EPOCH);
         let (date, time) = (moment.date(), moment.time());
         let mut text = *b"2006-01-02T15:04:05.000000Z";
@@ -62,6 +87,13 @@ impl Timestamp {
         text[length - 1] = b'Z';
         str::from_utf8(&text[..length]).expect("digits are ASCII").to_owned()
     }
+}
+
+/// The value of a few digits.
+fn number(digits: &[u8]) -> Option<u32> {
+    digits.iter().try_fold(0, |number, digit| {
+        digit.is_ascii_digit().then(|| number * 10 + u32::from(digit - b'0'))
+    })
 }
 
 const YEAR_0: i64 = -62_167_219_200;
@@ -249,6 +281,19 @@ mod tests {
         fn never_panics(text in "[0-9TZ:.+-]{0,35}|\\PC{0,20}") {
             for precision in [Precision::Seconds, Precision::Micros] {
                 let _ = Timestamp::parse(&text, precision).map(|time| time.format(precision));
+            }
+        }
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn what_is_read_quickly_is_read_alike(
+            text in "[0-9]{4}-[01][0-9]-[0-3][0-9][TT t][0-2][0-9]:[0-6][0-9]:[0-6][0-9x](\\.[0-9]{5,6})?Z",
+        ) {
+            for precision in [Precision::Seconds, Precision::Micros] {
+                let read = Parser { text: &text, rest: &text, precision }.timestamp().ok();
+                let written = read.filter(|read| read.format(precision) == text);
+                proptest::prop_assert_eq!(Timestamp::parse_written(&text, precision), written);
             }
         }
     }

@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 
 use bytes::Bytes;
+use futures_util::FutureExt as _;
 use mainstay_engine::request::{
     Compare, CompareTarget, Comparison, DeleteRange, Event, KeyRange, Operation, OperationResponse,
     Put, RangeRequest, Transaction, TransactionResponse, WatchRequest,
@@ -27,6 +28,15 @@ impl Embedded {
         Embedded { store, shared_lease: RefCell::default() }
     }
 
+    async fn read(
+        &self,
+        key: &[u8],
+        serializable: bool,
+    ) -> Result<(Option<Stored>, i64), StorageError> {
+        let (record, revision) = self.store.get(key, serializable).await.map_err(refusal)?;
+        Ok((record.as_ref().map(stored), revision))
+    }
+
     /// The lease that an object of so many seconds is attached to; a new one at most once a minute.
     async fn lease_for(&self, ttl_seconds: i64) -> Result<i64, StoreError> {
         let now_ms = timer::monotonic_ms();
@@ -39,10 +49,7 @@ impl Embedded {
     }
 
     async fn write_leased(&self, write: Write) -> Result<Written, StoreError> {
-        let ttl_seconds = wanted_ttl_seconds(&write);
-        if ttl_seconds == 0 {
-            return self.store.transact(transaction(write, 0)).await.map(written);
-        }
+        let ttl_seconds = write.ttl_seconds;
         let lease = self.lease_for(ttl_seconds).await?;
         match self.store.transact(transaction(write.clone(), lease)).await {
             // A client of the etcd door revoked it.
@@ -66,11 +73,14 @@ impl Storage for Embedded {
         &'a self,
         key: &'a [u8],
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
-        Box::pin(async move {
-            let request = RangeRequest::new(KeyRange::Single(Bytes::copy_from_slice(key)));
-            let response = self.store.range(request).await.map_err(refusal)?;
-            Ok((response.records.first().map(stored), response.revision))
-        })
+        Box::pin(self.read(key, false))
+    }
+
+    fn get_recent<'a>(
+        &'a self,
+        key: &'a [u8],
+    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
+        Box::pin(self.read(key, true))
     }
 
     fn range<'a>(
@@ -96,7 +106,11 @@ impl Storage for Embedded {
     }
 
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
-        Box::pin(async move { self.write_leased(write).await.map_err(refusal) })
+        if wanted_ttl_seconds(&write) != 0 {
+            return Box::pin(async move { self.write_leased(write).await.map_err(refusal) });
+        }
+        let writing = self.store.transact(transaction(write, 0));
+        Box::pin(writing.map(|outcome| outcome.map(written).map_err(refusal)))
     }
 
     fn watch<'a>(
@@ -119,7 +133,7 @@ impl Storage for Embedded {
                 no_delete: false,
             };
             let watcher = self.store.watch(request).await.map_err(refusal)?;
-            Ok(Box::new(EmbeddedChanges { watcher }) as Box<dyn ChangeStream>)
+            Ok(Box::new(EmbeddedChanges { watcher, passed_over: &[] }) as Box<dyn ChangeStream>)
         })
     }
 
@@ -172,20 +186,29 @@ fn written(response: TransactionResponse) -> Written {
 
 struct EmbeddedChanges {
     watcher: Watcher,
+    passed_over: &'static [&'static str],
 }
 
 impl ChangeStream for EmbeddedChanges {
     fn next(&mut self) -> LocalFuture<'_, Result<Changes, StorageError>> {
         Box::pin(async move {
             let batch = self.watcher.next(WATCH_BATCH_BYTES).await.map_err(refusal)?;
+            let matters = |event: &&Event| {
+                let key = event.record.key();
+                !self.passed_over.iter().any(|prefix| key.starts_with(prefix.as_bytes()))
+            };
             let changes: Result<Vec<Change>, StorageError> =
-                batch.events.iter().map(change).collect();
+                batch.events.iter().filter(matters).map(change).collect();
             Ok(Changes { revision: batch.revision, changes: changes? })
         })
     }
 
     fn synced_revision(&self) -> Option<i64> {
         self.watcher.synced_revision()
+    }
+
+    fn pass_over(&mut self, prefixes: &'static [&'static str]) {
+        self.passed_over = prefixes;
     }
 }
 

@@ -104,6 +104,9 @@ pub trait ChangeStream {
 
     /// The revision up to which everything was handed out, when nothing more waits.
     fn synced_revision(&self) -> Option<i64>;
+
+    /// Changes of keys with these prefixes are of no interest: they may be left out.
+    fn pass_over(&mut self, _prefixes: &'static [&'static str]) {}
 }
 
 /// Where objects are kept.
@@ -112,6 +115,15 @@ pub trait Storage {
         &'a self,
         key: &'a [u8],
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>>;
+
+    /// Like [`get`](Storage::get), but perhaps not the newest version: for who goes on with a [`Write`] that
+    /// expects it. A member of a cluster need not ask the others for that.
+    fn get_recent<'a>(
+        &'a self,
+        key: &'a [u8],
+    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
+        self.get(key)
+    }
 
     /// At most `limit` (0 for all) objects with keys from `start` on that begin with `prefix`, at
     /// `revision` (0 for the newest).

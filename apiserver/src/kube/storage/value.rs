@@ -2,8 +2,6 @@
 //! first, without the resourceVersion, which is the key's revision and put in when the object is
 //! read. Bytes in that order are sent to clients without being parsed.
 
-use std::fmt::Write as _;
-
 use bytes::{BufMut, Bytes, BytesMut};
 use mainstay_json::{Text, Value, write_text};
 
@@ -96,7 +94,8 @@ pub fn decode(key: &[u8], value: &[u8], revision: i64) -> Result<Object, ValueEr
 }
 
 pub fn set_revision(object: &mut Object, revision: i64) {
-    object::metadata_mut(object).insert("resourceVersion", revision.to_string().into());
+    object::metadata_mut(object)
+        .insert("resourceVersion", itoa::Buffer::new().format(revision).into());
 }
 
 /// How stored bytes of one resource begin, and so how they are sent without being parsed.
@@ -127,7 +126,9 @@ impl Splice {
         let rest = rest.strip_suffix(b"\n").unwrap_or(rest);
         out.reserve(value.len() + 49);
         out.put_slice(if typed { self.prefix.as_bytes() } else { b"{\"metadata\":{" });
-        write!(out, "\"resourceVersion\":\"{revision}\",").expect("memory takes what it is given");
+        out.put_slice(b"\"resourceVersion\":\"");
+        out.put_slice(itoa::Buffer::new().format(revision).as_bytes());
+        out.put_slice(b"\",");
         out.put_slice(rest);
         true
     }

@@ -20,6 +20,10 @@ pub(super) struct Written {
 
 impl Written {
     pub(super) fn push(&mut self, change: Change) {
+        // Most have one, and it stays in memory for watchers: no room for three more.
+        if self.changes.is_empty() {
+            self.changes.reserve_exact(1);
+        }
         self.changes.push(change);
     }
 

@@ -1,6 +1,6 @@
 //! One member: its cores, the messages between them, and a disk that is a list.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 
 use mainstay_raft::{

@@ -41,7 +41,12 @@ impl<T> Known<T> {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        !self.is_awaited.get() && self.all.borrow().is_empty()
+        self.has_none(|_| true)
+    }
+
+    /// Whether it is known that there is no such one.
+    pub(super) fn has_none(&self, is_such: impl FnMut(&T) -> bool) -> bool {
+        !self.is_awaited.get() && !self.all.borrow().iter().any(is_such)
     }
 
     /// What is configured. Nothing passes by it only because the server has just started.

@@ -42,7 +42,7 @@ impl Extensions {
     }
 
     /// Takes these objects, which are in the order of their names, for all there are of a resource.
-    fn set(&self, plural: &str, objects: &[Object]) {
+    pub(crate) fn set(&self, plural: &str, objects: &[Object]) {
         let hooks = || objects.iter().flat_map(Hook::read_all).collect();
         match plural {
             "mutatingadmissionpolicies" => self.mutating_policies.set_policies(objects),
@@ -63,6 +63,18 @@ impl Extensions {
     /// Whether nobody has configured anything that refuses objects.
     pub fn refuses_nothing(&self) -> bool {
         self.validating_policies.bound.is_empty() && self.validating_webhooks.is_empty()
+    }
+
+    /// Whether no rule names this request, whatever its objects are.
+    pub fn ignore(&self, request: &Attributes<'_>) -> bool {
+        let policies = [&self.mutating_policies.bound, &self.validating_policies.bound];
+        let hooks = [&self.mutating_webhooks, &self.validating_webhooks];
+        policies
+            .iter()
+            .all(|known| known.has_none(|bound| bound.policy.matching.entry(request).is_some()))
+            && hooks
+                .iter()
+                .all(|known| known.has_none(|hook| hook.matching.entry(request).is_some()))
     }
 
     /// Lets all who may change an object do so, once; gives whether it changed.

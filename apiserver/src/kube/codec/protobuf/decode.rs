@@ -229,7 +229,16 @@ fn scalar(kind: &FieldKind, wire: Wire<'_>) -> Result<Value, DecodeError> {
 
 /// Zero is no time at all. A second has as many nanoseconds as it likes, also less than none: Go's
 /// `time.Unix` carries them over, and so does this.
-pub(super) fn timestamp(message: &[u8], precision: Precision) -> Result<Value, DecodeError> {
+fn timestamp(message: &[u8], precision: Precision) -> Result<Value, DecodeError> {
+    let moment = moment(message, precision)?;
+    Ok(moment.map_or(Value::Null, |moment| Value::String(moment.format(precision).into())))
+}
+
+/// The time in a message; none for zero.
+pub(super) fn moment(
+    message: &[u8],
+    precision: Precision,
+) -> Result<Option<Timestamp>, DecodeError> {
     const SECOND: i32 = 1_000_000_000;
     let (mut seconds, mut nanos) = (0_i64, 0_i32);
     for field in fields("Timestamp", message) {
@@ -240,7 +249,7 @@ pub(super) fn timestamp(message: &[u8], precision: Precision) -> Result<Value, D
         }
     }
     if (seconds, nanos) == (0, 0) {
-        return Ok(Value::Null);
+        return Ok(None);
     }
     // What is less than can be told goes first, towards zero.
     nanos = match precision {
@@ -249,7 +258,7 @@ pub(super) fn timestamp(message: &[u8], precision: Precision) -> Result<Value, D
     };
     let seconds = seconds.saturating_add(i64::from(nanos.div_euclid(SECOND)));
     let nanos = nanos.rem_euclid(SECOND) as u32;
-    Ok(Value::String(Timestamp { seconds, nanos }.format(precision).into()))
+    Ok(Some(Timestamp { seconds, nanos }))
 }
 
 /// It must be one, and gets the form in which kube-apiserver keeps it.

@@ -182,10 +182,15 @@ pub(super) fn path(field: &Field) -> Vec<u32> {
 pub(super) fn time_message(text: &str, precision: Precision) -> Option<wire::Short> {
     let time = Timestamp::parse(text, precision).ok()?;
     let nanos = if precision == Precision::Micros { time.nanos } else { 0 };
+    Some(moment_message(Timestamp { nanos, ..time }))
+}
+
+/// The same of a time that is read already.
+pub(super) fn moment_message(time: Timestamp) -> wire::Short {
     let mut message = wire::Short::default();
     message.put_varint(special::SECONDS, time.seconds as u64);
-    message.put_varint(special::NANOS, u64::from(nanos));
-    Some(message)
+    message.put_varint(special::NANOS, u64::from(time.nanos));
+    message
 }
 
 /// No time at all is an empty message.

@@ -1,11 +1,12 @@
 //! What changes of an object from one heartbeat to the next, without reading the rest.
 
-use mainstay_json::Value;
+use std::ops::Range;
 
-use super::decode::timestamp;
+use super::decode::moment;
+use super::encode::moment_message;
 use super::wire::{around, fields};
 use super::{PREFIX, unknown};
-use crate::kube::schema::timestamp::Precision;
+use crate::kube::schema::timestamp::{Precision, Timestamp};
 
 /// Numbers of every object, of its `ObjectMeta`, and of that one's `managedFields`.
 const METADATA: u32 = 1;
@@ -20,6 +21,50 @@ pub struct Parts<'a> {
     pub renewed: String,
     /// Of the only entry of `managedFields`, if there is one.
     pub managed: Option<String>,
+    pub sent: Sent<'a>,
+}
+
+/// An object as it was sent, and where those parts lie in it.
+pub struct Sent<'a> {
+    body: &'a [u8],
+    revision: &'a [u8],
+    /// With what it says.
+    renewed: (&'a [u8], Timestamp),
+    managed: Option<&'a [u8]>,
+}
+
+/// The answer to a heartbeat but for its revision.
+pub struct Echo {
+    body: Vec<u8>,
+    revision: Range<usize>,
+}
+
+impl Sent<'_> {
+    /// The object with another time in `managedFields`, and the renewed one as it is written here. `None` when
+    /// one of them would not be as long as it is.
+    pub fn echo(&self, managed: Timestamp) -> Option<Echo> {
+        let place = |part: &[u8]| {
+            let start = part.as_ptr().addr() - self.body.as_ptr().addr();
+            start..start + part.len()
+        };
+        let mut body = self.body.to_vec();
+        for (part, time) in [self.renewed, (self.managed?, managed)] {
+            replace(&mut body[place(part)], moment_message(time.writable()).bytes())?;
+        }
+        Some(Echo { body, revision: place(self.revision) })
+    }
+}
+
+impl Echo {
+    /// `None` when the revision has got another digit.
+    pub fn at(mut self, revision: i64) -> Option<Vec<u8>> {
+        replace(&mut self.body[self.revision], itoa::Buffer::new().format(revision).as_bytes())?;
+        Some(self.body)
+    }
+}
+
+fn replace(old: &mut [u8], new: &[u8]) -> Option<()> {
+    (old.len() == new.len()).then(|| old.copy_from_slice(new))
 }
 
 /// Takes an object apart; `path` are the numbers of the time that is renewed. `rest` is given all else, always
@@ -45,19 +90,18 @@ pub fn parts<'a>(
     if fields("", after_revision).any(is_managed) {
         let (entry, after_entry) = part_of(after_revision, MANAGED_FIELDS)?;
         let (time, after) = part_of(entry, MANAGED_TIME)?;
-        managed = Some(time_text(time, Precision::Seconds)?);
+        managed = Some(time);
         after_time = [after_entry, after];
     }
     [after_object, after_holder, after_renewed].into_iter().chain(after_time).for_each(rest);
+    let time = moment(renewed, Precision::Micros).ok()??;
+    let sent = Sent { body, revision, renewed: (renewed, time), managed };
+    let managed = match managed {
+        Some(time) => Some(moment(time, Precision::Seconds).ok()??.format(Precision::Seconds)),
+        None => None,
+    };
     let revision = str::from_utf8(revision).ok()?;
-    Some(Parts { revision, renewed: time_text(renewed, Precision::Micros)?, managed })
-}
-
-fn time_text(message: &[u8], precision: Precision) -> Option<String> {
-    match timestamp(message, precision) {
-        Ok(Value::String(text)) => Some(text.into()),
-        _ => None,
-    }
+    Some(Parts { revision, renewed: time.format(Precision::Micros), managed, sent })
 }
 
 #[cfg(test)]

@@ -93,7 +93,7 @@ pub fn enclose(type_meta: &TypeMeta, message: &[u8]) -> Vec<u8> {
 
 /// All that stands before a message of so many bytes.
 fn put_before_message(out: &mut Vec<u8>, type_meta: &TypeMeta, length: usize) {
-    let mut meta = Vec::new();
+    let mut meta = Vec::with_capacity(type_meta.api_version.len() + type_meta.kind.len() + 4);
     wire::put_bytes(&mut meta, unknown::API_VERSION, type_meta.api_version.as_bytes());
     wire::put_bytes(&mut meta, unknown::KIND, type_meta.kind.as_bytes());
     out.extend_from_slice(PREFIX);
@@ -109,11 +109,10 @@ fn put_behind_message(out: &mut Vec<u8>) {
 /// One event of a watch: its type (`ADDED`) and the object as [`encode_object`] writes it. In a
 /// stream each event stands alone, without prefix and envelope, after its length in four bytes.
 pub fn encode_watch_event(event_type: &str, object: &[u8]) -> Vec<u8> {
-    let mut raw = Vec::with_capacity(object.len() + 8);
-    wire::put_bytes(&mut raw, special::ONLY, object);
-    let mut event = Vec::with_capacity(raw.len() + 24);
+    let mut event = Vec::with_capacity(object.len() + 32);
     wire::put_bytes(&mut event, watch_event::TYPE, event_type.as_bytes());
-    wire::put_bytes(&mut event, watch_event::OBJECT, &raw);
+    wire::put_head(&mut event, watch_event::OBJECT, wire::bytes_width(special::ONLY, object.len()));
+    wire::put_bytes(&mut event, special::ONLY, object);
     event
 }
 

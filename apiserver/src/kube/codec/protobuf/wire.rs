@@ -78,6 +78,7 @@ pub(super) struct Fields<'a> {
 impl<'a> Iterator for Fields<'a> {
     type Item = Result<(u32, Wire<'a>), DecodeError>;
 
+    #[inline]
     fn next(&mut self) -> Option<Self::Item> {
         if self.rest.is_empty() {
             return None;
@@ -116,6 +117,7 @@ impl<'a> Fields<'a> {
         Ok((number as u32, value))
     }
 
+    #[inline]
     fn take(&mut self, length: usize) -> Result<&'a [u8], DecodeError> {
         let (taken, rest) = self.rest.split_at_checked(length).ok_or_else(truncated)?;
         self.rest = rest;
@@ -128,7 +130,17 @@ impl<'a> Fields<'a> {
 }
 
 /// Takes a variable-length number from the front.
+#[inline]
 pub(super) fn take_varint(rest: &mut &[u8]) -> Result<u64, DecodeError> {
+    // Nearly all tags and lengths.
+    if let [byte @ ..0x80, after @ ..] = *rest {
+        *rest = after;
+        return Ok(u64::from(*byte));
+    }
+    take_long_varint(rest)
+}
+
+fn take_long_varint(rest: &mut &[u8]) -> Result<u64, DecodeError> {
     let mut value = 0u64;
     for shift in (0..64).step_by(7) {
         let (&byte, after) = rest.split_first().ok_or_else(truncated)?;

@@ -3,8 +3,7 @@
 
 use std::borrow::Cow;
 
-use bytes::Bytes;
-
+use super::Outcome;
 use super::difference::{Edit, write};
 use super::owner::{Step, Writer};
 use crate::kube::codec::json::{self, Parser};
@@ -63,14 +62,6 @@ impl<'n, 'a> Patch<'n, 'a> {
             _ => None,
         }
     }
-}
-
-/// What a patch makes of an object.
-pub(super) enum Outcome {
-    /// It says nothing new, and nothing is to be written.
-    Same,
-    /// The object with the times of the patch.
-    Renewed(Bytes),
 }
 
 impl Renewal<'_> {
@@ -138,11 +129,7 @@ impl<'a> Stored<'a> {
     fn read(object: &'a [u8]) -> Option<Stored<'a>> {
         let (mut managers, mut conditions) = (None, None);
         each_member(&mut Parser::new(object), |name, parser| match name {
-            "metadata" => each_member(parser, |name, parser| match name {
-                "managedFields" => list(parser).map(|list| managers = Some(list)),
-                "deletionTimestamp" => None,
-                _ => parser.skip().map(drop),
-            }),
+            "metadata" => read_managers(parser, &mut managers),
             "status" => each_member(parser, |name, parser| match name {
                 "conditions" => list(parser).map(|list| conditions = Some(list)),
                 _ => parser.skip().map(drop),
@@ -153,8 +140,20 @@ impl<'a> Stored<'a> {
     }
 }
 
+/// Reads metadata for its `managedFields`; `None` for an object that is being deleted, too.
+pub(super) fn read_managers<'a>(
+    parser: &mut Parser<'a>,
+    managers: &mut Option<Vec<Node<'a>>>,
+) -> Option<()> {
+    each_member(parser, |name, parser| match name {
+        "managedFields" => list(parser).map(|list| *managers = Some(list)),
+        "deletionTimestamp" => None,
+        _ => parser.skip().map(drop),
+    })
+}
+
 /// Reads an object; `read` is told the name of each member, and has to read or to pass over its value.
-fn each_member<'a>(
+pub(super) fn each_member<'a>(
     parser: &mut Parser<'a>,
     mut read: impl FnMut(&str, &mut Parser<'a>) -> Option<()>,
 ) -> Option<()> {
@@ -210,6 +209,6 @@ fn plain_text<'n>(node: &'n Node<'_>) -> Option<&'n str> {
 }
 
 /// Whether a time is written as it is stored: in UTC, and in whole seconds.
-fn is_written_time(text: &str) -> bool {
-    text.len() == "2006-01-02T15:04:05Z".len() && Timestamp::parse(text, Precision::Seconds).is_ok()
+pub(super) fn is_written_time(text: &str) -> bool {
+    Timestamp::parse_written(text, Precision::Seconds).is_some()
 }

@@ -25,7 +25,7 @@ pub(super) struct Difference<'a> {
     pub writer: Writer<'a>,
 }
 
-/// Text of the stored object that becomes another one; both are JSON strings with their quotes.
+/// Text of the stored object that becomes another one; both are JSON values, strings with their quotes.
 pub(super) struct Edit {
     place: Range<usize>,
     text: String,
@@ -123,6 +123,12 @@ impl Difference<'_> {
 }
 
 impl Edit {
+    /// `old` is a part of `stored`.
+    pub(super) fn of_value(stored: &[u8], old: &[u8], text: String) -> Edit {
+        let start = old.as_ptr().addr() - stored.as_ptr().addr();
+        Edit { place: start..start + old.len(), text }
+    }
+
     /// `None` when the old text is not written as it reads: nothing says where it lies then.
     #[allow(clippy::ptr_arg)] // whether it is borrowed is the question
     pub(super) fn new(stored: &[u8], old: &Cow<'_, str>, new: &str) -> Option<Edit> {

@@ -4,7 +4,6 @@
 
 use std::borrow::Cow;
 use std::ptr;
-use std::sync::LazyLock;
 
 use bytes::Bytes;
 use memchr::memmem::Finder;
@@ -12,15 +11,38 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::difference::text;
 use crate::kube::codec::node::Node;
-use crate::kube::codec::protobuf::heartbeat::{self, Parts};
+use crate::kube::codec::protobuf::heartbeat::{self, Echo, Parts, Sent};
+use crate::kube::registry::context::Now;
 use crate::kube::request::options::parse_version;
 use crate::kube::schema::timestamp::{Precision, Timestamp};
+use crate::kube::schema::{FieldKind, Schema, TypeId};
 
 const TIME_BYTES: usize = "2006-01-02T15:04:05Z".len();
 const MICRO_TIME_BYTES: usize = "2006-01-02T15:04:05.000000Z".len();
 
-static REVISION: LazyLock<Finder<'_>> = LazyLock::new(|| Finder::new("resourceVersion"));
-static MANAGED_TIME: LazyLock<Finder<'_>> = LazyLock::new(|| Finder::new("time"));
+/// How the parts that change are found in the heartbeats of a resource.
+pub struct Pulse {
+    /// In JSON: the names of the revision, of the time that is renewed, and of the one in `managedFields`.
+    names: [Finder<'static>; 3],
+    /// In protobuf: the numbers of the time that is renewed.
+    numbers: [u32; 2],
+}
+
+impl Pulse {
+    /// `None` unless one member of a structure is all that is `renewed`.
+    pub(in crate::kube::registry) fn of(
+        schema: &Schema,
+        type_id: TypeId,
+        renewed: &[[&str; 2]],
+    ) -> Option<Pulse> {
+        let [[field, member]] = renewed else { return None };
+        let holder = schema.type_def(type_id).field(field)?;
+        let FieldKind::Struct(id) = holder.kind else { return None };
+        let numbers = [holder.protobuf, schema.type_def(id).field(member)?.protobuf];
+        let finder = |name| Finder::new(&format!("\"{name}\":")).into_owned();
+        Some(Pulse { names: ["resourceVersion", member, "time"].map(finder), numbers })
+    }
+}
 
 /// Where the times lie in a stored object that change with every heartbeat: their first digits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,17 +60,17 @@ pub(super) struct Heartbeat<'a> {
     revision_text: &'a str,
     renewed: Cow<'a, str>,
     managed: Option<Cow<'a, str>>,
-    /// The parts were found by their numbers, not by what their names look like.
-    is_exact: bool,
+    /// Of protobuf, whose parts were found by their numbers and not by what their names look like.
+    message: Option<Sent<'a>>,
 }
 
 impl<'a> Heartbeat<'a> {
-    /// Looks for the parts of a JSON object that change, `renewed` being the name of the member that is
-    /// renewed. Whether they are what they look like is for [`is_read_right`](Self::is_read_right) to say.
-    pub(super) fn in_json(body: &'a [u8], renewed: &str, writer: u64) -> Option<Heartbeat<'a>> {
-        let revision_text = member(body, &REVISION)?;
-        let renewed = member(body, &Finder::new(renewed))?;
-        let managed = member(body, &MANAGED_TIME);
+    /// Looks for the parts of a JSON object that change. Whether they are what they look like is for
+    /// [`is_read_right`](Self::is_read_right) to say.
+    pub(super) fn in_json(body: &'a [u8], pulse: &Pulse, writer: u64) -> Option<Heartbeat<'a>> {
+        let [revision_text, renewed, managed] =
+            pulse.names.each_ref().map(|name| member(body, name));
+        let (revision_text, renewed) = (revision_text?, renewed?);
         let mut parts = [Some(revision_text), Some(renewed), managed];
         parts.sort_unstable_by_key(|part| part.map(str::as_ptr));
         let (mut form, mut read) = (writer, 0);
@@ -63,33 +85,29 @@ impl<'a> Heartbeat<'a> {
             revision_text,
             renewed: Cow::Borrowed(renewed),
             managed: managed.map(Cow::Borrowed),
-            is_exact: false,
+            message: None,
         })
     }
 
-    /// The same for protobuf, `path` being the numbers of the field that is renewed.
-    pub(super) fn in_protobuf(
-        body: &'a [u8],
-        path: [u32; 2],
-        writer: u64,
-    ) -> Option<Heartbeat<'a>> {
+    /// The same for protobuf.
+    pub(super) fn in_protobuf(body: &'a [u8], pulse: &Pulse, writer: u64) -> Option<Heartbeat<'a>> {
         let mut form = writer;
-        let Parts { revision, renewed, managed } =
-            heartbeat::parts(body, path, |rest| form = xxh3_64_with_seed(rest, form))?;
+        let Parts { revision, renewed, managed, sent } =
+            heartbeat::parts(body, pulse.numbers, |rest| form = xxh3_64_with_seed(rest, form))?;
         Some(Heartbeat {
             form,
             revision: parse_version(revision)?,
             revision_text: revision,
             renewed: Cow::Owned(renewed),
             managed: managed.map(Cow::Owned),
-            is_exact: true,
+            message: Some(sent),
         })
     }
 
     /// Whether the parts are those of the object that the body holds.
     pub(super) fn is_read_right(&self, object: &Node<'_>, [field, member]: [&str; 2]) -> bool {
         // Another text may read the same: it must be this one, where it lies.
-        let is_it = |part: &str, found: &str| match self.is_exact {
+        let is_it = |part: &str, found: &str| match self.message.is_some() {
             true => part == found,
             false => ptr::eq(part, found),
         };
@@ -111,12 +129,10 @@ impl<'a> Heartbeat<'a> {
         let renewed = text_at(stored, places.renewed, MICRO_TIME_BYTES)?;
         let managed = text_at(stored, places.managed, TIME_BYTES)?;
         let sent = self.renewed.as_bytes();
-        // A time of this length is written as it would be stored.
-        let follows = sent.len() == MICRO_TIME_BYTES
-            && sent != renewed
+        let follows = sent != renewed
             && now.len() == TIME_BYTES
             && self.managed.as_ref().is_none_or(|sent| sent.as_bytes() == managed)
-            && Timestamp::parse(&self.renewed, Precision::Micros).is_ok();
+            && Timestamp::parse_written(&self.renewed, Precision::Micros).is_some();
         if !follows {
             return None;
         }
@@ -125,6 +141,11 @@ impl<'a> Heartbeat<'a> {
         value[renewed..renewed + MICRO_TIME_BYTES].copy_from_slice(sent);
         value[managed..managed + TIME_BYTES].copy_from_slice(now.as_bytes());
         Some(Bytes::from(value))
+    }
+
+    /// What was sent in protobuf, as it is when it was stored at this time.
+    pub(super) fn echo(&self, now: Now) -> Option<Echo> {
+        self.message.as_ref()?.echo(Timestamp { seconds: now.unix_seconds(), nanos: 0 })
     }
 }
 
@@ -137,13 +158,7 @@ fn text_at(stored: &[u8], place: u16, length: usize) -> Option<&[u8]> {
 
 /// The text behind the first name that looks like this one; one that is written as it reads.
 fn member<'a>(body: &'a [u8], name: &Finder<'_>) -> Option<&'a str> {
-    let length = name.needle().len();
-    let is_name = |place: &usize| {
-        place.checked_sub(1).is_some_and(|before| body[before] == b'"')
-            && body[place + length..].starts_with(b"\":")
-    };
-    let place = name.find_iter(body).find(is_name)?;
-    let behind = &body[place + length + 2..];
+    let behind = &body[name.find(body)? + name.needle().len()..];
     let text = behind.strip_prefix(b" ").unwrap_or(behind).strip_prefix(b"\"")?;
     let length = memchr::memchr2(b'"', b'\\', text)?;
     (text[length] == b'"').then(|| str::from_utf8(&text[..length]).ok())?

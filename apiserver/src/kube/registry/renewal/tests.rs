@@ -5,6 +5,7 @@ use proptest::prelude::*;
 
 use super::super::tests::{World, done};
 use crate::kube::codec::{Format, json_text, protobuf};
+use crate::kube::encoding;
 use crate::kube::registry::{Target, into_object};
 use crate::kube::schema::FieldKind;
 use crate::kube::storage::{Stored, value};
@@ -118,6 +119,10 @@ struct Renewing {
     renewed: usize,
     /// Those of them whose form was known.
     known: usize,
+    /// Those of these whose answer was made of what they sent.
+    echoed: usize,
+    /// What follows each body in protobuf.
+    behind: &'static [u8],
 }
 
 impl Renewing {
@@ -125,7 +130,7 @@ impl Renewing {
         let world = World::new();
         world.create(group, plural, serde_json::from_str(first).unwrap()).unwrap();
         let target = world.target(group, plural, "x");
-        Renewing { world, target, format, renewed: 0, known: 0 }
+        Renewing { world, target, format, renewed: 0, known: 0, echoed: 0, behind: &[] }
     }
 
     fn stored(&self) -> Stored {
@@ -142,6 +147,7 @@ impl Renewing {
             let Ok(decoded) = target.entry.decode_body(Format::Json, &body) else { return };
             let type_id = target.entry.resource.type_id;
             body = protobuf::encode_object(target.entry.schema(), type_id, &decoded.value);
+            body.extend_from_slice(self.behind);
         }
         let mut context = world.context();
         context.field_manager = manager.to_owned();
@@ -160,12 +166,22 @@ impl Renewing {
                 .map_err(|error| error.status().message.clone())
         };
         let expected = ordinary(true);
-        let heartbeat = registry.heartbeat(target, format, &body, &context);
-        let is_known = heartbeat.is_some_and(|heartbeat| {
-            let (revision, form) = (heartbeat.revision, heartbeat.form);
-            registry.vouched.places(target.key().as_bytes(), revision, form).is_some()
+        let known = done(registry.recognize(target, format, &body, &context)).unwrap();
+        let is_known = known.is_some();
+        let beat = known.map(|(renewal, echo)| {
+            let store = || done(registry.store_renewal(&target.entry, &renewal)).unwrap();
+            let stored = store().unwrap();
+            assert_eq!(store(), None, "of two that were made of one version the second is lost");
+            if let Some(echo) = echo.and_then(|echo| echo.at(stored.revision)) {
+                self.echoed += 1;
+                let written =
+                    encoding::stored_as_protobuf(&target.entry, &stored.value, stored.revision);
+                assert_eq!(Some(echo), written);
+            }
+            stored
         });
-        match done(registry.renew(target, format, &body, &context)).unwrap() {
+        let by_reading = || done(registry.renew(target, format, &body, &context)).unwrap();
+        match beat.or_else(by_reading) {
             Some(renewed) => {
                 self.renewed += 1;
                 self.known += usize::from(is_known);
@@ -229,6 +245,51 @@ fn heartbeats_of_a_known_form_are_not_read() {
         let holder = Change::Text("holderIdentity", "m".to_owned());
         node.send("test", 20, &[time(20), holder]);
         assert_eq!((node.renewed, node.known), (19, 17), "{format:?}");
+    }
+}
+
+#[test]
+fn only_what_is_written_as_here_is_sent_back() {
+    // Not the first two, nor the one whose revision has a digit more; none with a field that nobody knows.
+    for (behind, echoed) in [(&[][..], 17), (&[15 << 3, 1][..], 0)] {
+        let node = Renewing::new("coordination.k8s.io", "leases", LEASE, Format::Protobuf);
+        let mut node = Renewing { behind, ..node };
+        for seconds in 0..20_u64 {
+            let time = format!("2023-11-14T22:14:{seconds:02}.{:06}Z", seconds.pow(4));
+            node.send("test", seconds, &[Change::Text("renewTime", time)]);
+        }
+        assert_eq!((node.known, node.echoed), (18, echoed));
+    }
+}
+
+#[test]
+fn webhooks_and_policies_see_what_their_rules_name() {
+    let kinds = ["mutating", "validating"];
+    for (kind, is_policy) in kinds.into_iter().flat_map(|kind| [(kind, false), (kind, true)]) {
+        for (resource, operation, is_ignored) in [
+            ("pods", "*", true),
+            ("leases", "CREATE", true),
+            ("leases", "UPDATE", false),
+            ("*", "*", false),
+        ] {
+            let node = Renewing::new("coordination.k8s.io", "leases", LEASE, Format::Json);
+            let registry = &node.world.0;
+            let set = |plural: &str, object| {
+                registry.extensions.set(&format!("{kind}{plural}"), &[into_object(object)])
+            };
+            let rules = json!([{"apiGroups": ["*"], "apiVersions": ["*"], "resources": [resource], "operations": [operation]}]);
+            if is_policy {
+                let spec = json!({"matchConstraints": {"resourceRules": rules}});
+                set("admissionpolicies", json!({"metadata": {"name": "p"}, "spec": spec}));
+                set("admissionpolicybindings", json!({"spec": {"policyName": "p"}}));
+            } else {
+                set("webhookconfigurations", json!({"webhooks": [{"rules": rules}]}));
+            }
+            let may_renew = || registry.may_renew(&node.target, &node.world.context());
+            assert_eq!(may_renew(), is_ignored, "{kind} {is_policy} {resource} {operation}");
+            registry.extensions.expect();
+            assert!(!may_renew(), "before they are read nothing passes by them");
+        }
     }
 }
 

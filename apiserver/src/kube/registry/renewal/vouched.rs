@@ -16,7 +16,8 @@ const BUCKETS: usize = VOUCHED_OBJECTS / WAYS;
 const _: () = assert!(BUCKETS.is_power_of_two());
 
 /// The mark of a version in the upper half, the places of times in the lower; then the number of a form, zero
-/// for none. Plain numbers, so that the memory of a new table is only taken where something is written.
+/// for none, with `is_own` for its last bit. Plain numbers, so that the memory of a new table is
+/// only taken where something is written.
 type Version = [u64; 2];
 
 /// How the last heartbeat was sent.
@@ -24,6 +25,8 @@ type Version = [u64; 2];
 pub(super) struct Form {
     pub number: u64,
     pub places: Places,
+    /// It is the very form in which this server writes the object in protobuf.
+    pub is_own: bool,
 }
 
 /// A bounded set that forgets; who is forgotten takes the ordinary road once more. It holds 32 bits for
@@ -71,10 +74,12 @@ impl Vouched {
         self.version(key, revision).is_some()
     }
 
-    /// Where the times of this version lie, if it was sent in this form.
-    pub(super) fn places(&self, key: &[u8], revision: i64, form: u64) -> Option<Places> {
-        let [places, _] = self.version(key, revision).filter(|version| version[1] == form)?;
-        (form != 0).then_some(Places { renewed: (places >> 16) as u16, managed: places as u16 })
+    /// The form in which this version was sent, if it has this number.
+    pub(super) fn form(&self, key: &[u8], revision: i64, number: u64) -> Option<Form> {
+        let [places, known] = self.version(key, revision)?;
+        let places = Places { renewed: (places >> 16) as u16, managed: places as u16 };
+        let is_it = known != 0 && known >> 1 == number >> 1;
+        is_it.then_some(Form { number, places, is_own: known & 1 == 1 })
     }
 
     /// Vouches for a version in the place of the one before it.
@@ -87,8 +92,11 @@ impl Vouched {
         }
         let ways = &mut versions[key as usize % BUCKETS];
         let free = ways.iter().position(|way| is_marked(way, old_mark) || way[0] == 0);
-        let (places, number) = form.map_or((0, 0), |Form { number, places }| {
-            (u64::from(places.renewed) << 16 | u64::from(places.managed), number)
+        let (places, number) = form.map_or((0, 0), |Form { number, places, is_own }| {
+            (
+                u64::from(places.renewed) << 16 | u64::from(places.managed),
+                number & !1 | u64::from(is_own),
+            )
         });
         ways[free.unwrap_or(revision as usize % WAYS)] = [u64::from(mark) << 32 | places, number];
     }
@@ -118,15 +126,15 @@ mod tests {
     #[test]
     fn a_form_is_known_as_long_as_it_is_used() {
         let vouched = Vouched::default();
-        let form = Form { number: 7, places: Places { renewed: 600, managed: 300 } };
+        let form = Form { number: 7, places: Places { renewed: 600, managed: 300 }, is_own: false };
         vouched.replace(b"a", 1, 2, Some(form));
-        assert_eq!(vouched.places(b"a", 2, 7), Some(form.places));
-        assert_eq!(vouched.places(b"a", 2, 8), None);
-        assert_eq!(vouched.places(b"a", 1, 7), None);
+        assert_eq!(vouched.form(b"a", 2, 7), Some(form));
+        assert_eq!(vouched.form(b"a", 2, 8), None);
+        assert_eq!(vouched.form(b"a", 1, 7), None);
         vouched.vouch(b"a", 2, 3);
         assert!(vouched.has(b"a", 3));
-        assert_eq!(vouched.places(b"a", 3, 7), None);
-        assert_eq!(vouched.places(b"a", 3, 0), None, "no form is none");
+        assert_eq!(vouched.form(b"a", 3, 7), None);
+        assert_eq!(vouched.form(b"a", 3, 0), None, "no form is none");
     }
 
     #[test]

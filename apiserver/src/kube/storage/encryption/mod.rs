@@ -89,6 +89,16 @@ struct Vault {
 }
 
 impl Encrypted {
+    async fn opened(
+        &self,
+        (mut stored, revision): (Option<Stored>, i64),
+    ) -> Result<(Option<Stored>, i64), StorageError> {
+        if let Some(stored) = &mut stored {
+            self.vault.open_stored(stored).await?;
+        }
+        Ok((stored, revision))
+    }
+
     pub fn new(inner: Rc<dyn Storage>, encryption: Arc<Encryption>, schema: &Schema) -> Encrypted {
         let vault = Vault { encryption, folders: Folders::new(schema), random: Random::default() };
         Encrypted { inner, vault: Rc::new(vault) }
@@ -157,13 +167,14 @@ impl Storage for Encrypted {
         &'a self,
         key: &'a [u8],
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
-        Box::pin(async move {
-            let (mut stored, revision) = self.inner.get(key).await?;
-            if let Some(stored) = &mut stored {
-                self.vault.open_stored(stored).await?;
-            }
-            Ok((stored, revision))
-        })
+        Box::pin(async move { self.opened(self.inner.get(key).await?).await })
+    }
+
+    fn get_recent<'a>(
+        &'a self,
+        key: &'a [u8],
+    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
+        Box::pin(async move { self.opened(self.inner.get_recent(key).await?).await })
     }
 
     fn range<'a>(
@@ -249,6 +260,10 @@ impl ChangeStream for OpenedChanges {
 
     fn synced_revision(&self) -> Option<i64> {
         self.inner.synced_revision().filter(|_| self.batch.is_none())
+    }
+
+    fn pass_over(&mut self, prefixes: &'static [&'static str]) {
+        self.inner.pass_over(prefixes);
     }
 }
 

@@ -6,6 +6,7 @@ use http::{HeaderMap, StatusCode, response};
 
 use super::{Closed, Connection, ErrorCode, StreamKey};
 use crate::net::http2::frame::{self, FRAME_BYTES, Head, flag, kind};
+use crate::net::http2::hpack::Encoder;
 use crate::net::http2::stream::{Ending, Room, Waiting};
 use crate::net::limits;
 
@@ -32,7 +33,7 @@ impl Connection {
         if let Some(length) = extra.content_length
             && !head.headers.contains_key(CONTENT_LENGTH)
         {
-            self.encoder.field(&CONTENT_LENGTH, &HeaderValue::from(length), &mut self.scratch);
+            Encoder::content_length(length, &mut self.scratch);
         }
         if let Some(date) = extra.date
             && !head.headers.contains_key(DATE)

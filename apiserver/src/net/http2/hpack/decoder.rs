@@ -91,11 +91,12 @@ impl Decoder {
             }
             let keep = first & 0x40 != 0;
             let entry = self.literal(&mut block, if keep { 6 } else { 4 })?;
-            let (field, size) = (entry.field.clone(), entry.size);
             if keep {
+                take(entry.field.clone(), entry.size);
                 self.insert(entry);
+            } else {
+                take(entry.field, entry.size);
             }
-            take(field, size);
         }
         Ok(())
     }

@@ -80,11 +80,17 @@ impl Encoder {
         self.fields(fields, output);
     }
 
+    /// The length of an answer's body.
+    pub(crate) fn content_length(bytes: u64, output: &mut BytesMut) {
+        integer::encode(output, static_table::CONTENT_LENGTH, 4, 0);
+        string(itoa::Buffer::new().format(bytes).as_bytes(), output);
+    }
+
     pub(crate) fn field(&mut self, name: &HeaderName, value: &HeaderValue, output: &mut BytesMut) {
         let keep = is_repeated(name) && value.len() <= VALUE_BYTES;
         if keep
             && let Some(at) =
-                self.entries.iter().position(|entry| (&entry.0, &entry.1) == (name, value))
+                self.entries.iter().position(|entry| entry.1 == value && entry.0 == name)
         {
             integer::encode(output, static_table::LENGTH + 1 + at, 7, 0x80);
             return;

@@ -100,12 +100,14 @@ pub(super) fn status(status: u16) -> Option<usize> {
 
 /// The index of `:status`.
 pub(super) const STATUS: usize = 8;
+/// The index of `content-length`.
+pub(super) const CONTENT_LENGTH: usize = 28;
 
 /// The index of a name that answers have.
 pub(super) fn name(name: &str) -> Option<usize> {
     Some(match name {
         "content-type" => 31,
-        "content-length" => 28,
+        "content-length" => CONTENT_LENGTH,
         "date" => 33,
         "cache-control" => 24,
         "allow" => 22,

@@ -1,0 +1,81 @@
+//! Heartbeats take a short road. On a real server it has the rules of the long one: one of two writers wins, and
+//! who has lost a right has lost it on the connection that is open, too.
+
+use std::time::{Duration, Instant};
+
+use mainstay_tests::api::{Connection, Door};
+use mainstay_tests::process::{Directory, Mainstay};
+use serde_json::{Value, json};
+
+const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
+const LEASE: &str = "/apis/coordination.k8s.io/v1/namespaces/default/leases/l";
+const PATIENCE: Duration = Duration::from_secs(30);
+
+fn renewed(lease: &Value, micros: usize) -> Value {
+    let mut lease = lease.clone();
+    lease["spec"]["renewTime"] = format!("2026-01-01T00:00:00.{micros:06}Z").into();
+    lease
+}
+
+fn create(connection: &mut Connection) -> Value {
+    connection.create(LEASES, &renewed(&json!({"metadata": {"name": "l"}}), 0))
+}
+
+#[test]
+fn of_heartbeats_for_one_version_one_is_stored() {
+    let processors = std::thread::available_parallelism().unwrap().get();
+    for cores in 1..=processors.min(2) {
+        let (directory, cores) = (Directory::new(), format!("--cores={cores}"));
+        let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1", &cores]);
+        let door = Door::of(&server, directory.path());
+        let mut connections = [(); 4].map(|()| door.connect());
+        let mut lease = create(&mut connections[0]);
+        for round in 1..50 {
+            let mut answers: Vec<_> = std::thread::scope(|scope| {
+                let racing = connections.iter_mut().enumerate().map(|(number, connection)| {
+                    let sent = renewed(&lease, 10 * round + number);
+                    scope.spawn(move || (connection.put(LEASE, &sent), sent))
+                });
+                racing.collect::<Vec<_>>().into_iter().map(|one| one.join().unwrap()).collect()
+            });
+            answers.sort_by_key(|(answer, _)| answer.status);
+            // What the long road says to who is late.
+            let late = connections[0].put(LEASE, &renewed(&lease, 999));
+            for (lost, _) in &answers[1..] {
+                assert_eq!((lost.status, lost.json()), (409, late.json()));
+            }
+            lease = connections[0].get(LEASE).json();
+            let (won, sent) = &answers[0];
+            assert_eq!((&won.json(), &sent["spec"]), (&lease, &lease["spec"]));
+        }
+    }
+}
+
+#[test]
+fn a_right_that_is_taken_away_is_gone_from_open_connections() {
+    const BINDINGS: &str = "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings";
+    let directory = Directory::new();
+    let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
+    let door = Door::of(&server, directory.path());
+    let (mut admin, mut holder) = (door.connect(), door.connect_as("holder", &[]));
+    let (mut lease, mut micros) = (create(&mut admin), 0..);
+    let mut renew_until = |status: u16| {
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            let answer = holder.put(LEASE, &renewed(&lease, micros.next().unwrap()));
+            if answer.status == 200 {
+                lease = answer.json();
+            }
+            if answer.status == status {
+                return;
+            }
+            assert!(Instant::now() < deadline, "not {status}: {}", answer.text());
+        }
+    };
+    let binding = json!({"metadata": {"name": "b"}, "subjects": [{"kind": "User", "name": "holder"}],
+        "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"}});
+    admin.create(BINDINGS, &binding);
+    (0..5).for_each(|_| renew_until(200));
+    assert_eq!(admin.ask("DELETE", &format!("{BINDINGS}/b"), "", None).status, 200);
+    renew_until(403);
+}
