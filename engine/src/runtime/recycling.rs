@@ -78,7 +78,8 @@ fn classed(layout: Layout) -> (Option<usize>, Layout) {
 // SAFETY: every piece comes from the allocator behind, and goes back to it, with the layout that `classed`
 // gives, which is as large and as aligned as the one asked for. A piece on a stack is nobody else's.
 unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
-    #[inline]
+    // Or there would be a copy wherever anything is made or dropped: megabytes of them.
+    #[inline(never)]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let (class, layout) = classed(layout);
         let kept = STACKS.with(|stacks| {
@@ -91,7 +92,7 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
         kept.unwrap_or_else(|| unsafe { self.0.alloc(layout) })
     }
 
-    #[inline]
+    #[inline(never)]
     unsafe fn dealloc(&self, piece: *mut u8, layout: Layout) {
         let (class, layout) = classed(layout);
         let kept = STACKS.with(|stacks| {
