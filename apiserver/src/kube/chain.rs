@@ -53,7 +53,7 @@ pub struct Call {
 /// What has become of a request that went through the chain.
 enum Reply {
     Now(Answer),
-    /// A write. Many wait for the disk at once, so each keeps no more memory than its answer needs.
+    /// A write. Many wait for the disk at once, so the large future that prepared it is let go of first.
     Later(LocalBoxFuture<'static, Result<Answer, ApiError>>),
 }
 

@@ -37,9 +37,13 @@ pub fn run(options: &CompareOptions) -> Result<ExitCode, String> {
         each.as_secs(),
         (each * turns.len() as u32).as_secs().div_ceil(60)
     );
+    let facts_of = |peer| match options.kube.is_empty() {
+        true => peer_facts(peer, options.members),
+        false => door_facts(peer),
+    };
     let mut comparison = Comparison {
         facts: Facts::collect(&options.dir),
-        peers: peers.iter().map(|peer| peer_facts(peer, options.members)).collect(),
+        peers: peers.iter().map(facts_of).collect(),
         members: options.members,
         began_unix_seconds: SystemTime::now()
             .duration_since(UNIX_EPOCH)
@@ -178,6 +182,17 @@ pub fn peer_facts(peer: &Peer, members: usize) -> PeerFacts {
         version: facts::version(&peer.path),
         command: format!("{} {}", peer.path.display(), flags.replace(":0", ":PORT")),
     }
+}
+
+/// What a report says of an API server. The dots stand for the flags that `Door::start` gives it.
+fn door_facts(peer: &Peer) -> PeerFacts {
+    let mut version = facts::version(&peer.path);
+    if let Some(store) = &peer.store {
+        version = format!("{version}, with {}", facts::version(&store.path));
+    }
+    let verb = if peer.kind == PeerKind::Mainstay { " serve" } else { "" };
+    let command = format!("{}{verb} … {}", peer.path.display(), peer.arguments.join(" "));
+    PeerFacts { name: peer.name.clone(), version, command: command.trim_end().to_owned() }
 }
 
 /// One plan per workload and client count, with the options that `mainstay-bench etcd` (or `kube`)

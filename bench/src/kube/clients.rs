@@ -58,7 +58,7 @@ pub async fn run(
     measuring
         .into_iter()
         .for_each(|watch| drop(beside.spawn_local(watch.measure(context.clone()))));
-    idle.into_iter().for_each(|watch| drop(beside.spawn_local(watch.idle())));
+    idle.into_iter().for_each(|watch| drop(beside.spawn_local(watch.idle(context.clone()))));
     let mut playing = JoinSet::new();
     players.into_iter().for_each(|player| drop(playing.spawn_local(player.play(context.clone()))));
     let all_ended = async { while playing.join_next().await.is_some() {} };

@@ -60,12 +60,14 @@ impl Watch {
     }
 
     /// Takes what comes and forgets it; a kubelet's watches are there for the server's sake.
-    pub async fn idle(mut self) {
+    /// That it ends is a failure: the server would have less to do than the load says.
+    pub async fn idle(mut self, context: Rc<Context>) {
         while let Some(Ok(chunk)) = self.body.data().await {
             if self.body.flow_control().release_capacity(chunk.len()).is_err() {
-                return;
+                break;
             }
         }
+        context.recorder().with(|measures| measures.failure("a watch ended"));
     }
 
     /// Records how long each event took from when its write was due, until the run ends.

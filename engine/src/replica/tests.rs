@@ -103,6 +103,17 @@ impl History {
         (at(last) == Some(record)).then(|| record.clone())
     }
 
+    /// Checks what a core has at hand for a read that it is about to be asked. `floor` is the newest
+    /// revision that anybody was told of.
+    pub(super) fn check_at_hand(&self, replica: &Replica, request: &Request, floor: Revision) {
+        let Request::Range(RangeRequest { range, serializable, .. }) = request else { return };
+        let KeyRange::Single(key) = range else { return };
+        let Some((record, revision)) = replica.at_hand(key, *serializable) else { return };
+        assert!(revision <= replica.shared.committed_revision(), "uncommitted at hand");
+        assert!(*serializable || revision >= floor, "stale at hand: {revision} < {floor}");
+        assert_eq!(Vec::from_iter(record), self.at(revision, range));
+    }
+
     /// The live records of a range at a revision.
     pub(super) fn at(&self, revision: Revision, range: &KeyRange) -> Vec<Record> {
         let empty = BTreeMap::new();
@@ -292,6 +303,7 @@ impl World {
         let token = self.next_token;
         self.next_token += 1;
         let committed = self.shared.committed_revision();
+        self.history.check_at_hand(&self.replicas[core], &request, committed);
         self.asked.insert((core, token), (request.clone(), committed));
         self.drive(core, |replica, now_ms, out| replica.request(token, request, now_ms, out));
     }

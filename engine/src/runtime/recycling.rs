@@ -80,6 +80,7 @@ fn classed(layout: Layout) -> (Option<usize>, Layout) {
 unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
     // Or there would be a copy wherever anything is made or dropped: megabytes of them.
     #[inline(never)]
+    // SAFETY: a kept piece has the size of its class, and leaves the stack as it is given out.
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let (class, layout) = classed(layout);
         let kept = STACKS.with(|stacks| {
@@ -93,6 +94,7 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
     }
 
     #[inline(never)]
+    // SAFETY: the caller gives the layout that it asked with, so the class is the same as then.
     unsafe fn dealloc(&self, piece: *mut u8, layout: Layout) {
         let (class, layout) = classed(layout);
         let kept = STACKS.with(|stacks| {
@@ -108,11 +110,13 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
         }
     }
 
+    // SAFETY: never a kept piece, which is not zero; of the size of its class, since it may be kept later.
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         // SAFETY: as in `alloc`. The allocator knows which of its pages are zero already.
         unsafe { self.0.alloc_zeroed(classed(layout).1) }
     }
 
+    // SAFETY: a piece with a class stays in place only within it, so `dealloc` finds the right stack.
     unsafe fn realloc(&self, piece: *mut u8, layout: Layout, bytes: usize) -> *mut u8 {
         // SAFETY: the caller promises that this is a layout.
         let wanted = unsafe { Layout::from_size_align_unchecked(bytes, layout.align()) };

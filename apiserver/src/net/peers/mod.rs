@@ -10,7 +10,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use futures_rustls::{TlsAcceptor, TlsConnector};
+use futures_rustls::TlsConnector;
 use mainstay_engine::peer::PeerUrl;
 use mainstay_engine::runtime::net::{Listener, Stream};
 use mainstay_engine::runtime::peers::{
@@ -19,7 +19,7 @@ use mainstay_engine::runtime::peers::{
 use rustls::pki_types::ServerName;
 
 use super::limits;
-use super::tls::{AllowedNames, TlsError, TlsPolicy};
+use super::tls::{self, AllowedNames, TlsError, TlsPolicy};
 use crate::cli::{ListenAddress, ListenUrl, PeerTlsFlags};
 use encryption::Encryption;
 
@@ -157,7 +157,7 @@ impl PeerListener for PeerPort {
                 let Some(encryption) = encryption else {
                     return Ok(Box::new(stream) as BoxedStream);
                 };
-                let stream = TlsAcceptor::from(encryption.server()).accept(stream).await?;
+                let stream = tls::handshake(encryption.server(), stream).await?;
                 Ok(Box::new(stream) as BoxedStream)
             };
             Ok(Incoming { address, stream: Box::pin(stream) })

@@ -20,6 +20,7 @@ use futures_rustls::TlsAcceptor;
 use futures_rustls::server::TlsStream;
 use futures_util::io::{AsyncRead, AsyncWrite};
 use mainstay_engine::runtime::timer;
+use rustls::ServerConfig;
 
 use super::http::{ConnectionInfo, Protocol};
 use super::limits;
@@ -52,6 +53,20 @@ pub enum TlsError {
     NoVersion,
 }
 
+/// The server's side of a handshake, with clients and members alike.
+///
+/// # Errors
+/// When it fails, or resumes the session of a certificate that has expired since.
+pub(super) async fn handshake<S>(config: Arc<ServerConfig>, stream: S) -> io::Result<TlsStream<S>>
+where
+    S: AsyncRead + AsyncWrite + Unpin,
+{
+    let stream = TlsAcceptor::from(config).accept(stream).await?;
+    let now = time::OffsetDateTime::from(timer::wall_clock()).unix_timestamp();
+    tickets::check_resumed(stream.get_ref().1, now)?;
+    Ok(stream)
+}
+
 /// Accepts TLS on connections of this core.
 #[derive(Debug, Clone)]
 pub struct Acceptor(Arc<Reloading>);
@@ -71,8 +86,8 @@ impl Acceptor {
     where
         S: AsyncRead + AsyncWrite + Unpin,
     {
-        let acceptor = TlsAcceptor::from(self.0.current());
-        let stream = timer::timeout(limits::TLS_HANDSHAKE_TIMEOUT, acceptor.accept(stream))
+        let handshake = handshake(self.0.current(), stream);
+        let stream = timer::timeout(limits::TLS_HANDSHAKE_TIMEOUT, handshake)
             .await
             .ok_or_else(|| io::Error::new(io::ErrorKind::TimedOut, "TLS handshake timed out"))??;
         let (_, session) = stream.get_ref();
@@ -83,13 +98,6 @@ impl Acceptor {
             _ => None,
         };
         let chain = session.peer_certificates().unwrap_or_default();
-        let is_resumed = session.handshake_kind() == Some(rustls::HandshakeKind::Resumed);
-        let now = time::OffsetDateTime::from(timer::wall_clock()).unix_timestamp();
-        if is_resumed && chain.first().is_some_and(|own| tickets::has_expired(own, now)) {
-            return Err(io::Error::other(
-                "the client certificate of a resumed session has expired",
-            ));
-        }
         info.peer_certificates = chain.iter().map(|link| link.clone().into_owned()).collect();
         Ok(Box::new(stream))
     }

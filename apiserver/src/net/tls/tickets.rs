@@ -5,11 +5,12 @@
 //! not go on for ever, so the key is forgotten every hour, and with its configuration when authorities or
 //! revocation lists change.
 
+use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use rustls::crypto::aws_lc_rs::Ticketer;
-use rustls::pki_types::CertificateDer;
 use rustls::server::ProducesTickets;
+use rustls::{CommonState, HandshakeKind};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 const KEY_SECONDS: u32 = 3600;
@@ -55,19 +56,24 @@ impl ProducesTickets for Tickets {
     }
 }
 
-/// Whether the time of a certificate that was verified before has run out since.
-pub(super) fn has_expired(certificate: &CertificateDer<'_>, now_unix_seconds: i64) -> bool {
-    let read = X509Certificate::from_der(certificate);
-    !read.is_ok_and(|(_, read)| now_unix_seconds <= read.validity().not_after.timestamp())
+/// Refuses a resumed session whose client certificate has expired since it was verified.
+pub(super) fn check_resumed(session: &CommonState, now_unix_seconds: i64) -> io::Result<()> {
+    let (Some(HandshakeKind::Resumed), Some([own, ..])) =
+        (session.handshake_kind(), session.peer_certificates())
+    else {
+        return Ok(());
+    };
+    match X509Certificate::from_der(own) {
+        Ok((_, own)) if now_unix_seconds <= own.validity().not_after.timestamp() => Ok(()),
+        _ => Err(io::Error::other("the client certificate of a resumed session has expired")),
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use std::sync::atomic::{AtomicU64, Ordering};
 
-    use rustls::{
-        ClientConfig, ClientConnection, Connection, HandshakeKind, ServerConfig, ServerConnection,
-    };
+    use rustls::{ClientConfig, ClientConnection, Connection, ServerConfig, ServerConnection};
 
     use super::super::{Material, Rules, client_config, server_config};
     use super::*;
@@ -82,7 +88,8 @@ mod tests {
         }
     }
 
-    fn is_resumed(client: &Arc<ClientConfig>, server: &Arc<ServerConfig>) -> bool {
+    /// The server's side, after the handshake.
+    fn session(client: &Arc<ClientConfig>, server: &Arc<ServerConfig>) -> Connection {
         let name = "localhost".try_into().unwrap();
         let mut client = ClientConnection::new(client.clone(), name).unwrap().into();
         let mut server = ServerConnection::new(server.clone()).unwrap().into();
@@ -91,19 +98,26 @@ mod tests {
             pass(&mut server, &mut client);
         }
         assert_eq!(server.peer_certificates().map(<[_]>::len), Some(1));
-        server.handshake_kind() == Some(HandshakeKind::Resumed)
+        server
     }
 
-    #[test]
-    fn many_clients_resume_until_the_configuration_is_another_one() {
+    fn is_resumed(client: &Arc<ClientConfig>, server: &Arc<ServerConfig>) -> bool {
+        session(client, server).handshake_kind() == Some(HandshakeKind::Resumed)
+    }
+
+    fn material() -> Material {
         let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
-        let material = Material {
+        Material {
             certificate: made.cert.pem().into_bytes(),
             key: made.signing_key.serialize_pem().into_bytes(),
             client_authorities: vec![made.cert.pem().into_bytes()],
             ..Material::default()
-        };
-        let rules = Rules::default();
+        }
+    }
+
+    #[test]
+    fn many_clients_resume_until_the_configuration_is_another_one() {
+        let (material, rules) = (material(), Rules::default());
         let server = server_config(&material, &rules).unwrap();
         // More than rustls would keep sessions of.
         let clients: Vec<_> = (0..300).map(|_| client_config(&material, &rules).unwrap()).collect();
@@ -123,11 +137,13 @@ mod tests {
     }
 
     #[test]
-    fn certificates_expire() {
-        let mut wanted = rcgen::CertificateParams::default();
-        wanted.not_after = rcgen::date_time_ymd(2030, 1, 1);
-        let made = wanted.self_signed(&rcgen::KeyPair::generate().unwrap()).unwrap();
-        let end = wanted.not_after.unix_timestamp();
-        assert_eq!([end, end + 1].map(|now| has_expired(made.der(), now)), [false, true]);
+    fn no_session_is_resumed_beyond_the_end_of_its_certificate() {
+        let (material, rules) = (material(), Rules::default());
+        let server = server_config(&material, &rules).unwrap();
+        let client = client_config(&material, &rules).unwrap();
+        assert!(!is_resumed(&client, &server));
+        let resumed = session(&client, &server);
+        let end = rcgen::CertificateParams::default().not_after.unix_timestamp();
+        assert_eq!([end, end + 1].map(|now| check_resumed(&resumed, now).is_ok()), [true, false]);
     }
 }

@@ -369,6 +369,7 @@ impl World {
         let core = self.random.below(self.machines[&id].replicas.len());
         let (floor, at_ms) = (self.told, self.now_ms);
         let machine = self.machines.get_mut(&id).expect("it is up");
+        self.history.check_at_hand(&machine.replicas[core], &request, floor);
         let token = machine.next_token;
         machine.next_token += 1;
         let asked = Asked { request: request.clone(), floor, at_ms };
