@@ -145,6 +145,10 @@ pub const LOOKUP_BUNCHES: usize = 2;
 /// Threads of each core for what blocks: lookups and reads of the log, and what doors need.
 pub const BLOCKING_THREADS: usize = 4;
 
+/// Sockets that a core is told of at once. It serves them, for a few milliseconds, before it looks at the
+/// log and its timers again; and what their requests hold is still in the processor's cache by then.
+pub const SOCKETS_AT_ONCE: usize = 128;
+
 /// Entries that were sent to a member which has not said yet that they are durable, bytes; a small one
 /// counts for a block of its log.
 pub const PEER_WINDOW_BYTES: usize = 32 << 20;

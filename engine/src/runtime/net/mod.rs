@@ -1,35 +1,38 @@
 //! Sockets of this core: TCP and Unix domain streams, which are alike once they are open.
 //!
-//! `ports` finds out whether a TCP port is taken, `unix` makes socket files and takes them away.
-
-#![allow(unsafe_code)] // glommio takes a prepared socket only as a raw descriptor
+//! `ports` finds out whether a TCP port is taken, `unix` makes socket files and takes them away,
+//! `readiness` knows which sockets can be read or written.
 
 mod listeners;
 mod ports;
+mod readiness;
+#[cfg(test)]
+mod tests;
 mod unix;
 
-use std::io;
-use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
-use std::os::fd::{FromRawFd, IntoRawFd};
+use std::future::poll_fn;
+use std::io::{self, Read};
+use std::net::{IpAddr, Shutdown, SocketAddr, ToSocketAddrs};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use futures_util::io::{AsyncRead, AsyncWrite};
-use glommio::net as glommio_net;
 use socket2::{Domain, Protocol, Socket, Type};
+
+use super::timer;
+use readiness::{Direction, Watched};
 
 pub use ports::check_free;
 pub use unix::{UnixSocket, check_free as check_path_free};
 
-/// Connections that wait for [`Listener::accept`]; what glommio asks for, too.
+/// Connections that wait for [`Listener::accept`].
 const BACKLOG: i32 = 1024;
 
 /// A listening socket, as one core has it.
 pub struct Listener {
-    /// glommio's listener asks nothing of its socket that a Unix one has not.
-    listener: glommio_net::TcpListener,
+    socket: Watched,
     /// Taken away once the last core is done with it. `None` for TCP.
     unix: Option<Arc<UnixSocket>>,
 }
@@ -39,70 +42,72 @@ impl Listener {
     /// connections over them.
     pub fn tcp(address: SocketAddr) -> io::Result<Listener> {
         let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
-        // glommio's own bind leaves this out, and then a port that another program (an etcd that
+        // Or a port that another program (an etcd that
         // was stopped just now) had connections on stays taken for a minute.
         socket.set_reuse_address(true)?;
         socket.set_reuse_port(true)?;
         socket.bind(&address.into())?;
         socket.listen(BACKLOG)?;
-        Ok(Listener { listener: listener(socket), unix: None })
+        Ok(Listener { socket: Watched::new(socket)?, unix: None })
     }
 
     /// Accepts connections to a Unix socket that other cores accept from, too.
     pub fn unix(socket: &Arc<UnixSocket>) -> io::Result<Listener> {
         let unix = Some(socket.clone());
-        Ok(Listener { listener: listener(socket.duplicate()?), unix })
+        Ok(Listener { socket: Watched::new(socket.duplicate()?)?, unix })
     }
 
-    /// The next connection.
+    /// The next connection. For one caller at a time.
     pub async fn accept(&self) -> io::Result<Stream> {
-        loop {
-            match self.listener.accept().await.map_err(io::Error::from) {
-                // Another core was faster.
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
-                accepted => return Stream::new(accepted?, self.unix.is_some()),
-            }
-        }
+        let next = poll_fn(|context| self.socket.attempt(Direction::Read, context, Socket::accept));
+        Stream::new(next.await?.0, self.unix.is_some())
     }
-}
-
-/// Gives a listening socket to this core's executor.
-fn listener(socket: Socket) -> glommio_net::TcpListener {
-    // SAFETY: the descriptor is an open listening socket, and `into_raw_fd` has given up its
-    // only owner: glommio's listener is the new one.
-    unsafe { glommio_net::TcpListener::from_raw_fd(socket.into_raw_fd()) }
 }
 
 /// A connection that lives on this core.
-pub struct Stream {
-    stream: glommio_net::TcpStream,
-    is_unix: bool,
-}
+pub struct Stream(Watched);
 
 impl Stream {
-    fn new(stream: glommio_net::TcpStream, is_unix: bool) -> io::Result<Stream> {
+    fn new(socket: Socket, is_unix: bool) -> io::Result<Stream> {
         if !is_unix {
             // Nagle's algorithm would hold small answers back.
-            stream.set_nodelay(true)?;
+            socket.set_tcp_nodelay(true)?;
         }
-        Ok(Stream { stream, is_unix })
+        Watched::new(socket).map(Stream)
+    }
+
+    async fn connect_to(address: SocketAddr) -> io::Result<Stream> {
+        let kind = Type::STREAM.nonblocking();
+        let socket = Socket::new(Domain::for_address(address), kind, Some(Protocol::TCP))?;
+        match socket.connect(&address.into()) {
+            Err(error) if error.raw_os_error() != Some(libc::EINPROGRESS) => return Err(error),
+            _ => {}
+        }
+        let stream = Stream::new(socket, false)?;
+        let connected = |socket: &Socket| match socket.take_error()? {
+            Some(error) => Err(error),
+            None => socket.peer_addr().map_err(|_| io::ErrorKind::WouldBlock.into()),
+        };
+        poll_fn(|context| stream.0.attempt(Direction::Write, context, connected)).await?;
+        Ok(stream)
     }
 
     /// Connects to a host, at whichever of its addresses answers first, each of which has `patience`.
     pub async fn connect(host: &str, port: u16, patience: Duration) -> io::Result<Stream> {
         let mut failure = io::Error::new(io::ErrorKind::NotFound, "the name has no address");
         for address in look_up(host, port).await? {
-            match glommio_net::TcpStream::connect_timeout(address, patience).await {
-                Ok(stream) => return Stream::new(stream, false),
-                Err(error) => failure = error.into(),
-            }
+            failure = match timer::timeout(patience, Stream::connect_to(address)).await {
+                Some(Ok(stream)) => return Ok(stream),
+                Some(Err(error)) => error,
+                None => io::Error::new(io::ErrorKind::TimedOut, "connection timed out"),
+            };
         }
         Err(failure)
     }
 
     /// Where the client is; `None` for one on a Unix socket.
     pub fn peer_address(&self) -> Option<SocketAddr> {
-        if self.is_unix { None } else { self.stream.peer_addr().ok() }
+        self.0.socket().peer_addr().ok()?.as_socket()
     }
 }
 
@@ -119,37 +124,45 @@ pub async fn look_up(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
 
 impl AsyncRead for Stream {
     fn poll_read(
-        mut self: Pin<&mut Self>,
+        self: Pin<&mut Self>,
         context: &mut Context<'_>,
         buffer: &mut [u8],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_read(context, buffer)
+        let read = self.0.attempt(Direction::Read, context, |mut socket| socket.read(buffer));
+        if matches!(read, Poll::Ready(Ok(bytes @ 1..)) if bytes < buffer.len()) {
+            self.0.was_read_empty();
+        }
+        read
     }
 }
 
 impl AsyncWrite for Stream {
     fn poll_write(
-        mut self: Pin<&mut Self>,
+        self: Pin<&mut Self>,
         context: &mut Context<'_>,
         buffer: &[u8],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write(context, buffer)
+        let send = |socket: &Socket| socket.send_with_flags(buffer, libc::MSG_NOSIGNAL);
+        self.0.attempt(Direction::Write, context, send)
     }
 
     /// TLS writes records of 16 KiB, and several of them at once.
     fn poll_write_vectored(
-        mut self: Pin<&mut Self>,
+        self: Pin<&mut Self>,
         context: &mut Context<'_>,
         buffers: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write_vectored(context, buffers)
+        self.0.attempt(Direction::Write, context, |socket| match buffers {
+            [only] => socket.send_with_flags(only, libc::MSG_NOSIGNAL),
+            several => socket.send_vectored_with_flags(several, libc::MSG_NOSIGNAL),
+        })
     }
 
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_flush(context)
+    fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
     }
 
-    fn poll_close(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_close(context)
+    fn poll_close(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(self.0.socket().shutdown(Shutdown::Write))
     }
 }
