@@ -20,8 +20,8 @@ use super::local::{AbortOnPanic, Flag};
 use super::mesh::Mesh;
 use super::pacing::Pacing;
 use super::thread::on_a_thread;
-use super::timer::{monotonic_ms, sleep};
-use super::{spawn_local, yield_now};
+use super::timer::{monotonic_ms, monotonic_us, sleep};
+use super::{net, spawn_local, yield_now};
 use crate::cluster::MemberInfo;
 use crate::error::StoreError;
 use crate::limits::{LOOKUP_BUNCHES, LOOKUPS_AT_ONCE};
@@ -476,7 +476,20 @@ impl CoreState {
         loop {
             self.pump.lowered().await;
             yield_now().await;
+            self.gather(journal.gathering_us()).await;
             self.drive(|replica, out| replica.pump(journal.depth(), out));
+        }
+    }
+
+    /// Serves what has come at the sockets meanwhile, while there are writes among it. Waits for nobody.
+    async fn gather(&self, most_us: u64) {
+        let until_us = monotonic_us() + most_us;
+        while monotonic_us() < until_us && net::look_now() {
+            let before = self.shared.taken_revision();
+            yield_now().await;
+            if self.shared.taken_revision() == before {
+                return;
+            }
         }
     }
 
@@ -486,7 +499,10 @@ impl CoreState {
             let durable = journal.durable().await;
             self.drive(|replica, out| {
                 replica.written(durable, monotonic_ms(), out);
-                replica.pump(journal.depth(), out);
+                match journal.gathering_us() {
+                    0 => replica.pump(journal.depth(), out),
+                    _ => out.pump = true,
+                }
             });
         }
     }

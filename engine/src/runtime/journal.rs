@@ -32,6 +32,10 @@ pub(super) const DEPTH: usize = 4;
 /// slower one it would wait for two writes instead of one.
 const FAST_WRITE_US: u64 = 1000;
 
+/// A durable write costs as much processor time as five to ten requests, however small it is. So a busy core
+/// first serves those that are there already, for about as long as a fast disk takes for two writes.
+const GATHERING_US: u64 = 500;
+
 /// A write that is not known to be durable.
 struct Open {
     /// The log's number of the last frame of it, or of what was before it.
@@ -130,6 +134,12 @@ impl Journal {
         let write_us = self.writer.borrow().as_ref().map_or(0, LogWriter::write_us);
         // In a cluster they are also on their way to others.
         if self.shared.is_clustered() || write_us >= FAST_WRITE_US { DEPTH } else { 1 }
+    }
+
+    /// How long requests that keep coming may hold the next batch back, to travel with it. Not at all
+    /// while another one is on its way, whose end the core would hear of so much later.
+    pub(super) fn gathering_us(&self) -> u64 {
+        if self.shared.is_clustered() || !self.open.borrow().is_empty() { 0 } else { GATHERING_US }
     }
 
     /// Writes large payloads ahead; none when the log is closed.

@@ -25,6 +25,7 @@ use super::timer;
 use readiness::{Direction, Watched};
 
 pub use ports::check_free;
+pub(super) use readiness::look_now;
 pub use unix::{UnixSocket, check_free as check_path_free};
 
 /// Connections that wait for [`Listener::accept`].

@@ -48,16 +48,18 @@ struct Side {
 }
 
 impl Sockets {
-    fn of_this_core() -> io::Result<Rc<Sockets>> {
+    fn current() -> Option<Rc<Sockets>> {
         let executor = glommio::executor().id();
-        let known =
-            CURRENT.with_borrow(|(own, known)| known.upgrade().filter(|_| *own == executor));
-        if let Some(known) = known {
+        CURRENT.with_borrow(|(own, known)| known.upgrade().filter(|_| *own == executor))
+    }
+
+    fn of_this_core() -> io::Result<Rc<Sockets>> {
+        if let Some(known) = Sockets::current() {
             return Ok(known);
         }
         let epoll = PollableFd::new(epoll::create(CreateFlags::CLOEXEC)?)?;
         let sockets = Rc::new(Sockets { epoll, sides: RefCell::default() });
-        CURRENT.set((executor, Rc::downgrade(&sockets)));
+        CURRENT.set((glommio::executor().id(), Rc::downgrade(&sockets)));
         spawn_local(sockets.clone().follow());
         Ok(sockets)
     }
@@ -72,10 +74,11 @@ impl Sockets {
         }
     }
 
-    fn look(&self) -> io::Result<()> {
+    /// Wakes those whose sockets are ready; whether any is.
+    fn look(&self) -> io::Result<bool> {
         let mut room = [MaybeUninit::uninit(); SOCKETS_AT_ONCE];
         let (events, _) = epoll::wait(self.epoll.get_ref(), &mut room, Some(&Timespec::default()))?;
-        for &mut epoll::Event { flags, data, .. } in events {
+        for &epoll::Event { flags, data, .. } in &*events {
             let is_broken = flags.intersects(EventFlags::HUP | EventFlags::ERR);
             let is_silent = is_broken || flags.contains(EventFlags::RDHUP);
             if is_silent || flags.contains(EventFlags::IN) {
@@ -85,7 +88,7 @@ impl Sockets {
                 self.wake(data.u64() as usize, Direction::Write, is_broken);
             }
         }
-        Ok(())
+        Ok(!events.is_empty())
     }
 
     fn wake(&self, number: usize, direction: Direction, has_ended: bool) {
@@ -97,6 +100,11 @@ impl Sockets {
         });
         waker.into_iter().for_each(Waker::wake);
     }
+}
+
+/// Wakes those whose sockets have become ready, without waiting for the executor to look; whether any has.
+pub(in crate::runtime) fn look_now() -> bool {
+    Sockets::current().is_some_and(|sockets| sockets.look().unwrap_or(false))
 }
 
 /// A socket that never blocks, and that this core is told about until it is dropped.
