@@ -8,7 +8,14 @@ const TABLES: usize = 256;
 
 /// Numbers by hash: of keys as [`placement::hash`](crate::placement::hash) gives it.
 #[derive(Debug)]
-pub(crate) struct HashIndex(Vec<HashTable<u32>>);
+pub(crate) struct HashIndex(Vec<HashTable<Entry>>);
+
+#[derive(Debug)]
+struct Entry {
+    number: u32,
+    /// With it a table grows, and passes over the entries of other keys, without fetching any key.
+    short_hash: u32,
+}
 
 impl Default for HashIndex {
     fn default() -> Self {
@@ -18,35 +25,41 @@ impl Default for HashIndex {
 
 impl HashIndex {
     pub(crate) fn find(&self, hash: u64, mut is_it: impl FnMut(u32) -> bool) -> Option<u32> {
-        let (table, hash) = parts(hash);
-        self.0[table].find(hash, |&number| is_it(number)).copied()
+        let (table, short_hash) = parts(hash);
+        let is_it = |entry: &Entry| entry.short_hash == short_hash && is_it(entry.number);
+        self.0[table].find(widened(short_hash), is_it).map(|entry| entry.number)
     }
 
-    /// Adds a number that is not there; `hash_of` gives the hash of those that are.
-    pub(crate) fn insert(&mut self, hash: u64, number: u32, hash_of: impl Fn(u32) -> u64) {
-        let (table, hash) = parts(hash);
-        self.0[table].insert_unique(hash, number, |&other| parts(hash_of(other)).1);
+    /// Adds a number that is not there.
+    pub(crate) fn insert(&mut self, hash: u64, number: u32) {
+        let (table, short_hash) = parts(hash);
+        let entry = Entry { number, short_hash };
+        self.0[table].insert_unique(widened(short_hash), entry, |other| widened(other.short_hash));
     }
 
-    /// Makes room for about so many numbers; `hash_of` gives the hash of those that are there.
-    pub(crate) fn reserve(&mut self, numbers: usize, hash_of: impl Fn(u32) -> u64) {
+    /// Makes room for about so many numbers.
+    pub(crate) fn reserve(&mut self, numbers: usize) {
         // Shares differ a little: what a table lacks it gets when it is full.
         for table in &mut self.0 {
-            table.reserve(numbers / TABLES, |&other| parts(hash_of(other)).1);
+            table.reserve(numbers / TABLES, |other| widened(other.short_hash));
         }
     }
 
     /// Removes a number that is there.
     pub(crate) fn remove(&mut self, hash: u64, number: u32) {
-        let (table, hash) = parts(hash);
-        let entry = self.0[table].find_entry(hash, |&other| other == number);
+        let (table, short_hash) = parts(hash);
+        let entry = self.0[table].find_entry(widened(short_hash), |other| other.number == number);
         entry.expect("everything is in its index").remove();
     }
 }
 
-/// The table, and the hash to use in it. The highest bits have placed the key on this shard, so
-/// that all its keys have them in common, and hashbrown's tags are made of the highest bits: turn
-/// the halves round. The lowest eight choose the table.
-fn parts(hash: u64) -> (usize, u64) {
-    (hash as usize % TABLES, hash.rotate_left(32))
+/// The table, and the hash to use in it. Not of the highest bits: they have placed the key on this shard,
+/// so that all its keys have them in common.
+fn parts(hash: u64) -> (usize, u32) {
+    (hash as usize % TABLES, (hash / TABLES as u64) as u32)
+}
+
+/// hashbrown takes the place from the lowest bits, and a tag from the highest.
+fn widened(short_hash: u32) -> u64 {
+    u64::from(short_hash) << 32 | u64::from(short_hash)
 }

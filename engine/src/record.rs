@@ -89,6 +89,11 @@ impl Record {
         Record(ThinArc::from_header_and_slice(header, &joined))
     }
 
+    /// Begins to fetch its numbers, and a key of usual length.
+    pub(crate) fn prefetch(&self) {
+        crate::prefetch::from(self.0.heap_ptr().cast(), 192);
+    }
+
     /// The key.
     pub fn key(&self) -> &[u8] {
         &self.0.slice[..self.0.header.header.key_length as usize]

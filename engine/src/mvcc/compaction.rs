@@ -2,7 +2,7 @@
 //! compacted, which nobody may ask for. A slice at a time.
 
 use super::index::Mvcc;
-use super::version::Handle;
+use super::version::{Handle, Versions};
 use crate::error::StoreError;
 use crate::record::Revision;
 
@@ -50,6 +50,8 @@ impl Mvcc {
     /// Looks at up to `max_keys` keys with versions below the floor. Gives whether nothing is left
     /// to do. All the slices together cost as much as was changed, not as there are keys.
     pub fn evict_slice(&mut self, max_keys: usize) -> bool {
+        let due = self.superseded.upto(self.floor).take(max_keys);
+        due.filter_map(|handle| self.entries.find(handle)).for_each(Versions::prefetch_oldest);
         for _ in 0..max_keys {
             match self.superseded.pop_upto(self.floor) {
                 Some(handle) => self.evict_key(handle),

@@ -87,7 +87,7 @@ impl Mvcc {
     }
 
     pub(super) fn handle_of(&self, key: &[u8], hash: u64) -> Option<Handle> {
-        self.hashes.find(hash, |handle| self.entries.get(handle).key() == key)
+        self.hashes.find(hash, |handle| self.entries.get(handle).prefetch().key() == key)
     }
 
     /// Makes `record` the newest version of its key and gives the one before (or its tombstone).
@@ -99,7 +99,7 @@ impl Mvcc {
         self.count_in(&record);
         let hash = placement::hash(record.key());
         let Some(handle) = self.handle_of(record.key(), hash) else {
-            let handle = self.add_key(hash, record, 0, hash_of);
+            let handle = self.add_key(hash, record, 0);
             self.order.insert(&self.entries, handle, !tombstone, revision);
             self.note_change(revision, handle, tombstone);
             return None;
@@ -130,7 +130,14 @@ impl Mvcc {
 
     /// Makes room for so many keys at once, rather than bit by bit.
     pub(crate) fn reserve(&mut self, keys: usize) {
-        self.hashes.reserve(keys, |handle| hash_of(&self.entries, handle));
+        self.hashes.reserve(keys);
+    }
+
+    /// Fetches the places of these hashes in the index side by side, before each is needed in turn.
+    pub(crate) fn expect(&self, hashes: impl Iterator<Item = u64>) {
+        for hash in hashes {
+            std::hint::black_box(self.hashes.find(hash, |_| true));
+        }
     }
 
     /// [`restore`](Mvcc::restore), for a key whose hash is known.
@@ -138,7 +145,7 @@ impl Mvcc {
         let (revision, tombstone) = (record.mod_revision(), record.is_tombstone());
         assert!(previous < revision && self.handle_of(record.key(), hash).is_none());
         self.count_in(&record);
-        let handle = self.add_key(hash, record, previous, hash_of);
+        let handle = self.add_key(hash, record, previous);
         self.order.append_or_insert(&self.entries, handle, !tombstone, revision);
         if tombstone {
             self.tombstones.insert((revision, handle));
@@ -148,16 +155,9 @@ impl Mvcc {
     }
 
     /// The key's place in the indexes by number and by hash; that by order is up to the caller.
-    /// `hash_of` gives the hash of other keys.
-    pub(super) fn add_key(
-        &mut self,
-        hash: u64,
-        record: Record,
-        previous: Revision,
-        hash_of: impl Fn(&Entries, Handle) -> u64,
-    ) -> Handle {
+    pub(super) fn add_key(&mut self, hash: u64, record: Record, previous: Revision) -> Handle {
         let handle = self.entries.insert(Versions::new(record, previous));
-        self.hashes.insert(hash, handle, |other| hash_of(&self.entries, other));
+        self.hashes.insert(hash, handle);
         handle
     }
 
@@ -268,11 +268,6 @@ pub fn check_revision(
         return Err(StoreError::Compacted { requested: revision, compacted });
     }
     Ok(())
-}
-
-/// The hash of a key that is there.
-fn hash_of(entries: &Entries, handle: Handle) -> u64 {
-    placement::hash(entries.get(handle).key())
 }
 
 fn bytes(record: &Record) -> usize {

@@ -30,6 +30,12 @@ impl Journal {
         first.is_some_and(|&(first, _)| first <= revision)
     }
 
+    /// What [`pop_upto`](Journal::pop_upto) is going to give.
+    pub(super) fn upto(&self, revision: Revision) -> impl Iterator<Item = Handle> {
+        let entries = self.segments.iter().flatten();
+        entries.map_while(move |&(own, handle)| (own <= revision).then_some(handle))
+    }
+
     /// Takes out the first entry if it is of a revision up to this one.
     pub(super) fn pop_upto(&mut self, revision: Revision) -> Option<Handle> {
         if !self.has_upto(revision) {

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use super::version::{Entries, Handle};
+use super::version::{Entries, Handle, fetching_ahead};
 use crate::record::Revision;
 use crate::request::KeyRange;
 
@@ -118,10 +118,11 @@ impl Order {
     pub(super) fn rebuilt_with(
         &self,
         entries: &Entries,
-        new: impl ExactSizeIterator<Item = Handle>,
+        new: impl Iterator<Item = Handle> + Clone,
     ) -> Order {
         let old = self.leaves.values().flat_map(|leaf| leaf.handles.iter().copied());
         let key = |handle: &Handle| entries.get(*handle).key();
+        let (old, new) = (fetching_ahead(entries, old), fetching_ahead(entries, new));
         let (mut old, mut new) = (old.peekable(), new.peekable());
         let mut merged = std::iter::from_fn(|| match (old.peek(), new.peek()) {
             (Some(left), Some(right)) if key(left) < key(right) => old.next(),
@@ -194,7 +195,7 @@ impl Order {
         &'a self,
         entries: &'a Entries,
         start: Bound<&'a [u8]>,
-    ) -> impl Iterator<Item = Handle> + 'a {
+    ) -> impl Iterator<Item = Handle> + Clone + 'a {
         let (Bound::Included(key) | Bound::Excluded(key)) = start else {
             unreachable!("ranges have a first key")
         };
@@ -236,7 +237,7 @@ impl Order {
         &leaf.handles
     }
 
-    fn leaves_from(&self, key: &[u8]) -> impl Iterator<Item = (&[u8], &Leaf)> {
+    fn leaves_from(&self, key: &[u8]) -> impl Iterator<Item = (&[u8], &Leaf)> + Clone {
         let upto = (Bound::Unbounded, Bound::Included(key));
         let (first, _) =
             self.leaves.range::<[u8], _>(upto).next_back().expect("the first bound is empty");

@@ -7,7 +7,7 @@ use bytes::Bytes;
 
 use super::index::Mvcc;
 use super::order::Order;
-use super::version::{Seen, Versions};
+use super::version::{Seen, Versions, fetching_ahead};
 use crate::record::{Record, Revision};
 use crate::request::{KeyRange, RangeRequest, RangeResponse, SortDirection, SortTarget};
 
@@ -261,8 +261,7 @@ impl Mvcc {
             Some(after) if after >= &range.start()[..] => Bound::Excluded(after),
             _ => Bound::Included(&range.start()[..]),
         };
-        self.order
-            .from(&self.entries, start)
+        fetching_ahead(&self.entries, self.order.from(&self.entries, start))
             .map(|handle| self.entries.get(handle))
             .take_while(|versions| range.contains(versions.key()))
     }

@@ -3,8 +3,7 @@
 
 use super::index::Mvcc;
 use super::sorting;
-use super::version::{Entries, Handle};
-use crate::placement;
+use super::version::Handle;
 use crate::record::{Record, Revision};
 
 /// New keys are put in their places one by one when there are fewer than one to so many others.
@@ -16,8 +15,6 @@ pub struct Restoring {
     mvcc: Mvcc,
     /// From here on keys are in no order yet.
     first_new: Handle,
-    /// Their hashes: an index that grows wants to know them again.
-    hashes: Vec<u64>,
 }
 
 impl Restoring {
@@ -25,7 +22,7 @@ impl Restoring {
     pub fn new(mvcc: Mvcc) -> Restoring {
         assert!(mvcc.is_settled() && mvcc.entries.is_dense());
         let first_new = mvcc.entries.len() as Handle;
-        Restoring { mvcc, first_new, hashes: Vec::new() }
+        Restoring { mvcc, first_new }
     }
 
     /// Makes a committed record the only version of its key, whose hash is `hash`, unless that is
@@ -60,15 +57,10 @@ impl Restoring {
     }
 
     fn add(&mut self, hash: u64, record: Record) -> Handle {
-        let Restoring { mvcc, first_new, hashes } = self;
+        let mvcc = &mut self.mvcc;
         mvcc.count_in(&record);
         let (revision, tombstone) = (record.mod_revision(), record.is_tombstone());
-        let known = |entries: &Entries, handle: Handle| match handle.checked_sub(*first_new) {
-            Some(new) => hashes[new as usize],
-            None => placement::hash(entries.get(handle).key()),
-        };
-        let handle = mvcc.add_key(hash, record, 0, known);
-        hashes.push(hash);
+        let handle = mvcc.add_key(hash, record, 0);
         if tombstone {
             mvcc.tombstones.insert((revision, handle));
         }
@@ -88,7 +80,7 @@ impl Restoring {
 
     /// Puts the new keys in order.
     pub fn finish(self) -> Mvcc {
-        let Restoring { mut mvcc, first_new, .. } = self;
+        let Restoring { mut mvcc, first_new } = self;
         let end = mvcc.entries.len() as Handle;
         if end == first_new {
             return mvcc;

@@ -27,7 +27,7 @@ struct Run {
 pub(super) fn by_key(
     entries: &Entries,
     handles: impl Iterator<Item = Handle>,
-) -> impl ExactSizeIterator<Item = Handle> {
+) -> impl ExactSizeIterator<Item = Handle> + Clone {
     let item = |handle| Item { word: 0, key: entries.get(handle).key(), handle };
     let mut items: Vec<Item> = handles.map(item).collect();
     // A run is split into runs with more in common, so the loop ends where keys do.
@@ -59,6 +59,9 @@ pub(super) fn by_key(
 fn in_common(items: &[Item<'_>], from: usize) -> usize {
     let first = &items[0].key[from..];
     items.iter().fold(first.len(), |common, item| {
+        if item.key[from..].starts_with(&first[..common]) {
+            return common;
+        }
         let both = first[..common].iter().zip(&item.key[from..]);
         both.take_while(|(left, right)| left == right).count()
     })

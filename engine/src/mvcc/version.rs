@@ -11,6 +11,20 @@ pub(super) type Entries = Slab<Versions>;
 /// A key's number in [`Entries`]: what the indexes hold.
 pub(super) type Handle = u32;
 
+/// The same handles, while the newest versions of those that come soon are fetched.
+pub(super) fn fetching_ahead(
+    entries: &Entries,
+    handles: impl Iterator<Item = Handle> + Clone,
+) -> impl Iterator<Item = Handle> {
+    const AHEAD: usize = 8;
+    let mut ahead = handles.clone().skip(AHEAD);
+    handles.inspect(move |_| {
+        if let Some(soon) = ahead.next() {
+            entries.get(soon).newest.prefetch();
+        }
+    })
+}
+
 /// A key's versions. With a single one, the usual case, it is three words and no allocation.
 #[derive(Debug)]
 pub(super) struct Versions {
@@ -63,6 +77,15 @@ impl Versions {
 
     pub(super) fn key(&self) -> &[u8] {
         self.newest.key()
+    }
+
+    /// Begins to fetch, side by side, what a lookup and a new version are going to touch in turn.
+    pub(super) fn prefetch(&self) -> &Versions {
+        self.newest.prefetch();
+        if let Some(older) = self.older.as_deref() {
+            crate::prefetch::from(std::ptr::from_ref(older).cast(), size_of::<Older>());
+        }
+        self
     }
 
     /// What the key was worth at `revision`.
@@ -152,6 +175,12 @@ impl Versions {
         }
         self.give_back_memory();
         Left::Some
+    }
+
+    /// Begins to fetch the versions that [`evict`](Versions::evict) looks at to drop one.
+    pub(super) fn prefetch_oldest(&self) {
+        self.newest.prefetch();
+        self.older().skip(1).take(2).for_each(Record::prefetch);
     }
 
     /// Drops the versions that no read at `floor` or later sees, passing each to `removed`.

@@ -22,7 +22,8 @@ const CLASSES: usize = class_of(LARGEST_BYTES).0 + 1;
 const _: () = assert!(align_of::<*mut u8>() <= ALIGN && size_of::<*mut u8>() <= class_of(1).1);
 
 /// The number and the bytes of the smallest class with room for `bytes`, which is not 0: steps of 16 up to
-/// 128, then four to each doubling. They are mimalloc's, so that rounding up costs no memory.
+/// 128, then four to each doubling. They are mimalloc's, so that rounding up costs no memory as long as
+/// it is not asked for an alignment.
 #[inline]
 const fn class_of(bytes: usize) -> (usize, usize) {
     let last = bytes - 1;

@@ -269,6 +269,16 @@ impl Store {
         status
     }
 
+    /// The id of its cluster.
+    pub fn cluster_id(&self) -> u64 {
+        self.0.identity.cluster_id
+    }
+
+    /// Raft's term of the newest committed entry.
+    pub fn term(&self) -> u64 {
+        self.core().shared().committed_term()
+    }
+
     /// This member's id.
     pub fn member_id(&self) -> u64 {
         self.0.identity.member_id

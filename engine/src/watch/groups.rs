@@ -33,7 +33,7 @@ impl Groups {
             return group;
         }
         let group = self.groups.insert(Group { range: own(range), first: None, noted: None });
-        self.by_range.insert(hash, group, |other| hash_of(&self.groups.get(other).range));
+        self.by_range.insert(hash, group);
         if !matches!(range, KeyRange::Single(_)) {
             self.intervals.insert(&self.groups.get(group).range, group);
         }

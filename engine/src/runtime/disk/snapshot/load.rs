@@ -22,6 +22,9 @@ const EXTENT_BYTES: u64 = 1 << 20;
 /// Pieces that one reading thread has ready.
 const PIECES_READY: usize = 2;
 
+/// Entries whose memory is fetched together.
+const BUNCH: usize = 64;
+
 /// An entry with its key's [`hash`](placement::hash).
 pub(super) type Hashed = (u64, Settled);
 
@@ -76,8 +79,24 @@ fn build(
             });
             streams.push(Stream::new(pieces.collect()));
         }
-        merge(streams, |(hash, entry)| shard.restore_hashed(hash, entry.record, entry.previous))
+        let mut bunch = Vec::with_capacity(BUNCH);
+        merge(streams, |entry| {
+            bunch.push(entry);
+            if bunch.len() == BUNCH {
+                restore(shard, &mut bunch);
+            }
+        })?;
+        restore(shard, &mut bunch);
+        Ok(())
     })
+}
+
+fn restore(shard: &mut Shard, bunch: &mut Vec<Hashed>) {
+    bunch.iter().for_each(|(_, entry)| entry.record.prefetch());
+    shard.mvcc().expect(bunch.iter().map(|(hash, _)| *hash));
+    for (hash, entry) in bunch.drain(..) {
+        shard.restore_hashed(hash, entry.record, entry.previous);
+    }
 }
 
 /// Reads pieces and sends their entries, until nobody wants them.
