@@ -1,5 +1,6 @@
 //! The doors of Mainstay: etcd v3 and Kubernetes.
 
+pub mod allocator;
 pub mod cli;
 pub mod duration;
 pub mod etcd;

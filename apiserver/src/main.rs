@@ -2,6 +2,7 @@
 
 use std::process::ExitCode;
 
+use mainstay_apiserver::allocator::Mimalloc;
 use mainstay_apiserver::cli::{Cli, Command};
 use mainstay_apiserver::serve;
 use mainstay_engine::runtime::recycling::Recycling;
@@ -10,7 +11,7 @@ use mainstay_engine::runtime::{barriers, huge_pages};
 #[global_allocator]
 #[allow(unsafe_code)]
 // SAFETY: it is the only one.
-static ALLOCATOR: Recycling<mimalloc::MiMalloc> = unsafe { Recycling::new(mimalloc::MiMalloc) };
+static ALLOCATOR: Recycling<Mimalloc> = unsafe { Recycling::new(Mimalloc) };
 
 fn main() -> ExitCode {
     huge_pages::put_off();

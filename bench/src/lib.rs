@@ -8,6 +8,7 @@ pub mod cli;
 pub mod compare;
 pub mod data;
 pub mod failover;
+pub mod floor;
 pub mod interrupt;
 pub mod kube;
 pub mod limits;

@@ -18,6 +18,7 @@ fn main() -> ExitCode {
         Command::Compare(options) => mainstay_bench::compare::command::run(options),
         Command::Data(options) => mainstay_bench::data::command::run(options),
         Command::Failover(options) => mainstay_bench::failover::command::run(options),
+        Command::Floor(options) => mainstay_bench::floor::run(options),
         Command::Catchup(options) => mainstay_bench::catchup::command::run(options),
     };
     match outcome {

@@ -20,6 +20,8 @@ fn every_mix_runs_without_errors() {
         ("configmap", &["configmap"]),
         ("get", &["get"]),
         ("list", &["list"]),
+        ("page", &["page"]),
+        ("kubelets", &["lease"]),
         ("pods", &["pod-bind", "pod-create", "pod-delete", "pod-status"]),
         ("nodes", &["lease"]),
         ("watch", &["configmap"]),
@@ -41,4 +43,20 @@ fn every_mix_runs_without_errors() {
             assert!(figures["parts"][part]["requests"].as_u64() > Some(0), "{mix}: {figures}");
         }
     }
+}
+
+#[test]
+fn clients_that_are_nodes_have_the_rights_of_nodes() {
+    let directory = Directory::new();
+    let _server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
+    let mix = directory.path().join("mix.json");
+    std::fs::write(&mix, r#"{"name": "m", "actions": {"get-pod": 1}, "as_nodes": true}"#).unwrap();
+    let output = Command::new(mainstay_bench())
+        .args(["kube", "--quiet", "--clients=2", "--duration=1s", "--warmup=0s", "--mix"])
+        .arg(&mix)
+        .env("KUBECONFIG", directory.path().join("admin.kubeconfig"))
+        .output()
+        .expect("mainstay-bench runs");
+    let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    assert!(!output.status.success() && said.contains("is forbidden"), "{said}");
 }

@@ -10,10 +10,11 @@ mod work;
 use std::time::Duration;
 
 use criterion::Criterion;
+use mainstay_apiserver::allocator::Mimalloc;
 use work::{Work, World};
 
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: Mimalloc = Mimalloc;
 
 const TIMED: Duration = Duration::from_secs(1);
 

@@ -34,8 +34,11 @@ pub struct KubeOptions {
     /// Names the server and our client certificate, as for kubectl.
     #[arg(long, env = "KUBECONFIG", default_value = "mainstay-data/admin.kubeconfig")]
     pub kubeconfig: PathBuf,
-    /// What to send: lease, lease-watched, node-status, configmap, get, list, events, event-repeats, pods,
-    /// nodes, watch, or a file; lease, lease-watched, get and list with -protobuf are the same in protobuf.
+    /// Where ca.crt and ca.key are, for a mix whose clients are nodes [default: pki beside the kubeconfig].
+    #[arg(long, value_name = "DIR")]
+    pub cert_dir: Option<PathBuf>,
+    /// What to send: lease, lease-watched, node-status, configmap, get, list, page, events, event-repeats, pods,
+    /// nodes, kubelets, watch, or a file; lease, lease-watched, get and list with -protobuf are the same in protobuf.
     #[arg(long, default_value = "lease")]
     pub mix: String,
     /// Clients, each with one request in flight.
@@ -83,20 +86,21 @@ impl KubeOptions {
     /// # Errors
     /// Says which option is out of its bounds and what these are.
     pub fn plan(&self) -> Result<Plan, String> {
-        let connections = self.connections.unwrap_or(self.clients.min(16));
+        // One for each workload of a command line: kept until the program ends.
+        let mix: &'static Mix = Box::leak(Box::new(Mix::find(&self.mix)?));
+        let shared = self.connections.unwrap_or(self.clients.min(16));
+        let connections = if mix.as_nodes { self.clients } else { shared };
         super::within("clients", self.clients, limits::CLIENTS_MAX)?;
         super::within("connections", connections, limits::CONNECTIONS_MAX.min(self.clients))?;
         super::within("threads", self.threads, limits::THREADS_MAX.min(connections))?;
         super::within("objects", self.objects as usize, limits::KEY_SPACE_MAX as usize)?;
         super::check_times(self.rate, self.interval, self.request_timeout)?;
-        if self.clients as u64 > self.objects {
+        if !mix.as_nodes && self.clients as u64 > self.objects {
             return Err(format!(
                 "each client writes objects of its own: --objects {} is less than --clients {}",
                 self.objects, self.clients
             ));
         }
-        // One for each workload of a command line: kept until the program ends.
-        let mix: &'static Mix = Box::leak(Box::new(Mix::find(&self.mix)?));
         Ok(Plan {
             endpoints: Vec::new(),
             target: None,
@@ -108,7 +112,7 @@ impl KubeOptions {
             warm_up: self.warmup,
             rate: self.rate,
             value_size_bytes: 0,
-            key_space: self.objects,
+            key_space: if mix.as_nodes { self.clients as u64 } else { self.objects },
             prefix: String::new(),
             seed: self.seed,
             request_timeout: self.request_timeout,

@@ -42,6 +42,8 @@ pub enum Command {
     /// Add a member to a cluster full of data under load: how long it takes to catch up, and what
     /// clients feel of it.
     Catchup(Box<CatchUpOptions>),
+    /// What this machine charges for a durable write and for an answer over TLS, without any server.
+    Floor(crate::floor::FloorOptions),
 }
 
 /// The workloads by name.

@@ -2,6 +2,7 @@
 
 use super::client::{Ask, Client, JSON, PROTOBUF, STRATEGIC_MERGE, success};
 use super::mix::{Action, Mix};
+use super::nodes::Authority;
 use super::objects::{self, CONFIG_MAPS, EVENTS, LEASES, NODES, PODS, SERVICE_ACCOUNTS};
 use super::protobuf;
 use super::watchers::{self, Watch};
@@ -11,7 +12,8 @@ use crate::load::random::Random;
 use crate::load::run::Event;
 use crate::load::worker::{Context, Shared, Start};
 use bytes::Bytes;
-use http::{Method, StatusCode};
+use http::{HeaderValue, Method, StatusCode};
+use std::error::Error;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
@@ -33,6 +35,8 @@ pub async fn run(
 ) -> Result<(), String> {
     let plan = &shared.plan;
     let connections = (number..plan.connections).step_by(plan.threads).count();
+    // Nodes connect once their objects are made.
+    let connections = if mix.as_nodes { connections.min(16) } else { connections };
     let connected = connect(shared, mix, connections).await.map_err(|error| error.to_string())?;
     surroundings(shared, &connected[0]).await.map_err(|error| error.to_string())?;
     let mut players = Vec::new();
@@ -45,6 +49,9 @@ pub async fn run(
     while let Some(prepared) = preparing.join_next().await {
         let prepared = prepared.map_err(|error| error.to_string())?;
         players.push(prepared.map_err(|error| format!("cannot prepare: {error}"))?);
+    }
+    if mix.as_nodes {
+        become_nodes(shared, &mut players).await.map_err(|error| error.to_string())?;
     }
     let watches = open_watches(number, shared, mix, &connected).await;
     let (measuring, idle) = watches.map_err(|error| format!("cannot watch: {error}"))?;
@@ -78,11 +85,24 @@ async fn connect(
         shared.plan.target.as_ref().ok_or(CallError::Protocol("no API server is named"))?;
     let mut connected = Vec::new();
     for _ in 0..connections {
-        let accept = if mix.protobuf { PROTOBUF } else { JSON };
-        connected.push(Rc::new(Client::open(target, accept).await?));
+        connected.push(Rc::new(Client::open(target, accept(mix)).await?));
     }
     assert!(!connected.is_empty(), "a thread has at least one connection");
     Ok(connected)
+}
+
+fn accept(mix: &Mix) -> HeaderValue {
+    if mix.protobuf { PROTOBUF } else { JSON }
+}
+
+async fn become_nodes(shared: &Shared, players: &mut [Player]) -> Result<(), Box<dyn Error>> {
+    let target = shared.plan.target.as_ref().ok_or("no API server is named")?;
+    let authority = Authority::read(&target.certificates)?;
+    for player in players {
+        let target = authority.as_node(target, player.number)?;
+        player.client = Rc::new(Client::open(&target, accept(player.mix)).await?);
+    }
+    Ok(())
 }
 
 /// Makes the namespaces, and the service account that a controller would make.
@@ -194,7 +214,7 @@ impl Player {
             if self.mix.has(&[Action::NodeStatus]) || self.mix.watches_per_node > 0 {
                 make(&self.client, &self.shared, NODES, objects::node(number)).await?;
             }
-            if self.mix.has(&[Action::GetPod, Action::ListPods]) {
+            if self.mix.has(&[Action::GetPod, Action::ListPods, Action::PageOfPods]) {
                 make(&self.client, &self.shared, PODS, objects::pod(&pod_name(number))).await?;
             }
             if self.mix.has(&[Action::EventRepeat]) {
@@ -243,7 +263,8 @@ impl Player {
         action: Action,
         intended: Instant,
     ) -> Result<(), CallError> {
-        let number = self.random.below(self.shared.plan.key_space);
+        let any = self.random.below(self.shared.plan.key_space);
+        let number = if self.mix.as_nodes { self.number } else { any };
         match action {
             Action::Lease => {
                 let now = OffsetDateTime::now_utc();
@@ -277,6 +298,9 @@ impl Player {
                 self.timed(context, "get", Ask::get(&path), intended).await
             }
             Action::ListPods => self.timed(context, "list", Ask::get(PODS), intended).await,
+            Action::PageOfPods => {
+                self.timed(context, "page", Ask::get(&format!("{PODS}?limit=500")), intended).await
+            }
             Action::Event => {
                 let (pod, own) = (pod_name(number), self.new_name());
                 let ask = Ask::json(Method::POST, EVENTS, objects::event(&own, &pod));

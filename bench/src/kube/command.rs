@@ -11,7 +11,8 @@ use std::process::ExitCode;
 /// When options are wrong, the server cannot be reached, or a file cannot be written.
 pub fn run(options: &KubeOptions) -> Result<ExitCode, String> {
     let mut plan = options.plan()?;
-    let target = config::read(&options.kubeconfig)?;
+    let mut target = config::read(&options.kubeconfig)?;
+    target.certificates = options.cert_dir.clone().unwrap_or(target.certificates);
     plan.endpoints = vec![target.endpoint.clone()];
     plan.target = Some(target);
     command::run_plan(&plan, &options.output, &options.server_pids)

@@ -10,7 +10,7 @@ use futures_rustls::rustls::pki_types::pem::PemObject;
 use futures_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use futures_rustls::rustls::{CipherSuite, ClientConfig, RootCertStore};
 use serde::Deserialize;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// An API server and our identity there.
@@ -20,6 +20,8 @@ pub struct Target {
     pub endpoint: Endpoint,
     /// How to connect.
     pub tls: Tls,
+    /// Where the authority of its clients is, for loads that sign certificates of nodes.
+    pub certificates: PathBuf,
 }
 
 #[derive(Deserialize)]
@@ -117,7 +119,11 @@ fn parse(text: &str, base: &Path) -> Result<Target, String> {
         file(&user.client_certificate_data, &user.client_certificate, "client-certificate")?;
     let key = file(&user.client_key_data, &user.client_key, "client-key")?;
     let config = client_config(&authorities, &certificate, &key)?;
-    Ok(Target { endpoint, tls: Tls { config: Arc::new(config), name } })
+    Ok(Target {
+        endpoint,
+        tls: Tls { config: Arc::new(config), name },
+        certificates: base.join("pki"),
+    })
 }
 
 fn pem(data: Option<&str>, path: Option<&str>, base: &Path) -> Result<Vec<u8>, String> {

@@ -108,11 +108,13 @@ fn start_kube_apiserver(
         format!("--secure-port={secure}"),
         "--bind-address=127.0.0.1".to_owned(),
         "--authorization-mode=Node,RBAC".to_owned(),
+        // As kubeadm has it, and Mainstay.
+        "--enable-admission-plugins=NodeRestriction".to_owned(),
         "--service-cluster-ip-range=10.0.0.0/24".to_owned(),
         "--service-account-issuer=https://kubernetes.default.svc.cluster.local".to_owned(),
         file("tls-cert-file", "server.crt"),
         file("tls-private-key-file", "server.key"),
-        file("client-ca-file", "ca.crt"),
+        file("client-ca-file", "pki/ca.crt"),
         file("service-account-key-file", "server.crt"),
         file("service-account-signing-key-file", "server.key"),
     ];
@@ -132,7 +134,10 @@ fn write_identities(directory: &Path, port: u16) -> Result<PathBuf, String> {
     parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     let authority_key = KeyPair::generate().map_err(failed)?;
     let authority = parameters.self_signed(&authority_key).map_err(failed)?;
-    write("ca.crt", &authority.pem())?;
+    std::fs::create_dir(directory.join("pki"))
+        .map_err(|error| format!("cannot make pki: {error}"))?;
+    write("pki/ca.crt", &authority.pem())?;
+    write("pki/ca.key", &authority_key.serialize_pem())?;
     let issuer = Issuer::new(parameters, authority_key);
     for (name, common_name, organization, purpose) in [
         ("server", "kube-apiserver", None, ExtendedKeyUsagePurpose::ServerAuth),
@@ -157,7 +162,7 @@ fn write_identities(directory: &Path, port: u16) -> Result<PathBuf, String> {
             "apiVersion: v1\nkind: Config\ncurrent-context: c\n\
              contexts: [{{name: c, context: {{cluster: c, user: c}}}}]\n\
              clusters: [{{name: c, cluster: {{server: 'https://127.0.0.1:{port}', \
-             certificate-authority: ca.crt}}}}]\n\
+             certificate-authority: pki/ca.crt}}}}]\n\
              users: [{{name: c, user: {{client-certificate: admin.crt, client-key: admin.key}}}}]\n"
         ),
     )?;

@@ -18,6 +18,8 @@ pub enum Action {
     GetPod,
     /// List all pods of a namespace.
     ListPods,
+    /// List the first 500 of them, as kubectl and informers begin.
+    PageOfPods,
     /// Post an Event about a pod, as schedulers and kubelets do at every turn of its life.
     Event,
     /// Patch the count of an Event that has happened again.
@@ -47,6 +49,9 @@ pub struct Mix {
     /// Speak protobuf, as kubelets and controllers do, and not JSON.
     #[serde(default)]
     pub protobuf: bool,
+    /// Each client is one node, with a certificate and a connection of its own. Watches stay the administrator's.
+    #[serde(default)]
+    pub as_nodes: bool,
 }
 
 /// The largest weight: the sum of all stays far from overflowing.
@@ -74,6 +79,7 @@ impl Mix {
             "configmap" => plain(Action::ConfigMap),
             "get" => plain(Action::GetPod),
             "list" => plain(Action::ListPods),
+            "page" => plain(Action::PageOfPods),
             "events" => plain(Action::Event),
             "event-repeats" => plain(Action::EventRepeat),
             "pods" => plain(Action::Pod),
@@ -82,23 +88,28 @@ impl Mix {
                 watches_per_node: 18,
                 ..Self::of(&title, &[(Action::Lease, 30), (Action::NodeStatus, 1)])
             },
+            "kubelets" => {
+                Self { as_nodes: true, protobuf: true, lease_watchers: 1, ..plain(Action::Lease) }
+            }
             "watch" => Self { watchers: 100, ..plain(Action::ConfigMap) },
             _ => return Self::read(Path::new(name)),
         })
     }
 
     /// The names that [`Mix::find`] knows.
-    pub const BUILT_IN: [&str; 15] = [
+    pub const BUILT_IN: [&str; 17] = [
         "lease",
         "lease-watched",
         "node-status",
         "configmap",
         "get",
         "list",
+        "page",
         "events",
         "event-repeats",
         "pods",
         "nodes",
+        "kubelets",
         "watch",
         "lease-protobuf",
         "lease-watched-protobuf",
@@ -115,6 +126,7 @@ impl Mix {
             watchers: 0,
             lease_watchers: 0,
             protobuf: false,
+            as_nodes: false,
         }
     }
 

@@ -1,5 +1,5 @@
 //! Load on a Kubernetes API server: which requests (`mix`), with which objects (`objects`), over
-//! which connection (`config`, `client`), and the clients that send them (`clients`). `command` is
+//! which connection (`config`, `nodes`, `client`), and the clients that send them (`clients`). `command` is
 //! `mainstay-bench kube`; `door` starts the servers of a comparison.
 
 pub mod client;
@@ -8,6 +8,7 @@ pub mod command;
 pub mod config;
 pub mod door;
 pub mod mix;
+pub mod nodes;
 pub mod objects;
 pub mod protobuf;
 pub mod watchers;

@@ -1,0 +1,153 @@
+//! `mainstay-bench floor`: what this machine charges for a durable write, and for an answer over TLS, when
+//! nothing else is done for them. Beside it a server's processor time tells how much of that is its own.
+
+use crate::compare::server::ScratchDirectory;
+use crate::compare::statistics::Spread;
+use futures_rustls::rustls::crypto::aws_lc_rs;
+use futures_rustls::rustls::pki_types::PrivateKeyDer;
+use futures_rustls::rustls::{
+    ClientConfig, ClientConnection, RootCertStore, ServerConfig, ServerConnection, StreamOwned,
+};
+use indicatif::ProgressIterator;
+use rustix::time::{ClockId, clock_gettime};
+use std::fs::OpenOptions;
+use std::io::{self, Read, Write};
+use std::net::{TcpListener, TcpStream};
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::sync::Arc;
+
+type Failure = Box<dyn std::error::Error>;
+
+const RUNS: usize = 5;
+const BLOCK_BYTES: usize = 4096;
+/// About a Lease with its header fields.
+const REQUEST_BYTES: usize = 1024;
+
+/// Options of `mainstay-bench floor`.
+#[derive(clap::Args, Clone, Debug)]
+pub struct FloorOptions {
+    /// A directory on the disk that is to be measured.
+    #[arg(long, default_value = ".")]
+    pub directory: PathBuf,
+}
+
+/// Runs the command.
+///
+/// # Errors
+/// When the directory takes no direct writes, or there is no loopback.
+pub fn run(options: &FloorOptions) -> Result<ExitCode, String> {
+    let directory = ScratchDirectory::create(&options.directory, "floor")?;
+    let file = directory.path().join("log");
+    println!("processor time of a thread that does nothing else: median (range) of {RUNS} runs");
+    tell("a durable write of 4 KiB", || write_us(&file, 1, 2000))?;
+    tell("a durable write of 16 KiB", || write_us(&file, 4, 2000))?;
+    tell("1 KiB in and out over TLS, 16 connections", || answer_us(16, REQUEST_BYTES, 2000))?;
+    tell("29 MB out over TLS (10,000 pods)", || answer_us(1, 29_000_000, 20))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn tell(what: &str, measure: impl Fn() -> Result<f64, Failure>) -> Result<(), String> {
+    let runs: Result<Vec<f64>, _> = (0..RUNS).progress().map(|_| measure()).collect();
+    let runs = runs.map_err(|error| format!("{what}: {error}"))?;
+    let Spread { median, min, max } = Spread::of(runs).ok_or("nothing was measured")?;
+    println!("  {what:<44}{median:>9.1} us ({min:.1}-{max:.1})");
+    Ok(())
+}
+
+/// This thread's processor time for one of `count` calls.
+fn each_us(count: usize, work: impl FnMut(usize) -> io::Result<()>) -> io::Result<f64> {
+    let before = clock_gettime(ClockId::ThreadCPUTime);
+    (0..count).try_for_each(work)?;
+    let taken = clock_gettime(ClockId::ThreadCPUTime) - before;
+    Ok((taken.tv_sec as f64 * 1e6 + taken.tv_nsec as f64 / 1e3) / count as f64)
+}
+
+/// Past the page cache, into blocks that were written before: the file system has nothing to note.
+fn write_us(path: &Path, blocks: usize, count: usize) -> Result<f64, Failure> {
+    let bytes = blocks * BLOCK_BYTES;
+    let memory = vec![1u8; count * bytes + BLOCK_BYTES];
+    let all = &memory[memory.as_ptr().align_offset(BLOCK_BYTES)..][..count * bytes];
+    let flags = libc::O_DIRECT | libc::O_DSYNC;
+    let file = OpenOptions::new()
+        .write(true)
+        .create(true)
+        .truncate(true)
+        .custom_flags(flags)
+        .open(path)?;
+    file.write_all_at(all, 0)?;
+    Ok(each_us(count, |number| file.write_all_at(&all[..bytes], (number * bytes) as u64))?)
+}
+
+/// Reads a request of each connection in turn, and answers with bytes that are there already.
+fn answer_us(connections: usize, bytes: usize, rounds: usize) -> Result<f64, Failure> {
+    let (mut servers, mut clients) = connect(connections)?;
+    let asking = std::thread::spawn(move || -> io::Result<()> {
+        let mut answer = vec![0; bytes];
+        clients.iter_mut().try_for_each(|client| client.write_all(&[0; REQUEST_BYTES]))?;
+        (0..rounds * connections).try_for_each(|number| {
+            let client = &mut clients[number % connections];
+            client.read_exact(&mut answer)?;
+            client.write_all(&[0; REQUEST_BYTES])
+        })
+    });
+    for server in &mut servers {
+        server.conn.complete_io(&mut server.sock)?;
+    }
+    let answer = vec![1; bytes];
+    let taken_us = each_us(rounds * connections, |number| {
+        let server = &mut servers[number % connections];
+        server.read_exact(&mut [0; REQUEST_BYTES])?;
+        // Pieces that are one packet on loopback.
+        answer.chunks(63 << 10).try_for_each(|piece| server.write_all(piece))
+    })?;
+    asking.join().map_err(|_| "the client panicked")??;
+    Ok(taken_us)
+}
+
+type Ends<C> = Vec<StreamOwned<C, TcpStream>>;
+
+fn connect(count: usize) -> Result<(Ends<ServerConnection>, Ends<ClientConnection>), Failure> {
+    let mut provider = aws_lc_rs::default_provider();
+    provider.cipher_suites = vec![aws_lc_rs::cipher_suite::TLS13_AES_128_GCM_SHA256];
+    let provider = Arc::new(provider);
+    let made = rcgen::generate_simple_self_signed(["localhost".to_owned()])?;
+    let key = PrivateKeyDer::Pkcs8(made.signing_key.serialize_der().into());
+    let mut roots = RootCertStore::empty();
+    roots.add(made.cert.der().clone())?;
+    let server = ServerConfig::builder_with_provider(provider.clone())
+        .with_safe_default_protocol_versions()?
+        .with_no_client_auth()
+        .with_single_cert(vec![made.cert.into()], key)?;
+    let client = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()?
+        .with_root_certificates(roots)
+        .with_no_client_auth();
+    let (server, client) = (Arc::new(server), Arc::new(client));
+    let listener = TcpListener::bind("127.0.0.1:0")?;
+    let pair = |_| {
+        let (asking, answering) =
+            (TcpStream::connect(listener.local_addr()?)?, listener.accept()?.0);
+        asking.set_nodelay(true).and(answering.set_nodelay(true))?;
+        let client = ClientConnection::new(client.clone(), "localhost".try_into()?)?;
+        let server = ServerConnection::new(server.clone())?;
+        Ok((StreamOwned::new(server, answering), StreamOwned::new(client, asking)))
+    };
+    (0..count).map(pair).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn work_counts_and_waiting_does_not() {
+        assert!(answer_us(1, 8 << 20, 2).unwrap() > answer_us(4, 100, 100).unwrap());
+        let sleep = |_| {
+            std::thread::sleep(std::time::Duration::from_millis(200));
+            Ok(())
+        };
+        assert!(each_us(1, sleep).unwrap() < 100_000.0);
+    }
+}

@@ -1,0 +1,56 @@
+//! Certificates of nodes, for loads whose clients are who they would be in a cluster: each goes through the
+//! Node authorizer, NodeRestriction and the queues of its priority level, as an administrator does not.
+
+use super::config::Target;
+use super::objects;
+use futures_rustls::rustls::client::Resumption;
+use futures_rustls::rustls::pki_types::PrivateKeyDer;
+use futures_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rcgen::{CertificateParams, DnType, ExtendedKeyUsagePurpose, Issuer, KeyPair};
+use std::error::Error;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The authority that a server checks its clients by.
+pub struct Authority(Issuer<'static, KeyPair>);
+
+impl Authority {
+    /// Reads `ca.crt` and `ca.key`.
+    ///
+    /// # Errors
+    /// Says where they were looked for.
+    pub fn read(directory: &Path) -> Result<Self, String> {
+        let read = || -> Result<_, Box<dyn Error>> {
+            let text = |name| std::fs::read_to_string(directory.join(name));
+            Ok(Issuer::from_ca_cert_pem(&text("ca.crt")?, KeyPair::from_pem(&text("ca.key")?)?)?)
+        };
+        read().map(Self).map_err(|error| {
+            let directory = directory.display();
+            format!(
+                "no ca.crt and ca.key to sign for nodes in {directory}: {error}; see --cert-dir"
+            )
+        })
+    }
+
+    /// The same server, reached as node `number`. Its key never leaves this process.
+    ///
+    /// # Errors
+    /// When no certificate can be made.
+    pub fn as_node(&self, target: &Target, number: u64) -> Result<Target, Box<dyn Error>> {
+        let mut wanted = CertificateParams::default();
+        let name = format!("system:node:{}", objects::node_name(number));
+        wanted.distinguished_name.push(DnType::CommonName, name);
+        wanted.distinguished_name.push(DnType::OrganizationName, "system:nodes");
+        wanted.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
+        let key = KeyPair::generate()?;
+        let chain = vec![wanted.signed_by(&key, &self.0)?.into()];
+        let mut target = target.clone();
+        let config = Arc::make_mut(&mut target.tls.config);
+        let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
+        let identity = CertifiedKey::from_der(chain, key, config.crypto_provider())?;
+        config.client_auth_cert_resolver = Arc::new(SingleCertAndKey::from(identity));
+        // The sessions that there are belong to the administrator.
+        config.resumption = Resumption::disabled();
+        Ok(target)
+    }
+}
