@@ -45,7 +45,7 @@ use self::alarm::Alarms;
 use self::errors::EtcdError;
 use crate::metrics::{self, CallGuard, CoreMetrics};
 use crate::net::grpc::{self, Code, Head, Status};
-use crate::net::{BoxedBody, ConnectionInfo, RequestBody};
+use crate::net::{BoxedBody, ConnectionInfo, RequestBody, in_a_box};
 pub use auth::AuthOptions;
 use auth::service as users;
 use auth::{Auth, Caller, Guarded};
@@ -133,12 +133,11 @@ impl Door {
 
     /// What an answer begins with: who we are, and `revision`.
     fn header(&self, revision: i64) -> ResponseHeader {
-        let status = self.store.status();
         ResponseHeader {
-            cluster_id: status.cluster_id,
-            member_id: status.member_id,
+            cluster_id: self.store.cluster_id(),
+            member_id: self.store.member_id(),
             revision,
-            raft_term: status.raft_term,
+            raft_term: self.store.term(),
         }
     }
 
@@ -312,7 +311,7 @@ impl Unary {
         A: Message + 'static,
         F: Future<Output = Result<A, Status>> + 'static,
     {
-        Box::pin(self.run_checked(handle, usize::MAX))
+        in_a_box(|| self.run_checked(handle, usize::MAX))
     }
 
     /// As [`run`](Unary::run), for a function that has to know who calls.
@@ -337,7 +336,7 @@ impl Unary {
         F: Future<Output = Result<A, Status>> + 'static,
     {
         let limit = self.door.options.request_bytes;
-        Box::pin(self.run_checked(handle, limit))
+        in_a_box(|| self.run_checked(handle, limit))
     }
 
     async fn run_checked<Q, A, F>(

@@ -67,8 +67,13 @@ pub(super) fn size(bytes: usize, limit: usize) -> Result<(), EtcdError> {
 /// `allowed` is how many operations a branch may have, nested ones included.
 pub(super) fn transaction(request: &TxnRequest, allowed: usize) -> Result<(), EtcdError> {
     operations(request, allowed)?;
-    intervals(&request.success)?;
-    intervals(&request.failure)?;
+    for branch in [&request.success, &request.failure] {
+        let nests = |operation: &RequestOp| matches!(operation.request, Some(Request::Txn(_)));
+        // It takes two to touch a key twice.
+        if branch.len() > 1 || branch.iter().any(nests) {
+            intervals(branch)?;
+        }
+    }
     Ok(())
 }
 

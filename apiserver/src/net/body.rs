@@ -20,11 +20,6 @@ use super::pace::Pace;
 /// What a body that breaks off says.
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
-/// In the extensions of an answer: it is to a request that may have changed something. Whoever has no
-/// room for it must not say that the request can be made again.
-#[derive(Debug, Clone, Copy)]
-pub struct Effective;
-
 /// In the extensions of an answer: its client should connect anew for what it asks next.
 #[derive(Debug, Clone, Copy)]
 pub struct ConnectAnew;
@@ -33,13 +28,16 @@ pub struct ConnectAnew;
 ///
 /// It need not be `Send`: a connection never leaves its core. A streamed body is polled only while
 /// the connection has room for more, and dropped when the client is gone.
-pub struct BoxedBody(Inner);
+pub struct BoxedBody {
+    inner: Inner,
+    is_effective: bool,
+}
 
 enum Inner {
     /// At most one data frame, then at most one set of trailers; the sum is known.
     Whole {
         data: Option<Bytes>,
-        trailers: Option<Box<HeaderMap>>,
+        trailers: Option<&'static HeaderMap>,
     },
     Streamed(Pin<Box<dyn Body<Data = Bytes, Error = BoxError>>>),
 }
@@ -51,26 +49,40 @@ impl fmt::Debug for BoxedBody {
 }
 
 impl BoxedBody {
+    fn of(inner: Inner) -> BoxedBody {
+        BoxedBody { inner, is_effective: false }
+    }
+
+    /// Of an answer to a request that may have changed something. Whoever has no room for it must not say
+    /// that the request can be made again.
+    pub(super) fn effective(self) -> BoxedBody {
+        BoxedBody { is_effective: true, ..self }
+    }
+
+    pub(super) fn is_effective(&self) -> bool {
+        self.is_effective
+    }
+
     /// No body at all.
     pub fn empty() -> BoxedBody {
-        BoxedBody(Inner::Whole { data: None, trailers: None })
+        BoxedBody::of(Inner::Whole { data: None, trailers: None })
     }
 
     /// These bytes.
     pub fn full(bytes: impl Into<Bytes>) -> BoxedBody {
         let bytes = bytes.into();
         let data = (!bytes.is_empty()).then_some(bytes);
-        BoxedBody(Inner::Whole { data, trailers: None })
+        BoxedBody::of(Inner::Whole { data, trailers: None })
     }
 
     /// These bytes, then trailers: a unary gRPC answer.
-    pub fn with_trailers(bytes: Bytes, trailers: HeaderMap) -> BoxedBody {
-        BoxedBody(Inner::Whole { data: Some(bytes), trailers: Some(Box::new(trailers)) })
+    pub fn with_trailers(bytes: Bytes, trailers: &'static HeaderMap) -> BoxedBody {
+        BoxedBody::of(Inner::Whole { data: Some(bytes), trailers: Some(trailers) })
     }
 
     /// Keeps something until all of this was sent or the client is gone; not for what is here already.
     pub fn keeping<K: 'static>(self, kept: K) -> BoxedBody {
-        match self.0 {
+        match self.inner {
             Inner::Whole { .. } => self,
             Inner::Streamed(body) => BoxedBody::new(Keeping { body, kept: Some(kept) }),
         }
@@ -78,20 +90,21 @@ impl BoxedBody {
 
     /// All of it, if it is here already; nothing if it is still to come.
     pub fn whole_bytes(&self) -> Option<&[u8]> {
-        match &self.0 {
+        match &self.inner {
             Inner::Whole { data, .. } => Some(data.as_deref().unwrap_or_default()),
             Inner::Streamed(_) => None,
         }
     }
 
-    /// Whether nothing of it has to be waited for.
-    pub(super) fn is_whole(&self) -> bool {
-        matches!(self.0, Inner::Whole { .. })
+    /// Takes the data and the trailers, if nothing of them has to be waited for.
+    pub(super) fn take_whole(&mut self) -> Option<(Bytes, Option<&'static HeaderMap>)> {
+        let Inner::Whole { data, trailers } = &mut self.inner else { return None };
+        Some((data.take().unwrap_or_default(), trailers.take()))
     }
 
     /// Bytes of it that are here already, and not at their source.
     pub(super) fn kept_bytes(&self) -> usize {
-        match &self.0 {
+        match &self.inner {
             Inner::Whole { data, .. } => data.as_ref().map_or(0, Bytes::len),
             Inner::Streamed(_) => 0,
         }
@@ -102,7 +115,7 @@ impl BoxedBody {
     where
         B: Body<Data = Bytes, Error = BoxError> + 'static,
     {
-        BoxedBody(Inner::Streamed(Box::pin(body)))
+        BoxedBody::of(Inner::Streamed(Box::pin(body)))
     }
 
     /// Each item of `stream` as one chunk; an error breaks the connection (HTTP/1.1) or resets the
@@ -123,11 +136,11 @@ impl Body for BoxedBody {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, BoxError>>> {
-        match &mut self.0 {
+        match &mut self.inner {
             Inner::Whole { data, trailers } => Poll::Ready(
                 data.take()
                     .map(Frame::data)
-                    .or_else(|| trailers.take().map(|trailers| Frame::trailers(*trailers)))
+                    .or_else(|| trailers.take().map(|trailers| Frame::trailers(trailers.clone())))
                     .map(Ok),
             ),
             Inner::Streamed(body) => body.as_mut().poll_frame(context),
@@ -135,14 +148,14 @@ impl Body for BoxedBody {
     }
 
     fn is_end_stream(&self) -> bool {
-        match &self.0 {
+        match &self.inner {
             Inner::Whole { data, trailers } => data.is_none() && trailers.is_none(),
             Inner::Streamed(body) => body.is_end_stream(),
         }
     }
 
     fn size_hint(&self) -> SizeHint {
-        match &self.0 {
+        match &self.inner {
             // gRPC answers carry no content-length: trailers follow.
             Inner::Whole { trailers: Some(_), .. } => SizeHint::default(),
             Inner::Whole { data, trailers: None } => {
@@ -362,7 +375,8 @@ mod tests {
     fn a_whole_body_ends_with_its_trailers() {
         let mut trailers = HeaderMap::new();
         trailers.insert("grpc-status", http::HeaderValue::from_static("0"));
-        let mut body = BoxedBody::with_trailers(Bytes::from_static(b"x"), trailers);
+        let mut body =
+            BoxedBody::with_trailers(Bytes::from_static(b"x"), Box::leak(trailers.into()));
         let mut next = || {
             std::future::poll_fn(|cx| Pin::new(&mut body).poll_frame(cx)).now_or_never().flatten()
         };

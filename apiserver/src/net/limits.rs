@@ -123,6 +123,10 @@ pub const STREAM_SEND_BUFFER_BYTES: usize = 128 << 10;
 /// nothing more is read: some sixteen full frames. What is written at once takes fewer system calls.
 pub const CONNECTION_OUTPUT_BYTES: usize = 256 << 10;
 
+/// Bytes in a connection's output from which on streamed answers wait until it is written: then they are
+/// encrypted and sent while they are still in the processor's own cache.
+pub const PRODUCED_BYTES: usize = 48 << 10;
+
 /// CONTINUATION frames of one header block (CVE-2024-27316): a block of the largest size takes 16
 /// full ones.
 pub const CONTINUATION_FRAMES: u32 = 64;

@@ -20,6 +20,13 @@ mod request_line;
 mod rt;
 pub mod tls;
 
-pub use body::{BoxError, BoxedBody, ConnectAnew, Effective, RequestBody};
+pub use body::{BoxError, BoxedBody, ConnectAnew, RequestBody};
 pub use bounds::Bounds;
 pub use http::{ConnectionInfo, Server};
+
+/// `Box::pin(make())`, but made where it is going to lie. Most of a new future is room for later, kilobytes
+/// that would be copied for nothing.
+#[inline(always)]
+pub(crate) fn in_a_box<F>(make: impl FnOnce() -> F) -> std::pin::Pin<Box<F>> {
+    Box::into_pin(Box::write(Box::new_uninit(), make()))
+}

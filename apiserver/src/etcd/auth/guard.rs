@@ -24,7 +24,7 @@ use crate::etcd::errors::{self, EtcdError, from_store};
 use crate::etcd::limits;
 use crate::metrics;
 use crate::net::ConnectionInfo;
-use crate::net::grpc::{Code, Status};
+use crate::net::grpc::{Code, Status, field};
 use crate::net::tls::common_name;
 
 /// Where members keep what simple tokens are sealed with.
@@ -52,8 +52,8 @@ impl Caller {
             true => ("grpc-metadata-token", "grpc-metadata-hasleader"),
             false => ("token", "hasleader"),
         };
-        let requires_leader = headers.get(leader).is_some_and(|value| value == "true");
-        let token = headers.get(first).or_else(|| headers.get("authorization"));
+        let requires_leader = field(headers, leader).is_some_and(|value| value == "true");
+        let token = field(headers, first).or_else(|| field(headers, "authorization"));
         // What is no text, or too long, is no token that was ever made; it must not count as none.
         let token = token.map(|value| {
             let text = value.to_str().unwrap_or_default();

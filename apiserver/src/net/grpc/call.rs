@@ -16,13 +16,19 @@ use prost::Message;
 use super::frame::{Messages, encode, too_busy, unknown_outcome};
 use super::status::{Code, Status};
 use crate::net::held::{self, Pressure};
-use crate::net::{BoxError, BoxedBody, Effective, limits};
+use crate::net::{BoxError, BoxedBody, limits};
 
 const GRPC: &str = "application/grpc";
 
 /// Whether a request means to be a gRPC call.
 pub fn is_grpc(headers: &HeaderMap) -> bool {
     headers.get(CONTENT_TYPE).is_some_and(|value| value.as_bytes().starts_with(GRPC.as_bytes()))
+}
+
+/// The first field of a name in lower case. A call has few: to go through them is faster than to check
+/// and hash the name, as [`HeaderMap::get`] does.
+pub fn field<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a HeaderValue> {
+    headers.get(headers.keys().find(|own| own.as_str() == name)?)
 }
 
 /// What the headers of a call say.
@@ -52,7 +58,8 @@ impl<'a> Head<'a> {
         if request.method() != Method::POST {
             return Err(Box::new(method_not_allowed("POST")));
         }
-        if let Some(encoding) = headers.get("grpc-encoding").filter(|value| *value != "identity") {
+        if let Some(encoding) = field(headers, "grpc-encoding").filter(|value| *value != "identity")
+        {
             let encoding = String::from_utf8_lossy(encoding.as_bytes());
             let mut response = refuse(&Status::new(
                 Code::Unimplemented,
@@ -62,7 +69,7 @@ impl<'a> Head<'a> {
             response.headers_mut().insert("grpc-accept-encoding", identity);
             return Err(Box::new(response));
         }
-        let timeout = match headers.get("grpc-timeout") {
+        let timeout = match field(headers, "grpc-timeout") {
             None => None,
             Some(value) => Some(parse_timeout(value.as_bytes()).ok_or_else(|| {
                 Box::new(refuse(&Status::new(
@@ -171,27 +178,25 @@ pub fn decode<Q: Message + Default>(bytes: Bytes) -> Result<Q, Status> {
 
 /// The response of a unary call that changes nothing: it may be told to come again.
 pub fn answer<A: Message>(result: Result<A, Status>) -> Response<BoxedBody> {
-    whole(result, held::pressure(), &too_busy())
+    whole(result, held::pressure(), too_busy)
 }
 
 /// The response of a unary call that may have changed something. Where there is no room for it, it must
-/// not sound as if nothing had happened: see [`Effective`].
+/// not sound as if nothing had happened: see [`BoxedBody::effective`].
 pub fn answer_change<A: Message>(result: Result<A, Status>) -> Response<BoxedBody> {
-    let mut response = whole(result, held::pressure(), &unknown_outcome());
-    response.extensions_mut().insert(Effective);
-    response
+    whole(result, held::pressure(), unknown_outcome).map(BoxedBody::effective)
 }
 
 fn whole<A: Message>(
     result: Result<A, Status>,
     pressure: Pressure,
-    no_room: &Status,
+    no_room: fn() -> Status,
 ) -> Response<BoxedBody> {
     match result {
         Ok(message)
             if pressure == Pressure::Over && message.encoded_len() > limits::PENDING_BYTES_FREE =>
         {
-            refuse(no_room)
+            refuse(&no_room())
         }
         Ok(message) => match check_sent(message.encoded_len()) {
             Err(status) => refuse(&status),
@@ -227,7 +232,7 @@ where
                 status.write_to(&mut trailers);
                 trailers
             }
-            None => Status::ok_trailers(),
+            None => Status::ok_trailers().clone(),
         };
         messages = None;
         Poll::Ready(Some(Ok::<_, BoxError>(Frame::trailers(trailers))))
@@ -351,13 +356,12 @@ mod tests {
             (Pressure::Over, little, false),
             (Pressure::High, much, false),
         ] {
-            for no_room in [too_busy(), unknown_outcome()] {
-                let response = whole(Ok(vec![7u8; bytes]), pressure, &no_room);
-                assert_eq!(status(&response), refused.then_some(no_room), "{pressure:?}, {bytes}");
+            for no_room in [too_busy, unknown_outcome] {
+                let response = whole(Ok(vec![7u8; bytes]), pressure, no_room);
+                assert_eq!(status(&response), refused.then(no_room), "{pressure:?}, {bytes}");
             }
         }
-        let marked =
-            |response: Response<BoxedBody>| response.extensions().get::<Effective>().is_some();
+        let marked = |response: Response<BoxedBody>| response.body().is_effective();
         assert!(marked(answer_change(Ok(vec![7u8]))));
         assert!(marked(answer_change::<Vec<u8>>(Err(too_busy()))));
         assert!(!marked(answer(Ok(vec![7u8]))));

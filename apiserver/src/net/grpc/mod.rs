@@ -11,7 +11,7 @@ mod status;
 
 pub use ask::ask_unix;
 pub use call::{
-    Head, answer, answer_change, decode, is_grpc, method_not_allowed, parse_timeout, refuse,
+    Head, answer, answer_change, decode, field, is_grpc, method_not_allowed, parse_timeout, refuse,
     request, stream, unary,
 };
 pub use frame::{Messages, encode, frame, too_busy, unknown_outcome};

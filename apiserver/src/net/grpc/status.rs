@@ -1,6 +1,7 @@
 //! How a call ended: a code and a text, in trailers.
 
 use std::fmt::Write as _;
+use std::sync::LazyLock;
 
 use http::{HeaderMap, HeaderValue};
 
@@ -72,10 +73,13 @@ impl Status {
     }
 
     /// What ends a call that went well.
-    pub(super) fn ok_trailers() -> HeaderMap {
-        let mut headers = HeaderMap::with_capacity(1);
-        headers.insert("grpc-status", HeaderValue::from_static("0"));
-        headers
+    pub(super) fn ok_trailers() -> &'static HeaderMap {
+        static TRAILERS: LazyLock<HeaderMap> = LazyLock::new(|| {
+            let mut headers = HeaderMap::with_capacity(1);
+            headers.insert("grpc-status", HeaderValue::from_static("0"));
+            headers
+        });
+        &TRAILERS
     }
 
     /// `grpc-status` and `grpc-message`.

@@ -71,6 +71,26 @@ impl Connection {
         }
     }
 
+    /// Sends all that follows the head of an answer.
+    pub fn send_whole(&mut self, key: StreamKey, data: Bytes, trailers: Option<&HeaderMap>) {
+        let (is_first, end) =
+            (self.senders.is_empty() && !self.is_output_full(), trailers.is_none());
+        // Most are one frame, for which nothing has to wait.
+        if is_first && (1..=self.room_for_a_frame(key)).contains(&data.len()) {
+            let whole = data.len();
+            self.write_data(key, data, whole, end);
+            if let Some(trailers) = trailers {
+                self.write_trailers(key, trailers);
+            }
+            return self.sent_all(key);
+        }
+        self.keep(key);
+        self.send_data(key, data, end);
+        if let Some(trailers) = trailers {
+            self.send_trailers(key, trailers.clone());
+        }
+    }
+
     /// Sends data, or keeps it until it may be sent.
     pub fn send_data(&mut self, key: StreamKey, data: Bytes, end: bool) {
         let Some(stream) = self.streams.get(key) else { return };
@@ -129,7 +149,7 @@ impl Connection {
 
     /// The same for what is still at its source.
     fn has_room_for_more(&self) -> bool {
-        self.has_room_for_any() && !self.is_paused()
+        self.has_room_for_any() && self.output.len() < limits::PRODUCED_BYTES && !self.is_paused()
     }
 
     /// Whether [`send_pending`](Connection::send_pending) or
@@ -202,16 +222,18 @@ impl Connection {
         }
     }
 
+    /// Bytes that the next frame of a stream may have.
+    fn room_for_a_frame(&mut self, key: StreamKey) -> usize {
+        let own = self.streams.get(key).map_or(0, |stream| stream.send_window.available());
+        own.min(self.frame_limit()).min(self.send_window.available())
+    }
+
     /// The next frame of a stream's answer.
     fn send_frame(&mut self, key: StreamKey) {
-        let limit = self.frame_limit();
+        let room = self.room_for_a_frame(key);
         let Some(stream) = self.streams.get(key) else { return };
         let Some(Waiting { data, whole }) = stream.pending.front_mut() else { return };
-        let length = data
-            .len()
-            .min(limit)
-            .min(stream.send_window.available())
-            .min(self.send_window.available());
+        let length = data.len().min(room);
         if length == 0 {
             return;
         }
@@ -219,20 +241,33 @@ impl Connection {
         if data.is_empty() {
             stream.pending.pop_front();
         }
+        let end = stream.pending.is_empty() && matches!(stream.ending, Some(Ending::Data));
+        self.pending -= length;
+        self.write_data(key, part, whole, end);
+        if end {
+            self.sent_all(key);
+        }
+    }
+
+    /// A frame that the windows have room for, cut out of `whole` bytes.
+    fn write_data(&mut self, key: StreamKey, part: Bytes, whole: usize, end: bool) {
+        let Some(stream) = self.streams.get(key) else { return };
+        let length = part.len();
         stream.send_window.spend(length);
         stream.progress.sent += length;
-        let end = stream.pending.is_empty() && matches!(stream.ending, Some(Ending::Data));
         self.send_window.spend(length);
-        self.pending -= length;
         self.sent += length;
         self.floods.earn();
         self.pings.sent();
         let flags = if end { flag::END_STREAM } else { 0 };
         Head { length, kind: kind::DATA, flags, stream: key.id }.write(self.output.tail());
         self.output.put(part, whole);
-        if end {
-            self.sent_all(key);
-        }
+    }
+
+    fn write_trailers(&mut self, key: StreamKey, trailers: &HeaderMap) {
+        self.scratch.clear();
+        self.encoder.trailers(trailers, &mut self.scratch);
+        self.write_block(key.id, true);
     }
 
     fn send_end(&mut self, key: StreamKey) {
@@ -243,11 +278,7 @@ impl Connection {
                 Head { length: 0, kind: kind::DATA, flags: flag::END_STREAM, stream: key.id }
                     .write(self.output.tail());
             }
-            Some(Ending::Trailers(trailers)) => {
-                self.scratch.clear();
-                self.encoder.trailers(&trailers, &mut self.scratch);
-                self.write_block(key.id, true);
-            }
+            Some(Ending::Trailers(trailers)) => self.write_trailers(key, &trailers),
         }
         self.sent_all(key);
     }

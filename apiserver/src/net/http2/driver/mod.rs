@@ -164,8 +164,8 @@ struct Driver<S, H, F> {
     bounds: Bounds,
     /// Runs while something is under way that must get on.
     check: Option<LocalBoxFuture<'static, ()>>,
-    /// Runs while the socket takes nothing more. It says so when that changes, but now and then nobody
-    /// hears it (seen under lists by many clients, with glommio 0.12): then this is who looks again.
+    /// Runs while the socket takes nothing more. It says so when that changes; should nobody hear it (as
+    /// was seen with glommio's own sockets), this is who looks again.
     retry: Option<LocalBoxFuture<'static, ()>>,
     /// How long the next one waits: longer each time, until the client takes something.
     retry_after: Duration,
@@ -261,7 +261,7 @@ where
 
     /// Does what there is to do; whether that was all for ever.
     fn round(&mut self) -> Result<bool, DriveError> {
-        if self.read()? || self.look_at_woken()? {
+        if self.look_at_woken()? || self.read()? {
             return Ok(true);
         }
         let mut fresh = mem::take(&mut self.fresh);
@@ -426,6 +426,9 @@ where
     }
 
     fn write(&mut self) -> Result<(), DriveError> {
+        if self.connection.output().is_empty() && !self.must_flush {
+            return Ok(());
+        }
         let waker = self.write_waker.clone();
         let mut context = Context::from_waker(&waker);
         while self.may_write && !self.connection.output().is_empty() {

@@ -12,13 +12,13 @@ use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode};
 use http_body::Body;
 
 use super::{Driver, STREAMS};
-use crate::net::body::{BoxedBody, ConnectAnew, Effective, RequestBody};
-use crate::net::grpc;
+use crate::net::body::{BoxedBody, ConnectAnew, RequestBody};
 use crate::net::http2::body::{self, BodyError};
 use crate::net::http2::connection::{Event, Extra};
 use crate::net::http2::error::ErrorCode;
 use crate::net::http2::ready;
 use crate::net::http2::stream::StreamKey;
+use crate::net::{grpc, in_a_box};
 
 /// What is done for a stream.
 pub(super) enum Work<F> {
@@ -85,7 +85,7 @@ where
             let (sender, body) = body::channel(key, length, &self.consumed);
             (Some(sender), RequestBody::Http2(body))
         };
-        let handler = Box::pin((self.handler)(request.map(|()| body)));
+        let handler = in_a_box(|| (self.handler)(request.map(|()| body)));
         while self.slots.len() <= key.slot as usize {
             let number = STREAMS + self.slots.len() as u32;
             self.slots.push(Slot {
@@ -143,7 +143,7 @@ where
 
     fn respond(&mut self, at: u32, response: Response<BoxedBody>) {
         let response = self.shed(at, response);
-        let (head, body) = response.into_parts();
+        let (head, mut body) = response.into_parts();
         let date = if is_grpc(&head.headers) { None } else { self.date.get((self.wall_clock)()) };
         let slot = &mut self.slots[at as usize];
         let none = matches!(head.status, StatusCode::NO_CONTENT | StatusCode::NOT_MODIFIED);
@@ -159,10 +159,11 @@ where
         if head.extensions.get::<ConnectAnew>().is_some() {
             self.connection.leave();
         }
-        if body.is_whole() {
-            self.connection.keep(key);
-        }
         if end {
+            return self.forget(key, BodyError::Closed);
+        }
+        if let Some((data, trailers)) = body.take_whole() {
+            self.connection.send_whole(key, data, trailers);
             return self.forget(key, BodyError::Closed);
         }
         self.slots[at as usize].work = Work::Answer(body);
@@ -184,7 +185,7 @@ where
         let key = slot.key;
         let mut context = Context::from_waker(&slot.waker);
         loop {
-            if !body.is_whole() && !slot.works && !self.connection.has_room(key) {
+            if !slot.works && !self.connection.has_room(key) {
                 return self.connection.want_room(key);
             }
             let polled = Pin::new(&mut *body).poll_frame(&mut context);
@@ -213,9 +214,9 @@ where
 }
 
 /// The answer to one that has too much waiting already. What has been done is not told to be done again:
-/// `changes` says so of plain HTTP, and [`Effective`] of gRPC, whose every call is a POST.
+/// `changes` says so of plain HTTP, and [`BoxedBody::effective`] of gRPC, whose every call is a POST.
 fn no_room(response: &Response<BoxedBody>, changes: bool) -> Response<BoxedBody> {
-    let effective = response.extensions().get::<Effective>().is_some();
+    let effective = response.body().is_effective();
     match is_grpc(response.headers()) {
         true if effective => return grpc::refuse(&grpc::unknown_outcome()),
         true => return grpc::refuse(&grpc::too_busy()),
@@ -257,7 +258,7 @@ mod tests {
         let call = |effective: bool| {
             let mut response = grpc::refuse(&grpc::too_busy());
             if effective {
-                response.extensions_mut().insert(Effective);
+                response = response.map(BoxedBody::effective);
             }
             response
         };

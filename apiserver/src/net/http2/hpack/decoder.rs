@@ -10,6 +10,11 @@ pub(super) const ENTRY_OVERHEAD: usize = 32;
 /// The table's size in bytes, as in a connection without settings.
 const TABLE_BYTES: usize = 4096;
 
+/// A literal without indexing, named by the static table's `:path` (RFC 7541, section 6.2.2).
+const PATH_NOT_INDEXED: u8 = 0x04;
+/// The names of gRPC's methods are no longer; the paths of objects, which differ each time, are.
+const SHORT_PATH_BYTES: u8 = 40;
+
 /// Why a header block could not be decoded. Each is a COMPRESSION_ERROR: the two tables may differ
 /// from here on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -56,11 +61,22 @@ pub(crate) struct Decoder {
     /// What the client wants the table to be, at most what we allow.
     limit: usize,
     text: Vec<u8>,
+    /// The last path that was not put into the table, and the bytes that it came in. Some clients put none
+    /// there, however often they call the same method.
+    last_path: Option<Entry>,
+    last_path_bytes: Vec<u8>,
 }
 
 impl Default for Decoder {
     fn default() -> Decoder {
-        Decoder { entries: VecDeque::new(), bytes: 0, limit: TABLE_BYTES, text: Vec::new() }
+        Decoder {
+            entries: VecDeque::new(),
+            bytes: 0,
+            limit: TABLE_BYTES,
+            text: Vec::new(),
+            last_path: None,
+            last_path_bytes: Vec::new(),
+        }
     }
 }
 
@@ -87,6 +103,12 @@ impl Decoder {
             if first & 0x80 != 0 {
                 let (field, _, size) = self.get(integer::decode(&mut block, 7)?)?;
                 take(field.clone(), size);
+                continue;
+            }
+            if matches!(block, [PATH_NOT_INDEXED, length, ..] if length & 0x7f <= SHORT_PATH_BYTES)
+            {
+                let entry = self.short_path(&mut block)?;
+                take(entry.field.clone(), entry.size);
                 continue;
             }
             let keep = first & 0x40 != 0;
@@ -127,6 +149,22 @@ impl Decoder {
         let value = string(block, &mut self.text)?;
         let size = name_bytes + value.len() + ENTRY_OVERHEAD;
         Ok(Entry { field: name.with_value(value), name_bytes, size })
+    }
+
+    fn short_path(&mut self, block: &mut &[u8]) -> Result<&Entry, DecodeError> {
+        let entry = match (self.last_path.take(), block.strip_prefix(&self.last_path_bytes[..])) {
+            (Some(same), Some(rest)) => {
+                *block = rest;
+                same
+            }
+            _ => {
+                let before = *block;
+                let entry = self.literal(block, 4)?;
+                before[..before.len() - block.len()].clone_into(&mut self.last_path_bytes);
+                entry
+            }
+        };
+        Ok(self.last_path.insert(entry))
     }
 
     fn insert(&mut self, entry: Entry) {
@@ -348,6 +386,20 @@ mod tests {
                 prop_assert!(decoder.bytes <= TABLE_BYTES);
                 prop_assert_eq!(decoder.bytes, decoder.entries.iter().map(|entry| entry.size).sum::<usize>());
             }
+        }
+    }
+
+    #[test]
+    fn a_path_is_the_last_one_only_if_it_says_the_same() {
+        let mut decoder = Decoder::default();
+        for path in ["/a", "/a", "/ab", "/a", "/b", "", "", "/b"].map(str::as_bytes) {
+            let block = [&[PATH_NOT_INDEXED, path.len() as u8], path, &[0x87]].concat();
+            let mut fields = Vec::new();
+            decoder.decode(&block, |field, size| fields.push((field, size))).unwrap();
+            assert_eq!(
+                fields,
+                [(Name::Path.with_value(path), 37 + path.len()), (Field::Scheme, 44)]
+            );
         }
     }
 }

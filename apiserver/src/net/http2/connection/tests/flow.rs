@@ -256,3 +256,32 @@ fn who_takes_answers_may_have_more_waiting() {
     connection.send_pending();
     assert!(connection.keeps(1 << 20), "it does again");
 }
+
+#[test]
+fn a_whole_answer_is_sent_as_its_parts_would_be() {
+    let frames = |window: u32, send: &dyn Fn(&mut Connection, StreamKey)| {
+        let mut connection = connected();
+        receive(&mut connection, &setting(4, window));
+        // The last ones find the connection's window used up.
+        for id in [1, 3, 5, 7, 9] {
+            receive(&mut connection, &get(id));
+            let key = answer(&mut connection, id, false);
+            send(&mut connection, key);
+        }
+        (sent(&mut connection), connection.pending, connection.streams())
+    };
+    for window in [0, 10, 100_000] {
+        for length in [0, 10, 11, 16_384, 16_385] {
+            for trailers in [None, Some(&HeaderMap::new())] {
+                let whole = frames(window, &|to, key| to.send_whole(key, bytes(length), trailers));
+                let parts = frames(window, &|to, key| {
+                    to.send_data(key, bytes(length), trailers.is_none());
+                    trailers
+                        .into_iter()
+                        .for_each(|trailers| to.send_trailers(key, trailers.clone()));
+                });
+                assert_eq!(whole, parts, "{length} bytes, a window of {window}");
+            }
+        }
+    }
+}
