@@ -3,7 +3,7 @@
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::PkiError;
 
@@ -32,10 +32,29 @@ pub(super) fn read_bytes(path: &Path) -> Result<Vec<u8>, PkiError> {
 
 /// Writes beside the file, then renames: a crash leaves the old file or the new one.
 pub(super) fn write(path: &Path, content: &str, mode: u32) -> Result<(), PkiError> {
-    write_and_rename(path, content, mode).map_err(|error| at(path, error))
+    let written = draft(path, content, mode).and_then(|(file, draft)| {
+        file.sync_all()?;
+        fs::rename(draft, path)?;
+        path.parent().map_or(Ok(()), |directory| File::open(directory)?.sync_all())
+    });
+    written.map_err(|error| at(path, error))
 }
 
-fn write_and_rename(path: &Path, content: &str, mode: u32) -> io::Result<()> {
+/// For what each start checks, and makes again if it is not good: no start waits for the disk because of it.
+pub(super) fn write_derived(path: &Path, content: &str, mode: u32) -> Result<(), PkiError> {
+    let written = draft(path, content, mode).and_then(|(_, draft)| fs::rename(draft, path));
+    written.map_err(|error| at(path, error))
+}
+
+/// What [`write_derived`] wrote; `None`, too, when a loss of power has left no text of it.
+pub(super) fn read_derived(path: &Path) -> Result<Option<String>, PkiError> {
+    match read(path) {
+        Err(PkiError::File { error, .. }) if error.kind() == io::ErrorKind::InvalidData => Ok(None),
+        read => read,
+    }
+}
+
+fn draft(path: &Path, content: &str, mode: u32) -> io::Result<(File, PathBuf)> {
     let mut temporary = path.as_os_str().to_owned();
     temporary.push(".new");
     // What a crash left there may have other permissions.
@@ -45,12 +64,7 @@ fn write_and_rename(path: &Path, content: &str, mode: u32) -> io::Result<()> {
     }
     let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&temporary)?;
     file.write_all(content.as_bytes())?;
-    file.sync_all()?;
-    fs::rename(&temporary, path)?;
-    match path.parent() {
-        Some(directory) => File::open(directory)?.sync_all(),
-        None => Ok(()),
-    }
+    Ok((file, temporary.into()))
 }
 
 fn at(path: &Path, error: io::Error) -> PkiError {

@@ -125,8 +125,8 @@ pub fn prepare(request: &Request, now: OffsetDateTime) -> Result<Pki, PkiError> 
             admin_certificate.as_bytes(),
             admin_key.as_bytes(),
         );
-        if files::read(&kubeconfig)?.as_deref() != Some(&content) {
-            files::write(&kubeconfig, &content, files::SECRET)?;
+        if files::read_derived(&kubeconfig)?.as_deref() != Some(&content) {
+            files::write_derived(&kubeconfig, &content, files::SECRET)?;
         }
     }
     Ok(Pki {
@@ -195,7 +195,7 @@ fn signed(
     let certificate_path = directory.join(format!("{name}.crt"));
     let key_path = directory.join(format!("{name}.key"));
     if let (Some(certificate), Some(key)) =
-        (files::read(&certificate_path)?, files::read(&key_path)?)
+        (files::read_derived(&certificate_path)?, files::read_derived(&key_path)?)
         && certificate::is_good(&certificate, &key, wanted, issuer, now)
     {
         return Ok((certificate, key));
@@ -203,8 +203,8 @@ fn signed(
     let key = KeyPair::generate()?;
     let certificate = certificate::signed(wanted, &key, issuer, now)?;
     let (certificate, key) = (certificate.pem(), key.serialize_pem());
-    files::write(&key_path, &key, files::SECRET)?;
-    files::write(&certificate_path, &certificate, files::PUBLIC)?;
+    files::write_derived(&key_path, &key, files::SECRET)?;
+    files::write_derived(&certificate_path, &certificate, files::PUBLIC)?;
     Ok((certificate, key))
 }
 
@@ -220,8 +220,8 @@ fn service_account(directory: &Path) -> Result<(String, String), PkiError> {
         }
     };
     let public = key.public_key_pem();
-    if files::read(&public_path)?.as_deref() != Some(&public) {
-        files::write(&public_path, &public, files::PUBLIC)?;
+    if files::read_derived(&public_path)?.as_deref() != Some(&public) {
+        files::write_derived(&public_path, &public, files::PUBLIC)?;
     }
     Ok((key.serialize_pem(), public))
 }
@@ -334,6 +334,24 @@ mod tests {
             (&pki.files.server_key, &material.key),
         ] {
             assert_eq!(&std::fs::read(path).unwrap(), content, "{}", path.display());
+        }
+    }
+
+    #[test]
+    fn what_is_not_synced_is_made_again_after_a_loss_of_power() {
+        let directory = Directory::new("power");
+        let (request, now) = (request(&directory, &[]), OffsetDateTime::now_utc());
+        let first = prepare(&request, now).unwrap();
+        for name in ["pki/apiserver.key", "pki/admin.crt", "pki/sa.pub", "admin.kubeconfig"] {
+            let path = directory.0.join(name);
+            let good = std::fs::read(&path).unwrap();
+            for left in [&[][..], &[0; 100], &[0xff; 100], &good[..good.len() / 2]] {
+                std::fs::write(&path, left).unwrap();
+                let again = prepare(&request, now).unwrap();
+                assert_ne!(std::fs::read(&path).unwrap(), left, "{name}");
+                assert_eq!(again.authority, first.authority);
+                assert_eq!(again.service_account_public_key, first.service_account_public_key);
+            }
         }
     }
 }
