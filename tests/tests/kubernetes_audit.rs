@@ -19,6 +19,7 @@ rules:
 - {level: None, users: [system:apiserver]}
 - {level: Metadata, resources: [{group: '', resources: [secrets]}]}
 - {level: RequestResponse, resources: [{group: '', resources: [configmaps]}]}
+- {level: RequestResponse, resources: [{group: coordination.k8s.io, resources: [leases]}]}
 ";
 
 /// The events of requests for one path, as soon as there are so many.
@@ -91,6 +92,22 @@ fn requests_leave_events() {
     let stages: Vec<Value> =
         events(&log, &watch, 3).iter().map(|event| event["stage"].clone()).collect();
     assert_eq!(stages, ["RequestReceived", "ResponseStarted", "ResponseComplete"]);
+
+    // Of heartbeats the first is an ordinary update, the second is read, and the others are recognized.
+    let leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
+    let path = format!("{leases}/l");
+    let mut lease = administrator.create(leases, &json!({"metadata": {"name": "l"}}));
+    for beat in 1..=4 {
+        lease["spec"]["renewTime"] = format!("2026-01-01T00:00:0{beat}.000000Z").into();
+        let renewed = administrator.put(&path, &lease).json();
+        let event = &events(&log, &path, 2 * beat)[2 * beat - 1];
+        for name in ["uid", "resourceVersion"] {
+            assert_eq!(event["objectRef"][name], lease["metadata"][name]);
+            assert_eq!(event["responseObject"]["metadata"][name], renewed["metadata"][name]);
+        }
+        assert_eq!(event["requestObject"]["spec"], lease["spec"]);
+        lease = renewed;
+    }
 }
 
 /// A server that sends the events of configmaps to a webhook, and nothing else anywhere.

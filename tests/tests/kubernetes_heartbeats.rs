@@ -79,3 +79,23 @@ fn a_right_that_is_taken_away_is_gone_from_open_connections() {
     assert_eq!(admin.ask("DELETE", &format!("{BINDINGS}/b"), "", None).status, 200);
     renew_until(403);
 }
+
+#[test]
+fn a_heartbeat_behind_a_deletion_is_told_that_there_is_no_lease() {
+    let directory = Directory::new();
+    let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
+    let door = Door::of(&server, directory.path());
+    let (mut node, mut admin) = (door.connect(), door.connect());
+    for round in 0..100 {
+        let first = create(&mut node);
+        let lease =
+            (1..4).fold(first, |lease, beat| node.put(LEASE, &renewed(&lease, beat)).json());
+        let answer = std::thread::scope(|scope| {
+            scope.spawn(|| assert_eq!(admin.ask("DELETE", LEASE, "", None).status, 200));
+            // Some come while the deletion is on its way to the disk.
+            std::thread::sleep(Duration::from_micros(10 * round));
+            node.put(LEASE, &renewed(&lease, 4))
+        });
+        assert!(matches!(answer.status, 200 | 404), "{}", answer.text());
+    }
+}

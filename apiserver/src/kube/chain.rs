@@ -33,7 +33,7 @@ use super::server::Kube;
 use super::status::ApiError;
 use super::{aggregation, authn, authz, deadline, detached, dispatch, leaving, proxy};
 use crate::net::body::{CollectError, collect};
-use crate::net::{BoxError, BoxedBody, ConnectAnew, ConnectionInfo};
+use crate::net::{BoxError, BoxedBody, ConnectAnew, ConnectionInfo, in_a_box};
 
 /// A request, read but not yet understood.
 pub struct Call {
@@ -121,7 +121,7 @@ where
     let limit = deadline::of(call, longest)?;
     // Boxed, so that its memory is the next request's while this one waits.
     let replying =
-        Box::pin(reply_to(kube, call, audit_id, connection, body, limit.unwrap_or(longest)));
+        in_a_box(|| reply_to(kube, call, audit_id, connection, body, limit.unwrap_or(longest)));
     let answering = pin!(async {
         let written = match replying.await? {
             Reply::Now(answer) => return Ok(answer),

@@ -35,7 +35,7 @@ fn parse(text: &str) -> Result<Option<Duration>, String> {
     if text.is_empty() {
         return Ok(None);
     }
-    let shown = quoted(text);
+    let shown = std::fmt::from_fn(|formatter| formatter.write_str(&quoted(text)));
     let refuse = || format!("time: invalid duration {shown}");
     let (negative, mut rest) = match text.as_bytes()[0] {
         b'-' => (true, &text[1..]),

@@ -86,9 +86,9 @@ pub async fn heartbeat(
     kube: &Rc<Kube>,
     call: &Rc<Call>,
     user: &Rc<User>,
-    body: &[u8],
+    body: &Bytes,
 ) -> Result<Option<impl Future<Output = Result<Answer, ApiError>> + use<>>, ApiError> {
-    if call.info.verb != "update" || body.len() > HEARTBEAT_BYTES || call.trail.is_kept() {
+    if call.info.verb != "update" || body.len() > HEARTBEAT_BYTES {
         return Ok(None);
     }
     let target = find_target(kube, call)?.filter(|target| target.entry.pulse.is_some());
@@ -99,17 +99,21 @@ pub async fn heartbeat(
     let Ok(wanted) = call.representation(work.offer()) else { return Ok(None) };
     let beat = kube.registry.recognize(&work.target, format, body, &context).await?;
     let Some((renewal, echo)) = beat else { return Ok(None) };
+    work.decode_for_audit(body, &context)?;
     let plain = Representation { encoding: Encoding::Protobuf, ..Representation::default() };
     let echo = echo.filter(|_| wanted == plain);
     let (registry, include, now) =
         (kube.registry.clone(), IncludeObject::read(&call.query), context.now);
-    let Target { entry, name, .. } = work.target;
+    let target = work.target;
     Ok(Some(async move {
-        let stored = registry.store_renewal(&entry, &renewal).await?;
-        let stored = stored.ok_or_else(|| ApiError::modified(entry.named_resource(), &name))?;
+        let Some(stored) = registry.store_renewal(&target.entry, &renewal).await? else {
+            // Who was faster may have deleted it.
+            Box::pin(registry.find(&target)).await?.ok_or_else(|| target.not_found())?;
+            return Err(ApiError::modified(target.resource(), &target.name));
+        };
         match echo.and_then(|echo| echo.at(stored.revision)) {
             Some(object) => Ok(answer::encoded(StatusCode::OK, object.into(), plain.encoding)),
-            None => lists::stored(&registry, &entry, &stored, wanted, include, now),
+            None => lists::stored(&registry, &target.entry, &stored, wanted, include, now),
         }
     }))
 }
@@ -335,6 +339,15 @@ impl Work<'_> {
         self.read(entry.gvk(), context, |format| entry.decode_body(format, body))
     }
 
+    /// Notes of what was sent want an object, even where a renewal needs none.
+    fn decode_for_audit(
+        &self,
+        body: &Bytes,
+        context: &WriteContext,
+    ) -> Result<Option<object::Object>, ApiError> {
+        self.call.trail.is_kept().then(|| self.decode(body, context)).transpose()
+    }
+
     /// Reads a body that should be of the subresource's own kind.
     fn decode_subresource(
         &self,
@@ -466,14 +479,12 @@ impl Work<'_> {
         let options = WriteOptions::read(&self.call.query, "UpdateOptions")?;
         let context = self.context(options);
         let registry = &self.kube.registry;
-        // Notes of what was sent want an object.
         let format = self.body_format()?.into();
-        if !self.call.trail.is_kept()
-            && let Some(stored) = registry.renew(&self.target, format, body, &context).await?
-        {
+        let decoded = self.decode_for_audit(body, &context)?;
+        if let Some(stored) = registry.renew(&self.target, format, body, &context).await? {
             return self.stored(&stored, self.call.representation(self.offer())?);
         }
-        let object = self.decode(body, &context)?;
+        let object = decoded.map_or_else(|| self.decode(body, &context), Ok)?;
         let saved = Box::pin(registry.update(&self.target, object, &context)).await;
         self.pass_on_warnings(&context);
         self.saved(saved?)

@@ -24,8 +24,9 @@ pub const LIST_CHUNK_RECORDS: usize = 500;
 /// Objects of a list that are decoded before others on the core get their turn: some milliseconds.
 pub const LIST_DECODED_AT_ONCE: usize = 100;
 
-/// Bytes of a list that are gathered before they are handed to the socket.
-pub const LIST_CHUNK_BYTES: usize = 128 * 1024;
+/// Bytes of a list that are gathered before they are handed to the socket: with the heads of frames and
+/// records, what TLS and the kernel take in one piece.
+pub const LIST_CHUNK_BYTES: usize = 63 * 1024;
 
 /// Bytes of objects in protobuf that are kept for the next reader, on each core: ten thousand pods and more. Of
 /// larger lists a part is kept.
@@ -67,8 +68,8 @@ pub const UPDATE_TRIES: usize = 32;
 pub const HEARTBEAT_BYTES: usize = 4 << 10;
 
 /// Objects whose last version is known to have passed an ordinary update, on each core: so many are renewed
-/// without one. Sixteen bytes each.
-pub const VOUCHED_OBJECTS: usize = 1 << 20;
+/// without one. 25 to 57 bytes each, 52 MB at most.
+pub const VOUCHED_OBJECTS: usize = 1_800_000;
 
 /// Tries to find a free name for `generateName`: kube-apiserver's number.
 pub const GENERATE_NAME_TRIES: usize = 8;

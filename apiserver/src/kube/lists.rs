@@ -172,8 +172,12 @@ pub async fn list(
     let plain = style.representation.shape == Shape::Object
         && style.representation.encoding == Encoding::Json
         && !style.representation.pretty;
-    if plain && !limited {
-        return Ok(stream_answer(registry, entry, reader, style));
+    if plain {
+        let page = match limited {
+            true => reader.read_limited().await?,
+            false => (ListHead::whole(&reader), Vec::new()),
+        };
+        return Ok(stream_answer(registry, entry, page, reader, style));
     }
     let is_object = style.representation.shape == Shape::Object;
     if is_object && style.representation.encoding == Encoding::Protobuf {
@@ -285,20 +289,24 @@ struct ListWriter {
     ended: bool,
 }
 
+/// Writes the objects that were read already, then those that `reader` has left.
 fn stream_answer(
     registry: Rc<Registry>,
     entry: Rc<Entry>,
+    (head, items): (ListHead, Vec<Stored>),
     reader: ListReader,
     style: Style,
 ) -> Answer {
-    let open = if entry.custom.is_some() { "\"continue\":\"\"," } else { "" };
+    let mut metadata = list_metadata(&head);
+    if entry.custom.is_some() && head.continue_token.is_none() {
+        metadata["continue"] = "".into();
+    }
     let prefix = format!(
-        "{{\"kind\":\"{}List\",\"apiVersion\":\"{}\",\"metadata\":{{{open}\"resourceVersion\":\"{}\"}},\"items\":[",
-        entry.resource.kind,
-        entry.api_version,
-        reader.revision()
+        "{{\"kind\":\"{}List\",\"apiVersion\":\"{}\",\"metadata\":{metadata},\"items\":[",
+        entry.resource.kind, entry.api_version,
     );
-    let first_bytes = reader.first_chunk_bytes();
+    let read_bytes: usize = items.iter().map(|stored| stored.value.len()).sum();
+    let first_bytes = read_bytes + reader.first_chunk_bytes();
     let large = first_bytes >= GZIP_MIN_BYTES;
     let gzip = (style.gzip && large).then(GzipStream::new);
     let compressed = gzip.is_some();
@@ -306,7 +314,7 @@ fn stream_answer(
         registry,
         entry,
         reader,
-        rest: Vec::new().into_iter(),
+        rest: items.into_iter(),
         gzip,
         any_items: false,
         prefix: Some(prefix),

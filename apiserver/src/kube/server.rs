@@ -257,6 +257,8 @@ impl Kube {
         if let Some(store) = self.store.clone().filter(|_| first) {
             let kube = self.clone();
             spawn_local(async move {
+                // It goes through all keys, and would hold the start up.
+                kube.wait_for_bootstrap().await;
                 kube.fairness.keep_counting(&store, &kube.shutdown).await;
             });
         }

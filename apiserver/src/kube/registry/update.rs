@@ -164,7 +164,7 @@ impl Registry {
                 value::set_revision(&mut new, revision);
                 resources::allocate::after_update(self, entry, &new, old).await;
                 if entry.strategy.has_renewals(&target.subresource) {
-                    self.vouched.vouch(&stored.key, stored.revision, revision);
+                    self.vouched.vouch(&stored.key, revision);
                 }
                 let key = stored.key.clone();
                 let stored = Stored { key, value, revision, stale: false, first: false };

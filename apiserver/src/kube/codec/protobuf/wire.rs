@@ -83,6 +83,14 @@ impl<'a> Iterator for Fields<'a> {
         if self.rest.is_empty() {
             return None;
         }
+        // Most are short texts with small numbers.
+        if let [tag @ 8..0x80, length @ ..0x80, behind @ ..] = self.rest
+            && tag & 7 == 2
+            && let Some((bytes, rest)) = behind.split_at_checked(usize::from(*length))
+        {
+            self.rest = rest;
+            return Some(Ok((u32::from(tag >> 3), Wire::Bytes(bytes))));
+        }
         let field = self.field();
         if field.is_err() {
             self.rest = &[];

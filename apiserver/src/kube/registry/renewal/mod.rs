@@ -237,7 +237,7 @@ impl Registry {
         let Written::Done(revision) = writing.await.map_err(storage_error)? else {
             return Ok(None);
         };
-        self.vouched.replace(&renewal.key, renewal.revision, revision, renewal.form);
+        self.vouched.replace(&renewal.key, revision, renewal.form);
         let (key, value) = (renewal.key.clone(), renewal.value.clone());
         Ok(Some(Stored { key, value, revision, stale: false, first: false }))
     }
