@@ -22,8 +22,8 @@ use crate::peer::{
 };
 use crate::runtime::local::Flag;
 use crate::runtime::pacing::Pacing;
-use crate::runtime::random;
 use crate::runtime::timer::{monotonic_ms, monotonic_us, sleep, timeout};
+use crate::runtime::{random, yield_now};
 
 /// One peer.
 pub(super) struct Link {
@@ -145,6 +145,9 @@ struct Progress {
 impl Inner {
     /// Keeps a connection to this peer until it is no member any more.
     pub(super) async fn keep(self: Rc<Self>, link: Rc<Link>) {
+        // A task begins at once, and a connection on this machine is there at once: whoever has started this
+        // is still in the middle of telling who the members are.
+        yield_now().await;
         let mut backoff = Backoff::new(random().unwrap_or_default() ^ link.id);
         let mut said = String::new();
         let mut attempt = 0;
