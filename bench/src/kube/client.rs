@@ -128,8 +128,9 @@ pub fn success(status: StatusCode, body: &[u8]) -> Result<(), CallError> {
     if status.is_success() {
         return Ok(());
     }
-    let message = super::objects::string_member(body, "message").map_or(body, |at| &body[at]);
-    let message = String::from_utf8_lossy(message);
+    let refusal: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
+    let message =
+        refusal["message"].as_str().map_or_else(|| String::from_utf8_lossy(body), Into::into);
     let message = message.chars().take(limits::ERROR_MESSAGE_CHARS_MAX).collect();
     Err(CallError::Refused { status: status.as_u16(), message })
 }
