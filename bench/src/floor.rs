@@ -49,7 +49,8 @@ pub fn run(options: &FloorOptions) -> Result<ExitCode, String> {
 }
 
 fn tell(what: &str, measure: impl Fn() -> Result<f64, Failure>) -> Result<(), String> {
-    let runs: Result<Vec<f64>, _> = (0..RUNS).progress().map(|_| measure()).collect();
+    let run = |_| if crate::interrupt::requested() { Err("stopped".into()) } else { measure() };
+    let runs: Result<Vec<f64>, _> = (0..RUNS).progress().map(run).collect();
     let runs = runs.map_err(|error| format!("{what}: {error}"))?;
     let Spread { median, min, max } = Spread::of(runs).ok_or("nothing was measured")?;
     println!("  {what:<44}{median:>9.1} us ({min:.1}-{max:.1})");

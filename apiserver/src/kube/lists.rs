@@ -12,7 +12,7 @@ use mainstay_json::{Value, json};
 
 use super::answer::{self, Answer, GzipStream};
 use super::encoding::{self, ProtobufList};
-use super::limits::{GZIP_MIN_BYTES, LIST_CHUNK_BYTES, LIST_DECODED_AT_ONCE};
+use super::limits::{GZIP_MIN_BYTES, LIST_CHUNK_BYTES, LIST_CHUNK_RECORDS, LIST_DECODED_AT_ONCE};
 use super::object::Object;
 use super::registry::catalog::Entry;
 use super::registry::context::Now;
@@ -167,12 +167,14 @@ pub async fn list(
     style: Style,
 ) -> Result<Answer, ApiError> {
     let limited = options.limit > 0;
+    // What a streamed answer holds is not counted against its client, so it may hold no more than a chunk.
+    let may_stream = options.limit <= LIST_CHUNK_RECORDS;
     let entry = target.entry.clone();
     let mut reader = ListReader::open(registry.clone(), target, options).await?;
     let plain = style.representation.shape == Shape::Object
         && style.representation.encoding == Encoding::Json
         && !style.representation.pretty;
-    if plain {
+    if plain && may_stream {
         let page = match limited {
             true => reader.read_limited().await?,
             false => (ListHead::whole(&reader), Vec::new()),

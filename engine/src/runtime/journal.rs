@@ -137,9 +137,11 @@ impl Journal {
     }
 
     /// How long requests that keep coming may hold the next batch back, to travel with it. Not at all
-    /// while another one is on its way, whose end the core would hear of so much later.
+    /// while another one is on its way, whose end the core would hear of so much later. Nor with other cores:
+    /// the batch may lack a revision of theirs, and a core that gathers does not hear that it has come.
     pub(super) fn gathering_us(&self) -> u64 {
-        if self.shared.is_clustered() || !self.open.borrow().is_empty() { 0 } else { GATHERING_US }
+        let is_alone = !self.shared.is_clustered() && self.shared.cores() == 1;
+        if is_alone && self.open.borrow().is_empty() { GATHERING_US } else { 0 }
     }
 
     /// Writes large payloads ahead; none when the log is closed.

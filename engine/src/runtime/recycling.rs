@@ -161,6 +161,7 @@ mod tests {
             piece
         }
 
+        // SAFETY: only what was given out is given back.
         unsafe fn dealloc(&self, piece: *mut u8, layout: Layout) {
             assert_eq!(self.0.borrow_mut().remove(&piece), Some(layout));
             // SAFETY: just checked.
