@@ -16,6 +16,8 @@ use crate::log::segment::{SegmentBytes, file_name, parse_file_name};
 
 /// Bytes of zeros written at once when a segment is made.
 const FILL_BYTES: usize = 1 << 20;
+/// The same while there is time. A durable write waits for the zeros that the disk was given before it.
+const GENTLE_FILL_BYTES: usize = 64 << 10;
 
 /// A read of so many bytes is part of a reading from front to back.
 const AHEAD_FROM_BYTES: usize = 1 << 20;
@@ -130,14 +132,22 @@ pub(super) fn free_bytes(directory: &Path) -> io::Result<u64> {
 
 /// Makes a file of zeros under a temporary name. The zeros are really written: overwriting
 /// written blocks needs no metadata of the file system, which halves a durable write's time.
-pub(super) fn create_zeroed(path: &Path, capacity: u64, direct: bool) -> io::Result<()> {
+/// `is_urgent` is told which part is done, from 0 to 1.
+pub(super) fn create_zeroed(
+    path: &Path,
+    capacity: u64,
+    direct: bool,
+    is_urgent: impl Fn(f64) -> bool,
+) -> io::Result<()> {
     assert!(capacity.is_multiple_of(BLOCK_BYTES as u64));
     drop(File::create(path)?);
     let file = open(path, OpenMode { direct, synced: false })?;
     let zeros = AlignedBuffer::zeroed(FILL_BYTES);
     let mut offset = 0;
     while offset < capacity {
-        let length = (capacity - offset).min(FILL_BYTES as u64);
+        let done = offset as f64 / capacity as f64;
+        let most = if is_urgent(done) { FILL_BYTES } else { GENTLE_FILL_BYTES };
+        let length = (capacity - offset).min(most as u64);
         file.write_all_at(&zeros.bytes()[..length as usize], offset)?;
         offset += length;
     }

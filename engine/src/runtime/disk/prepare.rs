@@ -62,8 +62,7 @@ impl Preparer {
             while let Some(command) = files.next_command(&receiver) {
                 match command {
                     Command::Prepare { sequence, capacity } => {
-                        let reserve = shared.reserve_bytes.load(Ordering::Relaxed);
-                        match files.prepare(sequence, capacity, reserve) {
+                        match files.prepare(sequence, capacity, &shared) {
                             Ok(segment) => shared.change(|state| state.add_prepared(segment)),
                             Err(failure) => shared.change(|state| state.prepare_failed(failure)),
                         }
@@ -191,25 +190,27 @@ impl Files {
         &mut self,
         sequence: u64,
         capacity: u64,
-        reserve: u64,
+        shared: &Shared,
     ) -> Result<Arc<SegmentFile>, LogFailure> {
         let path = self.wal.join(file_name(sequence));
-        let prepared = self.make(sequence, capacity, reserve);
+        let prepared = self.make(sequence, capacity, shared);
         prepared
             .map(Arc::new)
             .map_err(|error| LogFailure::new(&path, 0, "preparing the next segment", &error))
     }
 
-    fn make(&mut self, sequence: u64, capacity: u64, reserve: u64) -> io::Result<SegmentFile> {
+    fn make(&mut self, sequence: u64, capacity: u64, shared: &Shared) -> io::Result<SegmentFile> {
         let spare = if capacity <= self.segment_bytes { self.spares.pop() } else { None };
         let draft = match spare {
             Some(spare) => spare,
             None => {
+                let reserve = shared.reserve_bytes.load(Ordering::Relaxed);
                 if free_bytes(&self.wal)? < capacity.saturating_add(reserve) {
                     return Err(io::ErrorKind::StorageFull.into());
                 }
                 let draft = self.wal.join(format!("{}.tmp", file_name(sequence)));
-                if let Err(error) = create_zeroed(&draft, capacity, self.mode.direct) {
+                let is_urgent = |done| shared.lock().outruns_preparing(done);
+                if let Err(error) = create_zeroed(&draft, capacity, self.mode.direct, is_urgent) {
                     // What it took of a full disk is needed elsewhere.
                     let _ = fs::remove_file(&draft);
                     return Err(error);

@@ -272,7 +272,7 @@ fn begin(wal: &Path, sequences: &[u64], bytes: u64, direct: bool) -> io::Result<
         fs::remove_file(wal.join(file_name(sequence)))?;
     }
     let draft = wal.join("first.tmp");
-    create_zeroed(&draft, bytes, direct)?;
+    create_zeroed(&draft, bytes, direct, |_| true)?;
     install(&draft, wal, 1)
 }
 

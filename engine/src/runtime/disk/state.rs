@@ -3,8 +3,9 @@
 use std::collections::VecDeque;
 use std::sync::atomic::AtomicU64;
 use std::sync::mpsc::Sender;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
+use std::thread::{self, Thread};
 
 use bytes::Bytes;
 use mainstay_raft::Membership;
@@ -159,6 +160,8 @@ pub(super) struct State {
     pub(super) wakers: Vec<Waker>,
     pub(super) stopping: bool,
     pool: Vec<AlignedBuffer>,
+    /// The threads that wait for something to write, a segment to write to, or the end.
+    idle: Vec<Thread>,
 }
 
 pub(super) struct Shared {
@@ -167,8 +170,6 @@ pub(super) struct Shared {
     /// How long the newest durable write took.
     pub(super) write_us: AtomicU64,
     state: Mutex<State>,
-    /// Something to write, a segment to write to, or the end.
-    pub(super) work: Condvar,
     pub(super) history: Arc<Mutex<HistoryIndex>>,
 }
 
@@ -178,7 +179,6 @@ impl Shared {
             reserve_bytes: AtomicU64::new(limits::DISK_RESERVE_BYTES),
             write_us: AtomicU64::new(0),
             state: Mutex::new(state),
-            work: Condvar::new(),
             history,
         }
     }
@@ -201,7 +201,31 @@ impl Shared {
     /// Takes note of something that happened beside the writes, and wakes everybody.
     pub(super) fn change(&self, change: impl FnOnce(&mut State)) {
         self.update(change);
-        self.work.notify_all();
+        self.wake_threads();
+    }
+
+    /// Lets the calling thread sleep until it is woken, or a little less.
+    pub(super) fn rest<'a>(&'a self, mut state: MutexGuard<'a, State>) -> MutexGuard<'a, State> {
+        let own = thread::current();
+        state.idle.push(own.clone());
+        drop(state);
+        thread::park();
+        let mut state = self.lock();
+        state.idle.retain(|idle| idle.id() != own.id());
+        state
+    }
+
+    pub(super) fn wake_threads(&self) {
+        let idle = std::mem::take(&mut self.lock().idle);
+        idle.iter().for_each(Thread::unpark);
+    }
+
+    /// Lets go of the lock, and wakes a thread if something waits to be written: the one that worked
+    /// last, whose stacks are in the processor's cache.
+    pub(super) fn hand_on(mut state: MutexGuard<'_, State>) {
+        let thread = if state.waiting.is_empty() { None } else { state.idle.pop() };
+        drop(state);
+        thread.iter().for_each(Thread::unpark);
     }
 
     /// Changes the state, then (without the lock) wakes the tasks that wait for it to change.
@@ -255,6 +279,7 @@ impl State {
             wakers: Vec::new(),
             stopping: false,
             pool: Vec::new(),
+            idle: Vec::new(),
         }
     }
 
@@ -470,6 +495,16 @@ impl State {
         let sequence = self.segment.sequence + 1;
         // The thread ends after the writer's threads do.
         self.preparing = self.prepare.send(Command::Prepare { sequence, capacity }).is_ok();
+    }
+
+    /// Whether the next segment, of which the part `done` is made, has to be hurried: it is begun when
+    /// a quarter of the present one is used, and is to be ready at three quarters. Who asks earlier waits for it.
+    pub(super) fn outruns_preparing(&self, done: f64) -> bool {
+        let used = self.appender.offset() as f64 / self.segment.capacity as f64;
+        self.blocked.is_some()
+            || self.closing
+            || self.stopping
+            || !(0.25..0.3 + 0.45 * done).contains(&used)
     }
 
     pub(super) fn next_staged_number(&mut self) -> u64 {

@@ -2,8 +2,8 @@
 //! writes are in flight as there are threads; places are given out, and writes acknowledged, in
 //! order.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, PoisonError};
 use std::task::Waker;
 use std::thread::{Builder, JoinHandle};
 
@@ -45,7 +45,7 @@ fn run(shared: &Shared) {
         shared.complete(write, result);
     }
     // The others must see the end, too.
-    shared.work.notify_all();
+    shared.wake_threads();
 }
 
 /// Waits for something to write; `None` when there will be nothing more.
@@ -53,17 +53,14 @@ fn next_write(shared: &Shared) -> Option<Write> {
     let mut state = shared.lock();
     loop {
         if let Some(write) = state.next_write() {
-            if !state.waiting.is_empty() {
-                shared.work.notify_one();
-            }
             let wakers = std::mem::take(&mut state.placed_wakers);
-            drop(state);
+            Shared::hand_on(state);
             wakers.into_iter().for_each(Waker::wake);
             return Some(write);
         }
         if state.failure.is_some() || (state.stopping && state.waiting.is_empty()) {
             return None;
         }
-        state = shared.work.wait(state).unwrap_or_else(PoisonError::into_inner);
+        state = shared.rest(state);
     }
 }

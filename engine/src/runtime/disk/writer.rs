@@ -342,8 +342,7 @@ impl LogWriter {
         state.appended += 1;
         state.waiting.push_back(waiting);
         let number = state.appended;
-        drop(state);
-        self.shared.work.notify_one();
+        Shared::hand_on(state);
         Ok(number)
     }
 }
@@ -351,7 +350,7 @@ impl LogWriter {
 impl Drop for LogWriter {
     fn drop(&mut self) {
         self.shared.lock().stopping = true;
-        self.shared.work.notify_all();
+        self.shared.wake_threads();
         for thread in self.threads.drain(..) {
             // A panic there has been reported by itself.
             let _ = thread.join();
