@@ -94,6 +94,11 @@ impl Record {
         crate::prefetch::from(self.0.heap_ptr().cast(), 192);
     }
 
+    /// Whether one is a clone of the other. Records that were made apart are not, even if they are equal.
+    pub fn is(&self, other: &Record) -> bool {
+        self.0.heap_ptr() == other.0.heap_ptr()
+    }
+
     /// The key.
     pub fn key(&self) -> &[u8] {
         &self.0.slice[..self.0.header.header.key_length as usize]

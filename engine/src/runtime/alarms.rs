@@ -16,7 +16,7 @@ use std::time::Duration;
 use slab::Slab;
 
 use super::spawn_local;
-use super::timer::monotonic_us;
+use super::timer::{executor_sleep, monotonic_us};
 
 /// Alarms that are put in order at once: about a millisecond of work.
 const UNSORTED: usize = 4096;
@@ -163,7 +163,7 @@ async fn keep() {
         // Without an alarm: until there is one.
         let mut sleeping = pin!((until_us < u64::MAX).then(|| {
             let wait_us = until_us.saturating_sub(monotonic_us()).max(1);
-            glommio::timer::sleep(Duration::from_micros(wait_us))
+            executor_sleep(Duration::from_micros(wait_us))
         }));
         poll_fn(|context| {
             let (is_earlier, _replaced) = ALARMS.with_borrow_mut(|alarms| {

@@ -1,7 +1,7 @@
 //! One core's replica in the real world: its messages, its tasks, its waiting requests.
 
 use std::cell::{Cell, RefCell};
-use std::collections::{HashMap, VecDeque};
+use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::mem::take;
 use std::rc::Rc;
@@ -20,8 +20,8 @@ use super::local::{AbortOnPanic, Flag};
 use super::mesh::Mesh;
 use super::pacing::Pacing;
 use super::thread::on_a_thread;
-use super::timer::{monotonic_ms, monotonic_us, sleep};
-use super::{net, spawn_local, yield_now};
+use super::timer::{monotonic_ms, sleep};
+use super::{lookout, spawn_local, yield_now};
 use crate::cluster::MemberInfo;
 use crate::error::StoreError;
 use crate::limits::{LOOKUP_BUNCHES, LOOKUPS_AT_ONCE};
@@ -38,9 +38,6 @@ const TICK: Duration = Duration::from_millis(500);
 
 /// Between two of a leader's signs of life, unless somebody decides otherwise: as in etcd.
 const HEARTBEAT: Duration = Duration::from_millis(100);
-
-/// The longest that a core sleeps: short for those who wait, and costs next to nothing.
-const BEAT: Duration = Duration::from_millis(50);
 
 /// Messages taken from one ring before other tasks get their turn.
 const MESSAGES_AT_ONCE: usize = 128;
@@ -87,7 +84,7 @@ pub(super) struct CoreState {
     pub(super) history: HistoryReader,
     slots: RefCell<ByToken<Slot>>,
     next_token: Cell<Token>,
-    watchers: RefCell<HashMap<WatcherId, Waker>>,
+    watchers: RefCell<ByToken<Waker>>,
     /// What the log is to be asked for, by the replica's numbers.
     lookups: RefCell<VecDeque<(u64, Vec<Lookup>)>>,
     pump: Flag,
@@ -202,7 +199,6 @@ impl CoreState {
             spawn_local(Rc::clone(self).tick_raft());
         }
         spawn_local(Rc::clone(self).tick());
-        spawn_local(beat());
     }
 
     /// Lets the replica act, and carries out what comes of it.
@@ -262,7 +258,7 @@ impl CoreState {
             }
         }
         for watcher in out.watchers.drain(..) {
-            if let Some(waker) = self.watchers.borrow_mut().remove(&watcher) {
+            if let Some(waker) = self.watchers.borrow_mut().remove(&watcher.number()) {
                 waker.wake();
             }
         }
@@ -336,9 +332,9 @@ impl CoreState {
         let mut first = true;
         poll_fn(|context| {
             let mut watchers = self.watchers.borrow_mut();
-            if first || watchers.contains_key(&watcher) {
+            if first || watchers.contains_key(&watcher.number()) {
                 first = false;
-                watchers.insert(watcher, context.waker().clone());
+                watchers.insert(watcher.number(), context.waker().clone());
                 return Poll::Pending;
             }
             Poll::Ready(())
@@ -347,7 +343,7 @@ impl CoreState {
     }
 
     pub(super) fn forget_watcher(self: &Rc<Self>, watcher: WatcherId) {
-        self.watchers.borrow_mut().remove(&watcher);
+        self.watchers.borrow_mut().remove(&watcher.number());
         self.drive(|replica, _| replica.unsubscribe(watcher));
     }
 
@@ -476,20 +472,8 @@ impl CoreState {
         loop {
             self.pump.lowered().await;
             yield_now().await;
-            self.gather(journal.gathering_us()).await;
+            lookout::gather(journal.gathering_us(), || self.shared.taken_revision()).await;
             self.drive(|replica, out| replica.pump(journal.depth(), out));
-        }
-    }
-
-    /// Serves what has come at the sockets meanwhile, while there are writes among it. Waits for nobody.
-    async fn gather(&self, most_us: u64) {
-        let until_us = monotonic_us() + most_us;
-        while monotonic_us() < until_us && net::look_now() {
-            let before = self.shared.taken_revision();
-            yield_now().await;
-            if self.shared.taken_revision() == before {
-                return;
-            }
         }
     }
 
@@ -630,15 +614,6 @@ impl CoreState {
     /// Whether everything that was asked has been answered and everything ordered is durable.
     pub(super) fn is_quiet(&self) -> bool {
         self.slots.borrow().is_empty() && self.replica.borrow().is_quiet()
-    }
-}
-
-/// Wakes this core now and then. An executor that was kept from its processor just when it was about
-/// to go on (on a busy machine) takes the timer that has run out meanwhile for a sign that there is
-/// nothing to do, and sleeps until the next event: this is one.
-async fn beat() {
-    loop {
-        sleep(BEAT).await;
     }
 }
 

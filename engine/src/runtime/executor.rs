@@ -10,6 +10,7 @@ use glommio::PoolPlacement;
 use super::company::Company;
 use super::disk::{DataDirectory, LogOptions};
 use super::local::AbortOnPanic;
+use super::lookout;
 use super::signal::{self, Shutdown};
 use super::start::{self, Seat};
 use super::store::Store;
@@ -24,7 +25,7 @@ const IO_MEMORY_BYTES: usize = 256 << 10;
 /// How long a core without work looks for messages of other cores before it sleeps in the kernel.
 /// Waking it again costs about as much, so a busy exchange of messages stays awake and an idle one
 /// costs nothing. A single core has nobody to look out for.
-const SPIN_BEFORE_PARK: Duration = Duration::from_micros(20);
+const SPIN_US: u64 = 20;
 
 /// How long to wait for an executor to begin before another one is started: twice that at first,
 /// then longer each time; and how many there may be.
@@ -224,11 +225,11 @@ where
     let cores = seats.len();
     let start = |number: usize, cpu: usize, begun: Arc<Begun<T>>, attempt: usize| {
         let body = body.clone();
+        let descriptors = lookout::Descriptors::open()?;
         glommio::LocalExecutorBuilder::new(glommio::Placement::Fixed(cpu))
             .name(&format!("mainstay-{number}"))
             .io_memory(IO_MEMORY_BYTES)
             .blocking_thread_pool_placement(PoolPlacement::Unbound(BLOCKING_THREADS))
-            .spin_before_park(if cores > 1 { SPIN_BEFORE_PARK } else { Duration::ZERO })
             .spawn(move || async move {
                 // Another one has begun in its place.
                 let Some(seat) = begun.begin(attempt) else { return Ok(()) };
@@ -236,7 +237,8 @@ where
                 // without this one.
                 let _guard = AbortOnPanic;
                 super::recycling::begin_on_this_thread();
-                body(number, seat).await
+                let spin_us = if cores > 1 { SPIN_US } else { 0 };
+                lookout::run(descriptors, spin_us, async { body(number, seat).await }).await?
             })
             .map_err(|error| StartError::Executor { core: number, reason: error.to_string() })
     };
@@ -322,16 +324,6 @@ fn usable_cpus(wanted: usize) -> Result<Vec<usize>, StartError> {
     let count = if wanted == 0 { (available - 1).max(1) } else { wanted };
     let count = count.min(crate::limits::CORES);
     Ok(cpus.split_off(available - count))
-}
-
-/// Runs `future` on this core, beside the caller.
-pub fn spawn_local<F: Future<Output = ()> + 'static>(future: F) {
-    glommio::spawn_local(future).detach();
-}
-
-/// Lets other tasks of this core run.
-pub async fn yield_now() {
-    glommio::executor().yield_task_queue_now().await;
 }
 
 #[cfg(test)]

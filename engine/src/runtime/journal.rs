@@ -137,10 +137,9 @@ impl Journal {
     }
 
     /// How long requests that keep coming may hold the next batch back, to travel with it. Not at all
-    /// while another one is on its way, whose end the core would hear of so much later. Nor with other cores:
-    /// the batch may lack a revision of theirs, and a core that gathers does not hear that it has come.
+    /// while another one is on its way: then they are gathering anyway.
     pub(super) fn gathering_us(&self) -> u64 {
-        let is_alone = !self.shared.is_clustered() && self.shared.cores() == 1;
+        let is_alone = !self.shared.is_clustered();
         if is_alone && self.open.borrow().is_empty() { GATHERING_US } else { 0 }
     }
 

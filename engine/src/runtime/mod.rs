@@ -1,5 +1,6 @@
 //! The only room with glommio, io_uring, files, sockets and a clock.
 //! `executor` runs doors on pinned cores; `core` keeps one replica going; `disk` holds the log.
+//! `tasks` are what runs on a core, and the `lookout` waits when none can.
 
 mod affinity;
 mod alarms;
@@ -11,6 +12,7 @@ pub mod executor;
 pub mod huge_pages;
 mod journal;
 mod local;
+mod lookout;
 mod mesh;
 pub mod net;
 mod pacing;
@@ -21,6 +23,7 @@ pub mod signal;
 mod snapshots;
 mod start;
 pub mod store;
+mod tasks;
 mod thread;
 pub mod timer;
 mod transfers;
@@ -29,8 +32,8 @@ mod watcher;
 pub use company::Company;
 pub use executor::{
     Core, Opened, Options, Post, Settings, StartError, Tuning, open, run, run_without_store,
-    spawn_local, yield_now,
 };
+pub use tasks::{spawn_local, yield_now};
 pub use thread::run_blocking;
 
 /// Does work that would hold a core for too long on one of the executor's few blocking threads,
@@ -40,6 +43,7 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
         affinity::stand_back_once();
         work()
     };
+    let _due = lookout::Due::after(std::time::Duration::ZERO);
     glommio::executor().spawn_blocking(behind).await
 }
 
@@ -54,11 +58,12 @@ where
     F: Future<Output = T> + 'static,
 {
     let failed = |error: glommio::GlommioError<()>| std::io::Error::other(error.to_string());
+    let descriptors = lookout::Descriptors::open()?;
     let executor = glommio::LocalExecutorBuilder::default()
         .name("mainstay-alone")
-        .spawn(move || async move { make().await })
+        .spawn(move || lookout::run(descriptors, 0, async move { make().await }))
         .map_err(failed)?;
-    executor.join().map_err(failed)
+    executor.join().map_err(failed)?
 }
 
 /// A random number from the kernel.

@@ -82,7 +82,13 @@ impl Shutdown {
             waiting.next_id
         };
         let waiter = Waiter { state: &self.0, id };
+        let mut known = Waker::noop().clone();
         poll_fn(|context| {
+            // Streams ask with each message, and the lock is one for all cores.
+            if known.will_wake(context.waker()) && !self.is_requested() {
+                return Poll::Pending;
+            }
+            known.clone_from(context.waker());
             let mut waiting = waiter.state.lock();
             if self.is_requested() {
                 return Poll::Ready(());

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 use futures_util::future::{Either, select};
 
 use super::alarms::Alarm;
+use super::lookout::Due;
 
 /// Milliseconds of a clock that never goes back; its zero is when it was first asked.
 pub fn monotonic_ms() -> u64 {
@@ -35,9 +36,15 @@ const LONG: Duration = Duration::from_millis(250);
 /// Resolves when `duration` has passed.
 pub async fn sleep(duration: Duration) {
     match duration < LONG {
-        true => glommio::timer::sleep(duration).await,
+        true => executor_sleep(duration).await,
         false => Alarm::after(duration).await,
     }
+}
+
+/// With a timer of glommio.
+pub(super) async fn executor_sleep(duration: Duration) {
+    let _due = Due::after(duration);
+    glommio::timer::sleep(duration).await;
 }
 
 /// `None` when `duration` passed first; the future is dropped then.

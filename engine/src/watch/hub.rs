@@ -20,6 +20,13 @@ pub struct WatcherId {
     generation: u32,
 }
 
+impl WatcherId {
+    /// No other watcher of this core has the same at the same time.
+    pub(crate) fn number(self) -> u64 {
+        u64::from(self.generation) << 32 | u64::from(self.index)
+    }
+}
+
 /// What a watcher gets to do.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Step {

@@ -57,7 +57,11 @@ impl Ring {
 
     /// What happened from a revision on, in order.
     pub(super) fn revised_from(&self, revision: Revision) -> impl Iterator<Item = Revised<'_>> {
-        let first = self.batches.partition_point(|batch| batch.revision_after < revision);
+        let first = match self.batches.back() {
+            // Most watchers are level but for the newest.
+            Some(newest) if newest.revision_before < revision => self.batches.len() - 1,
+            _ => self.batches.partition_point(|batch| batch.revision_after < revision),
+        };
         self.batches.range(first..).flat_map(move |batch| revised_from(batch, revision))
     }
 }

@@ -5,7 +5,7 @@
 
 mod listeners;
 mod ports;
-mod readiness;
+pub(super) mod readiness;
 #[cfg(test)]
 mod tests;
 mod unix;
@@ -25,7 +25,6 @@ use super::timer;
 use readiness::{Direction, Watched};
 
 pub use ports::check_free;
-pub(super) use readiness::look_now;
 pub use unix::{UnixSocket, check_free as check_path_free};
 
 /// Connections that wait for [`Listener::accept`].

@@ -8,7 +8,7 @@ use std::cell::RefCell;
 use std::io;
 use std::mem::MaybeUninit;
 use std::os::fd::OwnedFd;
-use std::rc::{Rc, Weak};
+use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
 use glommio::io::PollableFd;
@@ -18,15 +18,13 @@ use slab::Slab;
 use socket2::Socket;
 
 use crate::limits::SOCKETS_AT_ONCE;
-use crate::runtime::spawn_local;
+use crate::runtime::lookout;
 
-thread_local! {
-    /// With the number of its executor: a thread may have several, one after the other.
-    static CURRENT: RefCell<(usize, Weak<Sockets>)> = const { RefCell::new((0, Weak::new())) };
-}
+/// The name of what is no socket.
+const BELL: u64 = u64::MAX;
 
 /// All connections of a core.
-struct Sockets {
+pub(in crate::runtime) struct Sockets {
     epoll: PollableFd<OwnedFd>,
     sides: RefCell<Slab<[Side; 2]>>,
 }
@@ -47,37 +45,40 @@ struct Side {
     waker: Option<Waker>,
 }
 
+/// An epoll for [`Sockets`], which an eventfd makes ready, too, each time that it is written to.
+pub(in crate::runtime) fn epoll_with(bell: &OwnedFd) -> io::Result<OwnedFd> {
+    let epoll = epoll::create(CreateFlags::CLOEXEC)?;
+    epoll::add(&epoll, bell, EventData::new_u64(BELL), EventFlags::IN | EventFlags::ET)?;
+    Ok(epoll)
+}
+
+/// A core that hears of no socket any more can't go on.
+fn pass_over_interruption(error: &io::Error) {
+    assert!(error.kind() == io::ErrorKind::Interrupted, "waiting for sockets: {error}");
+}
+
 impl Sockets {
-    fn current() -> Option<Rc<Sockets>> {
-        let executor = glommio::executor().id();
-        CURRENT.with_borrow(|(own, known)| known.upgrade().filter(|_| *own == executor))
+    pub(in crate::runtime) fn new(epoll: OwnedFd) -> io::Result<Sockets> {
+        Ok(Sockets { epoll: PollableFd::new(epoll)?, sides: RefCell::default() })
     }
 
-    fn of_this_core() -> io::Result<Rc<Sockets>> {
-        if let Some(known) = Sockets::current() {
-            return Ok(known);
-        }
-        let epoll = PollableFd::new(epoll::create(CreateFlags::CLOEXEC)?)?;
-        let sockets = Rc::new(Sockets { epoll, sides: RefCell::default() });
-        CURRENT.set((glommio::executor().id(), Rc::downgrade(&sockets)));
-        spawn_local(sockets.clone().follow());
-        Ok(sockets)
-    }
-
-    /// For as long as the executor runs. A core that hears of no socket any more can't go on.
-    async fn follow(self: Rc<Self>) {
-        loop {
-            let ready = self.epoll.readable().await.map_err(io::Error::from);
-            if let Err(error) = ready.and_then(|()| self.look()) {
-                assert!(error.kind() == io::ErrorKind::Interrupted, "waiting for sockets: {error}");
-            }
+    /// Lets the executor's io_uring wait until there is something for [`wait`](Sockets::wait).
+    pub(in crate::runtime) async fn any_ready(&self) {
+        if let Err(error) = self.epoll.readable().await {
+            pass_over_interruption(&error.into());
         }
     }
 
-    /// Wakes those whose sockets are ready; whether any is.
-    fn look(&self) -> io::Result<bool> {
+    /// Wakes those whose sockets are ready; whether any is, or the bell rang. Holds the whole core until
+    /// then, for `patience_ms` at most, which is less than a second.
+    pub(in crate::runtime) fn wait(&self, patience_ms: u64) -> bool {
         let mut room = [MaybeUninit::uninit(); SOCKETS_AT_ONCE];
-        let (events, _) = epoll::wait(self.epoll.get_ref(), &mut room, Some(&Timespec::default()))?;
+        let patience = Timespec { tv_sec: 0, tv_nsec: patience_ms as i64 * 1_000_000 };
+        let waited = epoll::wait(self.epoll.get_ref(), &mut room, Some(&patience));
+        let Ok((events, _)) = waited.inspect_err(|&error| pass_over_interruption(&error.into()))
+        else {
+            return false;
+        };
         for &epoll::Event { flags, data, .. } in &*events {
             let is_broken = flags.intersects(EventFlags::HUP | EventFlags::ERR);
             let is_silent = is_broken || flags.contains(EventFlags::RDHUP);
@@ -88,7 +89,7 @@ impl Sockets {
                 self.wake(data.u64() as usize, Direction::Write, is_broken);
             }
         }
-        Ok(!events.is_empty())
+        !events.is_empty()
     }
 
     fn wake(&self, number: usize, direction: Direction, has_ended: bool) {
@@ -102,11 +103,6 @@ impl Sockets {
     }
 }
 
-/// Wakes those whose sockets have become ready, without waiting for the executor to look; whether any has.
-pub(in crate::runtime) fn look_now() -> bool {
-    Sockets::current().is_some_and(|sockets| sockets.look().unwrap_or(false))
-}
-
 /// A socket that never blocks, and that this core is told about until it is dropped.
 pub(super) struct Watched {
     socket: Socket,
@@ -117,7 +113,7 @@ pub(super) struct Watched {
 impl Watched {
     pub(super) fn new(socket: Socket) -> io::Result<Watched> {
         socket.set_nonblocking(true)?;
-        let sockets = Sockets::of_this_core()?;
+        let sockets = lookout::sockets();
         let number = sockets.sides.borrow_mut().insert(Default::default());
         let watched = Watched { socket, sockets, number };
         let wanted = EventFlags::IN | EventFlags::OUT | EventFlags::RDHUP | EventFlags::ET;

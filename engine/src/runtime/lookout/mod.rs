@@ -1,0 +1,180 @@
+//! Where a core waits for its sockets and for other threads.
+//!
+//! One sleep of glommio is some seven calls of `io_uring_enter`, three timers and a barrier on all
+//! processors, and a durable write needs two sleeps. So while there is traffic one task, the lookout,
+//! waits in the core's epoll itself, whenever no other task can run. It leaves the core to glommio
+//! when all has been quiet for a while, and for what only glommio knows of: see [`Due`].
+
+#[cfg(test)]
+mod tests;
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
+use std::io;
+use std::os::fd::OwnedFd;
+use std::rc::{Rc, Weak};
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::net::readiness::{self, Sockets};
+use super::tasks::{self, Inbox, spawn_local, yield_now};
+use super::timer::{monotonic_us, sleep};
+
+/// After so long no further wait begins, and none is longer: glommio hears of a stop signal within
+/// twice that. Longer than a tick of the kernel, so that a wait need not set the processor's timer.
+const STAY_US: u64 = 10_000;
+
+/// The longest that a core sleeps: short for those who wait, and costs next to nothing.
+const BEAT: Duration = Duration::from_millis(50);
+
+thread_local! {
+    static CURRENT: RefCell<Weak<Lookout>> = const { RefCell::new(Weak::new()) };
+    static DUE: RefCell<BTreeSet<(u64, u64)>> = const { RefCell::new(BTreeSet::new()) };
+    static NEXT_NUMBER: Cell<u64> = const { Cell::new(0) };
+}
+
+/// To be held while waiting for a timer or a blocking thread of glommio: from its time on the lookout
+/// does not keep the core.
+pub(super) struct Due((u64, u64));
+
+impl Due {
+    pub(super) fn after(duration: Duration) -> Due {
+        let duration_us = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX);
+        let number = NEXT_NUMBER.replace(NEXT_NUMBER.get() + 1);
+        let key = (monotonic_us().saturating_add(duration_us), number);
+        DUE.with_borrow_mut(|all| all.insert(key));
+        Due(key)
+    }
+
+    fn first_us() -> u64 {
+        DUE.with_borrow(|all| all.first().map_or(u64::MAX, |(due_us, _)| *due_us))
+    }
+}
+
+impl Drop for Due {
+    fn drop(&mut self) {
+        // At the end of a thread there may be nothing left to take it out of.
+        let _gone = DUE.try_with(|all| all.borrow_mut().remove(&self.0));
+    }
+}
+
+/// What a lookout needs of the kernel; asked for before its executor starts.
+pub(super) struct Descriptors {
+    epoll: OwnedFd,
+    inbox: Arc<Inbox>,
+}
+
+impl Descriptors {
+    pub(super) fn open() -> io::Result<Descriptors> {
+        let inbox = Inbox::new()?;
+        Ok(Descriptors { epoll: readiness::epoll_with(&inbox.bell)?, inbox })
+    }
+}
+
+/// Runs `first`, the first task of this thread's executor, with a lookout beside it that spins for
+/// `spin_us` before each wait.
+pub(super) async fn run<F: Future>(
+    Descriptors { epoll, inbox }: Descriptors,
+    spin_us: u64,
+    first: F,
+) -> io::Result<F::Output> {
+    inbox.adopt();
+    let lookout = Rc::new(Lookout { sockets: Rc::new(Sockets::new(epoll)?), inbox, spin_us });
+    CURRENT.set(Rc::downgrade(&lookout));
+    // Not as a task of ours: its turns do not count.
+    glommio::spawn_local(lookout.keep()).detach();
+    spawn_local(beat());
+    Ok(tasks::task(first).await)
+}
+
+/// Wakes this core now and then. An executor that was kept from its processor just when it was about
+/// to go on (on a busy machine) takes the timer that has run out meanwhile for a sign that there is
+/// nothing to do, and sleeps until the next event: this is one.
+async fn beat() {
+    loop {
+        sleep(BEAT).await;
+    }
+}
+
+fn current() -> Rc<Lookout> {
+    CURRENT.with_borrow(Weak::upgrade).expect("this thread is a core")
+}
+
+/// The sockets of this core.
+pub(super) fn sockets() -> Rc<Sockets> {
+    current().sockets.clone()
+}
+
+/// Serves what has come from sockets and other threads meanwhile, round by round, while that changes
+/// `progress`. Begins no round after `most_us`, and waits for nobody.
+pub(super) async fn gather(most_us: u64, progress: impl Fn() -> i64) {
+    let until_us = monotonic_us() + most_us;
+    while monotonic_us() < until_us && current().look() {
+        let before = progress();
+        yield_now().await;
+        if progress() == before {
+            return;
+        }
+    }
+}
+
+struct Lookout {
+    sockets: Rc<Sockets>,
+    inbox: Arc<Inbox>,
+    spin_us: u64,
+}
+
+impl Lookout {
+    /// For as long as the executor runs.
+    async fn keep(self: Rc<Self>) {
+        loop {
+            self.inbox.listen(true);
+            self.inbox.deliver();
+            self.sockets.any_ready().await;
+            self.inbox.listen(false);
+            self.look();
+            self.stay().await;
+        }
+    }
+
+    async fn stay(&self) {
+        let until_us = monotonic_us() + STAY_US;
+        loop {
+            let turns = tasks::turns();
+            yield_now().await;
+            let now_us = monotonic_us();
+            let patience_ms = Due::first_us().saturating_sub(now_us).min(STAY_US) / 1000;
+            if now_us >= until_us || patience_ms == 0 {
+                return;
+            }
+            let is_idle = tasks::turns() == turns;
+            if is_idle && !self.spin(now_us) && !self.wait(patience_ms) {
+                return;
+            }
+        }
+    }
+
+    /// Wakes those for whom something has come; whether anything has.
+    fn look(&self) -> bool {
+        self.sockets.wait(0) | self.inbox.deliver()
+    }
+
+    fn spin(&self, mut now_us: u64) -> bool {
+        let until_us = now_us + self.spin_us;
+        while now_us < until_us {
+            if self.look() {
+                return true;
+            }
+            now_us = monotonic_us();
+        }
+        false
+    }
+
+    fn wait(&self, patience_ms: u64) -> bool {
+        self.inbox.listen(true);
+        let was_woken = self.inbox.deliver();
+        let is_ready = self.sockets.wait(if was_woken { 0 } else { patience_ms });
+        self.inbox.listen(false);
+        self.inbox.deliver() || was_woken || is_ready
+    }
+}

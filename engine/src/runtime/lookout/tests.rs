@@ -1,0 +1,121 @@
+//! No wake-up is lost, and a lookout that waits holds nobody up.
+
+use std::future::poll_fn;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Sender, channel};
+use std::task::{Poll, Waker};
+use std::thread;
+
+use futures_util::future::join_all;
+
+use super::*;
+use crate::runtime::{blocking, run_alone};
+
+/// The patience is outside: a timer of the core would stand in for a wake-up that was lost.
+fn on_a_core<F: Future<Output = ()> + 'static>(test: fn() -> F) {
+    let (sender, ended) = channel();
+    thread::spawn(move || sender.send(run_alone(test)));
+    ended.recv_timeout(Duration::from_secs(120)).expect("a wake-up was lost").unwrap();
+}
+
+/// Another thread, which answers after a while.
+struct Echo(Sender<(u64, Arc<AtomicBool>, Waker)>);
+
+impl Echo {
+    fn new() -> Echo {
+        let (sender, asked) = channel();
+        let echo = Echo(sender);
+        thread::spawn(move || {
+            for (after_us, answered, waker) in asked {
+                thread::sleep(Duration::from_micros(after_us));
+                answered.store(true, Ordering::SeqCst);
+                waker.wake();
+            }
+        });
+        echo
+    }
+
+    async fn after(&self, us: u64) {
+        let answered = Arc::new(AtomicBool::new(false));
+        let waker = poll_fn(|context| Poll::Ready(context.waker().clone())).await;
+        self.0.send((us, answered.clone(), waker)).unwrap();
+        poll_fn(|_| if answered.load(Ordering::SeqCst) { Poll::Ready(()) } else { Poll::Pending })
+            .await;
+    }
+}
+
+#[test]
+fn other_threads_are_heard_wherever_the_core_waits() {
+    on_a_core(|| async {
+        let talk = async |rounds: u64| {
+            let echo = Echo::new();
+            for round in 0..rounds {
+                echo.after(if round % 200 == 0 { 3 * STAY_US } else { round % 2 * 30 }).await;
+                // That takes rings of the bell away from the lookout.
+                gather(round % 3 * 100, || 0).await;
+            }
+        };
+        join_all([500, 1000, 3000].map(talk)).await;
+    });
+}
+
+#[test]
+fn nobody_is_kept_waiting() {
+    on_a_core(|| async {
+        let echo = Echo::new();
+        for what in ["timer", "blocking thread", "other thread", "task"] {
+            let mut times_us = Vec::new();
+            for _ in 0..60 {
+                // From here on the lookout has the core.
+                echo.after(2 * STAY_US).await;
+                let begun_us = monotonic_us();
+                match what {
+                    "timer" => sleep(Duration::from_millis(2)).await,
+                    "blocking thread" => blocking(|| ()).await,
+                    "other thread" => echo.after(100).await,
+                    _ => {
+                        for _ in 0..5 {
+                            yield_now().await;
+                        }
+                    }
+                }
+                times_us.push(monotonic_us() - begun_us);
+            }
+            // A busy machine makes some slow, and the beat would make some fast.
+            times_us.sort_unstable();
+            assert!(times_us[25] < STAY_US * 9 / 10, "{what}: {times_us:?}");
+        }
+    });
+}
+
+/// A task that another thread has woken, and wakes again after each of so many turns; counts them.
+fn woken_from_outside(times: i64) -> Rc<Cell<i64>> {
+    let turns = Rc::new(Cell::new(-1));
+    let own = turns.clone();
+    spawn_local(poll_fn(move |context| {
+        own.set(own.get() + 1);
+        if own.get() == times {
+            return Poll::Ready(());
+        }
+        let waker = context.waker().clone();
+        thread::spawn(|| waker.wake()).join().unwrap();
+        Poll::Pending
+    }));
+    turns
+}
+
+#[test]
+fn gathering_ends_when_nothing_comes_when_nothing_is_gained_and_in_time() {
+    const HOUR_US: u64 = 3_600_000_000;
+    on_a_core(|| async {
+        let turns = woken_from_outside(3);
+        gather(HOUR_US, || turns.get()).await;
+        assert_eq!(turns.get(), 3);
+
+        let turns = woken_from_outside(i64::MAX);
+        gather(0, || turns.get()).await;
+        assert_eq!(turns.get(), 0);
+        gather(HOUR_US, || 0).await;
+        gather(5000, || turns.get()).await;
+    });
+}
