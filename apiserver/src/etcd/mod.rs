@@ -27,7 +27,7 @@ mod snapshot;
 mod validate;
 mod watch;
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::future::Future;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -96,6 +96,7 @@ pub struct Door {
     leaderless: Option<Rc<Leaderless>>,
     /// Watch streams opened so far.
     streams: Cell<u32>,
+    recent_events: RefCell<watch::Recent>,
 }
 
 impl Door {
@@ -113,8 +114,17 @@ impl Door {
             spawn_local(leaderless.clone().watch(is_a_leader, election, shutdown.clone()));
             leaderless
         });
-        let streams = Cell::new(0);
-        Rc::new(Door { store, options, shutdown, metrics, auth, leaderless, streams })
+        let (streams, recent_events) = (Cell::new(0), RefCell::default());
+        Rc::new(Door {
+            store,
+            options,
+            shutdown,
+            metrics,
+            auth,
+            leaderless,
+            streams,
+            recent_events,
+        })
     }
 
     /// The number of a new watch stream.

@@ -355,11 +355,15 @@ impl Auth {
             waiting.next_id
         };
         let _forget = Forget { auth: self, id };
+        let mut known = Waker::noop().clone();
         poll_fn(|context| {
             if self.version() != since {
                 return Poll::Ready(());
             }
-            self.waiting.borrow_mut().wakers.insert(id, context.waker().clone());
+            if !known.will_wake(context.waker()) {
+                known.clone_from(context.waker());
+                self.waiting.borrow_mut().wakers.insert(id, known.clone());
+            }
             Poll::Pending
         })
         .await;
@@ -378,8 +382,8 @@ impl Auth {
             let version = self.version();
             if version != told {
                 told = version;
-                let wakers = std::mem::take(&mut self.waiting.borrow_mut().wakers);
-                wakers.into_values().for_each(Waker::wake);
+                // They stay: some know of this change already, and wait for the next.
+                self.waiting.borrow().wakers.values().for_each(Waker::wake_by_ref);
             }
         }
     }

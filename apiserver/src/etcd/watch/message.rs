@@ -1,7 +1,7 @@
 //! What a watch stream sends: watchers created and ended, events, progress.
 
 use bytes::Bytes;
-use mainstay_engine::request::WatchBatch;
+use mainstay_engine::request::Event;
 use mainstay_proto::ResponseHeader;
 use mainstay_proto::watch::WatchResponse;
 use prost::Message;
@@ -48,32 +48,26 @@ pub(super) fn progress(header: ResponseHeader, watch_id: i64) -> Bytes {
     encode(&about(header, watch_id))
 }
 
-/// Events of whole revisions, in one message; or, if the client allows it and they are more than
-/// `fragment_bytes`, in several of which all but the last are marked.
-pub(super) fn events(
-    header: ResponseHeader,
-    watch_id: i64,
-    batch: &WatchBatch,
-    fragment_bytes: Option<usize>,
-) -> Vec<Bytes> {
-    let whole = WatchResponse {
-        events: batch.events.iter().map(convert::event).collect(),
-        ..about(header, watch_id)
-    };
-    match fragment_bytes {
-        Some(limit) if whole.encoded_len() >= limit => fragments(whole, limit),
-        _ => vec![encode(&whole)],
-    }
+/// Events of whole revisions, in one message.
+pub(super) fn events(header: ResponseHeader, watch_id: i64, events: &[Event]) -> Bytes {
+    let events = events.iter().map(convert::event).collect();
+    encode(&WatchResponse { events, ..about(header, watch_id) })
 }
 
-fn fragments(mut whole: WatchResponse, limit: usize) -> Vec<Bytes> {
-    let events = std::mem::take(&mut whole.events);
-    let empty = WatchResponse { fragment: true, ..whole };
+/// The same for a client that allows fragments: in as many messages of `limit` bytes as it takes, of
+/// which all but the last are marked.
+pub(super) fn fragments(
+    header: ResponseHeader,
+    watch_id: i64,
+    events: &[Event],
+    limit: usize,
+) -> Vec<Bytes> {
+    let empty = WatchResponse { fragment: true, ..about(header, watch_id) };
     let empty_bytes = empty.encoded_len();
     let mut parts = Vec::new();
     let mut part = empty.clone();
     let mut part_bytes = empty_bytes;
-    for event in events {
+    for event in events.iter().map(convert::event) {
         let event_bytes = framed_bytes(event.encoded_len());
         if !part.events.is_empty() && part_bytes + event_bytes > limit {
             parts.push(encode(&std::mem::replace(&mut part, empty.clone())));
@@ -92,7 +86,7 @@ fn framed_bytes(length: usize) -> usize {
     1 + prost::length_delimiter_len(length) + length
 }
 
-fn about(header: ResponseHeader, watch_id: i64) -> WatchResponse {
+pub(super) fn about(header: ResponseHeader, watch_id: i64) -> WatchResponse {
     WatchResponse { header: Some(header), watch_id, ..WatchResponse::default() }
 }
 
@@ -100,7 +94,6 @@ fn about(header: ResponseHeader, watch_id: i64) -> WatchResponse {
 mod tests {
     use super::*;
     use mainstay_engine::Record;
-    use mainstay_engine::request::Event;
 
     fn decode(bytes: &Bytes) -> WatchResponse {
         WatchResponse::decode(&bytes[5..]).expect("our own message")
@@ -112,12 +105,11 @@ mod tests {
             record: Record::new(format!("key-{number}").as_bytes(), &[b'v'; 100], 5, 5, 1, 0),
             previous: None,
         };
-        let batch = WatchBatch { revision: 5, events: (0..10).map(event).collect() };
+        let batch: Vec<_> = (0..10).map(event).collect();
         let header = ResponseHeader { revision: 5, ..ResponseHeader::default() };
-        assert_eq!(events(header, 3, &batch, None).len(), 1);
-        assert_eq!(events(header, 3, &batch, Some(1 << 20)).len(), 1);
+        assert_eq!(fragments(header, 3, &batch, 1 << 20), [events(header, 3, &batch)]);
         for limit in [1, 130, 300, 1_000] {
-            let parts: Vec<_> = events(header, 3, &batch, Some(limit)).iter().map(decode).collect();
+            let parts: Vec<_> = fragments(header, 3, &batch, limit).iter().map(decode).collect();
             assert!(parts.len() > 1, "limit {limit}");
             for (position, part) in parts.iter().enumerate() {
                 assert_eq!(part.fragment, position + 1 < parts.len());
@@ -126,7 +118,7 @@ mod tests {
                 assert!(part.events.len() == 1 || part.encoded_len() <= limit, "limit {limit}");
             }
             let keys: Vec<_> = parts.iter().flat_map(|part| &part.events).collect();
-            let expected: Vec<_> = batch.events.iter().map(convert::event).collect();
+            let expected: Vec<_> = batch.iter().map(convert::event).collect();
             assert_eq!(keys, expected.iter().collect::<Vec<_>>());
         }
     }

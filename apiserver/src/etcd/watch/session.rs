@@ -35,7 +35,8 @@ pub(in crate::etcd) fn serve(
     body: RequestBody,
     call: CallGuard,
 ) -> Response<BoxedBody> {
-    let session = Session::new(door.clone(), caller.clone(), body, call);
+    // Boxed: it is handed on with each message.
+    let session = Box::new(Session::new(door.clone(), caller.clone(), body, call));
     let messages = stream::unfold(Some(session), async |session| {
         let mut session = session?;
         match session.next().await {
@@ -354,7 +355,7 @@ impl Session {
         let due = self.progress.is_some();
         match outcome {
             Outcome::Events(batch) => {
-                self.deliver(watch_id, &batch);
+                self.deliver(watch_id, batch);
                 if due {
                     // Perhaps it was the last that was behind: hear the others again.
                     self.call_back();
@@ -378,7 +379,7 @@ impl Session {
         }
     }
 
-    fn deliver(&mut self, watch_id: i64, batch: &WatchBatch) {
+    fn deliver(&mut self, watch_id: i64, batch: WatchBatch) {
         let Some(entry) = self.entries.get_mut(&watch_id) else { return };
         entry.position = entry.position.max(batch.revision);
         if batch.events.is_empty() {
@@ -386,11 +387,16 @@ impl Session {
         }
         entry.silent = false;
         self.door.metrics.events_total.add(batch.events.len() as u64);
-        let fragment_bytes = entry.fragment.then_some(limits::MESSAGE_BYTES);
         let header = self.door.header(batch.revision);
-        for message in message::events(header, watch_id, batch, fragment_bytes) {
+        let mut send = |message: Bytes| {
             self.held.set(self.held.bytes() + message.len());
             self.outgoing.push_back(message);
+        };
+        if entry.fragment {
+            let parts = message::fragments(header, watch_id, &batch.events, limits::MESSAGE_BYTES);
+            parts.into_iter().for_each(send);
+        } else {
+            send(self.door.recent_events.borrow_mut().events(header, watch_id, batch.events));
         }
     }
 

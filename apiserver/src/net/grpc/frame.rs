@@ -16,26 +16,28 @@ use crate::net::limits::{HELD_BYTES_ALWAYS, RECEIVED_BYTES_PER_CORE};
 use crate::net::pace::Pace;
 
 /// Bytes before each message.
-const PREFIX_BYTES: usize = 5;
+pub const PREFIX_BYTES: usize = 5;
 
 /// A message with its prefix, ready to send.
 pub fn encode(message: &impl Message) -> Bytes {
-    let length = message.encoded_len();
-    let mut buffer = BytesMut::with_capacity(PREFIX_BYTES + length);
+    encode_with(message, &[])
+}
+
+/// As [`encode`], with further fields that are bytes already.
+pub fn encode_with(message: &impl Message, fields: &[u8]) -> Bytes {
+    let length = message.encoded_len() + fields.len();
+    let mut buffer = Vec::with_capacity(PREFIX_BYTES + length);
     buffer.put_u8(0);
     // Single answers are checked before, and messages of streams are made to a size.
     buffer.put_u32(u32::try_from(length).expect("a message is smaller than 4 GiB"));
     message.encode_raw(&mut buffer);
-    buffer.freeze()
+    buffer.put_slice(fields);
+    buffer.into()
 }
 
 /// As [`encode`], for a message that is bytes already.
 pub fn frame(message: &[u8]) -> Bytes {
-    let mut buffer = BytesMut::with_capacity(PREFIX_BYTES + message.len());
-    buffer.put_u8(0);
-    buffer.put_u32(u32::try_from(message.len()).expect("a message is smaller than 4 GiB"));
-    buffer.put_slice(message);
-    buffer.freeze()
+    encode_with(&(), message)
 }
 
 /// The messages that a client sends, one after the other.

@@ -14,6 +14,6 @@ pub use call::{
     Head, answer, answer_change, decode, field, is_grpc, method_not_allowed, parse_timeout, refuse,
     request, stream, unary,
 };
-pub use frame::{Messages, encode, frame, too_busy, unknown_outcome};
+pub use frame::{Messages, PREFIX_BYTES, encode, encode_with, frame, too_busy, unknown_outcome};
 pub use replies::Replies;
 pub use status::{Code, Status};
