@@ -160,7 +160,11 @@ pub fn stored_message(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<
     let splice = entry.splice.as_ref().filter(|_| entry.custom.is_none())?;
     let mut json = BytesMut::new();
     let whole = splice.write(value, revision, false, &mut json);
-    whole.then(|| protobuf::transcode(entry.resource.type_id, &json)).flatten()
+    match &entry.stencils {
+        _ if !whole => None,
+        Some(stencils) => stencils.borrow_mut().transcode(&json),
+        None => protobuf::transcode(entry.resource.type_id, &json),
+    }
 }
 
 /// An object in protobuf, straight from the bytes that are stored; `None` when only its tree can be written.

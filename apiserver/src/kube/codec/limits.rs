@@ -19,3 +19,9 @@ pub const SHOWN_BYTES: usize = 30;
 
 /// Bytes of a list in protobuf that lie in one piece: so many are also sent at once.
 pub const LIST_PART_BYTES: usize = 128 * 1024;
+
+/// Stencils that a core keeps of a type: names of sixteen lengths, with times of two.
+pub const STENCILS: usize = 32;
+
+/// The largest object that becomes a stencil: twice a node's Lease.
+pub const STENCIL_BYTES: usize = 2 << 10;

@@ -10,6 +10,7 @@ use hashbrown::HashTable;
 use mainstay_json::Value;
 use xxhash_rust::xxh3::xxh3_64;
 
+use crate::kube::codec::protobuf::Stencils;
 use crate::kube::codec::{self, Decoded, Format, ObjectError};
 use crate::kube::crd::conversion::Conversion;
 use crate::kube::crd::{self, CustomType, Row};
@@ -36,6 +37,8 @@ pub struct Entry {
     pub splice: Option<Splice>,
     /// How the time is found that its heartbeats renew, if it has any.
     pub pulse: Option<Box<Pulse>>,
+    /// Of a resource with heartbeats, whose objects look alike.
+    pub stencils: Option<Box<RefCell<Stencils>>>,
     /// What its definition says; none for built-in resources.
     pub custom: Option<CustomType>,
 }
@@ -55,6 +58,7 @@ impl Entry {
             stored_api_version,
             splice,
             pulse: None,
+            stencils: None,
             custom: None,
         }
     }
@@ -62,7 +66,8 @@ impl Entry {
     fn of_builtin(schema: &Schema, resource: Arc<Resource>) -> Entry {
         let entry = Entry::new(resource);
         let pulse = Pulse::of(schema, entry.resource.type_id, entry.strategy.renewed);
-        Entry { pulse: pulse.map(Box::new), ..entry }
+        let stencils = || Box::new(RefCell::new(Stencils::new(entry.resource.type_id)));
+        Entry { stencils: pulse.is_some().then(stencils), pulse: pulse.map(Box::new), ..entry }
     }
 
     fn of_custom(row: Row) -> Entry {

@@ -15,6 +15,11 @@ pub struct Skipped<'a> {
 }
 
 impl<'a> Parser<'a> {
+    /// All that was read so far.
+    pub fn behind(&self) -> &'a [u8] {
+        &self.bytes[..self.place]
+    }
+
     pub fn is_at_end(&mut self) -> bool {
         self.skip_space();
         self.peek().is_none()

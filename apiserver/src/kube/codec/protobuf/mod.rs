@@ -17,7 +17,7 @@ use super::object::TypeMeta;
 use crate::kube::schema::{Field, FieldKind, Schema, TypeId};
 
 pub use decode::decode_message;
-pub use direct::transcode;
+pub use direct::{Stencils, transcode};
 pub use encode::encode_message;
 pub use list::ListEncoder;
 

@@ -6,6 +6,7 @@
 //! then there is no result, and the [encoder](super::encode) of trees has to do it.
 
 mod plan;
+mod stencil;
 #[cfg(test)]
 mod tests;
 
@@ -15,6 +16,8 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
 use self::plan::{Plan, Step};
+use self::stencil::Hole;
+pub use self::stencil::Stencils;
 use super::encode::time_message;
 use super::{special, wire};
 use crate::kube::codec::json::{Parser, Skipped};
@@ -28,18 +31,7 @@ const HEAD_BYTES: usize = 16;
 /// The message of a built-in type for an object in JSON that has the normal form: kube-apiserver's, which is
 /// also that of stored objects. `None` when it holds something unusual.
 pub fn transcode(type_id: TypeId, json: &[u8]) -> Option<Vec<u8>> {
-    let mut transcoder = Transcoder {
-        json: Parser::new(json),
-        out: Vec::with_capacity(4 * json.len() + HEAD_BYTES),
-        pieces: Vec::with_capacity(64),
-        depth: 0,
-    };
-    let message = transcoder.structure(type_id)?;
-    transcoder.json.is_at_end().then(|| {
-        transcoder.out.truncate(message.end);
-        transcoder.out.drain(..message.start);
-        transcoder.out
-    })
+    Transcoder::run(type_id, json, None)
 }
 
 /// Part of a message that is being made.
@@ -57,9 +49,34 @@ struct Transcoder<'a> {
     /// Those of the structures that have not ended yet, the outermost first.
     pieces: Vec<Piece>,
     depth: usize,
+    /// Where values lie, if this is to become a stencil.
+    holes: Option<&'a mut Vec<Hole>>,
 }
 
 impl Transcoder<'_> {
+    fn run(type_id: TypeId, json: &[u8], holes: Option<&mut Vec<Hole>>) -> Option<Vec<u8>> {
+        let mut transcoder = Transcoder {
+            json: Parser::new(json),
+            out: Vec::with_capacity(4 * json.len() + HEAD_BYTES),
+            pieces: Vec::with_capacity(64),
+            depth: 0,
+            holes,
+        };
+        let message = transcoder.structure(type_id)?;
+        transcoder.json.is_at_end().then(|| {
+            transcoder.out.truncate(message.end);
+            transcoder.out.drain(..message.start);
+            transcoder.move_holes(message, 0);
+            transcoder.out
+        })
+    }
+
+    fn move_holes(&mut self, from: Range<usize>, to: usize) {
+        if let Some(holes) = &mut self.holes {
+            holes.iter_mut().for_each(|hole| hole.follow(from.clone(), to));
+        }
+    }
+
     /// Writes the message of a structure and tells where it lies, behind room for its head.
     fn structure(&mut self, id: TypeId) -> Option<Range<usize>> {
         self.depth += 1;
@@ -142,7 +159,7 @@ impl Transcoder<'_> {
 
     /// A value without parts, its tag before it.
     fn scalar(&mut self, kind: &FieldKind, number: u32) -> Option<()> {
-        let out = &mut self.out;
+        let (out, start) = (&mut self.out, self.json.behind().len());
         match kind {
             FieldKind::Boolean => wire::put_varint(out, number, u64::from(self.json.boolean()?)),
             FieldKind::Int32 | FieldKind::Int64 => {
@@ -186,6 +203,9 @@ impl Transcoder<'_> {
             | FieldKind::Struct(_)
             | FieldKind::List(..)
             | FieldKind::Map { .. } => return None,
+        }
+        if let Some(holes) = &mut self.holes {
+            holes.extend(Hole::of(kind, self.json.behind(), start, self.out.len()));
         }
         Some(())
     }
@@ -242,6 +262,7 @@ impl Transcoder<'_> {
                 Step::Field { absent } => {
                     let before = *next;
                     while let Some(piece) = self.piece_of(step, *next) {
+                        self.move_holes(piece.start..piece.end, self.out.len());
                         self.out.extend_from_within(piece.start..piece.end);
                         *next += 1;
                     }
