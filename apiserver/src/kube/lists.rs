@@ -167,19 +167,17 @@ pub async fn list(
     style: Style,
 ) -> Result<Answer, ApiError> {
     let limited = options.limit > 0;
-    // What a streamed answer holds is not counted against its client, so it may hold no more than a chunk.
-    let may_stream = options.limit <= LIST_CHUNK_RECORDS;
     let entry = target.entry.clone();
     let mut reader = ListReader::open(registry.clone(), target, options).await?;
     let plain = style.representation.shape == Shape::Object
         && style.representation.encoding == Encoding::Json
         && !style.representation.pretty;
-    if plain && may_stream {
+    if plain {
         let page = match limited {
             true => reader.read_limited().await?,
             false => (ListHead::whole(&reader), Vec::new()),
         };
-        return Ok(stream_answer(registry, entry, page, reader, style));
+        return json_list(registry, entry, page, reader, style).await;
     }
     let is_object = style.representation.shape == Shape::Object;
     if is_object && style.representation.encoding == Encoding::Protobuf {
@@ -292,13 +290,19 @@ struct ListWriter {
 }
 
 /// Writes the objects that were read already, then those that `reader` has left.
-fn stream_answer(
+async fn json_list(
     registry: Rc<Registry>,
     entry: Rc<Entry>,
     (head, items): (ListHead, Vec<Stored>),
     reader: ListReader,
     style: Style,
-) -> Answer {
+) -> Result<Answer, ApiError> {
+    // What a streamed answer holds is not counted against its client, so it may hold no more than a chunk.
+    // And it can't be a `Status` any more, should an object that has to be decoded turn out to be none.
+    let is_ready = |stored: &Stored| {
+        entry.splice.as_ref().and_then(|splice| splice.rest(&stored.value)).is_some()
+    };
+    let streams = items.len() <= LIST_CHUNK_RECORDS && items.iter().all(is_ready);
     let mut metadata = list_metadata(&head);
     if entry.custom.is_some() && head.continue_token.is_none() {
         metadata["continue"] = "".into();
@@ -323,16 +327,27 @@ fn stream_answer(
         room: (first_bytes + first_bytes / 4 + 1024).min(LIST_CHUNK_BYTES),
         ended: false,
     };
-    let body = BoxedBody::stream(writer.into_stream());
+    let body = match streams {
+        true => BoxedBody::stream(writer.into_stream()),
+        false => BoxedBody::full(writer.into_bytes().await?),
+    };
     let mut answer = answer::streamed(Encoding::Json.content_type(), body);
     if compressed {
         answer.headers_mut().insert(CONTENT_ENCODING, http::HeaderValue::from_static("gzip"));
         answer.headers_mut().insert(VARY, http::HeaderValue::from_static("Accept-Encoding"));
     }
-    answer
+    Ok(answer)
 }
 
 impl ListWriter {
+    async fn into_bytes(mut self) -> Result<Vec<u8>, ApiError> {
+        let mut parts = Vec::new();
+        while !self.ended {
+            parts.push(self.next_bytes().await?);
+        }
+        Ok(parts.concat())
+    }
+
     fn into_stream(self) -> impl Stream<Item = Result<Bytes, BoxError>> {
         stream::unfold(self, |mut writer| async move {
             loop {

@@ -114,15 +114,17 @@ impl Splice {
         }
     }
 
+    /// What follows the beginning, if that is as expected.
+    pub fn rest<'a>(&self, value: &'a [u8]) -> Option<&'a [u8]> {
+        // An object has a name, so something follows in `metadata`.
+        value.strip_prefix(self.prefix.as_bytes()).filter(|rest| rest.starts_with(b"\""))
+    }
+
     /// Writes the stored object with its resourceVersion; `typed` as a whole object, else as an
     /// item of a list, which has no `kind` and `apiVersion`. `false` when the bytes don't begin as
     /// expected: then they must be parsed.
     pub fn write(&self, value: &[u8], revision: i64, typed: bool, out: &mut BytesMut) -> bool {
-        let Some(rest) = value.strip_prefix(self.prefix.as_bytes()) else { return false };
-        // An object has a name, so something follows in `metadata`.
-        if rest.first() != Some(&b'"') {
-            return false;
-        }
+        let Some(rest) = self.rest(value) else { return false };
         let rest = rest.strip_suffix(b"\n").unwrap_or(rest);
         out.reserve(value.len() + 49);
         out.put_slice(if typed { self.prefix.as_bytes() } else { b"{\"metadata\":{" });
