@@ -1,4 +1,4 @@
-//! `mainstay-bench floor`: what this machine charges for a durable write, and for an answer over TLS, when
+//! `mainstay-bench floor`: what this machine charges for a durable write, an answer over TLS and an event, when
 //! nothing else is done for them. Beside it a server's processor time tells how much of that is its own.
 
 use crate::compare::server::ScratchDirectory;
@@ -45,6 +45,8 @@ pub fn run(options: &FloorOptions) -> Result<ExitCode, String> {
     tell("a durable write of 16 KiB", || write_us(&file, 4, 2000))?;
     tell("1 KiB in and out over TLS, 16 connections", || answer_us(16, REQUEST_BYTES, 2000))?;
     tell("29 MB out over TLS (10,000 pods)", || answer_us(1, 29_000_000, 20))?;
+    tell("an event of 1 KiB, 400 connections", || event_us(400, 1, 100))?;
+    tell("the same, 8 connections of 125 watchers", || event_us(8, 125, 1000))?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -53,7 +55,7 @@ fn tell(what: &str, measure: impl Fn() -> Result<f64, Failure>) -> Result<(), St
     let runs: Result<Vec<f64>, _> = (0..RUNS).progress().map(run).collect();
     let runs = runs.map_err(|error| format!("{what}: {error}"))?;
     let Spread { median, min, max } = Spread::of(runs).ok_or("nothing was measured")?;
-    println!("  {what:<44}{median:>9.1} us ({min:.1}-{max:.1})");
+    println!("  {what:<44}{median:>9.2} us ({min:.2}-{max:.2})");
     Ok(())
 }
 
@@ -107,6 +109,38 @@ fn answer_us(connections: usize, bytes: usize, rounds: usize) -> Result<f64, Fai
     Ok(taken_us)
 }
 
+/// Copies an event behind the head of a frame for each watcher, and writes once to each connection. No TLS.
+fn event_us(connections: usize, watchers: usize, rounds: usize) -> Result<f64, Failure> {
+    let (head, event) = ([0; 9], [1; 1024]);
+    let bytes = watchers * (head.len() + event.len());
+    let listener = TcpListener::bind("127.0.0.1:0")?;
+    let pairs = (0..connections).map(|_| socket_pair(&listener));
+    let (mut clients, mut servers): (Vec<_>, Vec<_>) = pairs.collect::<Result<_, _>>()?;
+    let watching = std::thread::spawn(move || {
+        let mut frames = vec![0; bytes];
+        (0..rounds * connections)
+            .try_for_each(|number| clients[number % connections].read_exact(&mut frames))
+    });
+    let mut frames = Vec::with_capacity(bytes);
+    let taken_us = each_us(rounds * connections, |number| {
+        frames.clear();
+        for _ in 0..watchers {
+            frames.extend_from_slice(&head);
+            frames.extend_from_slice(&event);
+        }
+        servers[number % connections].write_all(&frames)
+    })?;
+    watching.join().map_err(|_| "the client panicked")??;
+    Ok(taken_us / watchers as f64)
+}
+
+/// The client's end and the server's.
+fn socket_pair(listener: &TcpListener) -> io::Result<(TcpStream, TcpStream)> {
+    let (asking, answering) = (TcpStream::connect(listener.local_addr()?)?, listener.accept()?.0);
+    asking.set_nodelay(true).and(answering.set_nodelay(true))?;
+    Ok((asking, answering))
+}
+
 type Ends<C> = Vec<StreamOwned<C, TcpStream>>;
 
 fn connect(count: usize) -> Result<(Ends<ServerConnection>, Ends<ClientConnection>), Failure> {
@@ -128,9 +162,7 @@ fn connect(count: usize) -> Result<(Ends<ServerConnection>, Ends<ClientConnectio
     let (server, client) = (Arc::new(server), Arc::new(client));
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let pair = |_| {
-        let (asking, answering) =
-            (TcpStream::connect(listener.local_addr()?)?, listener.accept()?.0);
-        asking.set_nodelay(true).and(answering.set_nodelay(true))?;
+        let (asking, answering) = socket_pair(&listener)?;
         let client = ClientConnection::new(client.clone(), "localhost".try_into()?)?;
         let server = ServerConnection::new(server.clone())?;
         Ok((StreamOwned::new(server, answering), StreamOwned::new(client, asking)))
@@ -145,6 +177,7 @@ mod tests {
     #[test]
     fn work_counts_and_waiting_does_not() {
         assert!(answer_us(1, 8 << 20, 2).unwrap() > answer_us(4, 100, 100).unwrap());
+        assert!(event_us(2, 3, 50).unwrap() > 0.0);
         let sleep = |_| {
             std::thread::sleep(std::time::Duration::from_millis(200));
             Ok(())

@@ -42,7 +42,7 @@ pub enum Command {
     /// Add a member to a cluster full of data under load: how long it takes to catch up, and what
     /// clients feel of it.
     Catchup(Box<CatchUpOptions>),
-    /// What this machine charges for a durable write and for an answer over TLS, without any server.
+    /// What this machine charges for a durable write, an answer over TLS and an event, without any server.
     Floor(crate::floor::FloorOptions),
 }
 
