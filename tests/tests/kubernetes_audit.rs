@@ -96,7 +96,9 @@ fn requests_leave_events() {
     // Of heartbeats the first is an ordinary update, the second is read, and the others are recognized.
     let leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
     let path = format!("{leases}/l");
-    let mut lease = administrator.create(leases, &json!({"metadata": {"name": "l"}}));
+    // One without any field would have no manager, and always take the ordinary road.
+    let first = json!({"metadata": {"name": "l"}, "spec": {"holderIdentity": "l"}});
+    let mut lease = administrator.create(leases, &first);
     for beat in 1..=4 {
         lease["spec"]["renewTime"] = format!("2026-01-01T00:00:0{beat}.000000Z").into();
         let renewed = administrator.put(&path, &lease).json();
@@ -108,6 +110,8 @@ fn requests_leave_events() {
         assert_eq!(event["requestObject"]["spec"], lease["spec"]);
         lease = renewed;
     }
+    let metrics = administrator.get("/metrics").text();
+    assert!(metrics.contains("\nmainstay_heartbeats_recognized_total 2\n"), "{metrics}");
 }
 
 /// A server that sends the events of configmaps to a webhook, and nothing else anywhere.

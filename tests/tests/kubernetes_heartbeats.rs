@@ -48,6 +48,10 @@ fn of_heartbeats_for_one_version_one_is_stored() {
             let (won, sent) = &answers[0];
             assert_eq!((&won.json(), &sent["spec"]), (&lease, &lease["spec"]));
         }
+        let metrics = connections[0].get("/metrics").text();
+        assert!(
+            !metrics.contains("\nmainstay_heartbeats_recognized_total 0\n") || cores != "--cores=1"
+        );
     }
 }
 

@@ -99,6 +99,7 @@ pub async fn heartbeat(
     let Ok(wanted) = call.representation(work.offer()) else { return Ok(None) };
     let beat = kube.registry.recognize(&work.target, format, body, &context).await?;
     let Some((renewal, echo)) = beat else { return Ok(None) };
+    super::measures::heartbeat();
     work.decode_for_audit(body, &context)?;
     let plain = Representation { encoding: Encoding::Protobuf, ..Representation::default() };
     let echo = echo.filter(|_| wanted == plain);

@@ -119,6 +119,7 @@ type Table = BTreeMap<u64, (Series, Counts)>;
 static TABLES: Mutex<Vec<Arc<Mutex<Table>>>> = Mutex::new(Vec::new());
 static READING: AtomicI64 = AtomicI64::new(0);
 static WRITING: AtomicI64 = AtomicI64::new(0);
+static HEARTBEATS: AtomicI64 = AtomicI64::new(0);
 
 thread_local! {
     static OWN: OnceCell<Arc<Mutex<Table>>> = const { OnceCell::new() };
@@ -154,6 +155,11 @@ pub fn answered(labels: &Labels<'_>, code: u16, took_us: u64) {
             counts.sum_us += took_us;
         }
     });
+}
+
+/// Counts an update that was recognized as a heartbeat.
+pub fn heartbeat() {
+    HEARTBEATS.fetch_add(1, Ordering::Relaxed);
 }
 
 fn change(labels: &Labels<'_>, with: impl FnOnce(&mut Counts)) {
@@ -299,6 +305,9 @@ pub fn render(kubernetes_version: &str) -> String {
     for (series, counts) in all.iter().filter(|(_, counts)| counts.count > 0) {
         histogram(&mut page, &series.text(), counts);
     }
+    let name = "mainstay_heartbeats_recognized_total";
+    head(&mut page, name, "counter", "Updates of Leases that were known by their form.");
+    let _infallible = writeln!(page, "{name} {}", HEARTBEATS.load(Ordering::Relaxed));
     head(&mut page, "apiserver_longrunning_requests", "gauge", "Watches that are open.");
     for (series, counts) in all.iter().filter(|(_, counts)| counts.running != 0) {
         let _infallible = writeln!(
