@@ -49,9 +49,11 @@ fn of_heartbeats_for_one_version_one_is_stored() {
             assert_eq!((&won.json(), &sent["spec"]), (&lease, &lease["spec"]));
         }
         let metrics = connections[0].get("/metrics").text();
-        assert!(
-            !metrics.contains("\nmainstay_heartbeats_recognized_total 0\n") || cores != "--cores=1"
-        );
+        let count = metrics
+            .lines()
+            .find_map(|line| line.strip_prefix("mainstay_heartbeats_recognized_total "));
+        // With two cores the winners may take turns, and a core knows only its own.
+        assert!(count.expect("they are counted") != "0" || cores != "--cores=1");
     }
 }
 

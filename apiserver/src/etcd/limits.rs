@@ -59,7 +59,7 @@ const WATCH_BATCH_BYTES: usize = 256 << 10;
 /// The same while clients make the process hold so much that each should have less.
 const WATCH_BATCH_BYTES_TIGHT: usize = 16 << 10;
 
-/// Messages of events that a core keeps for its other watchers, and the largest of them: 8 MiB with
+/// Messages of events that a core keeps for its other watchers, and the largest of them: 4 MiB, and
 /// their records. Watchers that wait for their turn on a connection are a few commits apart.
 pub(super) const WATCH_RECENT_MESSAGES: usize = 8;
 pub(super) const WATCH_RECENT_BYTES: usize = 2 * WATCH_BATCH_BYTES;

@@ -60,6 +60,7 @@ impl<A> Recycling<A> {
     ///
     /// # Safety
     /// There is one in a process: all would share the same stacks.
+    // SAFETY: nothing is done here; `alloc` and `dealloc` rely on the promise above.
     pub const unsafe fn new(allocator: A) -> Recycling<A> {
         Recycling(allocator)
     }

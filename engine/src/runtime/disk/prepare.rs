@@ -96,6 +96,16 @@ impl Drop for Preparer {
     }
 }
 
+/// Whether the next segment, of which the part `done` is made, is in time for a log that has `used` this part
+/// of the present one. It is begun at a quarter, unless somebody waits for it, and is to be ready at three.
+pub(super) fn has_time(used: f64, done: f64) -> bool {
+    const BEGUN: f64 = 0.25;
+    /// Or the first piece would be late already.
+    const HEAD_START: f64 = 0.3;
+    const READY: f64 = 0.75;
+    (BEGUN..HEAD_START + (READY - HEAD_START) * done).contains(&used)
+}
+
 /// An earlier attempt may have come so far.
 fn done_already(result: io::Result<()>) -> io::Result<()> {
     match result {
@@ -249,5 +259,21 @@ impl Files {
             return Ok(());
         }
         fs::remove_file(spare)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_segment_is_hurried_when_asked_for_early_or_outrun() {
+        for (used, done, expected) in [
+            (0.1, 0.5, false),
+            (0.26, 0.0, true),
+            (0.5, 0.1, false),
+            (0.5, 0.6, true),
+            (0.76, 0.99, false),
+        ] {
+            assert_eq!(super::has_time(used, done), expected, "{used} used, {done} done");
+        }
     }
 }

@@ -15,7 +15,7 @@ use super::error::LogFailure;
 use super::file::SegmentFile;
 use super::history_index::HistoryIndex;
 use super::keys::{ChangedKey, changed_keys};
-use super::prepare::Command;
+use super::prepare::{Command, has_time};
 use super::staged::Staged;
 use crate::limits;
 use crate::log::HardState;
@@ -497,14 +497,10 @@ impl State {
         self.preparing = self.prepare.send(Command::Prepare { sequence, capacity }).is_ok();
     }
 
-    /// Whether the next segment, of which the part `done` is made, has to be hurried: it is begun when
-    /// a quarter of the present one is used, and is to be ready at three quarters. Who asks earlier waits for it.
+    /// Whether the next segment, of which the part `done` is made, has to be hurried.
     pub(super) fn outruns_preparing(&self, done: f64) -> bool {
         let used = self.appender.offset() as f64 / self.segment.capacity as f64;
-        self.blocked.is_some()
-            || self.closing
-            || self.stopping
-            || !(0.25..0.3 + 0.45 * done).contains(&used)
+        self.blocked.is_some() || self.closing || self.stopping || !has_time(used, done)
     }
 
     pub(super) fn next_staged_number(&mut self) -> u64 {
