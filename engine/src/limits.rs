@@ -39,7 +39,7 @@ pub const DELETE_KEY_BYTES: usize = LOG_PAYLOAD_BYTES - (256 << 20);
 /// Bytes that a deleted key takes in the log besides its own, at most.
 pub const DELETE_OVERHEAD_BYTES: usize = 8;
 
-/// Bytes of the log that a watcher which lags behind the ring reads at once.
+/// Bytes of the log that a watcher which lags behind the ring reads at once, at most.
 pub const WATCH_LOG_BYTES: usize = 4 << 20;
 
 /// Seconds: etcd's limit on a lease.

@@ -60,3 +60,46 @@ fn progress_does_not_overtake_history() {
     });
     assert!(server.stop().success());
 }
+
+/// A client goes on from a notice after a break: behind an event, it would get that one twice.
+#[test]
+fn progress_is_not_behind_an_event_that_was_sent() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=1"]);
+    block_on(async {
+        let (writer, reader) =
+            (Client::connect(&server.etcd).await, Client::connect(&server.etcd).await);
+        let put = async |key: &'static str, times| {
+            let value = vec![b'v'; VALUE_BYTES].into();
+            let request = PutRequest { key: key.into(), value, ..PutRequest::default() };
+            for _ in 0..times {
+                let _: PutResponse = writer.unary(PUT, &request).await.expect("a put");
+            }
+        };
+        put("slow", 16).await;
+        let mut stream: Stream<WatchRequest, WatchResponse> = reader.stream(WATCH).await;
+        for key in ["fast", "slow"] {
+            let create =
+                WatchCreateRequest { key: key.into(), start_revision: 1, ..Default::default() };
+            send(&mut stream, WatchRequestUnion::Create(create));
+        }
+        send(&mut stream, WatchRequestUnion::Progress(WatchProgressRequest {}));
+        // The request has been heard, and flow control holds the answer up.
+        for _ in 0..4 {
+            stream.next().await.expect("open");
+        }
+        put("slow", 4).await;
+        put("fast", 1).await;
+        let mut latest = 0;
+        loop {
+            let response = stream.next().await.expect("open");
+            if response.watch_id == -1 {
+                assert_eq!(response.header.expect("a header").revision, latest);
+                break;
+            }
+            let revisions = response.events.iter().flat_map(|event| &event.kv);
+            latest = revisions.map(|pair| pair.mod_revision).fold(latest, i64::max);
+        }
+    });
+    assert!(server.stop().success());
+}

@@ -4,13 +4,11 @@
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::future::poll_fn;
-use std::pin::pin;
 use std::rc::Rc;
-use std::task::{Poll, Waker};
+use std::task::{Poll, Waker, ready};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::future::{Either, select};
 use futures_util::stream::{self, Stream, StreamExt};
 use http::Response;
 use mainstay_engine::runtime::signal::Shutdown;
@@ -19,6 +17,7 @@ use mainstay_engine::runtime::timer;
 use super::errors::{self, EtcdError};
 use super::{Caller, Door};
 use crate::net::BoxedBody;
+use crate::net::bell::Bell;
 use crate::net::grpc::{self, Status};
 
 /// Election timeouts without a leader after which streams that want one end. A client that has to
@@ -64,18 +63,16 @@ where
     S: Stream<Item = Result<Bytes, Status>> + 'static,
 {
     let since = leaderless.times();
-    let state = Some((Box::pin(messages), leaderless));
-    stream::unfold(state, move |state| async move {
-        let (mut messages, leaderless) = state?;
-        let next = match select(messages.next(), pin!(leaderless.happened(since))).await {
-            Either::Left((next, _)) => Ok(next),
-            Either::Right(((), _)) => Err(errors::NO_LEADER),
-        };
-        match next {
-            Ok(Some(message)) => Some((message, Some((messages, leaderless)))),
-            Ok(None) => None,
-            Err(error) => Some((Err(error.into()), None)),
+    let mut happened = Box::pin(async move { leaderless.happened(since).await });
+    let (mut messages, mut bell) = (Some(Box::pin(messages)), Bell::default());
+    stream::poll_fn(move |context| {
+        let Some(source) = &mut messages else { return Poll::Ready(None) };
+        if let Poll::Ready(next) = source.poll_next_unpin(context) {
+            return Poll::Ready(next);
         }
+        ready!(bell.poll(context, |context| happened.as_mut().poll(context)));
+        messages = None;
+        Poll::Ready(Some(Err(errors::NO_LEADER.into())))
     })
 }
 

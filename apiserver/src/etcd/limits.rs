@@ -53,15 +53,16 @@ pub(super) const WATCHER_BYTES: usize = 3 << 10;
 pub(super) const WATCHER_BYTES_ALWAYS: usize = 16 << 10;
 
 /// Bytes of events taken from a watcher at a time, and so about the most that waits for a client
-/// that reads slowly. Events of one revision stay together and may exceed it.
-const WATCH_BATCH_BYTES: usize = 256 << 10;
+/// that reads slowly. Events of one revision stay together and may exceed it. Less than eight frames of
+/// HTTP/2: those of a larger message are copied on their way out.
+const WATCH_BATCH_BYTES: usize = 120 << 10;
 
 /// The same while clients make the process hold so much that each should have less.
 const WATCH_BATCH_BYTES_TIGHT: usize = 16 << 10;
 
 /// Messages of events that a core keeps for its other watchers, and the largest of them: 4 MiB, and
 /// their records. Watchers that wait for their turn on a connection are a few commits apart.
-pub(super) const WATCH_RECENT_MESSAGES: usize = 8;
+pub(super) const WATCH_RECENT_MESSAGES: usize = 16;
 pub(super) const WATCH_RECENT_BYTES: usize = 2 * WATCH_BATCH_BYTES;
 
 /// The one of the two that is to be used now.

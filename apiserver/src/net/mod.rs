@@ -3,6 +3,7 @@
 //! A door calls [`listener::serve`] with a handler; the handler gets requests and the facts about
 //! the connection, and answers with a body that may stream. Knows nothing of etcd or Kubernetes.
 
+pub(crate) mod bell;
 pub mod body;
 pub mod bounds;
 pub mod client;
@@ -15,6 +16,7 @@ pub mod listener;
 mod pace;
 pub mod peers;
 pub mod raw;
+pub(crate) mod ready;
 mod refuse;
 mod request_line;
 mod rt;

@@ -31,7 +31,7 @@ use crate::peer::PeerMessage;
 use crate::record::{Record, Revision};
 use crate::replica::{Heavy, Member, Output, Replica};
 use crate::shared::Shared;
-use crate::watch::WatcherId;
+use crate::watch::{WatchHub, WatcherId};
 
 /// How often leases are looked at, as in etcd.
 const TICK: Duration = Duration::from_millis(500);
@@ -327,19 +327,15 @@ impl CoreState {
         .await
     }
 
-    /// Resolves when `watcher` has been woken since the last time it was told to wait.
-    pub(super) async fn woken(&self, watcher: WatcherId) {
-        let mut first = true;
-        poll_fn(|context| {
-            let mut watchers = self.watchers.borrow_mut();
-            if first || watchers.contains_key(&watcher.number()) {
-                first = false;
-                watchers.insert(watcher.number(), context.waker().clone());
-                return Poll::Pending;
-            }
-            Poll::Ready(())
-        })
-        .await;
+    /// For what moves a cursor: nothing comes of that to be carried out.
+    pub(super) fn with_hub<R>(&self, act: impl FnOnce(&mut WatchHub) -> R) -> R {
+        let _guard = AbortOnPanic;
+        act(self.replica.borrow_mut().hub())
+    }
+
+    /// Whom to wake when `watcher`, which was told to wait, has something to do.
+    pub(super) fn wake_for(&self, watcher: WatcherId, waker: &Waker) {
+        self.watchers.borrow_mut().insert(watcher.number(), waker.clone());
     }
 
     pub(super) fn forget_watcher(self: &Rc<Self>, watcher: WatcherId) {

@@ -1,9 +1,12 @@
 //! A door's cursor into the store's history.
 
+use std::future::{self, poll_fn};
 use std::rc::Rc;
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::LocalBoxFuture;
 
 use super::core::CoreState;
 use super::disk::HistoryError;
@@ -26,15 +29,23 @@ pub struct Watcher {
     core: Rc<CoreState>,
     id: WatcherId,
     created_revision: Revision,
-    /// Taken from the log and not handed out yet, because versions before are still looked up.
-    from_log: Option<FromLog>,
+    /// Bytes of the log to read next time.
+    log_bytes: usize,
+    /// The next events, while they are on their way from the log.
+    from_log: Option<LocalBoxFuture<'static, Result<Option<WatchBatch>, StoreError>>>,
 }
 
 impl Watcher {
     pub(super) fn start(core: Rc<CoreState>, request: WatchRequest) -> Result<Watcher, StoreError> {
         let created_revision = core.shared().committed_revision();
         let id = core.drive(|replica, _| replica.subscribe(&request, created_revision))?;
-        Ok(Watcher { core, id, created_revision, from_log: None })
+        Ok(Watcher {
+            core,
+            id,
+            created_revision,
+            log_bytes: limits::WATCH_LOG_BYTES,
+            from_log: None,
+        })
     }
 
     /// The store's revision when the watch began: with no start revision, the first event is later.
@@ -48,87 +59,55 @@ impl Watcher {
     /// # Errors
     /// `Compacted` when the watcher is so slow that what it needs next has been compacted.
     pub async fn next(&mut self, max_bytes: usize) -> Result<WatchBatch, StoreError> {
+        poll_fn(|context| self.poll_next(context, max_bytes)).await
+    }
+
+    /// [`next`](Watcher::next), for who has many watchers and no future for each.
+    pub fn poll_next(
+        &mut self,
+        context: &mut Context<'_>,
+        max_bytes: usize,
+    ) -> Poll<Result<WatchBatch, StoreError>> {
         loop {
-            if self.from_log.is_some() {
-                // Seldom, and large: whoever waits should not carry the room for it.
-                return Box::pin(self.complete()).await;
+            if let Some(batch) = ready!(self.poll_log(context))? {
+                self.log_bytes = next_log_bytes(self.log_bytes, &batch, max_bytes);
+                return Poll::Ready(Ok(batch));
             }
-            match self.core.drive(|replica, _| replica.hub().next(self.id, max_bytes)) {
-                Step::Batch(batch) => return Ok(batch),
-                Step::Wait => self.core.woken(self.id).await,
+            match self.core.with_hub(|hub| hub.next(self.id, max_bytes)) {
+                Step::Batch(batch) => return Poll::Ready(Ok(batch)),
+                Step::Wait => {
+                    self.core.wake_for(self.id, context.waker());
+                    return Poll::Pending;
+                }
                 Step::Behind { from_revision } => {
-                    Box::pin(self.read_log(from_revision, max_bytes)).await?;
+                    let read = read_log(
+                        self.core.clone(),
+                        self.id,
+                        from_revision,
+                        self.log_bytes,
+                        max_bytes,
+                    );
+                    self.from_log = Some(Box::pin(read));
                 }
                 Step::Compacted { compacted } => {
-                    return Err(StoreError::Compacted { requested: 0, compacted });
+                    return Poll::Ready(Err(StoreError::Compacted { requested: 0, compacted }));
                 }
             }
         }
     }
 
-    /// Reads on in the log, where everything is that memory does not hold any more.
-    async fn read_log(
+    fn poll_log(
         &mut self,
-        from_revision: Revision,
-        max_bytes: usize,
-    ) -> Result<(), StoreError> {
-        // Before: what is not committed may be replaced while it is read.
-        let committed = self.core.shared().committed_revision();
-        let read = self.core.history.read_from(from_revision, limits::WATCH_LOG_BYTES).await;
-        let batches = match read {
-            Ok(batches) => batches,
-            Err(error) => {
-                // What is compacted may be gone from the log, and that is what the watcher is told.
-                let compacted = self.core.shared().compacted_revision();
-                return Err(match from_revision < compacted {
-                    true => StoreError::Compacted { requested: 0, compacted },
-                    false => unreadable(error),
-                });
-            }
+        context: &mut Context<'_>,
+    ) -> Poll<Result<Option<WatchBatch>, StoreError>> {
+        let Some(from_log) = &mut self.from_log else { return Poll::Ready(Ok(None)) };
+        let read = ready!(from_log.as_mut().poll(context));
+        self.from_log = match &read {
+            Ok(_) => None,
+            // For good: the cursor may be past events that nobody got.
+            Err(error) => Some(Box::pin(future::ready(Err(error.clone())))),
         };
-        let batches: Vec<_> =
-            batches.into_iter().take_while(|batch| batch.revision_after <= committed).collect();
-        if batches.first().is_none_or(|batch| batch.revision_before >= from_revision) {
-            // It is not there yet, or a release came between: a moment later that is settled.
-            sleep(AGAIN).await;
-            return Ok(());
-        }
-        let from_log = self
-            .core
-            .drive(|replica, _| replica.hub().deliver_from_log(self.id, &batches, max_bytes));
-        self.from_log = Some(from_log);
-        Ok(())
-    }
-
-    /// Looks up which versions lived before, and hands everything out.
-    async fn complete(&mut self) -> Result<WatchBatch, StoreError> {
-        while let Some(FromLog { batch, previous_missing }) = &self.from_log
-            && !previous_missing.is_empty()
-        {
-            let compacted = self.core.shared().compacted_revision();
-            let first = previous_missing.len().saturating_sub(limits::LOOKUPS_AT_ONCE);
-            let mut numbers = previous_missing[first..].to_vec();
-            let before = |number: usize| batch.events[number].record.mod_revision() - 1;
-            numbers.retain(|&number| before(number) >= compacted.max(1));
-            let lookup = |&number: &usize| Lookup {
-                key: Bytes::copy_from_slice(batch.events[number].record.key()),
-                revision: before(number),
-            };
-            let lookups = numbers.iter().map(lookup).collect();
-            let found = self.core.history.look_up(lookups).await;
-            if self.core.shared().compacted_revision() > compacted {
-                // What was compacted meanwhile may have been gone from the log, too.
-                continue;
-            }
-            let found = found.map_err(unreadable)?;
-            let FromLog { batch, previous_missing } =
-                self.from_log.as_mut().expect("only this takes it");
-            previous_missing.truncate(first);
-            for (number, found) in numbers.into_iter().zip(found) {
-                batch.events[number].previous = found.filter(|record| !record.is_tombstone());
-            }
-        }
-        Ok(self.from_log.take().map(|from_log| from_log.batch).unwrap_or_default())
+        Poll::Ready(read)
     }
 
     /// The revision up to which everything has been handed out by [`next`](Watcher::next), when the
@@ -138,7 +117,7 @@ impl Watcher {
         if self.from_log.is_some() {
             return None;
         }
-        self.core.drive(|replica, _| replica.hub().synced_revision(self.id))
+        self.core.with_hub(|hub| hub.synced_revision(self.id))
     }
 }
 
@@ -148,6 +127,89 @@ impl Drop for Watcher {
     }
 }
 
+/// What was read beyond a full batch is read again for the next one. So a watcher that wants most of the log
+/// reads little at a time, and one that wants little reads much.
+fn next_log_bytes(log_bytes: usize, batch: &WatchBatch, max_bytes: usize) -> usize {
+    let bytes: usize = batch.events.iter().map(|event| event.record.key_and_value().len()).sum();
+    let next = if bytes >= max_bytes / 4 { log_bytes / 2 } else { log_bytes * 2 };
+    next.max(max_bytes).clamp(1, limits::WATCH_LOG_BYTES)
+}
+
+/// Reads on in the log, where everything is that memory does not hold any more. `None`: ask again.
+async fn read_log(
+    core: Rc<CoreState>,
+    id: WatcherId,
+    from_revision: Revision,
+    log_bytes: usize,
+    max_bytes: usize,
+) -> Result<Option<WatchBatch>, StoreError> {
+    // Before: what is not committed may be replaced while it is read.
+    let committed = core.shared().committed_revision();
+    let read = core.history.read_from(from_revision, log_bytes).await;
+    let batches = read.map_err(|error| {
+        // What is compacted may be gone from the log, and that is what the watcher is told.
+        let compacted = core.shared().compacted_revision();
+        match from_revision < compacted {
+            true => StoreError::Compacted { requested: 0, compacted },
+            false => unreadable(error),
+        }
+    })?;
+    let batches: Vec<_> =
+        batches.into_iter().take_while(|batch| batch.revision_after <= committed).collect();
+    if batches.first().is_none_or(|batch| batch.revision_before >= from_revision) {
+        // It is not there yet, or a release came between: a moment later that is settled.
+        sleep(AGAIN).await;
+        return Ok(None);
+    }
+    let from_log = core.with_hub(move |hub| hub.deliver_from_log(id, &batches, max_bytes));
+    with_previous(&core, from_log).await.map(Some)
+}
+
+/// Looks up which versions lived before.
+async fn with_previous(core: &CoreState, from_log: FromLog) -> Result<WatchBatch, StoreError> {
+    let FromLog { mut batch, mut previous_missing } = from_log;
+    while !previous_missing.is_empty() {
+        let compacted = core.shared().compacted_revision();
+        let first = previous_missing.len().saturating_sub(limits::LOOKUPS_AT_ONCE);
+        let mut numbers = previous_missing[first..].to_vec();
+        let before = |number: usize| batch.events[number].record.mod_revision() - 1;
+        numbers.retain(|&number| before(number) >= compacted.max(1));
+        let lookup = |&number: &usize| Lookup {
+            key: Bytes::copy_from_slice(batch.events[number].record.key()),
+            revision: before(number),
+        };
+        let found = core.history.look_up(numbers.iter().map(lookup).collect()).await;
+        if core.shared().compacted_revision() > compacted {
+            // What was compacted meanwhile may have been gone from the log, too.
+            continue;
+        }
+        previous_missing.truncate(first);
+        for (number, found) in numbers.into_iter().zip(found.map_err(unreadable)?) {
+            batch.events[number].previous = found.filter(|record| !record.is_tombstone());
+        }
+    }
+    Ok(batch)
+}
+
 fn unreadable(error: HistoryError) -> StoreError {
     StoreError::HistoryUnreadable(error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::record::Record;
+    use crate::request::Event;
+
+    #[test]
+    fn reads_shrink_while_batches_fill_and_grow_while_they_do_not() {
+        let most = limits::WATCH_LOG_BYTES;
+        for (before, value_bytes, after) in
+            [(most, 1000, most / 2), (1000, 1000, 1000), (1000, 10, 2000), (most, 10, most)]
+        {
+            let record = Record::new(b"k", &vec![0; value_bytes], 2, 2, 1, 0);
+            let batch = WatchBatch { revision: 2, events: vec![Event { record, previous: None }] };
+            assert_eq!(next_log_bytes(before, &batch, 1000), after);
+        }
+    }
 }

@@ -81,6 +81,15 @@ pub(super) fn fragments(
     parts
 }
 
+/// Whether one message of these events could have more than `limit` bytes.
+pub(super) fn may_exceed(events: &[Event], limit: usize) -> bool {
+    /// More than the numbers, tags and lengths of a record, or of a message's head.
+    const AROUND_BYTES: usize = 128;
+    let records = events.iter().flat_map(|event| event.previous.iter().chain([&event.record]));
+    let bytes = records.map(|record| AROUND_BYTES + record.key().len() + record.value().len());
+    AROUND_BYTES + bytes.sum::<usize>() > limit
+}
+
 /// An event inside a message: its bytes, their length, a tag of one byte.
 fn framed_bytes(length: usize) -> usize {
     1 + prost::length_delimiter_len(length) + length
@@ -152,5 +161,15 @@ mod tests {
         ] {
             assert_eq!(decode(&bytes), expected);
         }
+    }
+
+    #[test]
+    fn sizes_are_not_underestimated() {
+        let record = Record::new(&[1; 300], &[2; 70_000], i64::MAX, i64::MAX, i64::MAX, -1);
+        let batch = [Event { record: record.clone(), previous: Some(record) }];
+        let (cluster_id, member_id, raft_term) = (u64::MAX, u64::MAX, u64::MAX);
+        let header = ResponseHeader { cluster_id, member_id, raft_term, revision: i64::MAX };
+        let bytes = events(header, -2, &batch).len();
+        assert!(may_exceed(&batch, bytes) && !may_exceed(&batch, bytes + 500));
     }
 }

@@ -1,26 +1,26 @@
 //! The state of one watch stream.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::future::poll_fn;
+use std::collections::VecDeque;
 use std::rc::Rc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
-use futures_util::future::LocalBoxFuture;
-use futures_util::stream::{self, FuturesUnordered, StreamExt};
+use futures_util::future::{FutureExt, LocalBoxFuture};
+use futures_util::stream;
 use http::Response;
 use mainstay_engine::request::{KeyRange, WatchBatch};
 use mainstay_engine::runtime::{timer, yield_now};
 use mainstay_engine::{Revision, StoreError, request};
 use mainstay_proto::watch::{FilterType, WatchCreateRequest, WatchRequest, WatchRequestUnion};
 
-use super::cursor::{Cursor, Interrupt, Outcome, Serial};
-use super::message::{self, NO_WATCHER};
+use super::message;
+use super::progress::Progress;
 use super::rights::Rights;
 use super::room::{self, Room};
-use crate::etcd::auth::Permit;
+use super::watchers::{Entry, Slot, Watchers};
 use crate::etcd::{Caller, Door, convert, errors, limits};
 use crate::metrics::{CallGuard, Gauge};
+use crate::net::bell::Bell;
 use crate::net::grpc::{self, Messages, Status};
 use crate::net::held::Held;
 use crate::net::{BoxedBody, RequestBody};
@@ -35,76 +35,41 @@ pub(in crate::etcd) fn serve(
     body: RequestBody,
     call: CallGuard,
 ) -> Response<BoxedBody> {
-    // Boxed: it is handed on with each message.
-    let session = Box::new(Session::new(door.clone(), caller.clone(), body, call));
-    let messages = stream::unfold(Some(session), async |session| {
-        let mut session = session?;
-        match session.next().await {
-            Ok(bytes) => {
-                session.call.sent(bytes.len());
-                Some((Ok(bytes), Some(session)))
+    let mut session = Some(Box::new(Session::new(door.clone(), caller.clone(), body, call)));
+    // Has the session while that does something that may wait. Events do not, and need no future.
+    let mut errand: Option<LocalBoxFuture<'static, Result<Box<Session>, Status>>> = None;
+    let messages = stream::poll_fn(move |context| {
+        loop {
+            if let Some(running) = &mut errand {
+                let done = ready!(running.as_mut().poll(context));
+                errand = None;
+                session = Some(done?);
             }
-            Err(status) => {
-                session.call.end(status.code);
-                Some((Err(status), None))
+            let Some(idle) = &mut session else { return Poll::Ready(None) };
+            match ready!(idle.poll_next(context)) {
+                Next::Message(bytes) => return Poll::Ready(Some(Ok(bytes))),
+                Next::Errand(happened) => {
+                    errand = session.take().map(|idle| idle.run_errand(happened).boxed_local());
+                }
             }
         }
     });
     door.stream(&caller, messages)
 }
 
-/// A watcher as the stream knows it.
-struct Entry {
-    serial: Serial,
-    interrupt: Rc<Interrupt>,
-    permit: Permit,
-    /// Wants to hear from time to time how far it has come ...
-    progress_notify: bool,
-    /// ... unless it got events since it last did.
-    silent: bool,
-    fragment: bool,
-    /// Before this revision the watcher has no progress to tell of; 0 for any.
-    start_revision: Revision,
-    /// Everything up to this revision has been sent.
-    position: Revision,
-    /// What it makes the process hold, bytes.
-    cost: usize,
-    _counted: Gauge,
-}
-
-/// Notices of progress that are due once every watcher has come as far as `target`.
-///
-/// A notice says that everything up to a revision was sent, so it must not overtake an event.
-#[derive(Clone, Copy)]
-struct ProgressDue {
-    /// The store's revision when it became due.
-    target: Revision,
-    /// The client asked: one answer for the whole stream.
-    requested: bool,
-    /// The interval passed: one for each watcher that wants it.
-    interval: bool,
-}
-
 struct Session {
     door: Rc<Door>,
     rights: Rights,
     call: CallGuard,
-    requests: Messages<RequestBody>,
-    /// The client has sent its last request; watchers go on.
-    requests_ended: bool,
-    entries: BTreeMap<i64, Entry>,
+    watchers: Watchers,
     room: Room,
-    next_serial: Serial,
+    /// The slots that watchers have left.
+    spare: Held,
     next_id: i64,
-    running: FuturesUnordered<LocalBoxFuture<'static, (Cursor, Outcome)>>,
-    /// Called back and not sent on, while progress is due.
-    parked: Vec<Cursor>,
-    progress: Option<ProgressDue>,
-    /// Runs while some watcher wants notices of progress.
-    interval: Option<LocalBoxFuture<'static, ()>>,
-    /// This stream's part of a tenth of the interval, in sixteenths.
-    apart: u32,
-    stopping: LocalBoxFuture<'static, ()>,
+    progress: Progress,
+    /// Before all that is waited for beside events.
+    bell: Bell,
+    seldom: Box<Seldom>,
     /// Encoded and not yet taken: the messages of one step.
     outgoing: VecDeque<Bytes>,
     /// Events among them.
@@ -112,13 +77,51 @@ struct Session {
     _counted: Gauge,
 }
 
-/// What a stream waits for.
+/// What a stream waits for beside events and rights.
+struct Seldom {
+    /// `None` once the client has sent its last request; watchers go on.
+    requests: Option<Messages<RequestBody>>,
+    /// Runs while some watcher wants notices of progress.
+    interval: Option<LocalBoxFuture<'static, ()>>,
+    /// This stream's part of a tenth of the interval, in sixteenths.
+    apart: u32,
+    stopping: LocalBoxFuture<'static, ()>,
+}
+
 enum Happened {
-    Request(WatchRequest),
-    RequestsEnded,
-    Cursor(Cursor, Outcome),
+    Request(Bytes),
+    Batch(Slot, Result<WatchBatch, StoreError>),
     IntervalPassed,
     RightsChanged,
+    End(Status),
+}
+
+enum Next {
+    Message(Bytes),
+    Errand(Happened),
+}
+
+impl Seldom {
+    fn poll(&mut self, rights: &mut Rights, context: &mut Context<'_>) -> Poll<Happened> {
+        if self.stopping.poll_unpin(context).is_ready() {
+            return Poll::Ready(Happened::End(errors::STOPPED.into()));
+        }
+        if rights.poll_changed(context).is_ready() {
+            return Poll::Ready(Happened::RightsChanged);
+        }
+        if let Some(requests) = &mut self.requests {
+            match requests.poll_next(context) {
+                Poll::Ready(Ok(Some(bytes))) => return Poll::Ready(Happened::Request(bytes)),
+                Poll::Ready(Err(status)) => return Poll::Ready(Happened::End(status)),
+                Poll::Ready(Ok(None)) => self.requests = None,
+                Poll::Pending => {}
+            }
+        }
+        let Some(interval) = &mut self.interval else { return Poll::Pending };
+        ready!(interval.poll_unpin(context));
+        self.interval = None;
+        Poll::Ready(Happened::IntervalPassed)
+    }
 }
 
 impl Session {
@@ -127,18 +130,18 @@ impl Session {
         Session {
             rights: Rights::new(&door, caller.clone()),
             room: Room::new(caller),
+            spare: Held::connection(),
             call,
-            requests: Messages::new(body, limits::MESSAGE_BYTES),
-            requests_ended: false,
-            entries: BTreeMap::new(),
-            next_serial: 0,
+            watchers: Watchers::new(),
             next_id: 0,
-            running: FuturesUnordered::new(),
-            parked: Vec::new(),
-            progress: None,
-            interval: None,
-            apart: door.count_stream() % 16,
-            stopping: Box::pin(async move { shutdown.requested().await }),
+            progress: Progress::default(),
+            bell: Bell::default(),
+            seldom: Box::new(Seldom {
+                requests: Some(Messages::new(body, limits::MESSAGE_BYTES)),
+                interval: None,
+                apart: door.count_stream() % 16,
+                stopping: Box::pin(async move { shutdown.requested().await }),
+            }),
             outgoing: VecDeque::new(),
             held: Held::connection(),
             _counted: Gauge::up(&door.metrics.watch_streams),
@@ -146,57 +149,66 @@ impl Session {
         }
     }
 
-    /// The next message to send. Called when the client has room for it, and not before: that is
-    /// all the flow control there is.
-    async fn next(&mut self) -> Result<Bytes, Status> {
+    /// Called when the client has room for a message, and not before: that is all the flow control there is.
+    fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<Next> {
+        let mut is_idle = false;
         loop {
+            self.progress.tell(&mut self.watchers, |watch_id, revision| {
+                self.outgoing.push_back(message::progress(self.door.header(revision), watch_id));
+            });
             if let Some(bytes) = self.outgoing.pop_front() {
                 self.held.set(self.held.bytes().saturating_sub(bytes.len()));
-                return Ok(bytes);
+                self.call.sent(bytes.len());
+                return Poll::Ready(Next::Message(bytes));
             }
-            let happened = poll_fn(|context| self.poll_happened(context)).await?;
-            if self.rights.have_changed() {
-                self.renew_permits().await?;
+            if is_idle {
+                return Poll::Pending;
             }
-            match happened {
-                Happened::RightsChanged => {}
-                Happened::Request(request) => self.request(request).await?,
-                Happened::RequestsEnded => self.requests_ended = true,
-                Happened::Cursor(cursor, outcome) => self.returned(cursor, outcome),
-                Happened::IntervalPassed => {
-                    self.interval = None;
-                    self.progress_due(false);
+            let seldom =
+                self.bell.poll(context, |context| self.seldom.poll(&mut self.rights, context));
+            if seldom.is_ready() {
+                return seldom.map(Next::Errand);
+            }
+            match self.watchers.poll_next(context) {
+                Poll::Ready((slot, batch)) if self.rights.have_changed() => {
+                    return Poll::Ready(Next::Errand(Happened::Batch(slot, batch)));
                 }
+                Poll::Ready((slot, batch)) => self.deliver(slot, batch),
+                // One may have found that nothing is for it, which is progress.
+                Poll::Pending => is_idle = true,
             }
-            self.tell_progress();
         }
     }
 
-    fn poll_happened(&mut self, context: &mut Context<'_>) -> Poll<Result<Happened, Status>> {
-        if self.stopping.as_mut().poll(context).is_ready() {
-            return Poll::Ready(Err(errors::STOPPED.into()));
+    async fn run_errand(mut self: Box<Self>, happened: Happened) -> Result<Box<Self>, Status> {
+        if let Err(status) = self.handle(happened).await {
+            self.call.end(status.code);
+            return Err(status);
         }
-        if self.rights.poll_changed(context).is_ready() {
-            return Poll::Ready(Ok(Happened::RightsChanged));
+        self.bell.ask_again();
+        Ok(self)
+    }
+
+    async fn handle(&mut self, happened: Happened) -> Result<(), Status> {
+        if self.rights.have_changed() && !matches!(happened, Happened::End(_)) {
+            self.renew_permits().await?;
         }
-        if !self.requests_ended
-            && let Poll::Ready(received) = self.requests.poll_next(context)
-        {
-            let Some(bytes) = received? else {
-                return Poll::Ready(Ok(Happened::RequestsEnded));
-            };
-            self.call.received(bytes.len());
-            return Poll::Ready(grpc::decode(bytes).map(Happened::Request));
-        }
-        if let Poll::Ready(Some((cursor, outcome))) = self.running.poll_next_unpin(context) {
-            return Poll::Ready(Ok(Happened::Cursor(cursor, outcome)));
-        }
-        match &mut self.interval {
-            Some(interval) => {
-                interval.as_mut().poll(context).map(|()| Ok(Happened::IntervalPassed))
+        match happened {
+            Happened::End(status) => return Err(status),
+            Happened::RightsChanged => {}
+            Happened::Request(bytes) => {
+                self.call.received(bytes.len());
+                self.request(grpc::decode(bytes)?).await?;
             }
-            None => Poll::Pending,
+            Happened::Batch(slot, batch) => self.deliver(slot, batch),
+            Happened::IntervalPassed => {
+                if self.watchers.iter().any(|entry| entry.progress_notify) {
+                    self.progress.interval_passed(self.door.store.published_revision());
+                    self.start_interval();
+                }
+            }
         }
+        Ok(())
     }
 
     async fn request(&mut self, request: WatchRequest) -> Result<(), Status> {
@@ -204,7 +216,8 @@ impl Session {
             Some(WatchRequestUnion::Create(create)) => self.create(create).await?,
             Some(WatchRequestUnion::Cancel(cancel)) => self.cancel(cancel.watch_id),
             Some(WatchRequestUnion::Progress(_)) => {
-                self.progress_due(true);
+                // What this core's watchers can have come to by now; the others' commits are on their way.
+                self.progress.request(self.door.store.published_revision());
             }
             // etcd ignores what it does not know.
             None => {}
@@ -216,12 +229,12 @@ impl Session {
     async fn renew_permits(&mut self) -> Result<(), Status> {
         self.rights.note_change();
         let mut ended = Vec::new();
-        for (number, (watch_id, entry)) in self.entries.iter().enumerate() {
+        for (number, entry) in self.watchers.iter().enumerate() {
             if number % RENEWALS_AT_ONCE == RENEWALS_AT_ONCE - 1 {
                 yield_now().await;
             }
             if let Some(reason) = self.rights.lost(&entry.permit).await? {
-                ended.push((*watch_id, reason));
+                ended.push((entry.watch_id, reason));
             }
         }
         for (watch_id, reason) in ended {
@@ -259,25 +272,22 @@ impl Session {
             Ok(watcher) => {
                 let header = self.door.header(watcher.created_revision());
                 self.outgoing.push_back(message::created(header, watch_id));
-                let interrupt = Rc::new(Interrupt::default());
-                let serial = self.next_serial;
-                self.next_serial += 1;
                 let entry = Entry {
-                    serial,
-                    interrupt: interrupt.clone(),
+                    watch_id,
                     permit,
                     progress_notify,
                     silent: true,
                     fragment,
                     start_revision,
-                    position: sent_before(start_revision, watcher.created_revision()),
+                    delivered: sent_before(start_revision, watcher.created_revision()),
+                    watcher,
                     cost,
                     _counted: Gauge::up(&self.door.metrics.watchers),
                 };
                 self.room.add(cost);
-                self.entries.insert(watch_id, entry);
-                self.start(Cursor { watch_id, serial, watcher, interrupt });
-                if progress_notify && self.interval.is_none() {
+                self.watchers.insert(entry);
+                self.progress.watcher_added(watch_id);
+                if progress_notify && self.seldom.interval.is_none() {
                     self.start_interval();
                 }
                 Ok(())
@@ -306,12 +316,12 @@ impl Session {
             return Err(errors::TOO_MANY_REQUESTS.1);
         }
         if create.watch_id != 0 {
-            return match self.entries.contains_key(&create.watch_id) {
+            return match self.watchers.contains(create.watch_id) {
                 true => Err(errors::WATCH_DUPLICATE_ID),
                 false => Ok(create.watch_id),
             };
         }
-        while self.entries.contains_key(&self.next_id) {
+        while self.watchers.contains(self.next_id) {
             self.next_id += 1;
         }
         let watch_id = self.next_id;
@@ -325,66 +335,31 @@ impl Session {
     }
 
     fn end(&mut self, watch_id: i64, reason: String) {
-        let Some(entry) = self.entries.get(&watch_id) else { return };
-        // Comes back, finds itself unknown and is dropped.
-        entry.interrupt.request();
-        self.forget(watch_id);
-        let header = self.door.header(self.door.store.revision());
-        self.outgoing.push_back(message::canceled(header, watch_id, reason));
-    }
-
-    fn forget(&mut self, watch_id: i64) {
-        if let Some(entry) = self.entries.remove(&watch_id) {
-            self.room.remove(entry.cost);
-            self.parked.retain(|cursor| cursor.serial != entry.serial);
+        if self.forget(watch_id) {
+            let header = self.door.header(self.door.store.revision());
+            self.outgoing.push_back(message::canceled(header, watch_id, reason));
         }
     }
 
-    fn start(&mut self, cursor: Cursor) {
-        self.running.push(Box::pin(cursor.run()));
+    /// Whether there was such a watcher.
+    fn forget(&mut self, watch_id: i64) -> bool {
+        let Some(entry) = self.watchers.remove(watch_id) else { return false };
+        self.room.remove(entry.cost);
+        self.spare.set(self.watchers.spare_bytes());
+        true
     }
 
-    /// A cursor came back.
-    fn returned(&mut self, cursor: Cursor, outcome: Outcome) {
-        let watch_id = cursor.watch_id;
-        // Its id may have been given to another meanwhile.
-        let entry = self.entries.get(&watch_id);
-        if entry.is_none_or(|entry| entry.serial != cursor.serial) {
-            return;
-        }
-        let due = self.progress.is_some();
-        match outcome {
-            Outcome::Events(batch) => {
-                self.deliver(watch_id, batch);
-                if due {
-                    // Perhaps it was the last that was behind: hear the others again.
-                    self.call_back();
-                }
-            }
-            Outcome::Interrupted => {
-                let synced = cursor.watcher.synced_revision();
-                if let (Some(entry), Some(synced)) = (self.entries.get_mut(&watch_id), synced) {
-                    entry.position = entry.position.max(synced);
-                }
-            }
-            Outcome::Failed(error) => {
-                self.fail(watch_id, &error);
-                return;
-            }
-        }
-        if due {
-            self.parked.push(cursor);
-        } else {
-            self.start(cursor);
-        }
-    }
-
-    fn deliver(&mut self, watch_id: i64, batch: WatchBatch) {
-        let Some(entry) = self.entries.get_mut(&watch_id) else { return };
-        entry.position = entry.position.max(batch.revision);
-        if batch.events.is_empty() {
-            return;
-        }
+    fn deliver(&mut self, slot: Slot, batch: Result<WatchBatch, StoreError>) {
+        // It may have lost its rights meanwhile.
+        let Some(entry) = self.watchers.at(slot) else { return };
+        let watch_id = entry.watch_id;
+        let batch = match batch {
+            Ok(batch) => batch,
+            Err(error) => return self.fail(watch_id, &error),
+        };
+        entry.delivered = entry.delivered.max(batch.revision);
+        let Some(last) = batch.events.last() else { return };
+        self.progress.event_sent(last.record.mod_revision());
         entry.silent = false;
         self.door.metrics.events_total.add(batch.events.len() as u64);
         let header = self.door.header(batch.revision);
@@ -392,7 +367,7 @@ impl Session {
             self.held.set(self.held.bytes() + message.len());
             self.outgoing.push_back(message);
         };
-        if entry.fragment {
+        if entry.fragment && message::may_exceed(&batch.events, limits::MESSAGE_BYTES) {
             let parts = message::fragments(header, watch_id, &batch.events, limits::MESSAGE_BYTES);
             parts.into_iter().for_each(send);
         } else {
@@ -416,68 +391,8 @@ impl Session {
     /// Streams that a client opened together tell their progress a little apart.
     fn start_interval(&mut self) {
         let interval = self.door.options.progress_interval;
-        self.interval = Some(Box::pin(timer::sleep(interval + interval / 160 * self.apart)));
-    }
-
-    fn progress_due(&mut self, requested: bool) {
-        // What this core's cursors can have come to by now; the others' commits are on their way.
-        let target = self.door.store.published_revision();
-        let before = self.progress;
-        self.progress = Some(ProgressDue {
-            target,
-            requested: requested || before.is_some_and(|due| due.requested),
-            interval: !requested || before.is_some_and(|due| due.interval),
-        });
-        self.call_back();
-    }
-
-    /// Asks all running cursors to come back and say how far they are.
-    fn call_back(&self) {
-        for entry in self.entries.values() {
-            entry.interrupt.request();
-        }
-    }
-
-    /// Sends what notices of progress are due, once every cursor is back and has come far enough.
-    /// Those that have not have events to deliver, and come back with them.
-    fn tell_progress(&mut self) {
-        let Some(due) = self.progress else { return };
-        if self.parked.len() < self.entries.len() {
-            return;
-        }
-        for cursor in std::mem::take(&mut self.parked) {
-            cursor.interrupt.clear();
-            self.start(cursor);
-        }
-        let reached = self.entries.values().map(|entry| entry.position).min();
-        if reached.is_some_and(|reached| reached < due.target) {
-            return;
-        }
-        self.progress = None;
-        if due.interval {
-            self.tell_each();
-        }
-        // As in etcd, there is no answer for a stream without watchers, nor for one with a watcher
-        // that begins later: a client takes progress for the place to go on from.
-        let begun = |reached| self.entries.values().all(|entry| entry.start_revision <= reached);
-        if let (true, Some(reached)) = (due.requested, reached.filter(|reached| begun(*reached))) {
-            let header = self.door.header(reached);
-            self.outgoing.push_back(message::progress(header, NO_WATCHER));
-        }
-    }
-
-    /// The notices of an interval, for watchers that had no events in it; then the next interval.
-    fn tell_each(&mut self) {
-        for (watch_id, entry) in &mut self.entries {
-            let wants = entry.progress_notify && std::mem::replace(&mut entry.silent, true);
-            if wants && entry.start_revision <= entry.position {
-                let header = self.door.header(entry.position);
-                self.outgoing.push_back(message::progress(header, *watch_id));
-            }
-        }
-        if self.entries.values().any(|entry| entry.progress_notify) {
-            self.start_interval();
-        }
+        let sleep = timer::sleep(interval + interval / 160 * self.seldom.apart);
+        self.seldom.interval = Some(Box::pin(sleep));
     }
 }
 

@@ -14,9 +14,9 @@ use http_body::{Body, Frame, SizeHint};
 
 use super::error::ErrorCode;
 use super::frame::FRAME_BYTES;
-use super::ready::Ready;
 use super::stream::StreamKey;
 use crate::net::limits;
+use crate::net::ready::Ready;
 
 /// The client reset the stream, or the connection is gone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]

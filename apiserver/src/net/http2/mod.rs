@@ -15,7 +15,6 @@ mod frame;
 mod hpack;
 mod output;
 mod pings;
-mod ready;
 mod request;
 mod settings;
 mod stream;

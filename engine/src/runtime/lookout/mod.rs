@@ -24,6 +24,10 @@ use super::timer::{monotonic_us, sleep};
 /// twice that. Longer than a tick of the kernel, so that a wait need not set the processor's timer.
 const STAY_US: u64 = 10_000;
 
+/// How long a [`Due`] counts after its time. It may lie in a future that nobody polls, that of a client who
+/// does not read; and who really waits so long does not miss two stays.
+const HEEDED_US: u64 = 1_000_000;
+
 /// The longest that a core sleeps: short for those who wait, and costs next to nothing.
 const BEAT: Duration = Duration::from_millis(50);
 
@@ -46,8 +50,9 @@ impl Due {
         Due(key)
     }
 
-    fn first_us() -> u64 {
-        DUE.with_borrow(|all| all.first().map_or(u64::MAX, |(due_us, _)| *due_us))
+    fn first_us(now_us: u64) -> u64 {
+        let heeded = (now_us.saturating_sub(HEEDED_US), 0)..;
+        DUE.with_borrow(|all| all.range(heeded).next().map_or(u64::MAX, |(due_us, _)| *due_us))
     }
 }
 
@@ -143,7 +148,7 @@ impl Lookout {
             let turns = tasks::turns();
             yield_now().await;
             let now_us = monotonic_us();
-            let patience_ms = Due::first_us().saturating_sub(now_us).min(STAY_US) / 1000;
+            let patience_ms = Due::first_us(now_us).saturating_sub(now_us).min(STAY_US) / 1000;
             if now_us >= until_us || patience_ms == 0 {
                 return;
             }

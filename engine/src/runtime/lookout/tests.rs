@@ -119,3 +119,11 @@ fn gathering_ends_when_nothing_comes_when_nothing_is_gained_and_in_time() {
         gather(5000, || turns.get()).await;
     });
 }
+
+#[test]
+fn what_is_long_overdue_does_not_send_the_lookout_away() {
+    let [first, second] = [0, 60].map(|seconds| Due::after(Duration::from_secs(seconds)));
+    let (first_us, second_us) = (first.0.0, second.0.0);
+    assert_eq!(Due::first_us(first_us + HEEDED_US), first_us);
+    assert_eq!(Due::first_us(first_us + HEEDED_US + 1), second_us);
+}

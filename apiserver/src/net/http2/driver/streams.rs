@@ -16,8 +16,8 @@ use crate::net::body::{BoxedBody, ConnectAnew, RequestBody};
 use crate::net::http2::body::{self, BodyError};
 use crate::net::http2::connection::{Event, Extra};
 use crate::net::http2::error::ErrorCode;
-use crate::net::http2::ready;
 use crate::net::http2::stream::StreamKey;
+use crate::net::ready;
 use crate::net::{grpc, in_a_box};
 
 /// What is done for a stream.

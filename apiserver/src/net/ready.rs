@@ -1,4 +1,4 @@
-//! Which parts of a connection have something to do.
+//! Which parts of a connection, or watchers of a stream, have something to do.
 //!
 //! Handlers, bodies, the socket's two directions and timers of a connection live in one task. Each
 //! has a number and a waker of its own, so that one that is woken does not cost a look at all.
@@ -9,7 +9,7 @@ use std::task::{Wake, Waker};
 
 /// The numbers that were woken, and whom to wake because of it.
 #[derive(Debug, Default)]
-pub(super) struct Ready(Mutex<State>);
+pub(crate) struct Ready(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
@@ -27,7 +27,7 @@ impl Ready {
     }
 
     /// The task that takes care of all numbers runs.
-    pub(super) fn start(&self, task: &Waker) {
+    pub(crate) fn start(&self, task: &Waker) {
         let mut state = self.lock();
         state.running = true;
         if !state.task.as_ref().is_some_and(|known| known.will_wake(task)) {
@@ -36,7 +36,7 @@ impl Ready {
     }
 
     /// Moves the numbers that were woken to `woken`, which is empty.
-    pub(super) fn take(&self, woken: &mut Vec<u32>) {
+    pub(crate) fn take(&self, woken: &mut Vec<u32>) {
         let mut state = self.lock();
         mem::swap(&mut state.woken, woken);
         for &number in &*woken {
@@ -45,14 +45,14 @@ impl Ready {
     }
 
     /// The task is about to stop until it is woken; `false` when there is something to do.
-    pub(super) fn stop(&self) -> bool {
+    pub(crate) fn stop(&self) -> bool {
         let mut state = self.lock();
         state.running = !state.woken.is_empty();
         !state.running
     }
 
     /// Wakes the task for something that has no number.
-    pub(super) fn wake_task(&self) {
+    pub(crate) fn wake_task(&self) {
         self.wake(None);
     }
 
@@ -93,7 +93,7 @@ impl Wake for Numbered {
 }
 
 /// The waker of a number. Numbers are small: there is a table of them.
-pub(super) fn waker(ready: &Arc<Ready>, number: u32) -> Waker {
+pub(crate) fn waker(ready: &Arc<Ready>, number: u32) -> Waker {
     Waker::from(Arc::new(Numbered { ready: ready.clone(), number }))
 }
 
