@@ -47,12 +47,17 @@ impl Door {
     pub fn of(server: &Mainstay, directory: &Path) -> Door {
         let url = server.banner.lines().find_map(|line| line.trim().strip_prefix("Kubernetes:"));
         let address = url.expect("the banner names the URL").trim().strip_prefix("https://");
+        Door::at(address.expect("HTTPS"), directory)
+    }
+
+    /// The same by its address.
+    pub fn at(address: &str, directory: &Path) -> Door {
         let read = |name: &str| {
             let path = directory.join("pki").join(name);
             std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path:?}: {error}"))
         };
         Door {
-            address: address.expect("HTTPS").to_owned(),
+            address: address.to_owned(),
             authority: read("ca.crt"),
             administrator: Identity { certificate: read("admin.crt"), key: read("admin.key") },
         }

@@ -1,4 +1,6 @@
-//! Pages of lists in JSON, which are sent in different ways by their size and by what is stored.
+//! Lists and their pages, which are sent in different ways by their size and by what is stored.
+
+use std::io::Read as _;
 
 use mainstay_proto::kv::{PutRequest, PutResponse};
 use mainstay_tests::api::Door;
@@ -32,5 +34,34 @@ fn pages_are_parts_of_the_list_or_tell_what_can_not_be_read() {
         let page = admin.get(&format!("{MAPS}?limit={limit}"));
         assert_eq!(page.status, 500);
         assert!(page.json()["message"].as_str().unwrap().contains(key), "{}", page.text());
+    }
+}
+
+#[test]
+fn compressed_lists_are_the_same_lists() {
+    let directory = Directory::new();
+    let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
+    let mut admin = Door::of(&server, directory.path()).connect();
+    for number in 0..12 {
+        let annotations = json!({"a": number.to_string().repeat(50_000)});
+        admin.create(
+            MAPS,
+            &json!({"metadata": {"name": format!("m{number}"), "annotations": annotations}}),
+        );
+    }
+    let revision = admin.get(MAPS).json()["metadata"]["resourceVersion"].clone();
+    let path =
+        format!("{MAPS}?resourceVersionMatch=Exact&resourceVersion={}", revision.as_str().unwrap());
+    for encoding in ["json", "vnd.kubernetes.protobuf", "yaml"] {
+        for shape in ["", ";as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"] {
+            let accept = format!("Accept: application/{encoding}{shape}\r\n");
+            let plain = admin.ask("GET", &path, &accept, None);
+            let packed =
+                admin.ask("GET", &path, &format!("{accept}Accept-Encoding: gzip\r\n"), None);
+            assert_eq!(packed.header("content-encoding").as_deref(), Some("gzip"), "{accept}");
+            let mut unpacked = Vec::new();
+            flate2::read::GzDecoder::new(&packed.body[..]).read_to_end(&mut unpacked).unwrap();
+            assert!(unpacked == plain.body, "{accept}");
+        }
     }
 }

@@ -9,13 +9,16 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use mainstay_apiserver::kube::authn::User;
 use mainstay_apiserver::kube::codec::Format;
+use mainstay_apiserver::kube::encoding::stored_message;
 use mainstay_apiserver::kube::lists::{self, Style};
 use mainstay_apiserver::kube::registry::catalog::Catalog;
 use mainstay_apiserver::kube::registry::context::{Now, Random, WriteContext};
 use mainstay_apiserver::kube::registry::patch::PatchKind;
 use mainstay_apiserver::kube::registry::selection::Selection;
 use mainstay_apiserver::kube::registry::{Registry, Target};
-use mainstay_apiserver::kube::request::negotiation::{Encoding, Representation};
+use mainstay_apiserver::kube::request::negotiation::{
+    Encoding, MetaVersion, Representation, Shape,
+};
 use mainstay_apiserver::kube::request::options::{ListOptions, WriteOptions};
 use mainstay_apiserver::kube::request::query::Query;
 use mainstay_apiserver::kube::resources::address_range::ServiceRanges;
@@ -33,7 +36,7 @@ pub(crate) type Work = Box<dyn FnMut()>;
 type Make = fn(&World) -> Work;
 
 /// By name.
-pub(crate) const ALL: [(&str, Make); 14] = [
+pub(crate) const ALL: [(&str, Make); 19] = [
     ("decode-lease", decode_lease),
     ("update-lease", update_lease),
     ("update-config-map", update_config_map),
@@ -42,7 +45,20 @@ pub(crate) const ALL: [(&str, Make); 14] = [
     ("repeat-event", repeat_event),
     ("get-pod", get_pod),
     ("get-pod-protobuf", get_pod_protobuf),
-    ("list-pods", list_pods),
+    ("list-pods", |world| list_pods(world, "", Encoding::Json, Shape::Object)),
+    ("list-by-label", |world| {
+        list_pods(world, "labelSelector=app=other", Encoding::Json, Shape::Object)
+    }),
+    ("list-by-field", |world| {
+        list_pods(world, "fieldSelector=spec.nodeName=", Encoding::Json, Shape::Object)
+    }),
+    ("list-metadata", |world| {
+        list_pods(world, "", Encoding::Protobuf, Shape::PartialMetadata(MetaVersion::V1))
+    }),
+    ("list-table", |world| {
+        list_pods(world, "limit=10", Encoding::Json, Shape::Table(MetaVersion::V1))
+    }),
+    ("lease-protobuf", lease_protobuf),
     ("create-pod", create_pod),
     ("match-event", match_event),
     ("log-entry", log_entry),
@@ -81,6 +97,7 @@ impl World {
             vouched: Default::default(),
             kept: Default::default(),
             feeds: Default::default(),
+            by_node: None,
             slices: Default::default(),
         };
         let world = World(Rc::new(registry));
@@ -163,6 +180,19 @@ fn decode_lease(world: &World) -> Work {
 
 fn update_lease(world: &World) -> Work {
     update(world, world.target("coordination.k8s.io", "leases", "node-1"), LEASE, "renewTime")
+}
+
+/// A Lease on its way to those who watch it.
+fn lease_protobuf(world: &World) -> Work {
+    world.create(&world.target("coordination.k8s.io", "leases", ""), LEASE);
+    let target = world.target("coordination.k8s.io", "leases", "node-1");
+    let stored = done(world.0.get_stored(&target, None)).expect("it is there");
+    Box::new(move || {
+        black_box(
+            stored_message(&target.entry, &stored.value, stored.revision)
+                .expect("it needs no tree"),
+        );
+    })
 }
 
 fn update_config_map(world: &World) -> Work {
@@ -285,16 +315,17 @@ fn read_pod(world: &World, encoding: Encoding) -> Work {
     })
 }
 
-fn list_pods(world: &World) -> Work {
+fn list_pods(world: &World, query: &'static str, encoding: Encoding, shape: Shape) -> Work {
     let target = world.target("", "pods", "");
     for number in 0..PODS {
         world.create(&target, &pod(&format!("pod-{number}")));
     }
     let registry = world.0.clone();
-    let (representation, include) = (Representation::default(), IncludeObject::default());
+    let (representation, include) =
+        (Representation { encoding, shape, pretty: false }, IncludeObject::default());
     Box::new(move || {
         let style = Style { representation, include, gzip: false, now: at(0) };
-        let options = ListOptions::default();
+        let options = ListOptions::read(&Query::parse(query), false).expect("options");
         let answer = done(lists::list(registry.clone(), target.clone(), options, style));
         let body = answer.expect("it can be listed").into_body();
         let body = done(http_body_util::BodyExt::collect(body)).map(|whole| whole.to_bytes().len());

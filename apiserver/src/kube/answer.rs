@@ -2,15 +2,14 @@
 
 use std::io::Write as _;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use http::header::{CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE, RETRY_AFTER, VARY, WARNING};
+use http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WARNING};
 use http::{HeaderMap, HeaderName, HeaderValue, Response, StatusCode};
 use mainstay_json::Value;
 
 use super::encoding::{encode_value, has_protobuf};
-use super::limits::GZIP_MIN_BYTES;
 use super::request::negotiation::{Encoding, Representation};
 use super::status::ApiError;
 use crate::net::BoxedBody;
@@ -103,24 +102,6 @@ pub fn accepts_gzip(headers: &HeaderMap) -> bool {
         .any(|one| one.split(';').next().unwrap_or("").trim() == "gzip")
 }
 
-/// Compresses a whole body that is large enough for it to pay.
-pub fn gzip(bytes: Bytes, answer: Answer) -> Answer {
-    let (mut parts, _) = answer.into_parts();
-    parts.headers.append(VARY, HeaderValue::from_static("Accept-Encoding"));
-    if bytes.len() < GZIP_MIN_BYTES {
-        return Response::from_parts(parts, BoxedBody::full(bytes));
-    }
-    let mut encoder = GzEncoder::new(Vec::with_capacity(bytes.len() / 8), Compression::fast());
-    let compressed = encoder.write_all(&bytes).and_then(|()| encoder.finish());
-    match compressed {
-        Ok(compressed) => {
-            parts.headers.insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
-            Response::from_parts(parts, BoxedBody::full(compressed))
-        }
-        Err(_) => Response::from_parts(parts, BoxedBody::full(bytes)),
-    }
-}
-
 /// A gzip stream that is fed chunk by chunk.
 pub struct GzipStream(Option<GzEncoder<Vec<u8>>>);
 
@@ -147,11 +128,6 @@ impl Default for GzipStream {
     fn default() -> GzipStream {
         GzipStream::new()
     }
-}
-
-/// Bytes gathered so far, when there are enough of them to be sent.
-pub fn take_full(buffer: &mut BytesMut, at_least: usize) -> Option<Bytes> {
-    (buffer.len() >= at_least).then(|| buffer.split().freeze())
 }
 
 #[cfg(test)]

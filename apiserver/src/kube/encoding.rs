@@ -4,6 +4,7 @@ use bytes::{Bytes, BytesMut};
 use mainstay_json::Value;
 
 use super::codec::TypeMeta;
+use super::codec::json::glance_at_text;
 use super::codec::node::Node;
 use super::codec::{self, protobuf};
 use super::gates::{self, Gate};
@@ -12,6 +13,7 @@ use super::registry::catalog::Entry;
 use super::registry::into_object;
 use super::request::negotiation::{CBOR, Encoding, bodies};
 use super::schema::{GroupVersionKind, Resource, Schema, TypeId};
+use super::shape::inner_annotations;
 use super::status::ApiError;
 use super::storage::value;
 
@@ -198,6 +200,15 @@ impl ProtobufList {
         }
     }
 
+    /// A list of nothing but metadata.
+    pub fn of_metadata(api_version: &str) -> ProtobufList {
+        let [_, (kind, _)] = METADATA_ONLY;
+        ProtobufList {
+            encoder: protobuf::ListEncoder::new(Schema::builtin(), metadata_type()),
+            type_meta: TypeMeta { api_version: api_version.to_owned(), kind: kind.to_owned() },
+        }
+    }
+
     pub fn push(&mut self, object: Object) {
         self.encoder.push(&Value::Object(object));
     }
@@ -220,6 +231,36 @@ const METADATA_ONLY: [(&str, &str); 2] = [
     ("PartialObjectMetadata", "io.k8s.api.core.v1.ConfigMap"),
     ("PartialObjectMetadataList", "io.k8s.api.core.v1.ConfigMapList"),
 ];
+
+fn metadata_type() -> TypeId {
+    let [(_, name), _] = METADATA_ONLY;
+    Schema::builtin().type_named(name).expect("the table has ConfigMap")
+}
+
+/// Like [`stored_message`], of the object's `PartialObjectMetadata`.
+pub fn stored_metadata_message(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<u8>> {
+    if !entry.serves_as_stored(value) {
+        return None;
+    }
+    let metadata = glance_at_text(value, ["metadata"])?;
+    if inner_annotations().any(|name| memchr::memmem::find(metadata, name.as_bytes()).is_some()) {
+        return None;
+    }
+    let head = format!(r#"{{"metadata":{{"resourceVersion":"{revision}","#);
+    protobuf::transcode(
+        metadata_type(),
+        &[head.as_bytes(), metadata.strip_prefix(b"{")?, b"}"].concat(),
+    )
+}
+
+/// The object of such a message, as it is sent.
+pub fn enclose_metadata(api_version: &str, message: &[u8]) -> Vec<u8> {
+    let [(kind, _), _] = METADATA_ONLY;
+    protobuf::enclose(
+        &TypeMeta { api_version: api_version.to_owned(), kind: kind.to_owned() },
+        message,
+    )
+}
 
 /// Whether a document has a protobuf form.
 pub fn has_protobuf(document: &Value) -> bool {

@@ -39,6 +39,18 @@ pub const KEPT_OBJECT_BYTES: usize = 4 * 1024 * 1024;
 /// The same of the objects that were written last, which are kept for the next change: some thousand pods.
 pub const WRITTEN_OBJECT_BYTES: usize = 2 * 1024 * 1024;
 
+/// How long a core keeps an index by node that nobody asks. Kubelets list when they start and after a break,
+/// so many at a time or none; meanwhile it would cost memory for each pod and a look at each change.
+pub const BY_NODE_KEPT: Duration = Duration::from_secs(600);
+
+/// Pods of a namespace that the Node authorizer reads rather than have such an index made.
+pub const BY_NODE_FEW: usize = 100;
+
+/// Lists that wait for such an index, and how long one waits for it to catch up. Beyond either they read all
+/// objects instead.
+pub const BY_NODE_QUESTIONS: usize = 10_000;
+pub const BY_NODE_PATIENCE_MS: u64 = 1000;
+
 /// Bytes of events taken from the store at once by a watch.
 pub const WATCH_BATCH_BYTES: usize = 1024 * 1024;
 

@@ -1,6 +1,8 @@
 //! Objects as answers: one, a bounded list, or a list of any length that is written while it is
 //! read, so that it never lies in memory as a whole.
 
+mod gathered;
+
 use std::rc::Rc;
 use std::vec;
 
@@ -11,8 +13,8 @@ use http::header::{CONTENT_ENCODING, VARY};
 use mainstay_json::{Value, json};
 
 use super::answer::{self, Answer, GzipStream};
-use super::encoding::{self, ProtobufList};
-use super::limits::{GZIP_MIN_BYTES, LIST_CHUNK_BYTES, LIST_CHUNK_RECORDS, LIST_DECODED_AT_ONCE};
+use super::encoding;
+use super::limits::{GZIP_MIN_BYTES, LIST_CHUNK_BYTES, LIST_CHUNK_RECORDS};
 use super::object::Object;
 use super::registry::catalog::Entry;
 use super::registry::context::Now;
@@ -169,94 +171,16 @@ pub async fn list(
     let limited = options.limit > 0;
     let entry = target.entry.clone();
     let mut reader = ListReader::open(registry.clone(), target, options).await?;
-    let plain = style.representation.shape == Shape::Object
-        && style.representation.encoding == Encoding::Json
-        && !style.representation.pretty;
-    if plain {
-        let page = match limited {
-            true => reader.read_limited().await?,
-            false => (ListHead::whole(&reader), Vec::new()),
-        };
-        return json_list(registry, entry, page, reader, style).await;
-    }
-    let is_object = style.representation.shape == Shape::Object;
-    if is_object && style.representation.encoding == Encoding::Protobuf {
-        return protobuf_list(&registry, &entry, reader, limited, style).await;
-    }
-    let (head, items) = if limited {
-        reader.read_limited().await?
-    } else {
-        let mut items = Vec::new();
-        while let Some(chunk) = reader.next_chunk().await? {
-            items.extend(chunk);
-        }
-        (ListHead::whole(&reader), items)
+    let page = match limited {
+        true => reader.read_limited().await?,
+        false => (ListHead::whole(&reader), Vec::new()),
     };
-    let mut objects = Vec::with_capacity(items.len());
-    for chunk in items.chunks(LIST_DECODED_AT_ONCE) {
-        let _slice = registry.slices.turn().await;
-        for stored in chunk {
-            objects.push(registry.decode(&entry, stored)?);
+    match style.representation {
+        Representation { shape: Shape::Object, encoding: Encoding::Json, pretty: false } => {
+            json_list(registry, entry, page, reader, style).await
         }
+        _ => gathered::list(&registry, &entry, page, reader, style).await,
     }
-    let _slice = registry.slices.turn().await;
-    let context = context(&entry, style.include, style.now);
-    let list = shape_list(&context, list_metadata(&head), objects, style.representation.shape);
-    let bytes = super::encoding::encode_value(
-        &Value::Object(list),
-        style.representation.encoding,
-        style.representation.pretty,
-    );
-    let answer = answer::encoded(StatusCode::OK, bytes.clone(), style.representation.encoding);
-    Ok(if style.gzip { answer::gzip(bytes, answer) } else { answer })
-}
-
-/// A list in protobuf. Its length comes first, so that it can't be sent before it is complete; but
-/// only its bytes lie in memory, never the objects, and go as they are sent.
-async fn protobuf_list(
-    registry: &Registry,
-    entry: &Entry,
-    mut reader: ListReader,
-    limited: bool,
-    style: Style,
-) -> Result<Answer, ApiError> {
-    let mut list = ProtobufList::new(&entry.resource);
-    let head = if limited {
-        let (head, items) = reader.read_limited().await?;
-        push_all(registry, entry, &items, &mut list).await?;
-        head
-    } else {
-        while let Some(chunk) = reader.next_chunk().await? {
-            push_all(registry, entry, &chunk, &mut list).await?;
-        }
-        ListHead::whole(&reader)
-    };
-    let mut parts = list.finish(&list_metadata(&head));
-    if !style.gzip && parts.len() > 1 {
-        let body = BoxedBody::stream(stream::iter(parts.into_iter().map(Ok)));
-        return Ok(answer::streamed(Encoding::Protobuf.content_type(), body));
-    }
-    let bytes = if parts.len() == 1 { parts.remove(0) } else { Bytes::from(parts.concat()) };
-    let answer = answer::encoded(StatusCode::OK, bytes.clone(), Encoding::Protobuf);
-    Ok(if style.gzip { answer::gzip(bytes, answer) } else { answer })
-}
-
-async fn push_all(
-    registry: &Registry,
-    entry: &Entry,
-    items: &[Stored],
-    list: &mut ProtobufList,
-) -> Result<(), ApiError> {
-    for chunk in items.chunks(LIST_DECODED_AT_ONCE) {
-        let _slice = registry.slices.turn().await;
-        for stored in chunk {
-            match registry.message(entry, stored) {
-                Some(message) => list.push_message(&message),
-                None => list.push(registry.decode(entry, stored)?),
-            }
-        }
-    }
-    Ok(())
 }
 
 fn list_metadata(head: &ListHead) -> Value {
@@ -299,9 +223,7 @@ async fn json_list(
 ) -> Result<Answer, ApiError> {
     // What a streamed answer holds is not counted against its client, so it may hold no more than a chunk.
     // And it can't be a `Status` any more, should an object that has to be decoded turn out to be none.
-    let is_ready = |stored: &Stored| {
-        entry.splice.as_ref().and_then(|splice| splice.rest(&stored.value)).is_some()
-    };
+    let is_ready = |stored: &Stored| entry.serves_as_stored(&stored.value);
     let streams = items.len() <= LIST_CHUNK_RECORDS && items.iter().all(is_ready);
     let mut metadata = list_metadata(&head);
     if entry.custom.is_some() && head.continue_token.is_none() {

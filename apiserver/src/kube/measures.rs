@@ -120,6 +120,7 @@ static TABLES: Mutex<Vec<Arc<Mutex<Table>>>> = Mutex::new(Vec::new());
 static READING: AtomicI64 = AtomicI64::new(0);
 static WRITING: AtomicI64 = AtomicI64::new(0);
 static HEARTBEATS: AtomicI64 = AtomicI64::new(0);
+static INDEXED_LISTS: AtomicI64 = AtomicI64::new(0);
 
 thread_local! {
     static OWN: OnceCell<Arc<Mutex<Table>>> = const { OnceCell::new() };
@@ -160,6 +161,11 @@ pub fn answered(labels: &Labels<'_>, code: u16, took_us: u64) {
 /// Counts an update that was recognized as a heartbeat.
 pub fn heartbeat() {
     HEARTBEATS.fetch_add(1, Ordering::Relaxed);
+}
+
+/// Counts a list that was answered by an index.
+pub fn indexed_list() {
+    INDEXED_LISTS.fetch_add(1, Ordering::Relaxed);
 }
 
 fn change(labels: &Labels<'_>, with: impl FnOnce(&mut Counts)) {
@@ -308,6 +314,9 @@ pub fn render(kubernetes_version: &str) -> String {
     let name = "mainstay_heartbeats_recognized_total";
     head(&mut page, name, "counter", "Updates of Leases that were known by their form.");
     let _infallible = writeln!(page, "{name} {}", HEARTBEATS.load(Ordering::Relaxed));
+    let name = "mainstay_lists_indexed_total";
+    head(&mut page, name, "counter", "Lists and watches that got a node's objects from an index.");
+    let _infallible = writeln!(page, "{name} {}", INDEXED_LISTS.load(Ordering::Relaxed));
     head(&mut page, "apiserver_longrunning_requests", "gauge", "Watches that are open.");
     for (series, counts) in all.iter().filter(|(_, counts)| counts.running != 0) {
         let _infallible = writeln!(

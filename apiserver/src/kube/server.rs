@@ -29,6 +29,7 @@ use super::fairness::{self, Fairness};
 use super::limits::AUDIT_FAREWELL;
 use super::proxy::{KubeletOptions, Kubelets};
 use super::registry::Registry;
+use super::registry::by_node::ByNode;
 use super::registry::catalog::Catalog;
 use super::registry::context::Random;
 use super::request::path::RequestInfo;
@@ -134,7 +135,7 @@ impl Kube {
         options: KubeOptions,
     ) -> Rc<Kube> {
         let schema = Schema::builtin();
-        let registry = Rc::new(Registry {
+        let registry = Rc::new_cyclic(|registry| Registry {
             storage: encrypted(storage, &options, schema),
             catalog: Catalog::new(schema),
             random: Random::default(),
@@ -148,6 +149,7 @@ impl Kube {
             vouched: Default::default(),
             kept: Default::default(),
             feeds: Default::default(),
+            by_node: store.is_some().then(|| ByNode::new(registry.clone(), shutdown.clone())),
             slices: Slices::of_a_core(),
         });
         let address = options.advertise_address.to_string();

@@ -98,10 +98,11 @@ pub fn shape_list(
                 objects.into_iter().map(|o| Value::Object(partial(o, version))).collect();
             // kube-apiserver's list of nothing is null here.
             let items = if items.is_empty() { Value::Null } else { items.into() };
-            into_object(json!({
-                "kind": "PartialObjectMetadataList", "apiVersion": version.group_version(),
-                "metadata": metadata, "items": items,
-            }))
+            with(
+                head("PartialObjectMetadataList", version.group_version(), metadata),
+                "items",
+                items,
+            )
         }
         Shape::Object => {
             // Custom objects say what they are in lists, too, and their lists always tell how to go
@@ -119,32 +120,40 @@ pub fn shape_list(
                 metadata["continue"] = "".into();
             }
             let items: Vec<Value> = objects.into_iter().map(untyped).collect();
-            into_object(json!({
-                "kind": format!("{}List", context.entry.resource.kind),
-                "apiVersion": context.entry.api_version, "metadata": metadata, "items": items,
-            }))
+            let kind = format!("{}List", context.entry.resource.kind);
+            with(head(&kind, &context.entry.api_version, metadata), "items", items.into())
         }
     }
 }
 
 const TEMPLATE_GENERATION: &str = "deprecated.daemonset.template.generation";
 
+/// Inside, kube-apiserver has these in other places: they are no part of partial metadata.
+pub fn inner_annotations() -> impl Iterator<Item = &'static &'static str> {
+    autoscalers::CARRIED.iter().chain(&[TEMPLATE_GENERATION])
+}
+
 /// The metadata of an object, as an object.
-pub fn partial(object: Object, version: MetaVersion) -> Object {
-    let mut metadata = object.get("metadata").cloned().unwrap_or_else(|| json!({}));
-    // Inside, kube-apiserver has these in other places.
-    let inner = || autoscalers::CARRIED.iter().chain(&[TEMPLATE_GENERATION]);
+pub fn partial(mut object: Object, version: MetaVersion) -> Object {
+    let mut metadata = object.remove("metadata").unwrap_or_else(|| json!({}));
     if let Some(Value::Object(annotations)) = metadata.get_mut("annotations")
-        && inner().filter(|name| annotations.remove(name).is_some()).count() > 0
+        && inner_annotations().filter(|name| annotations.remove(name).is_some()).count() > 0
         && annotations.is_empty()
         && let Some(metadata) = metadata.as_object_mut()
     {
         metadata.remove("annotations");
     }
-    into_object(json!({
-        "kind": "PartialObjectMetadata", "apiVersion": version.group_version(),
-        "metadata": metadata,
-    }))
+    head("PartialObjectMetadata", version.group_version(), metadata)
+}
+
+fn head(kind: &str, api_version: &str, metadata: Value) -> Object {
+    with(into_object(json!({"kind": kind, "apiVersion": api_version})), "metadata", metadata)
+}
+
+/// `json!` would copy the value.
+fn with(mut object: Object, name: &str, value: Value) -> Object {
+    object.insert(name, value);
+    object
 }
 
 fn table(
@@ -159,13 +168,12 @@ fn table(
         (true, Some(custom)) if !context.is_scale() => crd::columns::definitions(&custom.columns),
         (true, _) => table::column_definitions(group, plural),
     };
-    into_object(json!({
-        "kind": "Table", "apiVersion": version.group_version(), "metadata": metadata,
-        "columnDefinitions": columns, "rows": rows,
-    }))
+    let table = head("Table", version.group_version(), metadata);
+    with(with(table, "columnDefinitions", columns), "rows", rows.into())
 }
 
-fn row(context: &ShapeContext<'_>, version: MetaVersion, object: Object) -> Value {
+/// An object's row in a table.
+pub fn row(context: &ShapeContext<'_>, version: MetaVersion, object: Object) -> Value {
     let Subject { group, plural } = context.subject;
     let now = context.now_unix_seconds;
     let cells = match &context.entry.custom {
@@ -178,7 +186,7 @@ fn row(context: &ShapeContext<'_>, version: MetaVersion, object: Object) -> Valu
         IncludeObject::Metadata => Value::Object(partial(object, version)),
         IncludeObject::Whole => Value::Object(object),
     };
-    let mut row = into_object(json!({"cells": cells, "object": included}));
+    let mut row = with(with(Object::new(), "cells", cells.into()), "object", included);
     if !conditions.is_empty() {
         row.insert("conditions", conditions.into());
     }

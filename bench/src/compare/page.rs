@@ -255,6 +255,13 @@ fn describe(comparison: &Comparison, workload: &str) -> String {
         "kube-configmap" => "Updates of ConfigMaps, each client its own",
         "kube-get" => "Reads of random pods",
         "kube-list" => "Lists of all pods of a namespace",
+        "kube-list-node" => "Lists of the 30 pods of a node, as kubelets begin",
+        "kube-list-label" => "Lists of the 30 pods that have a label",
+        "kube-list-metadata" => "Lists of the metadata of all pods",
+        "kube-list-stream" => "Watches of all pods up to the end of their initial events",
+        "kube-page" => "The first 500 pods",
+        "kube-table" => "The first 500 pods as a table, as kubectl wants them",
+        "kube-kubelets" => "Watched updates of Leases by nodes, each on its own connection",
         "kube-pods" => {
             "Pods created, bound, reported running, deleted: each request is an operation"
         }

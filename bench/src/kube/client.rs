@@ -26,6 +26,8 @@ pub struct Ask<'a> {
     pub path: &'a str,
     /// The type of the body.
     pub content_type: HeaderValue,
+    /// The type of the answer, if it is not the connection's.
+    pub accept: Option<HeaderValue>,
     /// The body; empty for none.
     pub body: Bytes,
 }
@@ -34,7 +36,7 @@ impl<'a> Ask<'a> {
     /// A request with a JSON body.
     #[must_use]
     pub fn json(method: Method, path: &'a str, body: impl Into<Bytes>) -> Self {
-        Self { method, path, content_type: JSON, body: body.into() }
+        Self { method, path, content_type: JSON, accept: None, body: body.into() }
     }
 
     /// A read.
@@ -103,7 +105,7 @@ impl Client {
             .method(ask.method)
             .version(Version::HTTP_2)
             .uri(format!("https://{}{}", self.authority, ask.path))
-            .header(ACCEPT, &self.accept)
+            .header(ACCEPT, ask.accept.as_ref().unwrap_or(&self.accept))
             .header(USER_AGENT, HeaderValue::from_static("mainstay-bench"));
         let request = match ask.body.is_empty() {
             true => request,

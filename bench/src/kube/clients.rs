@@ -1,6 +1,7 @@
 //! The clients of one loader thread: they make the objects that the load needs, then act by the mix.
 
 use super::client::{Ask, Client, JSON, PROTOBUF, STRATEGIC_MERGE, success};
+use super::lists::Lister;
 use super::mix::{Action, Mix};
 use super::nodes::Authority;
 use super::objects::{self, CONFIG_MAPS, EVENTS, LEASES, NODES, PODS, SERVICE_ACCOUNTS};
@@ -214,8 +215,9 @@ impl Player {
             if self.mix.has(&[Action::NodeStatus]) || self.mix.watches_per_node > 0 {
                 make(&self.client, &self.shared, NODES, objects::node(number)).await?;
             }
-            if self.mix.has(&[Action::GetPod, Action::ListPods, Action::PageOfPods]) {
-                make(&self.client, &self.shared, PODS, objects::pod(&pod_name(number))).await?;
+            if self.mix.has(&Action::READ_PODS) {
+                let pod = objects::pod(&pod_name(number), Some(&objects::node_of_pod(number)));
+                make(&self.client, &self.shared, PODS, pod).await?;
             }
             if self.mix.has(&[Action::EventRepeat]) {
                 let name = pod_name(number);
@@ -265,6 +267,8 @@ impl Player {
     ) -> Result<(), CallError> {
         let any = self.random.below(self.shared.plan.key_space);
         let number = if self.mix.as_nodes { self.number } else { any };
+        let lister = Lister { client: &self.client, timeout: self.shared.plan.request_timeout };
+        let listed = |()| record(context, "list", intended);
         match action {
             Action::Lease => {
                 let now = OffsetDateTime::now_utc();
@@ -301,6 +305,11 @@ impl Player {
             Action::PageOfPods => {
                 self.timed(context, "page", Ask::get(&format!("{PODS}?limit=500")), intended).await
             }
+            Action::PodsOfNode => lister.of_node(number).await.map(listed),
+            Action::PodsWithLabel => lister.with_label(number).await.map(listed),
+            Action::TableOfPods => lister.table().await.map(listed),
+            Action::MetadataOfPods => lister.metadata().await.map(listed),
+            Action::StreamPods => lister.stream().await.map(listed),
             Action::Event => {
                 let (pod, own) = (pod_name(number), self.new_name());
                 let ask = Ask::json(Method::POST, EVENTS, objects::event(&own, &pod));
@@ -340,7 +349,7 @@ impl Player {
         let name = self.new_name();
         let node = objects::node_name(self.random.below(self.shared.plan.key_space));
         let path = format!("{PODS}/{name}");
-        let create = Ask::json(Method::POST, PODS, objects::pod(&name));
+        let create = Ask::json(Method::POST, PODS, objects::pod(&name, None));
         self.timed(context, "pod-create", create, intended).await?;
         let (binding, status) = (format!("{path}/binding"), format!("{path}/status"));
         let bind = Ask::json(Method::POST, &binding, objects::binding(&name, &node));

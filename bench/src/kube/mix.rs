@@ -20,12 +20,36 @@ pub enum Action {
     ListPods,
     /// List the first 500 of them, as kubectl and informers begin.
     PageOfPods,
+    /// List the pods of one node, as its kubelet does when it starts.
+    PodsOfNode,
+    /// List as many by a label.
+    PodsWithLabel,
+    /// The first 500 pods as a table, as `kubectl get` wants them.
+    TableOfPods,
+    /// The metadata of all pods in protobuf, as the garbage collector lists them.
+    MetadataOfPods,
+    /// Watch all pods until those that there are have come, as informers begin (KEP-3157).
+    StreamPods,
     /// Post an Event about a pod, as schedulers and kubelets do at every turn of its life.
     Event,
     /// Patch the count of an Event that has happened again.
     EventRepeat,
     /// The life of a pod: create, bind, patch its status, delete.
     Pod,
+}
+
+impl Action {
+    /// Those that need pods to be there.
+    pub const READ_PODS: [Self; 8] = [
+        Self::GetPod,
+        Self::ListPods,
+        Self::PageOfPods,
+        Self::PodsOfNode,
+        Self::PodsWithLabel,
+        Self::TableOfPods,
+        Self::MetadataOfPods,
+        Self::StreamPods,
+    ];
 }
 
 /// A load.
@@ -80,6 +104,11 @@ impl Mix {
             "get" => plain(Action::GetPod),
             "list" => plain(Action::ListPods),
             "page" => plain(Action::PageOfPods),
+            "list-node" => Self { protobuf: true, ..plain(Action::PodsOfNode) },
+            "list-label" => Self { protobuf: true, ..plain(Action::PodsWithLabel) },
+            "list-metadata" => plain(Action::MetadataOfPods),
+            "list-stream" => Self { protobuf: true, ..plain(Action::StreamPods) },
+            "table" => plain(Action::TableOfPods),
             "events" => plain(Action::Event),
             "event-repeats" => plain(Action::EventRepeat),
             "pods" => plain(Action::Pod),
@@ -97,7 +126,7 @@ impl Mix {
     }
 
     /// The names that [`Mix::find`] knows.
-    pub const BUILT_IN: [&str; 17] = [
+    pub const BUILT_IN: [&str; 22] = [
         "lease",
         "lease-watched",
         "node-status",
@@ -105,6 +134,11 @@ impl Mix {
         "get",
         "list",
         "page",
+        "list-node",
+        "list-label",
+        "list-metadata",
+        "list-stream",
+        "table",
         "events",
         "event-repeats",
         "pods",

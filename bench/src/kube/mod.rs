@@ -7,6 +7,7 @@ pub mod clients;
 pub mod command;
 pub mod config;
 pub mod door;
+mod lists;
 pub mod mix;
 pub mod nodes;
 pub mod objects;

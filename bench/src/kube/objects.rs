@@ -29,6 +29,12 @@ pub fn node_name(number: u64) -> String {
     format!("bench-node-{number:07}")
 }
 
+/// The node of pod `number`: 30 share one, as in Kubernetes' own tests of scale.
+#[must_use]
+pub fn node_of_pod(number: u64) -> String {
+    node_name(number / 30)
+}
+
 /// A time as Kubernetes' MicroTime.
 #[must_use]
 pub fn micro_time(at: OffsetDateTime) -> String {
@@ -123,16 +129,19 @@ pub fn stamp(nanoseconds: u64) -> String {
     format!("{nanoseconds:020}")
 }
 
-/// A pod like many: two containers, requests and limits, a few labels.
+/// A pod like many: two containers, requests and limits, a few labels. One that has a node has its name as
+/// the label `set`, too.
 #[must_use]
-pub fn pod(name: &str) -> String {
+pub fn pod(name: &str, node: Option<&str>) -> String {
+    let member = |name| node.map(|node| format!(r#""{name}":"{node}","#)).unwrap_or_default();
+    let (label, bound) = (member("set"), member("nodeName"));
     let container = |name: &str| {
         format!(
             r#"{{"name":"{name}","image":"registry.example/app/{name}:1.2.3","env":[{{"name":"MODE","value":"production"}}],"ports":[{{"containerPort":8080}}],"resources":{{"requests":{{"cpu":"100m","memory":"128Mi"}},"limits":{{"cpu":"500m","memory":"256Mi"}}}}}}"#
         )
     };
     format!(
-        r#"{{"apiVersion":"v1","kind":"Pod","metadata":{{"name":"{name}","namespace":"{NAMESPACE}","labels":{{"app":"bench","tier":"web"}}}},"spec":{{"automountServiceAccountToken":false,"containers":[{},{}]}}}}"#,
+        r#"{{"apiVersion":"v1","kind":"Pod","metadata":{{"name":"{name}","namespace":"{NAMESPACE}","labels":{{{label}"app":"bench","tier":"web"}}}},"spec":{{{bound}"automountServiceAccountToken":false,"containers":[{},{}]}}}}"#,
         container("server"),
         container("sidecar")
     )
@@ -204,7 +213,8 @@ mod tests {
             node_status_patch(OffsetDateTime::UNIX_EPOCH),
             lease(2),
             config_map(3),
-            pod("p"),
+            pod("p", None),
+            pod("p", Some("node")),
             event("e", "p"),
             binding("p", "n"),
             pod_status_patch(),

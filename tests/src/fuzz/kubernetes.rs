@@ -1,6 +1,5 @@
 //! Bytes of Kubernetes clients: objects in four formats, patches, selectors.
 
-use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use mainstay_apiserver::kube::codec::{self, Format, json_text, protobuf as pb, yaml_text};
@@ -132,12 +131,10 @@ pub fn patch(data: &[u8]) {
 pub fn label_selector(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
     if let Ok(selector) = LabelSelector::parse(text) {
-        let labels =
-            BTreeMap::from([("a".to_owned(), "b".to_owned()), ("n".to_owned(), "5".to_owned())]);
-        let matched = selector.matches(&labels);
         let value = mainstay_json::json!({"a": "b", "n": "5"});
-        assert_eq!(selector.matches_value(value.as_object()), matched, "{text}");
-        let _unlabelled = selector.matches(&BTreeMap::new());
+        let _matched = selector.matches_value(value.as_object());
+        let empty = selector.matches_value(Some(&Default::default()));
+        assert_eq!(selector.matches_value(None), empty, "{text}");
     }
     if let Ok(selector) = FieldSelector::parse(text) {
         let _matched = selector.matches(|field| field.to_owned());

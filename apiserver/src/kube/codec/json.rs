@@ -10,9 +10,11 @@ use super::DecodeError;
 use super::limits::DEPTH;
 use super::node::Node;
 
+mod glance;
 mod pull;
 mod tree;
 
+pub use glance::{glance, glance_at_text, may_mention};
 pub use pull::Skipped;
 pub use tree::Tree;
 

@@ -85,6 +85,11 @@ impl Entry {
         entry
     }
 
+    /// Whether these stored bytes are the JSON that clients of this version get, but for the resourceVersion.
+    pub fn serves_as_stored(&self, value: &[u8]) -> bool {
+        self.splice.as_ref().is_some_and(|splice| splice.rest(value).is_some())
+    }
+
     /// The webhook that brings its objects into other versions, if it takes one.
     pub fn conversion(&self) -> Option<&Conversion> {
         self.custom.as_ref()?.conversion.as_ref()

@@ -53,7 +53,8 @@ impl Registry {
             return Some(message);
         }
         let message = encoding::stored_message(entry, &stored.value, stored.revision)?;
-        let message = Bytes::from(message);
+        // A copy: it was put together in several times the room that it is counted with.
+        let message = Bytes::copy_from_slice(&message);
         self.kept.messages.borrow_mut().put(stored, message.clone(), message.len());
         Some(message)
     }
@@ -294,5 +295,15 @@ mod tests {
             assert_eq!(kept.get(&stored("a", revision)), Some(revision));
         }
         assert_eq!((kept.all.len(), kept.weight), (1, 10));
+    }
+
+    #[test]
+    fn a_message_takes_no_more_room_than_is_counted() {
+        let world = World::new();
+        let (target, stored) = world.stored_map("m");
+        let message = world.0.message(&target.entry, &stored).unwrap();
+        drop(world);
+        let message = message.try_into_mut().unwrap();
+        assert_eq!(message.capacity(), message.len());
     }
 }

@@ -3,9 +3,11 @@
 use std::rc::Rc;
 
 use super::selection::Selection;
-use super::{Registry, Target, storage_error};
-use crate::kube::limits::LIST_CHUNK_RECORDS;
+use super::{Registry, Target, by_node, storage_error};
+use crate::kube::limits::{LIST_CHUNK_RECORDS, LIST_DECODED_AT_ONCE};
+use crate::kube::measures;
 use crate::kube::request::options::{ListOptions, VersionMatch};
+use crate::kube::slices::Slice;
 use crate::kube::status::ApiError;
 use crate::kube::storage::continue_token::ContinueToken;
 use crate::kube::storage::{StorageError, Stored};
@@ -75,6 +77,12 @@ impl ListReader {
             finished: false,
         };
         let inconsistent = !options.continue_token.is_empty();
+        if let Some(node) = options.fields.exact(by_node::FIELD)
+            && !(one || inconsistent || start.revision > 0)
+            && reader.read_by_node(node).await.map_err(storage_error)?
+        {
+            return Ok(reader);
+        }
         match reader.read_chunk().await {
             Ok(chunk) => reader.first = Some(reader.in_version(chunk).await?),
             Err(StorageError::Compacted { .. }) if inconsistent => {
@@ -83,6 +91,21 @@ impl ListReader {
             Err(error) => return Err(storage_error(error)),
         }
         Ok(reader)
+    }
+
+    /// Whether the index has given all that there is to read.
+    async fn read_by_node(&mut self, node: &str) -> Result<bool, StorageError> {
+        let Some(by_node) = &self.registry.by_node else { return Ok(false) };
+        let page = by_node.list(&self.selection.entry, node).await?;
+        let Some(mut page) = page else { return Ok(false) };
+        page.items.retain(|stored| stored.key.starts_with(self.prefix.as_bytes()));
+        if (1..page.items.len()).contains(&self.limit) {
+            return Ok(false);
+        }
+        measures::indexed_list();
+        self.revision = page.revision;
+        self.first = Some(Chunk { items: page.items, remaining: 0 });
+        Ok(true)
     }
 
     pub fn revision(&self) -> i64 {
@@ -101,6 +124,7 @@ impl ListReader {
         let mut items: Vec<Stored> = Vec::new();
         let mut behind = 0;
         while let Some(chunk) = self.next().await? {
+            let _slice = turn_to_select(&self.registry, &self.selection, &chunk).await;
             let last = chunk.items.len();
             for (index, stored) in chunk.items.into_iter().enumerate() {
                 if !self.selection.matches_stored(&self.registry, &stored)? {
@@ -126,6 +150,7 @@ impl ListReader {
     /// The next selected objects; `None` at the end. Never an empty chunk in between.
     pub async fn next_chunk(&mut self) -> Result<Option<Vec<Stored>>, ApiError> {
         while let Some(chunk) = self.next().await? {
+            let _slice = turn_to_select(&self.registry, &self.selection, &chunk).await;
             let mut selected = Vec::with_capacity(chunk.items.len());
             for stored in chunk.items {
                 if self.selection.matches_stored(&self.registry, &stored)? {
@@ -199,6 +224,18 @@ impl ListReader {
         )
         .with_continue(token)
     }
+}
+
+/// Selecting among many is long work, too, even if nothing is found.
+async fn turn_to_select<'a>(
+    registry: &'a Registry,
+    selection: &Selection,
+    chunk: &Chunk,
+) -> Option<Slice<'a>> {
+    if selection.selects_all() || chunk.items.len() <= LIST_DECODED_AT_ONCE {
+        return None;
+    }
+    Some(registry.slices.turn().await)
 }
 
 /// Where a list starts, and at which revision.

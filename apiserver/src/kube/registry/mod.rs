@@ -2,6 +2,7 @@
 //! schema table describes. What a table can't say is a [`Strategy`](super::resources::Strategy).
 
 mod bind;
+pub mod by_node;
 pub mod catalog;
 pub mod context;
 pub mod create;
@@ -18,6 +19,7 @@ mod patched;
 mod read;
 mod renewal;
 pub mod scale;
+pub mod seen;
 pub mod selection;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -70,6 +72,8 @@ pub struct Registry {
     pub kept: Kept,
     /// What watches of this core share.
     pub feeds: Feeds,
+    /// Only with the store in this process: a watch of one elsewhere is slow to tell that nothing has happened.
+    pub by_node: Option<by_node::ByNode>,
     /// Whose turn it is to do what takes long.
     pub slices: Slices,
 }

@@ -59,6 +59,7 @@ impl World {
             vouched: Default::default(),
             kept: Default::default(),
             feeds: Default::default(),
+            by_node: None,
             slices: Default::default(),
         };
         let world = World(Rc::new(registry));
@@ -90,6 +91,17 @@ impl World {
     ) -> Result<Object, ApiError> {
         let target = self.target(group, plural, "");
         done(self.0.create(&target, into_object(object), &self.context())).map(|saved| saved.object)
+    }
+
+    /// A new ConfigMap, stored as one of a client is: so that it can be served without a tree.
+    pub(crate) fn stored_map(&self, name: &str) -> (Target, crate::kube::storage::Stored) {
+        let metadata = json!({"name": name, "annotations": {name: "1"}});
+        let map = json!({"kind": "ConfigMap", "apiVersion": "v1", "metadata": metadata, "data": {"k": "<v>"}});
+        self.create("", "configmaps", map).unwrap();
+        let target = self.target("", "configmaps", name);
+        let stored = done(self.0.get_stored(&target, None)).unwrap();
+        assert!(target.entry.serves_as_stored(&stored.value));
+        (target, stored)
     }
 
     fn update(&self, plural: &str, name: &str, object: Value) -> Result<Object, ApiError> {

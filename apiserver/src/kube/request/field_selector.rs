@@ -54,14 +54,6 @@ impl FieldSelector {
             .map(|requirement| requirement.value.as_str())
     }
 
-    /// Whether the selector is nothing but `metadata.name=...` (and `metadata.namespace=...`).
-    pub fn only_names(&self) -> bool {
-        self.0.iter().all(|requirement| {
-            requirement.equal
-                && matches!(requirement.field.as_str(), "metadata.name" | "metadata.namespace")
-        })
-    }
-
     /// Whether the fields that `value_of` gives fulfil the selector.
     pub fn matches(&self, value_of: impl Fn(&str) -> String) -> bool {
         self.0.iter().all(|requirement| {

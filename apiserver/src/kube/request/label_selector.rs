@@ -1,7 +1,5 @@
 //! Label selectors: `a=b,c in (d,e),!f`, with kube-apiserver's grammar and error texts.
 
-use std::collections::BTreeMap;
-
 use mainstay_json::{Map, Value};
 
 use crate::kube::limits::SELECTOR_BYTES;
@@ -52,13 +50,7 @@ impl LabelSelector {
         })
     }
 
-    pub fn matches(&self, labels: &BTreeMap<String, String>) -> bool {
-        self.0.iter().all(|requirement| {
-            requirement.operator.holds(labels.get(&requirement.key).map(String::as_str))
-        })
-    }
-
-    /// Like [`matches`](Self::matches) for labels as they lie in an object.
+    /// Whether the labels of an object fulfil it.
     pub fn matches_value(&self, labels: Option<&Map>) -> bool {
         self.0.iter().all(|requirement| {
             let value = labels.and_then(|labels| labels.get(&requirement.key));
@@ -340,8 +332,8 @@ mod tests {
     use super::*;
 
     fn matches(selector: &str, labels: &[(&str, &str)]) -> bool {
-        let labels = labels.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect();
-        LabelSelector::parse(selector).unwrap().matches(&labels)
+        let labels = labels.iter().map(|(k, v)| ((*k).to_owned(), Value::from(*v))).collect();
+        LabelSelector::parse(selector).unwrap().matches_value(Some(&labels))
     }
 
     #[test]

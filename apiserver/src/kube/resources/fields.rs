@@ -6,28 +6,40 @@ use crate::kube::object::{self, Object};
 
 /// The text of `field` in an object; empty when it is not set.
 pub fn value(group: &str, plural: &str, object: &Object, field: &str) -> String {
-    match (group, plural, field) {
-        ("", "pods", "spec.hostNetwork") | ("", "nodes", "spec.unschedulable") => {
-            boolean_at(object, field)
-        }
-        ("", "pods", "status.podIPs") => {
+    match derived(group, plural, field) {
+        Some(derive) => derive(object, field),
+        None => text(at(object, field)),
+    }
+}
+
+/// Whether the field is the [`text`] of what lies at its path, and nothing else matters.
+pub fn is_plain(group: &str, plural: &str, field: &str) -> bool {
+    derived(group, plural, field).is_none()
+}
+
+fn derived(group: &str, plural: &str, field: &str) -> Option<fn(&Object, &str) -> String> {
+    Some(match (group, plural, field) {
+        ("", "pods", "spec.hostNetwork") | ("", "nodes", "spec.unschedulable") => boolean_at,
+        ("", "pods", "status.podIPs") => |object, _| {
             let addresses = object::list_at(object, &["status", "podIPs"]);
             let texts = addresses.iter().filter_map(|one| one.get("ip").and_then(Value::as_str));
             texts.collect::<Vec<_>>().join(",")
-        }
-        ("", "events", "source") => match object::text_at(object, &["source", "component"]) {
-            "" => object::text(object, "reportingComponent").to_owned(),
-            component => component.to_owned(),
         },
+        ("", "events", "source") => {
+            |object, _| match object::text_at(object, &["source", "component"]) {
+                "" => object::text(object, "reportingComponent").to_owned(),
+                component => component.to_owned(),
+            }
+        }
         ("events.k8s.io", "events", "reportingController") => {
-            match object::text(object, "reportingController") {
+            |object, _| match object::text(object, "reportingController") {
                 "" => object::text_at(object, &["deprecatedSource", "component"]).to_owned(),
                 controller => controller.to_owned(),
             }
         }
-        (_, _, "status.replicas" | "status.successful") => number_at(object, field),
-        _ => text(at(object, field)),
-    }
+        (_, _, "status.replicas" | "status.successful") => number_at,
+        _ => return None,
+    })
 }
 
 fn at<'a>(object: &'a Object, field: &str) -> Option<&'a Value> {
@@ -35,7 +47,8 @@ fn at<'a>(object: &'a Object, field: &str) -> Option<&'a Value> {
     object::at(object, &path)
 }
 
-fn text(value: Option<&Value>) -> String {
+/// A value as selectors compare it.
+pub fn text(value: Option<&Value>) -> String {
     match value {
         None | Some(Value::Null) => String::new(),
         Some(Value::String(text)) => text.clone().into(),

@@ -42,9 +42,14 @@ pub fn conditions(group: &str, plural: &str, object: &Object) -> Vec<Value> {
 
 /// The order in which the rows of a list are shown, where it is not that of the list.
 pub fn sort(group: &str, plural: &str, objects: &mut [Object]) {
-    if (group, plural) == ("flowcontrol.apiserver.k8s.io", "flowschemas") {
+    if has_own_order(group, plural) {
         access::sort_flow_schemas(objects);
     }
+}
+
+/// Whether [`sort`] does anything.
+pub fn has_own_order(group: &str, plural: &str) -> bool {
+    (group, plural) == ("flowcontrol.apiserver.k8s.io", "flowschemas")
 }
 
 /// Some of many: the first ones, and how many more there are.

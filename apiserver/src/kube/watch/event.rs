@@ -7,9 +7,9 @@ use bytes::Bytes;
 
 use crate::kube::registry::Registry;
 use crate::kube::registry::catalog::Entry;
-use crate::kube::registry::selection::{Seen, Selection};
-use crate::kube::request::negotiation::Encoding;
-use crate::kube::resources::fields;
+use crate::kube::registry::seen::Seen;
+use crate::kube::registry::selection::Selection;
+use crate::kube::request::negotiation::{Encoding, Shape};
 use crate::kube::status::ApiError;
 use crate::kube::storage::Change;
 
@@ -23,11 +23,11 @@ pub(super) struct Event {
     written: RefCell<Vec<Written>>,
 }
 
-/// An event as it is sent to clients that want whole objects.
+/// An event as it is sent to clients that want whole objects, or their metadata.
 #[derive(Debug)]
 struct Written {
     kind: &'static str,
-    encoding: Encoding,
+    form: (Encoding, Shape),
     bytes: Bytes,
 }
 
@@ -65,15 +65,15 @@ impl Event {
     pub(super) fn written(
         &self,
         kind: &'static str,
-        encoding: Encoding,
+        form: (Encoding, Shape),
         write: impl FnOnce() -> Result<Bytes, ApiError>,
     ) -> Result<Bytes, ApiError> {
-        let is_it = |one: &&Written| one.kind == kind && one.encoding == encoding;
+        let is_it = |one: &&Written| one.kind == kind && one.form == form;
         if let Some(known) = self.written.borrow().iter().find(is_it) {
             return Ok(known.bytes.clone());
         }
         let bytes = write()?;
-        self.written.borrow_mut().push(Written { kind, encoding, bytes: bytes.clone() });
+        self.written.borrow_mut().push(Written { kind, form, bytes: bytes.clone() });
         Ok(bytes)
     }
 
@@ -84,21 +84,24 @@ impl Event {
         entry: &Entry,
         registry: &Registry,
     ) -> Result<Vec<String>, ApiError> {
-        let row = &entry.resource;
         let mut values = Vec::with_capacity(2);
         for seen in self.before.iter().chain(&self.after) {
-            let object = seen.object(registry, entry)?;
-            values.push(fields::value(&row.group, &row.plural, &object, field));
+            values.push(seen.field(registry, entry, field)?);
         }
         values.dedup();
         Ok(values)
     }
 
     /// The labels of the old and of the new object, each once, as `key=value`.
-    pub(super) fn labels(&self) -> Result<Vec<String>, ApiError> {
+    pub(super) fn labels(
+        &self,
+        entry: &Entry,
+        registry: &Registry,
+    ) -> Result<Vec<String>, ApiError> {
         let mut labels = Vec::new();
         for seen in self.before.iter().chain(&self.after) {
-            labels.extend(seen.labels()?.into_iter().flatten());
+            let own = seen.labels(registry, entry)?.into_iter().flatten();
+            labels.extend(own.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?))));
         }
         labels.sort_unstable();
         labels.dedup();

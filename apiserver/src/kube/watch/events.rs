@@ -6,15 +6,18 @@ use mainstay_json::{Value, json};
 use super::event::Event;
 use crate::kube::codec::protobuf::encode_watch_event;
 use crate::kube::codec::{cbor, normalize};
-use crate::kube::encoding::{encode_value, stored_as_protobuf};
+use crate::kube::encoding::{
+    enclose, enclose_metadata, encode_value, stored_as_protobuf, stored_metadata_message,
+};
 use crate::kube::object::Object;
 use crate::kube::registry::catalog::Entry;
+use crate::kube::registry::seen::Seen;
 use crate::kube::registry::selection::Selection;
 use crate::kube::registry::{Registry, into_object};
 use crate::kube::request::negotiation::{Encoding, Representation, Shape};
 use crate::kube::shape::{IncludeObject, ShapeContext, Subject, shape_object};
 use crate::kube::status::ApiError;
-use crate::kube::storage::value;
+use crate::kube::storage::{Stored, value};
 
 /// The annotation of the bookmark that ends the initial events (KEP-3157).
 const INITIAL_EVENTS_END: &str = "k8s.io/initial-events-end";
@@ -37,17 +40,19 @@ impl EventWriter<'_> {
         let Some((kind, seen)) = event.seen_by(self.selection, self.registry)? else {
             return Ok(());
         };
-        if self.representation.shape != Shape::Object {
+        let Representation { encoding, shape, .. } = self.representation;
+        // Its ages and columns are not the same for all.
+        if matches!(shape, Shape::Table(_)) {
             let object = seen.object(self.registry, self.entry)?;
-            self.tree(kind, Object::clone(&object), out);
+            self.tree(kind, object.clone(), out);
             return Ok(());
         }
-        let bytes = event.written(kind, self.representation.encoding, || {
+        let bytes = event.written(kind, (encoding, shape), || {
             // With room for the kind of event and the revision.
             let mut bytes = BytesMut::with_capacity(seen.value.len() + 80);
             if !self.splice(kind, &seen.value, event.revision, &mut bytes) {
-                let object = seen.object(self.registry, self.entry)?;
-                self.tree(kind, Object::clone(&object), &mut bytes);
+                let object = seen.for_shape(self.registry, self.entry, shape)?;
+                self.tree(kind, object, &mut bytes);
             }
             Ok(bytes.freeze())
         })?;
@@ -55,32 +60,34 @@ impl EventWriter<'_> {
         Ok(())
     }
 
-    /// Writes an event about stored bytes.
-    pub(super) fn object(
-        &mut self,
-        kind: &str,
-        key: &[u8],
-        bytes: &[u8],
-        revision: i64,
-        out: &mut BytesMut,
-    ) -> Result<(), ApiError> {
-        if self.splice(kind, bytes, revision, out) {
-            return Ok(());
+    /// Writes an object of the state that the watch starts from.
+    pub(super) fn initial(&mut self, stored: &Stored, out: &mut BytesMut) -> Result<(), ApiError> {
+        const KIND: &str = "ADDED";
+        let Representation { encoding, shape, .. } = self.representation;
+        if (encoding, shape) == (Encoding::Protobuf, Shape::Object)
+            && let Some(message) = self.registry.message(self.entry, stored)
+        {
+            put_frame(&encode_watch_event(KIND, &enclose(self.entry, &message)), out);
+        } else if !self.splice(KIND, &stored.value, stored.revision, out) {
+            self.tree(KIND, Seen::of(stored).for_shape(self.registry, self.entry, shape)?, out);
         }
-        let object = self.registry.decode_value(self.entry, key, bytes, revision)?;
-        self.tree(kind, object, out);
         Ok(())
     }
 
     /// Writes an event without reading the object, where its bytes are what the client wants.
     fn splice(&self, kind: &str, bytes: &[u8], revision: i64, out: &mut BytesMut) -> bool {
         let Some(splice) = &self.entry.splice else { return false };
+        let mut framed = |object: Vec<u8>| put_frame(&encode_watch_event(kind, &object), out);
         match (self.representation.shape, self.representation.encoding) {
             (Shape::Object, Encoding::Json) => {}
             (Shape::Object, Encoding::Protobuf) => {
-                let object = stored_as_protobuf(self.entry, bytes, revision);
-                let event = object.map(|object| encode_watch_event(kind, &object));
-                return event.map(|event| put_frame(&event, out)).is_some();
+                return stored_as_protobuf(self.entry, bytes, revision).map(framed).is_some();
+            }
+            (Shape::PartialMetadata(version), Encoding::Protobuf) => {
+                let message = stored_metadata_message(self.entry, bytes, revision);
+                return message
+                    .map(|message| framed(enclose_metadata(version.group_version(), &message)))
+                    .is_some();
             }
             _ => return false,
         }
@@ -166,6 +173,9 @@ fn begin(kind: &str, out: &mut BytesMut) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::kube::registry::tests::World;
+    use crate::kube::request::negotiation::MetaVersion;
+    use crate::kube::storage::Change;
 
     #[test]
     fn events_in_protobuf_stand_behind_their_length() {
@@ -188,5 +198,35 @@ mod tests {
         write_error(&ApiError::expired("too old"), Encoding::Json, &mut out);
         assert!(out.starts_with(b"{\"type\":\"ERROR\",\"object\":{\"kind\":\"Status\""));
         assert!(out.ends_with(b"}\n"));
+    }
+
+    #[test]
+    fn each_form_of_one_event_is_what_its_tree_gives() {
+        let world = World::new();
+        let (registry, (target, stored)) = (&*world.0, world.stored_map("m"));
+        let Stored { key, value, revision, .. } = stored.clone();
+        let event = Event::new(Change { key, revision, value: Some(value), previous: None });
+        for shape in [Shape::Object, Shape::PartialMetadata(MetaVersion::V1)] {
+            for encoding in [Encoding::Protobuf, Encoding::Json] {
+                let mut writer = EventWriter {
+                    registry,
+                    entry: &target.entry,
+                    selection: &Selection::new(&target, &Default::default()).unwrap(),
+                    representation: Representation { encoding, shape, pretty: false },
+                    columns_sent: &mut false,
+                    now_unix_seconds: 0,
+                    include: IncludeObject::Metadata,
+                };
+                let [mut tree, mut initial, mut change] = <[BytesMut; 3]>::default();
+                writer.tree("ADDED", registry.decode(&target.entry, &stored).unwrap(), &mut tree);
+                writer.initial(&stored, &mut initial).unwrap();
+                writer.event(&event, &mut change).unwrap();
+                // In JSON the order of members may differ.
+                let read =
+                    |bytes: BytesMut| serde_json::from_slice::<Value>(&bytes).map_err(|_| bytes);
+                let [tree, initial, change] = [tree, initial, change].map(read);
+                assert_eq!((&initial, &change), (&tree, &tree), "{shape:?} {encoding:?}");
+            }
+        }
     }
 }

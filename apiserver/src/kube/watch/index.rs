@@ -70,7 +70,7 @@ impl Index {
             found.extend(unlabelled.into_iter().flatten());
             // The object is not read for their sake.
             if buckets.len() > usize::from(unlabelled.is_some()) {
-                look_up(buckets, event.labels().ok(), &mut found);
+                look_up(buckets, event.labels(entry, registry).ok(), &mut found);
             }
         }
         for (field, buckets) in &self.fields {

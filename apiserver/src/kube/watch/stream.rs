@@ -383,7 +383,8 @@ impl Watch {
                 }
                 None => {
                     let bookmark = initial.bookmark;
-                    self.initial = None;
+                    // Or the watch would keep room for a chunk as long as it lasts.
+                    (self.initial, self.waiting) = (None, Vec::new());
                     if bookmark {
                         let revision = self.start_revision - 1;
                         let mut columns_sent = self.columns_sent;
@@ -394,11 +395,19 @@ impl Watch {
                 }
             }
         }
+        // With room for the object that fills it.
+        out.reserve(
+            self.waiting
+                .iter()
+                .map(|stored| stored.value.len())
+                .sum::<usize>()
+                .min(LIST_CHUNK_BYTES * 9 / 8),
+        );
         let mut columns_sent = self.columns_sent;
         while out.len() < LIST_CHUNK_BYTES {
             let Some(stored) = self.waiting.pop() else { break };
             let mut writer = self.writer(&mut columns_sent);
-            writer.object("ADDED", &stored.key, &stored.value, stored.revision, out)?;
+            writer.initial(&stored, out)?;
         }
         self.columns_sent = columns_sent;
         Ok(())

@@ -1,11 +1,15 @@
 //! What an object has to do with a node: mostly, that a pod which runs there uses it.
 
+use std::rc::Rc;
+
 use bytes::Bytes;
 use mainstay_json::Value;
 use memchr::memmem;
 
 use super::super::Attributes;
+use crate::kube::limits::BY_NODE_FEW;
 use crate::kube::object::{self, Object};
+use crate::kube::registry::catalog::Entry;
 use crate::kube::registry::{Registry, Target, storage_error};
 use crate::kube::status::ApiError;
 use crate::kube::storage::Stored;
@@ -119,6 +123,29 @@ async fn read_all(registry: &Registry, directory: &str) -> Result<Vec<Stored>, A
     Ok(page.items)
 }
 
+/// Pods of a namespace, with all among them that are on the node.
+async fn candidates(
+    registry: &Registry,
+    pods: &Rc<Entry>,
+    namespace: &str,
+    node: &str,
+) -> Result<Vec<Stored>, ApiError> {
+    let directory = pods.directory(namespace);
+    if let Some(by_node) = &registry.by_node {
+        let prefix = directory.as_bytes();
+        let few =
+            registry.storage.range(prefix, prefix, BY_NODE_FEW, 0).await.map_err(storage_error)?;
+        if few.remaining == 0 {
+            return Ok(few.items);
+        }
+        if let Some(mut own) = by_node.list(pods, node).await.map_err(storage_error)? {
+            own.items.retain(|stored| stored.key.starts_with(prefix));
+            return Ok(own.items);
+        }
+    }
+    read_all(registry, &directory).await
+}
+
 /// Whether a pod on the node uses an object of its namespace.
 async fn has_pod(
     registry: &Registry,
@@ -139,7 +166,7 @@ async fn has_pod(
             return Ok(true);
         }
     }
-    for stored in read_all(registry, &entry.directory(namespace)).await? {
+    for stored in candidates(registry, entry, namespace, node).await? {
         // Most pods are on other nodes: their text tells without being read.
         if !may_name(&stored.value, node) {
             continue;

@@ -55,6 +55,18 @@ impl<'a> Parser<'a> {
         Some(key)
     }
 
+    /// Like [`key`](Parser::key), for who only wants to know whether it is `name`.
+    pub fn key_is(&mut self, name: &str) -> Option<bool> {
+        let rest = self.bytes[self.place..].strip_prefix(b"\"")?;
+        let (plain, behind) = rest.split_at(plain_length(rest));
+        if !behind.starts_with(b"\":") {
+            return Some(self.key()? == name);
+        }
+        self.place += plain.len() + 3;
+        self.skip_space();
+        Some(plain == name.as_bytes())
+    }
+
     pub fn is_text(&self) -> bool {
         self.peek() == Some(b'"')
     }

@@ -1,0 +1,80 @@
+//! Lists as kubelets, controllers and kubectl ask for them. With `resourceVersion=0` where those say so, which
+//! lets a kube-apiserver answer from its cache at once.
+
+use super::client::{Ask, Client, success};
+use super::objects::{self, PODS};
+use crate::load::grpc::CallError;
+use http::HeaderValue;
+use memchr::memmem;
+use std::time::Duration;
+
+pub(super) struct Lister<'a> {
+    pub(super) client: &'a Client,
+    pub(super) timeout: Duration,
+}
+
+impl Lister<'_> {
+    /// The pods on the node of pod `number`.
+    pub(super) async fn of_node(&self, number: u64) -> Result<(), CallError> {
+        self.neighbours("fieldSelector=spec.nodeName", number).await
+    }
+
+    /// The same pods, by their label.
+    pub(super) async fn with_label(&self, number: u64) -> Result<(), CallError> {
+        self.neighbours("labelSelector=set", number).await
+    }
+
+    async fn neighbours(&self, selector: &str, number: u64) -> Result<(), CallError> {
+        let node = objects::node_of_pod(number);
+        let path = format!("/api/v1/pods?{selector}%3D{node}&limit=500&resourceVersion=0");
+        self.expect(&path, None, &node).await
+    }
+
+    pub(super) async fn table(&self) -> Result<(), CallError> {
+        let accept = "application/json;as=Table;g=meta.k8s.io;v=v1";
+        self.expect(&format!("{PODS}?limit=500"), Some(accept), "cells").await
+    }
+
+    pub(super) async fn metadata(&self) -> Result<(), CallError> {
+        let accept =
+            "application/vnd.kubernetes.protobuf;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
+        self.expect(&format!("{PODS}?resourceVersion=0"), Some(accept), objects::NAMESPACE).await
+    }
+
+    /// An empty list would be fast: `word` has to be in it.
+    async fn expect(
+        &self,
+        path: &str,
+        accept: Option<&'static str>,
+        word: &str,
+    ) -> Result<(), CallError> {
+        let ask = Ask { accept: accept.map(HeaderValue::from_static), ..Ask::get(path) };
+        let list = self.client.call(ask, self.timeout).await?;
+        memmem::find(&list, word.as_bytes())
+            .map(drop)
+            .ok_or(CallError::Protocol("the list lacks its pods"))
+    }
+
+    /// Watches up to the bookmark that ends the initial events.
+    pub(super) async fn stream(&self) -> Result<(), CallError> {
+        const END: &[u8] = b"k8s.io/initial-events-end";
+        let path = format!(
+            "{PODS}?watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true"
+        );
+        let work = async {
+            let (status, mut body) = self.client.start(Ask::get(&path)).await?;
+            let mut tail = Vec::new();
+            while let Some(chunk) = body.data().await.transpose()? {
+                success(status, &chunk)?;
+                body.flow_control().release_capacity(chunk.len())?;
+                tail.drain(..tail.len().saturating_sub(END.len()));
+                tail.extend_from_slice(&chunk);
+                if memmem::find(&tail, END).is_some() {
+                    return Ok(());
+                }
+            }
+            Err(CallError::Protocol("the watch ended before its initial events did"))
+        };
+        tokio::time::timeout(self.timeout, work).await.unwrap_or(Err(CallError::Timeout))
+    }
+}

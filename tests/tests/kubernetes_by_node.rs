@@ -1,0 +1,136 @@
+//! The index of pods by node answers as the store would, whoever wrote and whoever is asked.
+
+use std::collections::BTreeMap;
+
+use mainstay_proto::kv::{DeleteRangeRequest, DeleteRangeResponse, PutRequest, PutResponse};
+use mainstay_tests::api::{Connection, Door};
+use mainstay_tests::cluster::{Cluster, Kind, Options};
+use mainstay_tests::fuzz::mutate::Random;
+use mainstay_tests::grpc::{Client, block_on};
+use mainstay_tests::history::seed;
+use mainstay_tests::process::{Directory, Mainstay};
+use serde_json::{Value, json};
+
+/// At the etcd door, where a pod can even change its node. Gives the revision.
+async fn put(store: &Client, path: &str, spec: Value) -> i64 {
+    let (namespace, name) = path.split_once('/').expect("a namespace");
+    let metadata = json!({"name": name, "namespace": namespace});
+    let value =
+        format!(r#"{{"kind":"Pod","apiVersion":"v1","metadata":{metadata},"spec":{spec}}}"#);
+    let key = format!("/registry/pods/{path}").into();
+    let put = PutRequest { key, value: value.into(), ..PutRequest::default() };
+    let answer: PutResponse = store.unary("/etcdserverpb.KV/Put", &put).await.expect("a put");
+    answer.header.expect("a header").revision
+}
+
+/// All pods whose paths begin so.
+async fn delete(store: &Client, prefix: &str) {
+    let [key, range_end] = ["", "~"].map(|end| format!("/registry/pods/{prefix}{end}").into());
+    let delete = DeleteRangeRequest { key, range_end, ..Default::default() };
+    let _: DeleteRangeResponse =
+        store.unary("/etcdserverpb.KV/DeleteRange", &delete).await.expect("a deletion");
+}
+
+fn versions(list: &Value) -> Vec<i64> {
+    let items = list["items"].as_array().unwrap_or_else(|| panic!("{list}")).iter();
+    items
+        .map(|pod| {
+            pod["metadata"]["resourceVersion"]
+                .as_str()
+                .expect("a version")
+                .parse()
+                .expect("a number")
+        })
+        .collect()
+}
+
+fn indexed(admin: &mut Connection) -> usize {
+    let metrics = admin.get("/metrics").text();
+    let count = metrics.lines().find_map(|line| line.strip_prefix("mainstay_lists_indexed_total "));
+    count.expect("the metric").parse().expect("a number")
+}
+
+#[test]
+fn a_write_at_one_member_is_in_the_next_list_of_another() {
+    const STEPS: usize = 300;
+    let seed = seed();
+    eprintln!("MAINSTAY_TEST_SEED={seed} repeats it");
+    let mut random = Random::new(seed);
+    let flags = vec!["--cores=2".to_owned()];
+    let cluster =
+        Cluster::start(Options { kubernetes: true, flags, ..Options::three(Kind::Mainstay) });
+    let mut doors =
+        [0, 1, 2].map(|at| Door::at(cluster.kubernetes(at).unwrap(), cluster.data(at)).connect());
+    let leader = cluster.leader();
+    let mut model = BTreeMap::<String, (&str, i64)>::new();
+    block_on(async {
+        let store = Client::connect(cluster.client(leader)).await;
+        for step in 0..STEPS {
+            let path =
+                format!("{}/p{}", ["default", "kube-system"][random.below(2)], random.below(20));
+            if random.below(5) == 0 {
+                delete(&store, &path).await;
+                model.retain(|other, _| !other.starts_with(&path));
+            } else {
+                let node = ["", "a", "ab"][random.below(3)];
+                let revision = put(&store, &path, json!({"nodeName": node})).await;
+                model.insert(path, (node, revision));
+            }
+            let (scope, prefix) = [("", ""), ("namespaces/default/", "default/")][random.below(2)];
+            let (door, node) = (&mut doors[random.below(3)], ["a", "ab"][random.below(2)]);
+            let path = format!("/api/v1/{scope}pods?fieldSelector=spec.nodeName%3D{node}");
+            let list = door.get(&path).json();
+            let own =
+                model.iter().filter(|(path, (on, _))| *on == node && path.starts_with(prefix));
+            let expected: Vec<i64> = own.map(|(_, (_, revision))| *revision).collect();
+            assert_eq!(versions(&list), expected, "step {step}");
+            // The store itself, at the version that the list claims.
+            let version = list["metadata"]["resourceVersion"].as_str().unwrap();
+            let exact = format!("{path}&resourceVersionMatch=Exact&resourceVersion={version}");
+            assert_eq!(door.get(&exact).json(), list, "step {step}");
+        }
+    });
+    let count: usize = doors.iter_mut().map(indexed).sum();
+    assert!((STEPS * 9 / 10..=STEPS).contains(&count), "{count} by the index");
+}
+
+#[test]
+fn crowded_nodes_pages_watches_and_the_rights_of_nodes() {
+    let directory = Directory::new();
+    let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1", "--cores=2"]);
+    let door = Door::of(&server, directory.path());
+    let (mut admin, mut kubelet) =
+        (door.connect(), door.connect_as("system:node:a", &["system:nodes"]));
+    let of = |node: &str| format!("/api/v1/pods?fieldSelector=spec.nodeName%3D{node}");
+    let pulling = |node, secret| json!({"nodeName": node, "imagePullSecrets": [{"name": secret}]});
+    block_on(async {
+        let store = Client::connect(&server.etcd).await;
+        for number in 0..501 {
+            put(&store, &format!("default/p{number}"), pulling("crowded", "theirs")).await;
+        }
+        let own = [
+            put(&store, "default/z", pulling("a", "own")).await,
+            put(&store, "kube-system/z", pulling("a", "elsewhere")).await,
+        ];
+        assert_eq!(versions(&admin.get(&of("crowded")).json()).len(), 501);
+        let first = admin.get(&of("a&limit=1")).json();
+        let token = first["metadata"]["continue"].as_str().unwrap();
+        let second = admin.get(&of(&format!("a&limit=1&continue={token}"))).json();
+        assert_eq!([versions(&first), versions(&second)].concat(), own);
+        assert_eq!(indexed(&mut admin), 0);
+
+        assert_eq!(versions(&kubelet.get(&of("a&limit=2")).json()), own);
+        assert!(versions(&kubelet.get(&of("a&labelSelector=absent")).json()).is_empty());
+        let events = kubelet.get(&of("a&watch=true&timeoutSeconds=1")).text();
+        assert_eq!(events.matches("ADDED").count(), 2, "{events}");
+        assert_eq!(indexed(&mut admin), 3);
+
+        // No secret is there: who may read one is told so.
+        let mut read =
+            |name| kubelet.get(&format!("/api/v1/namespaces/default/secrets/{name}")).status;
+        assert_eq!(["own", "theirs", "elsewhere"].map(&mut read), [404, 403, 403]);
+        delete(&store, "default/z").await;
+        assert_eq!(read("own"), 403);
+    });
+    assert!(server.stop().success());
+}
