@@ -153,6 +153,23 @@ fn replay(
     results.iter().map(|(id, result)| (id.clone(), outcome(result))).collect()
 }
 
+fn replay_on_a_new_server(recordings: &Path) -> BTreeMap<String, Outcome> {
+    let (directory, certificates, results) = (Directory::new(), Directory::new(), Directory::new());
+    make_certificates(recordings, certificates.path());
+    let mut server = start(directory.path(), certificates.path());
+    let results = results.path().join("results.json");
+    let outcomes = replay(&address(directory.path()), recordings, certificates.path(), &results);
+    assert!(server.is_running(), "the server is gone");
+    assert!(outcomes.len() >= 400, "only {} scenarios were found", outcomes.len());
+    outcomes
+}
+
+/// Times of creation are whole seconds: a table may call an object a second old that was made just now.
+fn met_the_next_second(outcome: &Outcome) -> bool {
+    let words: Vec<&str> = outcome.difference.split_whitespace().collect();
+    words.ends_with(&["expected:", "0s", "got:", "1s"])
+}
+
 #[test]
 fn kubernetes_scenarios() {
     let Some(recordings) = recordings() else {
@@ -161,13 +178,15 @@ fn kubernetes_scenarios() {
     if !can_run("python3", "--version") || !can_run("openssl", "version") {
         return skipped("python3 and openssl are not both on PATH");
     }
-    let (directory, certificates, results) = (Directory::new(), Directory::new(), Directory::new());
-    make_certificates(&recordings, certificates.path());
-    let mut server = start(directory.path(), certificates.path());
-    let results = results.path().join("results.json");
-    let outcomes = replay(&address(directory.path()), &recordings, certificates.path(), &results);
-    assert!(server.is_running(), "the server is gone");
-    assert!(outcomes.len() >= 400, "only {} scenarios were found", outcomes.len());
+    let mut outcomes = replay_on_a_new_server(&recordings);
+    for _ in 0..2 {
+        if outcomes.values().any(met_the_next_second) {
+            let mut again = replay_on_a_new_server(&recordings);
+            again.retain(|id, _| met_the_next_second(&outcomes[id]));
+            println!("replayed for the sake of an age: {:?}", again.keys());
+            outcomes.extend(again);
+        }
+    }
 
     let known: BTreeSet<&str> = KNOWN
         .lines()
