@@ -15,4 +15,5 @@ pub mod limits;
 pub mod load;
 pub mod proc;
 pub mod result;
+pub mod start;
 pub mod sys;

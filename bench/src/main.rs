@@ -19,6 +19,7 @@ fn main() -> ExitCode {
         Command::Data(options) => mainstay_bench::data::command::run(options),
         Command::Failover(options) => mainstay_bench::failover::command::run(options),
         Command::Floor(options) => mainstay_bench::floor::run(options),
+        Command::Start(options) => mainstay_bench::start::run(options),
         Command::Catchup(options) => mainstay_bench::catchup::command::run(options),
     };
     match outcome {

@@ -3,7 +3,7 @@
 
 use std::process::Command;
 
-use mainstay_tests::process::{Directory, Mainstay, mainstay_bench};
+use mainstay_tests::process::{Directory, Mainstay, binary, mainstay_bench};
 use serde_json::Value;
 
 #[test]
@@ -21,6 +21,7 @@ fn every_mix_runs_without_errors() {
         ("get", &["get"]),
         ("list", &["list"]),
         ("page", &["page"]),
+        ("list-gzip", &["list"]),
         ("list-node", &["list"]),
         ("list-label", &["list"]),
         ("list-metadata", &["list"]),
@@ -64,4 +65,19 @@ fn clients_that_are_nodes_have_the_rights_of_nodes() {
         .expect("mainstay-bench runs");
     let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     assert!(!output.status.success() && said.contains("is forbidden"), "{said}");
+}
+
+#[test]
+fn starts_are_timed_without_leases_and_with_them() {
+    let directory = Directory::new();
+    let output = Command::new(mainstay_bench())
+        .args(["start", "--leases=100", "--rounds=1", "--mainstay-bin"])
+        .arg(binary())
+        .arg("--directory")
+        .arg(directory.path())
+        .output()
+        .expect("mainstay-bench runs");
+    let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    assert!(output.status.success() && said.contains("100 Leases, after a kill"), "{said}");
+    assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 0, "something was left");
 }

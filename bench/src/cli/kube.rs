@@ -37,7 +37,8 @@ pub struct KubeOptions {
     /// Where ca.crt and ca.key are, for a mix whose clients are nodes [default: pki beside the kubeconfig].
     #[arg(long, value_name = "DIR")]
     pub cert_dir: Option<PathBuf>,
-    /// What to send: lease, lease-watched, node-status, configmap, get, list, page, events, event-repeats, pods,
+    /// What to send: lease, lease-watched, node-status, configmap, get, list, list-gzip, list-node, list-label,
+    /// list-metadata, list-stream, page, table, events, event-repeats, pods,
     /// nodes, kubelets, watch, or a file; lease, lease-watched, get and list with -protobuf are the same in protobuf.
     #[arg(long, default_value = "lease")]
     pub mix: String,

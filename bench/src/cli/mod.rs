@@ -44,6 +44,8 @@ pub enum Command {
     Catchup(Box<CatchUpOptions>),
     /// What this machine charges for a durable write, an answer over TLS and an event, without any server.
     Floor(crate::floor::FloorOptions),
+    /// How long `mainstay serve` takes to be ready and what it holds then, empty and with many Leases.
+    Start(crate::start::StartOptions),
 }
 
 /// The workloads by name.

@@ -6,7 +6,7 @@ use crate::load::grpc::CallError;
 use crate::load::link::Link;
 use bytes::{Bytes, BytesMut};
 use h2::RecvStream;
-use http::header::{ACCEPT, CONTENT_TYPE, USER_AGENT};
+use http::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_TYPE, USER_AGENT};
 use http::{HeaderValue, Method, Request, StatusCode, Version};
 use std::time::Duration;
 
@@ -28,6 +28,8 @@ pub struct Ask<'a> {
     pub content_type: HeaderValue,
     /// The type of the answer, if it is not the connection's.
     pub accept: Option<HeaderValue>,
+    /// The answer may be compressed; it is not unpacked.
+    pub gzip: bool,
     /// The body; empty for none.
     pub body: Bytes,
 }
@@ -36,7 +38,7 @@ impl<'a> Ask<'a> {
     /// A request with a JSON body.
     #[must_use]
     pub fn json(method: Method, path: &'a str, body: impl Into<Bytes>) -> Self {
-        Self { method, path, content_type: JSON, accept: None, body: body.into() }
+        Self { method, path, content_type: JSON, accept: None, gzip: false, body: body.into() }
     }
 
     /// A read.
@@ -111,6 +113,7 @@ impl Client {
             true => request,
             false => request.header(CONTENT_TYPE, ask.content_type),
         };
+        let request = if ask.gzip { request.header(ACCEPT_ENCODING, "gzip") } else { request };
         let request = request.body(()).map_err(|_| CallError::Protocol("the path makes no URI"))?;
         let (answer, mut stream) =
             self.link.ready().await?.send_request(request, ask.body.is_empty())?;

@@ -302,6 +302,9 @@ impl Player {
                 self.timed(context, "get", Ask::get(&path), intended).await
             }
             Action::ListPods => self.timed(context, "list", Ask::get(PODS), intended).await,
+            Action::CompressedPods => {
+                self.timed(context, "list", Ask { gzip: true, ..Ask::get(PODS) }, intended).await
+            }
             Action::PageOfPods => {
                 self.timed(context, "page", Ask::get(&format!("{PODS}?limit=500")), intended).await
             }

@@ -28,7 +28,9 @@ impl Door {
         let started = Instant::now();
         let mut servers = Vec::new();
         let kubeconfig = match (peer.kind, &peer.store) {
-            (PeerKind::Mainstay, _) => start_mainstay(peer, parent, label, &mut servers)?,
+            (PeerKind::Mainstay, _) => {
+                start_mainstay(peer, ScratchDirectory::create(parent, label)?, &mut servers)?
+            }
             (PeerKind::KubeApiserver, Some(store)) => {
                 let directory = ScratchDirectory::create(parent, &format!("{label}-etcd"))?;
                 servers.push(Server::start(store, directory)?);
@@ -36,7 +38,37 @@ impl Door {
             }
             _ => return Err(format!("{} serves no Kubernetes API", peer.name)),
         };
-        let target = wait_ready(&kubeconfig, started).map_err(|error| {
+        Self::when_ready(peer, servers, &kubeconfig, started)
+    }
+
+    /// Ends a Mainstay by `signal` and starts it again on its directory.
+    ///
+    /// # Errors
+    /// As [`Door::start`].
+    pub fn restart(mut self, peer: &Peer, signal: i32) -> Result<Self, String> {
+        assert_eq!(peer.kind, PeerKind::Mainstay);
+        let directory = self.servers.pop().and_then(|server| server.end(signal));
+        let started = Instant::now();
+        let kubeconfig =
+            start_mainstay(peer, directory.ok_or("its directory is gone")?, &mut self.servers)?;
+        Self::when_ready(peer, self.servers, &kubeconfig, started)
+    }
+
+    /// Whether there is something at `path`.
+    ///
+    /// # Errors
+    /// Why there is not.
+    pub fn check(&self, path: &str) -> Result<(), String> {
+        probe(&event_loop()?, &self.target, path)
+    }
+
+    fn when_ready(
+        peer: &Peer,
+        servers: Vec<Server>,
+        kubeconfig: &Path,
+        started: Instant,
+    ) -> Result<Self, String> {
+        let target = wait_ready(kubeconfig, started).map_err(|error| {
             let log = servers.last().map(Server::log_end).unwrap_or_default();
             format!("{}: {error}; the end of its log:\n{log}", peer.name)
         })?;
@@ -75,11 +107,9 @@ impl Door {
 
 fn start_mainstay(
     peer: &Peer,
-    parent: &Path,
-    label: &str,
+    directory: ScratchDirectory,
     servers: &mut Vec<Server>,
 ) -> Result<PathBuf, String> {
-    let directory = ScratchDirectory::create(parent, label)?;
     let data = directory.path().join(DATA);
     let [secure, client] = free_ports()?;
     let mut flags: Vec<String> = vec!["serve".to_owned(), "--bind-address=127.0.0.1".to_owned()];
@@ -171,17 +201,15 @@ fn write_identities(directory: &Path, port: u16) -> Result<PathBuf, String> {
 
 /// Waits for `/readyz`.
 fn wait_ready(kubeconfig: &Path, started: Instant) -> Result<Target, String> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .map_err(|error| format!("cannot start an event loop: {error}"))?;
+    let runtime = event_loop()?;
     let mut last_error = String::from("no answer yet");
     while started.elapsed() < limits::SERVER_READY_TIMEOUT {
         if interrupt::requested() {
             return Err("stopped while waiting for it".to_owned());
         }
         // Mainstay writes its kubeconfig as it starts.
-        match config::read(kubeconfig).and_then(|target| probe(&runtime, &target).map(|()| target))
+        match config::read(kubeconfig)
+            .and_then(|target| probe(&runtime, &target, "/readyz").map(|()| target))
         {
             Ok(target) => return Ok(target),
             Err(error) => last_error = error,
@@ -191,10 +219,15 @@ fn wait_ready(kubeconfig: &Path, started: Instant) -> Result<Target, String> {
     Err(format!("not ready after {:?}: {last_error}", limits::SERVER_READY_TIMEOUT))
 }
 
-fn probe(runtime: &tokio::runtime::Runtime, target: &Target) -> Result<(), String> {
+fn event_loop() -> Result<tokio::runtime::Runtime, String> {
+    let built = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    built.map_err(|error| format!("cannot start an event loop: {error}"))
+}
+
+fn probe(runtime: &tokio::runtime::Runtime, target: &Target, path: &str) -> Result<(), String> {
     let work = async {
         let client = Client::open(target, JSON).await?;
-        client.call(Ask::get("/readyz"), limits::SERVER_PROBE_TIMEOUT).await
+        client.call(Ask::get(path), limits::SERVER_PROBE_TIMEOUT).await
     };
     let local = tokio::task::LocalSet::new();
     local.block_on(runtime, work).map(drop).map_err(|error| error.to_string())

@@ -18,6 +18,8 @@ pub enum Action {
     GetPod,
     /// List all pods of a namespace.
     ListPods,
+    /// The same with leave to compress them, which client-go gives unless it is told not to.
+    CompressedPods,
     /// List the first 500 of them, as kubectl and informers begin.
     PageOfPods,
     /// List the pods of one node, as its kubelet does when it starts.
@@ -40,9 +42,10 @@ pub enum Action {
 
 impl Action {
     /// Those that need pods to be there.
-    pub const READ_PODS: [Self; 8] = [
+    pub const READ_PODS: [Self; 9] = [
         Self::GetPod,
         Self::ListPods,
+        Self::CompressedPods,
         Self::PageOfPods,
         Self::PodsOfNode,
         Self::PodsWithLabel,
@@ -103,6 +106,7 @@ impl Mix {
             "configmap" => plain(Action::ConfigMap),
             "get" => plain(Action::GetPod),
             "list" => plain(Action::ListPods),
+            "list-gzip" => Self { protobuf: true, ..plain(Action::CompressedPods) },
             "page" => plain(Action::PageOfPods),
             "list-node" => Self { protobuf: true, ..plain(Action::PodsOfNode) },
             "list-label" => Self { protobuf: true, ..plain(Action::PodsWithLabel) },
@@ -126,7 +130,7 @@ impl Mix {
     }
 
     /// The names that [`Mix::find`] knows.
-    pub const BUILT_IN: [&str; 22] = [
+    pub const BUILT_IN: [&str; 23] = [
         "lease",
         "lease-watched",
         "node-status",
@@ -134,6 +138,7 @@ impl Mix {
         "get",
         "list",
         "page",
+        "list-gzip",
         "list-node",
         "list-label",
         "list-metadata",

@@ -1,0 +1,117 @@
+//! `mainstay-bench start`: from exec to the first `ok` of `/readyz`, and the memory then, with an empty
+//! directory and with the Leases of many nodes.
+
+use crate::cli::{Cli, Command};
+use crate::compare::peer::{Peer, PeerKind};
+use crate::compare::statistics::Spread;
+use crate::kube::door::Door;
+use crate::kube::objects::{self, LEASES};
+use crate::load::run::{self, Observer};
+use crate::{limits, proc};
+use clap::Parser;
+use indicatif::{ProgressBar, ProgressIterator};
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+/// Before memory is looked at: controllers begin when the server is ready.
+const SETTLING: Duration = Duration::from_secs(1);
+
+/// Options of `mainstay-bench start`.
+#[derive(clap::Args, Clone, Debug)]
+pub struct StartOptions {
+    /// The program.
+    #[arg(long, default_value = "target/release/mainstay")]
+    pub mainstay_bin: PathBuf,
+    /// A directory on the disk that is to be measured.
+    #[arg(long, default_value = ".")]
+    pub directory: PathBuf,
+    /// Leases to restart with; 0 for no restarts.
+    #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(..=limits::KEY_SPACE_MAX))]
+    pub leases: u64,
+    /// Starts of each kind.
+    #[arg(long, default_value_t = 9, value_parser = clap::value_parser!(u8).range(1..))]
+    pub rounds: u8,
+}
+
+/// Runs the command.
+///
+/// # Errors
+/// When the server does not start, refuses the Leases, or lacks the last one after a start.
+pub fn run(options: &StartOptions) -> Result<ExitCode, String> {
+    let (name, path) = ("mainstay".to_owned(), options.mainstay_bin.clone());
+    let peer = Peer { name, kind: PeerKind::Mainstay, path, arguments: Vec::new(), store: None }
+        .locate()?;
+    let fresh = || Door::start(&peer, &options.directory, "start");
+    println!(
+        "until /readyz says ok, and resident a second later: median (range) of {} starts",
+        options.rounds
+    );
+    let starts = (0..options.rounds).progress().map(|_| Start::of(&fresh()?));
+    tell("an empty directory", &starts.collect::<Result<Vec<_>, _>>()?);
+    if options.leases == 0 {
+        return Ok(ExitCode::SUCCESS);
+    }
+    let mut door = fresh()?;
+    fill(&door, options.leases)?;
+    for (signal, how) in [(libc::SIGKILL, "kill"), (libc::SIGTERM, "stop")] {
+        let mut starts = Vec::new();
+        for _ in (0..options.rounds).progress() {
+            door = door.restart(&peer, signal)?;
+            door.check(&format!("{LEASES}/{}", objects::node_name(options.leases - 1)))?;
+            starts.push(Start::of(&door)?);
+        }
+        tell(&format!("{} Leases, after a {how}", options.leases), &starts);
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+struct Start {
+    ready_ms: f64,
+    resident_mb: f64,
+}
+
+impl Start {
+    fn of(door: &Door) -> Result<Self, String> {
+        std::thread::sleep(SETTLING);
+        let sample = proc::sample_all(&door.processes())
+            .map_err(|error| format!("the server ended: {error}"))?;
+        Ok(Self {
+            ready_ms: door.ready_after().as_secs_f64() * 1e3,
+            resident_mb: sample.resident_bytes as f64 / 1e6,
+        })
+    }
+}
+
+fn tell(what: &str, starts: &[Start]) {
+    let column = |figure: fn(&Start) -> f64, unit| {
+        let Spread { median, min, max } =
+            Spread::of(starts.iter().map(figure)).expect("there is a round");
+        format!("{median:>7.1} {unit} ({min:.1}-{max:.1})")
+    };
+    println!(
+        "  {what:<32}{:<28}{}",
+        column(|start| start.ready_ms, "ms"),
+        column(|start| start.resident_mb, "MB")
+    );
+}
+
+/// A load of heartbeats begins by making their Leases.
+fn fill(door: &Door, leases: u64) -> Result<(), String> {
+    struct Nobody;
+    impl Observer for Nobody {}
+    let words = format!(
+        "bench kube --warmup=0s --duration=100ms --objects={leases} --clients={}",
+        leases.min(256)
+    );
+    let cli = Cli::try_parse_from(words.split(' ')).map_err(|error| error.to_string())?;
+    let Command::Kube(load) = cli.command else {
+        unreachable!("these words name the kube command")
+    };
+    let mut plan = load.plan()?;
+    plan.endpoints = vec![door.target().endpoint.clone()];
+    plan.target = Some(door.target().clone());
+    let spinner = ProgressBar::new_spinner().with_message("making the Leases");
+    spinner.enable_steady_tick(Duration::from_millis(200));
+    run::run(&plan, &mut Nobody).map(drop).map_err(|error| error.to_string())
+}
