@@ -65,3 +65,41 @@ fn compressed_lists_are_the_same_lists() {
         }
     }
 }
+
+#[test]
+fn who_does_not_read_a_list_costs_only_its_beginning() {
+    const OBJECTS: usize = 160;
+    const OBJECT_BYTES: usize = 200_000;
+    const CLIENTS: usize = 4;
+    let directory = Directory::new();
+    let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1", "--cores=1"]);
+    let door = Door::of(&server, directory.path());
+    let mut admin = door.connect();
+    for number in 0..OBJECTS {
+        let metadata =
+            json!({"name": format!("m{number}"), "annotations": {"a": "x".repeat(OBJECT_BYTES)}});
+        admin.create(MAPS, &json!({"metadata": metadata}));
+    }
+    // All stay to the end, or the next ones would use their memory.
+    let mut stalled = Vec::new();
+    for (query, accept) in [
+        ("", "vnd.kubernetes.protobuf"),
+        ("", "vnd.kubernetes.protobuf;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"),
+        ("", "json;as=Table;g=meta.k8s.io;v=v1"),
+        ("pretty=true", "json"),
+    ] {
+        let mut stall = || {
+            let mut client = door.connect();
+            let line = format!("Accept: application/{accept}\r\n");
+            client.begin("GET", &format!("{MAPS}?{query}"), &line, 0).unwrap();
+            assert_eq!(client.receive(12).unwrap(), b"HTTP/1.1 200");
+            stalled.push(client);
+        };
+        // The first one fills what is kept for all.
+        stall();
+        let before = server.memory_bytes();
+        (0..CLIENTS).for_each(|_| stall());
+        let each = server.memory_bytes().saturating_sub(before) / CLIENTS;
+        assert!(each < OBJECTS * OBJECT_BYTES / 4, "{each} bytes for a client of {accept} {query}");
+    }
+}

@@ -12,7 +12,7 @@ use super::object::Object;
 use super::registry::catalog::Entry;
 use super::registry::into_object;
 use super::request::negotiation::{CBOR, Encoding, bodies};
-use super::schema::{GroupVersionKind, Resource, Schema, TypeId};
+use super::schema::{GroupVersionKind, Schema, TypeId};
 use super::shape::inner_annotations;
 use super::status::ApiError;
 use super::storage::value;
@@ -180,50 +180,18 @@ pub fn enclose(entry: &Entry, message: &[u8]) -> Vec<u8> {
     protobuf::enclose(&TypeMeta { api_version: entry.api_version.clone(), kind }, message)
 }
 
-/// A list in protobuf, that grows item by item.
-pub struct ProtobufList {
-    encoder: protobuf::ListEncoder<'static>,
-    type_meta: TypeMeta,
+/// For a list of the objects of a built-in resource.
+pub fn list_encoder(entry: &Entry) -> protobuf::ListEncoder<'static> {
+    let (row, api_version) = (&entry.resource, entry.api_version.clone());
+    let type_meta = TypeMeta { api_version, kind: format!("{}List", row.kind) };
+    protobuf::ListEncoder { schema: Schema::builtin(), item_type: row.type_id, type_meta }
 }
 
-impl ProtobufList {
-    /// A list of the objects of a built-in resource.
-    pub fn new(resource: &Resource) -> ProtobufList {
-        let kind = resource.gvk();
-        let api_version = match kind.group.as_str() {
-            "" => kind.version,
-            group => format!("{group}/{}", kind.version),
-        };
-        ProtobufList {
-            encoder: protobuf::ListEncoder::new(Schema::builtin(), resource.type_id),
-            type_meta: TypeMeta { api_version, kind: format!("{}List", kind.kind) },
-        }
-    }
-
-    /// A list of nothing but metadata.
-    pub fn of_metadata(api_version: &str) -> ProtobufList {
-        let [_, (kind, _)] = METADATA_ONLY;
-        ProtobufList {
-            encoder: protobuf::ListEncoder::new(Schema::builtin(), metadata_type()),
-            type_meta: TypeMeta { api_version: api_version.to_owned(), kind: kind.to_owned() },
-        }
-    }
-
-    pub fn push(&mut self, object: Object) {
-        self.encoder.push(&Value::Object(object));
-    }
-
-    /// Adds a [`stored_message`].
-    pub fn push_message(&mut self, message: &[u8]) {
-        self.encoder.push_message(message);
-    }
-
-    /// The whole list, in parts.
-    pub fn finish(self, metadata: &Value) -> Vec<Bytes> {
-        const LIST_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta";
-        let list_meta = Schema::builtin().type_named(LIST_META).expect("the table has ListMeta");
-        self.encoder.finish(&self.type_meta, list_meta, metadata)
-    }
+/// For a list of nothing but metadata.
+pub fn metadata_list_encoder(api_version: &str) -> protobuf::ListEncoder<'static> {
+    let [_, (kind, _)] = METADATA_ONLY;
+    let type_meta = TypeMeta { api_version: api_version.to_owned(), kind: kind.to_owned() };
+    protobuf::ListEncoder { schema: Schema::builtin(), item_type: metadata_type(), type_meta }
 }
 
 /// The type that has the same protobuf fields as an object or a list of nothing but metadata.

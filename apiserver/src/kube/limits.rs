@@ -28,6 +28,15 @@ pub const LIST_DECODED_AT_ONCE: usize = 100;
 /// records, what TLS and the kernel take in one piece.
 pub const LIST_CHUNK_BYTES: usize = 63 * 1024;
 
+/// Bytes of a list that are written before its answer begins, and an item more: a page of 500 usual pods is
+/// complete by then.
+pub const LIST_AHEAD_BYTES: usize = 2 * 1024 * 1024;
+const _: () = assert!(GZIP_MIN_BYTES <= LIST_AHEAD_BYTES);
+
+/// Lengths of items in protobuf that a core keeps: what a table of 9 MB has room for, and three times the pods
+/// of the largest cluster that Kubernetes supports.
+pub const KEPT_LENGTHS: usize = 450_000;
+
 /// Bytes of objects in protobuf that are kept for the next reader, on each core: ten thousand pods and more. Of
 /// larger lists a part is kept.
 pub const KEPT_MESSAGE_BYTES: usize = 32 * 1024 * 1024;

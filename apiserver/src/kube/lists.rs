@@ -1,24 +1,27 @@
 //! Objects as answers: one, a bounded list, or a list of any length that is written while it is
 //! read, so that it never lies in memory as a whole.
 
-mod gathered;
+mod items;
+#[cfg(test)]
+mod tests;
+mod writer;
 
 use std::rc::Rc;
-use std::vec;
 
 use bytes::{BufMut, Bytes, BytesMut};
-use futures_util::stream::{self, Stream};
 use http::StatusCode;
-use http::header::{CONTENT_ENCODING, VARY};
 use mainstay_json::{Value, json};
 
-use super::answer::{self, Answer, GzipStream};
+use self::items::Items;
+use self::writer::ListWriter;
+use super::answer::{self, Answer};
 use super::encoding;
-use super::limits::{GZIP_MIN_BYTES, LIST_CHUNK_BYTES, LIST_CHUNK_RECORDS};
+use super::limits::LIST_DECODED_AT_ONCE;
 use super::object::Object;
 use super::registry::catalog::Entry;
 use super::registry::context::Now;
 use super::registry::list::{ListHead, ListReader};
+use super::registry::seen::Seen;
 use super::registry::update::Saved;
 use super::registry::{Registry, Target};
 use super::request::negotiation::{Encoding, Representation, Shape};
@@ -26,8 +29,6 @@ use super::request::options::ListOptions;
 use super::shape::{IncludeObject, ShapeContext, Subject, shape_list, shape_object};
 use super::status::ApiError;
 use super::storage::Stored;
-use super::storage::value;
-use crate::net::{BoxError, BoxedBody};
 
 /// How a list is written.
 #[derive(Clone, Copy)]
@@ -168,19 +169,39 @@ pub async fn list(
     options: ListOptions,
     style: Style,
 ) -> Result<Answer, ApiError> {
-    let limited = options.limit > 0;
     let entry = target.entry.clone();
     let mut reader = ListReader::open(registry.clone(), target, options).await?;
-    let page = match limited {
-        true => reader.read_limited().await?,
-        false => (ListHead::whole(&reader), Vec::new()),
-    };
-    match style.representation {
-        Representation { shape: Shape::Object, encoding: Encoding::Json, pretty: false } => {
-            json_list(registry, entry, page, reader, style).await
+    let metadata = list_metadata(&reader.head().await?);
+    match Items::of(&registry, &entry, style) {
+        Some(items) => ListWriter::new(items, reader).answer(metadata).await,
+        None => {
+            let list = from_trees(&registry, &entry, metadata, reader, style).await?;
+            Ok(writer::whole(&registry, list, style).await)
         }
-        _ => gathered::list(&registry, &entry, page, reader, style).await,
     }
+}
+
+/// All of a list that can't be written item by item: YAML, CBOR, and tables that have to be sorted.
+async fn from_trees(
+    registry: &Registry,
+    entry: &Entry,
+    metadata: Value,
+    mut reader: ListReader,
+    Style { representation, include, now, .. }: Style,
+) -> Result<Bytes, ApiError> {
+    let Representation { encoding, shape, pretty } = representation;
+    let mut objects = Vec::new();
+    while let Some(chunk) = reader.next_chunk().await? {
+        for part in chunk.chunks(LIST_DECODED_AT_ONCE) {
+            let _slice = registry.slices.turn().await;
+            for stored in part {
+                objects.push(Seen::of(stored).for_shape(registry, entry, shape)?);
+            }
+        }
+    }
+    let _slice = registry.slices.turn().await;
+    let list = shape_list(&context(entry, include, now), metadata, objects, shape);
+    Ok(encoding::encode_value(&Value::Object(list), encoding, pretty))
 }
 
 fn list_metadata(head: &ListHead) -> Value {
@@ -192,165 +213,4 @@ fn list_metadata(head: &ListHead) -> Value {
         metadata["remainingItemCount"] = remaining.into();
     }
     metadata
-}
-
-/// Bytes that an object takes in a list beside those that are stored, at most.
-const ITEM_BYTES: usize = 64;
-
-/// A list that is being written.
-struct ListWriter {
-    registry: Rc<Registry>,
-    entry: Rc<Entry>,
-    reader: ListReader,
-    /// What is left of the objects that were read last.
-    rest: vec::IntoIter<Stored>,
-    gzip: Option<GzipStream>,
-    any_items: bool,
-    /// The beginning, until it was sent.
-    prefix: Option<String>,
-    /// Bytes that are made room for at once: a short list needs little.
-    room: usize,
-    ended: bool,
-}
-
-/// Writes the objects that were read already, then those that `reader` has left.
-async fn json_list(
-    registry: Rc<Registry>,
-    entry: Rc<Entry>,
-    (head, items): (ListHead, Vec<Stored>),
-    reader: ListReader,
-    style: Style,
-) -> Result<Answer, ApiError> {
-    // What a streamed answer holds is not counted against its client, so it may hold no more than a chunk.
-    // And it can't be a `Status` any more, should an object that has to be decoded turn out to be none.
-    let is_ready = |stored: &Stored| entry.serves_as_stored(&stored.value);
-    let streams = items.len() <= LIST_CHUNK_RECORDS && items.iter().all(is_ready);
-    let mut metadata = list_metadata(&head);
-    if entry.custom.is_some() && head.continue_token.is_none() {
-        metadata["continue"] = "".into();
-    }
-    let prefix = format!(
-        "{{\"kind\":\"{}List\",\"apiVersion\":\"{}\",\"metadata\":{metadata},\"items\":[",
-        entry.resource.kind, entry.api_version,
-    );
-    let read_bytes: usize = items.iter().map(|stored| stored.value.len()).sum();
-    let first_bytes = read_bytes + reader.first_chunk_bytes();
-    let large = first_bytes >= GZIP_MIN_BYTES;
-    let gzip = (style.gzip && large).then(GzipStream::new);
-    let compressed = gzip.is_some();
-    let writer = ListWriter {
-        registry,
-        entry,
-        reader,
-        rest: items.into_iter(),
-        gzip,
-        any_items: false,
-        prefix: Some(prefix),
-        room: (first_bytes + first_bytes / 4 + 1024).min(LIST_CHUNK_BYTES),
-        ended: false,
-    };
-    let body = match streams {
-        true => BoxedBody::stream(writer.into_stream()),
-        false => BoxedBody::full(writer.into_bytes().await?),
-    };
-    let mut answer = answer::streamed(Encoding::Json.content_type(), body);
-    if compressed {
-        answer.headers_mut().insert(CONTENT_ENCODING, http::HeaderValue::from_static("gzip"));
-        answer.headers_mut().insert(VARY, http::HeaderValue::from_static("Accept-Encoding"));
-    }
-    Ok(answer)
-}
-
-impl ListWriter {
-    async fn into_bytes(mut self) -> Result<Vec<u8>, ApiError> {
-        let mut parts = Vec::new();
-        while !self.ended {
-            parts.push(self.next_bytes().await?);
-        }
-        Ok(parts.concat())
-    }
-
-    fn into_stream(self) -> impl Stream<Item = Result<Bytes, BoxError>> {
-        stream::unfold(self, |mut writer| async move {
-            loop {
-                if writer.ended {
-                    return None;
-                }
-                match writer.next_bytes().await {
-                    Ok(bytes) if bytes.is_empty() => {}
-                    Ok(bytes) => return Some((Ok(bytes), writer)),
-                    Err(error) => {
-                        // The answer has begun: all that is left is to break it off.
-                        writer.ended = true;
-                        return Some((Err(error.to_string().into()), writer));
-                    }
-                }
-            }
-        })
-    }
-
-    async fn next_bytes(&mut self) -> Result<Bytes, ApiError> {
-        let room = std::mem::replace(&mut self.room, LIST_CHUNK_BYTES);
-        let mut out = BytesMut::with_capacity(room);
-        if let Some(prefix) = self.prefix.take() {
-            out.put_slice(prefix.as_bytes());
-        }
-        let registry = self.registry.clone();
-        let mut slice = None;
-        while !self.ended {
-            // Not a byte more than there is room for: what grows is copied, and cleared by the kernel.
-            let next = self.rest.as_slice().first().map_or(0, |next| next.value.len() + ITEM_BYTES);
-            if !out.is_empty() && out.len() + next > LIST_CHUNK_BYTES {
-                break;
-            }
-            if slice.is_none() && !self.rest.as_slice().is_empty() {
-                slice = Some(registry.slices.turn().await);
-            }
-            if let Some(stored) = self.rest.next() {
-                self.write_item(&stored, &mut out)?;
-                continue;
-            }
-            // Others may work while this one waits for the store.
-            slice = None;
-            if let Some(chunk) = self.reader.next_chunk().await? {
-                self.rest = chunk.into_iter();
-            } else {
-                out.put_slice(b"]}\n");
-                self.ended = true;
-            }
-        }
-        let Some(gzip) = &mut self.gzip else { return Ok(out.freeze()) };
-        let _slice = match slice {
-            Some(slice) => slice,
-            None => registry.slices.turn().await,
-        };
-        let mut compressed = BytesMut::from(&gzip.push(&out)[..]);
-        if self.ended {
-            compressed.put_slice(&gzip.finish());
-        }
-        Ok(compressed.freeze())
-    }
-
-    fn write_item(&mut self, stored: &Stored, out: &mut BytesMut) -> Result<(), ApiError> {
-        if self.any_items {
-            out.put_u8(b',');
-        }
-        self.any_items = true;
-        // Custom objects say what they are in lists, too.
-        let typed = self.entry.custom.is_some();
-        if let Some(splice) = &self.entry.splice
-            && splice.write(&stored.value, stored.revision, typed, out)
-        {
-            return Ok(());
-        }
-        let mut object = self.registry.decode(&self.entry, stored)?;
-        if !typed {
-            object.remove("kind");
-            object.remove("apiVersion");
-        }
-        let mut json = Vec::new();
-        value::write_json(&object, &mut json);
-        out.put_slice(&json);
-        Ok(())
-    }
 }

@@ -80,6 +80,22 @@ pub fn shape_object(context: &ShapeContext<'_>, object: Object, shape: Shape) ->
     }
 }
 
+/// An object as it stands in a list, or its row.
+pub fn shape_item(context: &ShapeContext<'_>, mut object: Object, shape: Shape) -> Value {
+    match shape {
+        Shape::Table(version) => row(context, version, object),
+        Shape::PartialMetadata(version) => Value::Object(partial(object, version)),
+        Shape::Object => {
+            // Custom objects say what they are in lists, too.
+            if context.entry.custom.is_none() {
+                object.remove("kind");
+                object.remove("apiVersion");
+            }
+            Value::Object(object)
+        }
+    }
+}
+
 /// A list of objects as the client wants it. `metadata` is the list's.
 pub fn shape_list(
     context: &ShapeContext<'_>,
@@ -105,21 +121,14 @@ pub fn shape_list(
             )
         }
         Shape::Object => {
-            // Custom objects say what they are in lists, too, and their lists always tell how to go
-            // on, if only that they don't.
+            // Lists of custom objects always tell how to go on, if only that they don't.
             let is_custom = context.entry.custom.is_some();
-            let untyped = |mut object: Object| {
-                if !is_custom {
-                    object.remove("kind");
-                    object.remove("apiVersion");
-                }
-                Value::Object(object)
-            };
             let mut metadata = metadata;
             if is_custom && metadata.get("continue").is_none() {
                 metadata["continue"] = "".into();
             }
-            let items: Vec<Value> = objects.into_iter().map(untyped).collect();
+            let items: Vec<Value> =
+                objects.into_iter().map(|object| shape_item(context, object, shape)).collect();
             let kind = format!("{}List", context.entry.resource.kind);
             with(head(&kind, &context.entry.api_version, metadata), "items", items.into())
         }
@@ -173,7 +182,7 @@ fn table(
 }
 
 /// An object's row in a table.
-pub fn row(context: &ShapeContext<'_>, version: MetaVersion, object: Object) -> Value {
+fn row(context: &ShapeContext<'_>, version: MetaVersion, object: Object) -> Value {
     let Subject { group, plural } = context.subject;
     let now = context.now_unix_seconds;
     let cells = match &context.entry.custom {

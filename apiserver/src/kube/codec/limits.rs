@@ -17,9 +17,6 @@ pub const YAML_COPIED_BYTES: usize = 8 << 20;
 /// Bytes of one body that a message shows in hexadecimal.
 pub const SHOWN_BYTES: usize = 30;
 
-/// Bytes of a list in protobuf that lie in one piece: so many are also sent at once.
-pub const LIST_PART_BYTES: usize = 128 * 1024;
-
 /// Stencils that a core keeps of a type: names of sixteen lengths, with times of two.
 pub const STENCILS: usize = 32;
 

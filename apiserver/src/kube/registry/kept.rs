@@ -11,6 +11,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::Registry;
 use super::catalog::Entry;
+use super::lengths::Lengths;
 use crate::kube::encoding;
 use crate::kube::limits::{KEPT_MESSAGE_BYTES, KEPT_OBJECT_BYTES, WRITTEN_OBJECT_BYTES};
 use crate::kube::object::Object;
@@ -26,6 +27,8 @@ pub struct Kept {
     objects: RefCell<Newest<Rc<Object>>>,
     /// Of what was written last: a pod that was created is given a node, reported and deleted soon.
     written: RefCell<Newest<Written>>,
+    /// Of those who list more in protobuf than is written ahead.
+    pub lengths: Lengths,
 }
 
 /// An object, and the bytes that it was stored as.
@@ -40,6 +43,7 @@ impl Default for Kept {
             messages: RefCell::new(Newest::new(KEPT_MESSAGE_BYTES)),
             objects: RefCell::new(Newest::new(KEPT_OBJECT_BYTES)),
             written: RefCell::new(Newest::new(WRITTEN_OBJECT_BYTES)),
+            lengths: Lengths::default(),
         }
     }
 }

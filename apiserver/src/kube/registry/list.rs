@@ -20,14 +20,8 @@ pub struct ListHead {
     pub remaining: Option<usize>,
 }
 
-impl ListHead {
-    /// Of a list without a limit.
-    pub fn whole(reader: &ListReader) -> ListHead {
-        ListHead { revision: reader.revision(), continue_token: None, remaining: None }
-    }
-}
-
-/// A list that is being read.
+/// A list that is being read. A clone goes on from the same place, at the same revision.
+#[derive(Clone)]
 pub struct ListReader {
     registry: Rc<Registry>,
     selection: Selection,
@@ -40,9 +34,14 @@ pub struct ListReader {
     limit: usize,
     /// The first chunk, read when the list was opened.
     first: Option<Chunk>,
+    /// A page of at most a chunk, which [`head`](ListReader::head) has selected.
+    page: Vec<Stored>,
+    /// Objects that may still be given.
+    left: usize,
     finished: bool,
 }
 
+#[derive(Clone)]
 struct Chunk {
     items: Vec<Stored>,
     /// Keys behind the chunk.
@@ -74,6 +73,8 @@ impl ListReader {
             revision: start.revision,
             limit: options.limit,
             first: None,
+            page: Vec::new(),
+            left: usize::MAX,
             finished: false,
         };
         let inconsistent = !options.continue_token.is_empty();
@@ -112,48 +113,60 @@ impl ListReader {
         self.revision
     }
 
-    /// Bytes of the objects in the first chunk.
-    pub fn first_chunk_bytes(&self) -> usize {
-        let items = self.first.iter().flat_map(|chunk| &chunk.items);
-        items.map(|stored| stored.value.len()).sum()
+    /// What the list says before its items; from now on it ends at its limit. To be asked before any of them.
+    /// A page of more than a chunk is read twice, since where it ends is told first.
+    pub async fn head(&mut self) -> Result<ListHead, ApiError> {
+        if self.limit == 0 {
+            return Ok(ListHead { revision: self.revision, continue_token: None, remaining: None });
+        }
+        let again = (self.limit > LIST_CHUNK_RECORDS).then(|| self.clone());
+        let head = self.find_end().await?;
+        if let Some(again) = again.filter(|_| self.page.len() > LIST_CHUNK_RECORDS) {
+            *self = ListReader { left: self.limit, ..again };
+        }
+        Ok(head)
     }
 
-    /// The whole of a list with a limit: at most that many items, and where to go on.
-    pub async fn read_limited(&mut self) -> Result<(ListHead, Vec<Stored>), ApiError> {
-        assert!(self.limit > 0, "a list without limit is read in chunks");
-        let mut items: Vec<Stored> = Vec::new();
-        let mut behind = 0;
+    /// Reads up to the limit. Of what is selected it keeps a chunk, and one to show that there are more.
+    async fn find_end(&mut self) -> Result<ListHead, ApiError> {
+        let mut head = ListHead { revision: self.revision, continue_token: None, remaining: None };
+        let mut count = 0;
         while let Some(chunk) = self.next().await? {
             let _slice = turn_to_select(&self.registry, &self.selection, &chunk).await;
-            let last = chunk.items.len();
-            for (index, stored) in chunk.items.into_iter().enumerate() {
+            let mut behind = chunk.remaining + chunk.items.len();
+            for stored in chunk.items {
+                behind -= 1;
                 if !self.selection.matches_stored(&self.registry, &stored)? {
                     continue;
                 }
-                items.push(stored);
-                if items.len() == self.limit {
-                    behind = chunk.remaining + last - index - 1;
+                count += 1;
+                if count == self.limit && behind > 0 {
+                    head.continue_token = Some(self.token_after(&stored.key));
+                    head.remaining = self.selection.selects_all().then_some(behind);
+                }
+                if self.page.len() <= LIST_CHUNK_RECORDS {
+                    self.page.push(stored);
+                }
+                if count == self.limit {
                     self.finished = true;
                     break;
                 }
             }
         }
-        let continue_token = match items.last() {
-            Some(last) if behind > 0 => Some(self.token_after(&last.key)),
-            _ => None,
-        };
-        let countable = continue_token.is_some() && self.selection.selects_all();
-        let remaining = countable.then_some(behind);
-        Ok((ListHead { revision: self.revision, continue_token, remaining }, items))
+        Ok(head)
     }
 
     /// The next selected objects; `None` at the end. Never an empty chunk in between.
     pub async fn next_chunk(&mut self) -> Result<Option<Vec<Stored>>, ApiError> {
+        if !self.page.is_empty() {
+            return Ok(Some(std::mem::take(&mut self.page)));
+        }
         while let Some(chunk) = self.next().await? {
             let _slice = turn_to_select(&self.registry, &self.selection, &chunk).await;
             let mut selected = Vec::with_capacity(chunk.items.len());
             for stored in chunk.items {
-                if self.selection.matches_stored(&self.registry, &stored)? {
+                if self.left > 0 && self.selection.matches_stored(&self.registry, &stored)? {
+                    self.left -= 1;
                     selected.push(stored);
                 }
             }
@@ -165,7 +178,7 @@ impl ListReader {
     }
 
     async fn next(&mut self) -> Result<Option<Chunk>, ApiError> {
-        if self.finished {
+        if self.finished || self.left == 0 {
             return Ok(None);
         }
         let chunk = match self.first.take() {

@@ -10,6 +10,7 @@ pub mod delete;
 mod delete_collection;
 mod evict;
 mod kept;
+mod lengths;
 pub mod list;
 pub mod managed;
 pub mod metadata;

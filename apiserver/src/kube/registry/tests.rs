@@ -123,27 +123,20 @@ impl World {
 
     fn list(&self, query: &str) -> Result<ListedPage, ApiError> {
         let options = ListOptions::read(&Query::parse(query), false)?;
-        let limited = options.limit > 0;
         let target = self.target("", "configmaps", "");
         let mut reader = done(ListReader::open(self.0.clone(), target, options))?;
         let mut names = Vec::new();
-        let (mut token, mut remaining) = (None, None);
         let mut take = |items: Vec<crate::kube::storage::Stored>| {
             names.extend(items.iter().map(|stored| {
                 let key = String::from_utf8_lossy(&stored.key).into_owned();
                 key.rsplit('/').next().unwrap_or("").to_owned()
             }));
         };
-        if limited {
-            let (head, items) = done(reader.read_limited())?;
-            take(items);
-            (token, remaining) = (head.continue_token, head.remaining);
-        } else {
-            while let Some(chunk) = done(reader.next_chunk())? {
-                take(chunk);
-            }
+        let head = done(reader.head())?;
+        while let Some(chunk) = done(reader.next_chunk())? {
+            take(chunk);
         }
-        Ok((names, token, remaining))
+        Ok((names, head.continue_token, head.remaining))
     }
 }
 

@@ -125,13 +125,14 @@ impl Splice {
     /// expected: then they must be parsed.
     pub fn write(&self, value: &[u8], revision: i64, typed: bool, out: &mut BytesMut) -> bool {
         let Some(rest) = self.rest(value) else { return false };
-        let rest = rest.strip_suffix(b"\n").unwrap_or(rest);
         out.reserve(value.len() + 49);
         out.put_slice(if typed { self.prefix.as_bytes() } else { b"{\"metadata\":{" });
         out.put_slice(b"\"resourceVersion\":\"");
         out.put_slice(itoa::Buffer::new().format(revision).as_bytes());
         out.put_slice(b"\",");
         out.put_slice(rest);
+        // Only now is the end in the processor's cache.
+        out.truncate(out.len() - usize::from(rest.ends_with(b"\n")));
         true
     }
 }

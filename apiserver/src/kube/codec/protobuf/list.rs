@@ -1,65 +1,50 @@
 //! Lists, item by item.
 
-use bytes::Bytes;
+use bytes::BytesMut;
 use mainstay_json::Value;
 
 use super::{TypeMeta, encode_message, put_before_message, put_behind_message, wire};
-use crate::kube::codec::limits::LIST_PART_BYTES;
 use crate::kube::schema::{Schema, TypeId};
 
 /// Numbers that all lists of objects have in common.
 pub(super) const METADATA: u32 = 1;
 pub(super) const ITEMS: u32 = 2;
 
-/// A list that is encoded item by item, so that its items never lie in memory as trees all at once; and in
-/// parts, so that none of its bytes are copied because there are more of them.
+/// The pieces of a list. One behind the other they are what [`encode_object`](super::encode_object) would write.
 pub struct ListEncoder<'s> {
-    schema: &'s Schema,
-    item_type: TypeId,
-    /// Items that fill a part.
-    parts: Vec<Bytes>,
-    /// Those after them.
-    last: Vec<u8>,
-    /// The bytes of all items.
-    length: usize,
+    pub schema: &'s Schema,
+    pub item_type: TypeId,
+    /// The list's.
+    pub type_meta: TypeMeta,
 }
 
-impl<'s> ListEncoder<'s> {
-    /// A list of objects of this type, without any so far.
-    pub fn new(schema: &'s Schema, item_type: TypeId) -> ListEncoder<'s> {
-        ListEncoder { schema, item_type, parts: Vec::new(), last: Vec::new(), length: 0 }
+impl ListEncoder<'_> {
+    /// The message of an item.
+    pub fn message(&self, item: &Value) -> Vec<u8> {
+        encode_message(self.schema, self.item_type, item)
     }
 
-    pub fn push(&mut self, item: &Value) {
-        self.push_message(&encode_message(self.schema, self.item_type, item));
+    /// Appends a message as an item.
+    pub fn put_item(message: &[u8], out: &mut BytesMut) {
+        out.extend_from_slice(wire::Short::head(ITEMS, message.len()).bytes());
+        out.extend_from_slice(message);
     }
 
-    /// Adds an item that is encoded already.
-    pub fn push_message(&mut self, item: &[u8]) {
-        let width = wire::bytes_width(ITEMS, item.len());
-        if !self.last.is_empty() && self.last.len() + width > LIST_PART_BYTES {
-            let next = Vec::with_capacity(LIST_PART_BYTES.max(width));
-            self.parts.push(Bytes::from(std::mem::replace(&mut self.last, next)));
-        }
-        wire::put_bytes(&mut self.last, ITEMS, item);
-        self.length += width;
+    /// How many bytes that makes.
+    pub fn item_bytes(message: &[u8]) -> usize {
+        wire::bytes_width(ITEMS, message.len())
     }
 
-    /// The whole list, as [`encode_object`](super::encode_object) would write it, in parts. `metadata` is of
-    /// the type ListMeta.
-    pub fn finish(self, type_meta: &TypeMeta, list_meta: TypeId, metadata: &Value) -> Vec<Bytes> {
-        let ListEncoder { schema, parts, mut last, length, .. } = self;
-        let metadata = encode_message(schema, list_meta, metadata);
-        let mut first = Vec::with_capacity(metadata.len() + 96);
-        let metadata_width = wire::bytes_width(METADATA, metadata.len());
-        put_before_message(&mut first, type_meta, metadata_width + length);
-        wire::put_bytes(&mut first, METADATA, &metadata);
-        if parts.is_empty() {
-            first.append(&mut last);
-            put_behind_message(&mut first);
-            return vec![Bytes::from(first)];
-        }
-        put_behind_message(&mut last);
-        [Bytes::from(first)].into_iter().chain(parts).chain([Bytes::from(last)]).collect()
+    /// What comes before and behind items of so many bytes. `metadata` is a ListMeta.
+    pub fn around(&self, metadata: &Value, bytes: usize) -> [Vec<u8>; 2] {
+        const LIST_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta";
+        let list_meta = self.schema.type_named(LIST_META).expect("the table has ListMeta");
+        let metadata = encode_message(self.schema, list_meta, metadata);
+        let (mut head, mut tail) = (Vec::with_capacity(metadata.len() + 96), Vec::new());
+        let length = wire::bytes_width(METADATA, metadata.len()) + bytes;
+        put_before_message(&mut head, &self.type_meta, length);
+        wire::put_bytes(&mut head, METADATA, &metadata);
+        put_behind_message(&mut tail);
+        [head, tail]
     }
 }

@@ -128,29 +128,31 @@ fn lists_item_by_item_are_lists_as_a_whole() {
     let small = mainstay_json::json!([
         {"metadata": {"name": "a"}, "data": {"k": "v"}}, {"metadata": {"name": "b", "labels": {"l": "m"}}},
     ]);
-    // More than fits into one part, and an item that does not fit into any.
     let object = |bytes: usize| mainstay_json::json!({"data": {"k": "x".repeat(bytes)}});
     let large: Value = [300, 60_000, 70_000, 200_000, 1, 130_000].map(object).into_iter().collect();
-    for (items, parts) in [(small, 1), (mainstay_json::json!([]), 1), (large, 4)] {
-        check_list(schema, items, parts);
+    for items in [small, mainstay_json::json!([]), large] {
+        check_list(schema, items);
     }
 }
 
-fn check_list(schema: &Schema, items: Value, parts: usize) {
+fn check_list(schema: &Schema, items: Value) {
     let named = |name: &str| schema.type_named(name).unwrap();
     let metadata =
         mainstay_json::json!({"resourceVersion": "7", "continue": "c", "remainingItemCount": 3});
-    let mut encoder = ListEncoder::new(schema, named("io.k8s.api.core.v1.ConfigMap"));
-    items.as_array().unwrap().iter().for_each(|item| encoder.push(item));
     let type_meta = TypeMeta { api_version: "v1".to_owned(), kind: "ConfigMapList".to_owned() };
-    let list_meta = named("io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta");
+    let encoder =
+        ListEncoder { schema, item_type: named("io.k8s.api.core.v1.ConfigMap"), type_meta };
+    let (mut written, mut counted) = (bytes::BytesMut::new(), 0);
+    for message in items.as_array().unwrap().iter().map(|item| encoder.message(item)) {
+        ListEncoder::put_item(&message, &mut written);
+        counted += ListEncoder::item_bytes(&message);
+    }
     let list = mainstay_json::json!({
         "kind": "ConfigMapList", "apiVersion": "v1", "metadata": metadata, "items": items,
     });
     let whole = encode_object(schema, named("io.k8s.api.core.v1.ConfigMapList"), &list);
-    let list = encoder.finish(&type_meta, list_meta, &metadata);
-    assert_eq!(list.len(), parts);
-    assert!(list.concat() == whole, "a list in {parts} parts");
+    let [head, tail] = encoder.around(&metadata, counted);
+    assert!([head, written.to_vec(), tail].concat() == whole, "items of {counted} bytes");
 }
 
 /// What is written item by item has the same numbers in all lists.
