@@ -73,10 +73,8 @@ impl Connection {
 
     /// Sends all that follows the head of an answer.
     pub fn send_whole(&mut self, key: StreamKey, data: Bytes, trailers: Option<&HeaderMap>) {
-        let (is_first, end) =
-            (self.senders.is_empty() && !self.is_output_full(), trailers.is_none());
-        // Most are one frame, for which nothing has to wait.
-        if is_first && (1..=self.room_for_a_frame(key)).contains(&data.len()) {
+        let end = trailers.is_none();
+        if self.leaves_at_once(key, &data) {
             let whole = data.len();
             self.write_data(key, data, whole, end);
             if let Some(trailers) = trailers {
@@ -91,8 +89,21 @@ impl Connection {
         }
     }
 
+    /// Whether this is one frame for which nothing has to wait, as most answers and events are.
+    fn leaves_at_once(&mut self, key: StreamKey, data: &Bytes) -> bool {
+        let is_first = self.senders.is_empty()
+            && !self.is_output_full()
+            && self.streams.get(key).is_some_and(|stream| stream.pending.is_empty());
+        is_first && (1..=self.room_for_a_frame(key)).contains(&data.len())
+    }
+
     /// Sends data, or keeps it until it may be sent.
     pub fn send_data(&mut self, key: StreamKey, data: Bytes, end: bool) {
+        if self.leaves_at_once(key, &data) {
+            let whole = data.len();
+            self.write_data(key, data, whole, end);
+            return if end { self.sent_all(key) } else { self.window_opened(key) };
+        }
         let Some(stream) = self.streams.get(key) else { return };
         debug_assert!(stream.ending.is_none(), "nothing follows the end");
         if !data.is_empty() {

@@ -12,8 +12,8 @@ const TABLE_BYTES: usize = 4096;
 
 /// A literal without indexing, named by the static table's `:path` (RFC 7541, section 6.2.2).
 const PATH_NOT_INDEXED: u8 = 0x04;
-/// The names of gRPC's methods are no longer; the paths of objects, which differ each time, are.
-const SHORT_PATH_BYTES: u8 = 40;
+/// Room for the name of a gRPC method, and for the path of a node's Lease.
+const SHORT_PATH_BYTES: u8 = 100;
 
 /// Why a header block could not be decoded. Each is a COMPRESSION_ERROR: the two tables may differ
 /// from here on.
@@ -62,7 +62,7 @@ pub(crate) struct Decoder {
     limit: usize,
     text: Vec<u8>,
     /// The last path that was not put into the table, and the bytes that it came in. Some clients put none
-    /// there, however often they call the same method.
+    /// there, however often they call the same method or renew the same Lease.
     last_path: Option<Entry>,
     last_path_bytes: Vec<u8>,
 }
