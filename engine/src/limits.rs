@@ -149,6 +149,14 @@ pub const BLOCKING_THREADS: usize = 4;
 /// log and its timers again; and what their requests hold is still in the processor's cache by then.
 pub const SOCKETS_AT_ONCE: usize = 128;
 
+/// Connections whose staged writes leave with one call. The first of them waits for the work of all others,
+/// and 128 were no cheaper.
+pub const SENDS_AT_ONCE: usize = 32;
+const _: () = assert!(SENDS_AT_ONCE <= SOCKETS_AT_ONCE);
+
+/// Bytes that are read ahead for a connection, or staged by it. To copy more costs what a call of its own does.
+pub const BATCHED_BYTES: usize = 8 << 10;
+
 /// Entries that were sent to a member which has not said yet that they are durable, bytes; a small one
 /// counts for a block of its log.
 pub const PEER_WINDOW_BYTES: usize = 32 << 20;

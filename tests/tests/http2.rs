@@ -26,6 +26,8 @@ use tokio::task::{JoinHandle, LocalSet, spawn_local};
 thread_local! {
     /// Nobody is told that a full stream of this thread has room again.
     static IS_SILENT: Cell<bool> = const { Cell::new(false) };
+    /// So often a stream of this thread says that it has not sent everything yet, when it is to be closed.
+    static LATE_CLOSES: Cell<u32> = const { Cell::new(0) };
 }
 
 /// One end of a stream in memory, as the server wants it.
@@ -59,6 +61,11 @@ impl AsyncWrite for Stream {
     }
 
     fn poll_close(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        if let Some(left) = LATE_CLOSES.get().checked_sub(1) {
+            LATE_CLOSES.set(left);
+            context.waker().wake_by_ref();
+            return Poll::Pending;
+        }
         tokio::io::AsyncWrite::poll_shutdown(Pin::new(&mut self.0), context)
     }
 }
@@ -508,6 +515,18 @@ fn a_graceful_end_lets_requests_finish() {
         let answer = answer.await.expect("an answer");
         assert_eq!(read(answer.into_body()).await.0, b"/late");
         assert!(server.ended.await.expect("no panic").is_ok());
+    });
+}
+
+#[test]
+fn a_graceful_end_waits_for_what_the_socket_still_holds() {
+    run(async {
+        LATE_CLOSES.set(3);
+        let mut server = serve(real_time, |_| std::future::pending());
+        let _client = server.client(65_535).await;
+        server.shutdown.take().expect("once").send(()).expect("the server lives");
+        assert!(server.ended.await.expect("no panic").is_ok());
+        assert_eq!(LATE_CLOSES.get(), 0);
     });
 }
 

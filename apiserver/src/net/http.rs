@@ -22,6 +22,7 @@ use futures_util::io::{AsyncRead, AsyncReadExt, AsyncWrite};
 use http::{Request, Response, StatusCode};
 use hyper::body::{Body as _, Incoming};
 use hyper::service::service_fn;
+use mainstay_engine::runtime::net::Batching;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 use rustls::pki_types::CertificateDer;
@@ -49,6 +50,8 @@ pub struct ConnectionInfo {
     pub watchers: Cell<usize>,
     /// Who gets the connection when it ceases to be HTTP.
     pub takeover: Takeover,
+    /// Of its socket.
+    pub batching: Batching,
     /// See [`remembered`](ConnectionInfo::remembered).
     pub memory: Memory,
 }
@@ -152,6 +155,7 @@ impl Server {
         match protocol {
             Protocol::Http1 => Box::pin(self.serve_http1(stream, prefix, info, handler)).await,
             Protocol::Http2 => {
+                info.batching.begin();
                 let shutdown = self.shutdown.clone();
                 let world = World {
                     sleep: |duration| Box::pin(timer::sleep(duration)),

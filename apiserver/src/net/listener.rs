@@ -141,9 +141,8 @@ where
     H: Fn(Request<RequestBody>, Rc<ConnectionInfo>) -> F + 'static,
     F: Future<Output = Response<BoxedBody>> + 'static,
 {
-    let mut info =
-        ConnectionInfo { peer_address: stream.peer_address(), ..ConnectionInfo::default() };
-    let peer_address = info.peer_address;
+    let (peer_address, batching) = (stream.peer_address(), stream.batching());
+    let mut info = ConnectionInfo { peer_address, batching, ..ConnectionInfo::default() };
     let ended = match acceptor {
         None => server.serve_connection(stream, Rc::new(info), handler).await,
         Some(acceptor) => match Box::pin(acceptor.accept(stream, &mut info)).await {

@@ -17,6 +17,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::net::readiness::{self, Sockets};
+use super::net::ring::Ring;
 use super::tasks::{self, Inbox, spawn_local, yield_now};
 use super::timer::{monotonic_us, sleep};
 
@@ -66,25 +67,27 @@ impl Drop for Due {
 /// What a lookout needs of the kernel; asked for before its executor starts.
 pub(super) struct Descriptors {
     epoll: OwnedFd,
+    ring: Ring,
     inbox: Arc<Inbox>,
 }
 
 impl Descriptors {
     pub(super) fn open() -> io::Result<Descriptors> {
         let inbox = Inbox::new()?;
-        Ok(Descriptors { epoll: readiness::epoll_with(&inbox.bell)?, inbox })
+        Ok(Descriptors { epoll: readiness::epoll_with(&inbox.bell)?, ring: Ring::new()?, inbox })
     }
 }
 
 /// Runs `first`, the first task of this thread's executor, with a lookout beside it that spins for
 /// `spin_us` before each wait.
 pub(super) async fn run<F: Future>(
-    Descriptors { epoll, inbox }: Descriptors,
+    Descriptors { epoll, ring, inbox }: Descriptors,
     spin_us: u64,
     first: F,
 ) -> io::Result<F::Output> {
     inbox.adopt();
-    let lookout = Rc::new(Lookout { sockets: Rc::new(Sockets::new(epoll)?), inbox, spin_us });
+    let sockets = Rc::new(Sockets::new(epoll, ring)?);
+    let lookout = Rc::new(Lookout { sockets, inbox, spin_us });
     CURRENT.set(Rc::downgrade(&lookout));
     // Not as a task of ours: its turns do not count.
     glommio::spawn_local(lookout.keep()).detach();
@@ -138,7 +141,9 @@ impl Lookout {
             self.sockets.any_ready().await;
             self.inbox.listen(false);
             self.look();
+            self.sockets.begin_staging();
             self.stay().await;
+            self.sockets.end_staging();
         }
     }
 
@@ -147,6 +152,7 @@ impl Lookout {
         loop {
             let turns = tasks::turns();
             yield_now().await;
+            self.sockets.send_staged();
             let now_us = monotonic_us();
             let patience_ms = Due::first_us(now_us).saturating_sub(now_us).min(STAY_US) / 1000;
             if now_us >= until_us || patience_ms == 0 {

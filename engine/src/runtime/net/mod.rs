@@ -1,21 +1,25 @@
 //! Sockets of this core: TCP and Unix domain streams, which are alike once they are open.
 //!
 //! `ports` finds out whether a TCP port is taken, `unix` makes socket files and takes them away,
-//! `readiness` knows which sockets can be read or written.
+//! `readiness` knows which sockets can be read or written, and `batches` does that for many at once, by a `ring`.
 
+mod batches;
 mod listeners;
 mod ports;
 pub(super) mod readiness;
+pub(super) mod ring;
 #[cfg(test)]
 mod tests;
 mod unix;
 
+use std::cell::Cell;
 use std::future::poll_fn;
-use std::io::{self, Read};
+use std::io;
 use std::net::{IpAddr, Shutdown, SocketAddr, ToSocketAddrs};
 use std::pin::Pin;
+use std::rc::Rc;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use futures_util::io::{AsyncRead, AsyncWrite};
@@ -65,7 +69,23 @@ impl Listener {
 }
 
 /// A connection that lives on this core.
-pub struct Stream(Watched);
+pub struct Stream {
+    socket: Watched,
+    batching: Batching,
+}
+
+/// The switch of a [`Stream`] by which its small writes leave together with those of others.
+#[derive(Debug, Clone, Default)]
+pub struct Batching(Rc<Cell<bool>>);
+
+impl Batching {
+    /// From now on what is written may wait until all tasks that can run have had a turn, flushed or not. Who
+    /// ends the connection has to wait for `close`: if it is dropped while its socket is full, the last 8 KiB
+    /// may be lost.
+    pub fn begin(&self) {
+        self.0.set(true);
+    }
+}
 
 impl Stream {
     fn new(socket: Socket, is_unix: bool) -> io::Result<Stream> {
@@ -73,7 +93,7 @@ impl Stream {
             // Nagle's algorithm would hold small answers back.
             socket.set_tcp_nodelay(true)?;
         }
-        Watched::new(socket).map(Stream)
+        Ok(Stream { socket: Watched::new(socket)?, batching: Batching::default() })
     }
 
     async fn connect_to(address: SocketAddr) -> io::Result<Stream> {
@@ -88,7 +108,7 @@ impl Stream {
             Some(error) => Err(error),
             None => socket.peer_addr().map_err(|_| io::ErrorKind::WouldBlock.into()),
         };
-        poll_fn(|context| stream.0.attempt(Direction::Write, context, connected)).await?;
+        poll_fn(|context| stream.socket.attempt(Direction::Write, context, connected)).await?;
         Ok(stream)
     }
 
@@ -107,7 +127,12 @@ impl Stream {
 
     /// Where the client is; `None` for one on a Unix socket.
     pub fn peer_address(&self) -> Option<SocketAddr> {
-        self.0.socket().peer_addr().ok()?.as_socket()
+        self.socket.socket().peer_addr().ok()?.as_socket()
+    }
+
+    /// For who speaks on it, perhaps through TLS.
+    pub fn batching(&self) -> Batching {
+        self.batching.clone()
     }
 }
 
@@ -128,11 +153,7 @@ impl AsyncRead for Stream {
         context: &mut Context<'_>,
         buffer: &mut [u8],
     ) -> Poll<io::Result<usize>> {
-        let read = self.0.attempt(Direction::Read, context, |mut socket| socket.read(buffer));
-        if matches!(read, Poll::Ready(Ok(bytes @ 1..)) if bytes < buffer.len()) {
-            self.0.was_read_empty();
-        }
-        read
+        self.socket.receive(context, buffer)
     }
 }
 
@@ -142,8 +163,7 @@ impl AsyncWrite for Stream {
         context: &mut Context<'_>,
         buffer: &[u8],
     ) -> Poll<io::Result<usize>> {
-        let send = |socket: &Socket| socket.send_with_flags(buffer, libc::MSG_NOSIGNAL);
-        self.0.attempt(Direction::Write, context, send)
+        self.poll_write_vectored(context, &[io::IoSlice::new(buffer)])
     }
 
     /// TLS writes records of 16 KiB, and several of them at once.
@@ -152,17 +172,18 @@ impl AsyncWrite for Stream {
         context: &mut Context<'_>,
         buffers: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.0.attempt(Direction::Write, context, |socket| match buffers {
-            [only] => socket.send_with_flags(only, libc::MSG_NOSIGNAL),
-            several => socket.send_vectored_with_flags(several, libc::MSG_NOSIGNAL),
-        })
+        match self.batching.0.get().then(|| self.socket.stage(buffers)).flatten() {
+            Some(bytes) => Poll::Ready(Ok(bytes)),
+            None => self.socket.send(context, buffers),
+        }
     }
 
     fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
         Poll::Ready(Ok(()))
     }
 
-    fn poll_close(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Poll::Ready(self.0.socket().shutdown(Shutdown::Write))
+    fn poll_close(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        ready!(self.socket.catch_up(context))?;
+        Poll::Ready(self.socket.socket().shutdown(Shutdown::Write))
     }
 }

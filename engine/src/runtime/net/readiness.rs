@@ -4,19 +4,21 @@
 //! busy it is. Here a socket is registered once, with an edge-triggered epoll, and io_uring watches only
 //! that: a busy core is told of all that came meanwhile at once.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::io;
 use std::mem::MaybeUninit;
-use std::os::fd::OwnedFd;
+use std::os::fd::{AsRawFd, OwnedFd, RawFd};
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
+use bytes::BytesMut;
 use glommio::io::PollableFd;
 use rustix::event::Timespec;
 use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
 use slab::Slab;
 use socket2::Socket;
 
+use super::ring::Ring;
 use crate::limits::SOCKETS_AT_ONCE;
 use crate::runtime::lookout;
 
@@ -26,7 +28,23 @@ const BELL: u64 = u64::MAX;
 /// All connections of a core.
 pub(in crate::runtime) struct Sockets {
     epoll: PollableFd<OwnedFd>,
-    sides: RefCell<Slab<[Side; 2]>>,
+    pub(super) all: RefCell<Slab<State>>,
+    pub(super) ring: RefCell<Ring>,
+    /// The numbers of those that have something for the next batch.
+    pub(super) staged: RefCell<Vec<usize>>,
+    pub(super) is_staging: Cell<bool>,
+}
+
+/// What is known of a socket, for as long as it is open.
+pub(super) struct State {
+    pub(super) socket: RawFd,
+    sides: [Side; 2],
+}
+
+impl State {
+    pub(super) fn side(&mut self, direction: Direction) -> &mut Side {
+        &mut self.sides[direction as usize]
+    }
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -37,12 +55,26 @@ pub(super) enum Direction {
 
 /// One direction of a connection.
 #[derive(Default)]
-struct Side {
+pub(super) struct Side {
     /// To try is of no use until the kernel says otherwise.
-    is_exhausted: bool,
+    pub(super) is_exhausted: bool,
     /// The kernel has told of an end or an error, and does not do so again.
-    has_ended: bool,
+    pub(super) has_ended: bool,
     waker: Option<Waker>,
+    /// Who waits does so for bytes, not for connections.
+    pub(super) is_stream: bool,
+    /// Read ahead, or staged.
+    pub(super) bytes: BytesMut,
+    /// The system's number of an error that a batch met. For good: the kernel tells it once.
+    pub(super) failure: Option<i32>,
+}
+
+impl Side {
+    /// When a read gets less than it has room for there is no more (epoll(7)): that spares the call which
+    /// would say so. But an end that came along with the last bytes is still to be read.
+    pub(super) fn has_read(&mut self, bytes: usize, room: usize) {
+        self.is_exhausted = (1..room).contains(&bytes) && !self.has_ended;
+    }
 }
 
 /// An epoll for [`Sockets`], which an eventfd makes ready, too, each time that it is written to.
@@ -58,8 +90,14 @@ fn pass_over_interruption(error: &io::Error) {
 }
 
 impl Sockets {
-    pub(in crate::runtime) fn new(epoll: OwnedFd) -> io::Result<Sockets> {
-        Ok(Sockets { epoll: PollableFd::new(epoll)?, sides: RefCell::default() })
+    pub(in crate::runtime) fn new(epoll: OwnedFd, ring: Ring) -> io::Result<Sockets> {
+        Ok(Sockets {
+            epoll: PollableFd::new(epoll)?,
+            all: RefCell::default(),
+            ring: RefCell::new(ring),
+            staged: RefCell::default(),
+            is_staging: Cell::new(false),
+        })
     }
 
     /// Lets the executor's io_uring wait until there is something for [`wait`](Sockets::wait).
@@ -79,22 +117,39 @@ impl Sockets {
         else {
             return false;
         };
+        let (mut readers, mut resumes) = (Vec::with_capacity(events.len()), false);
         for &epoll::Event { flags, data, .. } in &*events {
+            let number = data.u64() as usize;
             let is_broken = flags.intersects(EventFlags::HUP | EventFlags::ERR);
             let is_silent = is_broken || flags.contains(EventFlags::RDHUP);
             if is_silent || flags.contains(EventFlags::IN) {
-                self.wake(data.u64() as usize, Direction::Read, is_silent);
+                self.wake(number, Direction::Read, is_silent, |side| {
+                    if side.is_stream && side.waker.is_some() && side.bytes.is_empty() {
+                        readers.push(number);
+                    }
+                });
             }
             if is_broken || flags.contains(EventFlags::OUT) {
-                self.wake(data.u64() as usize, Direction::Write, is_broken);
+                self.wake(number, Direction::Write, is_broken, |side| {
+                    if side.is_exhausted && !side.bytes.is_empty() {
+                        self.staged.borrow_mut().push(number);
+                        resumes = true;
+                    }
+                });
             }
+        }
+        self.read_ahead(&readers);
+        if resumes {
+            self.send_staged();
         }
         !events.is_empty()
     }
 
-    fn wake(&self, number: usize, direction: Direction, has_ended: bool) {
-        let waker = self.sides.borrow_mut().get_mut(number).and_then(|sides| {
-            let side = &mut sides[direction as usize];
+    /// `look` sees the side as it was before.
+    fn wake(&self, number: usize, direction: Direction, has_ended: bool, look: impl FnOnce(&Side)) {
+        let waker = self.all.borrow_mut().get_mut(number).and_then(|state| {
+            let side = state.side(direction);
+            look(side);
             side.is_exhausted = false;
             side.has_ended |= has_ended;
             side.waker.take()
@@ -106,15 +161,16 @@ impl Sockets {
 /// A socket that never blocks, and that this core is told about until it is dropped.
 pub(super) struct Watched {
     socket: Socket,
-    sockets: Rc<Sockets>,
-    number: usize,
+    pub(super) sockets: Rc<Sockets>,
+    pub(super) number: usize,
 }
 
 impl Watched {
     pub(super) fn new(socket: Socket) -> io::Result<Watched> {
         socket.set_nonblocking(true)?;
         let sockets = lookout::sockets();
-        let number = sockets.sides.borrow_mut().insert(Default::default());
+        let state = State { socket: socket.as_raw_fd(), sides: Default::default() };
+        let number = sockets.all.borrow_mut().insert(state);
         let watched = Watched { socket, sockets, number };
         let wanted = EventFlags::IN | EventFlags::OUT | EventFlags::RDHUP | EventFlags::ET;
         let name = EventData::new_u64(number as u64);
@@ -147,21 +203,16 @@ impl Watched {
         Poll::Pending
     }
 
-    /// A read got less than it had room for, so there is no more (epoll(7)): that spares the call which
-    /// would say so. But an end that came along with the last bytes is still to be read.
-    pub(super) fn was_read_empty(&self) {
-        self.with(Direction::Read, |side| side.is_exhausted = !side.has_ended);
-    }
-
-    fn with<T>(&self, direction: Direction, look: impl FnOnce(&mut Side) -> T) -> T {
-        look(&mut self.sockets.sides.borrow_mut()[self.number][direction as usize])
+    pub(super) fn with<T>(&self, direction: Direction, look: impl FnOnce(&mut Side) -> T) -> T {
+        look(self.sockets.all.borrow_mut()[self.number].side(direction))
     }
 }
 
 impl Drop for Watched {
     fn drop(&mut self) {
+        let _no_room_or_nobody = self.send_own();
         // To close it would not do while a child process has a copy.
         let _never_added = epoll::delete(self.sockets.epoll.get_ref(), &self.socket);
-        let _wakers = self.sockets.sides.borrow_mut().remove(self.number);
+        let _wakers = self.sockets.all.borrow_mut().remove(self.number);
     }
 }

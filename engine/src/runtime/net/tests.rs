@@ -3,11 +3,12 @@
 use std::io::Write as _;
 use std::net::{TcpListener, TcpStream};
 
+use futures_util::FutureExt as _;
 use futures_util::future::{join, join_all};
 use futures_util::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::*;
-use crate::limits::SOCKETS_AT_ONCE;
+use crate::limits::{BATCHED_BYTES, SOCKETS_AT_ONCE};
 use crate::runtime::run_alone;
 
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -86,5 +87,136 @@ fn a_port_that_is_closed_refuses() {
         let port = bound.local_addr().unwrap().as_socket().unwrap().port();
         let refusal = Stream::connect("127.0.0.1", port, PATIENCE).await.err().unwrap();
         assert_eq!(refusal.kind(), io::ErrorKind::ConnectionRefused);
+    });
+}
+
+async fn batching_pair() -> (Stream, TcpStream) {
+    let (ours, theirs) = pair().await;
+    ours.batching().begin();
+    (ours, theirs)
+}
+
+fn held(stream: &Stream, direction: Direction) -> usize {
+    stream.socket.with(direction, |side| side.bytes.len())
+}
+
+/// Writes while no other task has a turn; whether the bytes were taken.
+fn stage(stream: &mut Stream, bytes: &[u8]) -> bool {
+    stream.socket.sockets.begin_staging();
+    stream.write(bytes).now_or_never().is_some_and(|written| written.unwrap() == bytes.len())
+}
+
+fn reset(theirs: TcpStream) {
+    Socket::from(theirs).set_linger(Some(Duration::ZERO)).unwrap();
+}
+
+#[test]
+fn requests_of_many_are_read_ahead_and_their_answers_leave_unasked() {
+    on_a_core(|| async {
+        let pairs = join_all((0..SOCKETS_AT_ONCE + 10).map(|_| batching_pair())).await;
+        let (mut ours, theirs): (Vec<_>, Vec<_>) = pairs.into_iter().unzip();
+        let echo = async |stream: &mut Stream| {
+            let mut two = [0; 2];
+            stream.read_exact(&mut two[..1]).await.unwrap();
+            assert_eq!(held(stream, Direction::Read), 1);
+            stream.read_exact(&mut two[1..]).await.unwrap();
+            stream.write_all(&two).await.unwrap();
+            held(stream, Direction::Write)
+        };
+        let writing = async {
+            timer::sleep(A_WHILE).await;
+            theirs.iter().zip(0..).for_each(|(mut to, name)| to.write_all(&[name, 7]).unwrap());
+        };
+        let (staged, ()) = join(join_all(ours.iter_mut().map(echo)), writing).await;
+        assert!(staged.iter().filter(|bytes| **bytes == 2).count() > staged.len() / 2);
+        for (theirs, name) in theirs.into_iter().zip(0..) {
+            let mut two = [0; 2];
+            Stream::new(theirs.into(), false).unwrap().read_exact(&mut two).await.unwrap();
+            assert_eq!(two, [name, 7]);
+        }
+    });
+}
+
+#[test]
+fn writes_of_all_sizes_arrive_in_order() {
+    const SIZES: [usize; 7] = [1, 900, BATCHED_BYTES, 30, BATCHED_BYTES + 1, 5000, 5000];
+    on_a_core(|| async {
+        let sent: Vec<u8> = (0..8 << 20).map(|number| (number % 251) as u8).collect();
+        let copy = async |first: usize| {
+            let (mut ours, theirs) = batching_pair().await;
+            ours.socket.socket().set_send_buffer_size(100_000).unwrap();
+            let (mut theirs, mut received) =
+                (Stream::new(theirs.into(), false).unwrap(), Vec::new());
+            let sending = async {
+                let (mut rest, mut sizes) = (&sent[..], SIZES.iter().cycle().skip(first));
+                while let Some(size) = sizes.next().filter(|_| !rest.is_empty()) {
+                    rest = &rest[ours.write(&rest[..rest.len().min(*size)]).await.unwrap()..];
+                }
+                ours.close().await.unwrap();
+            };
+            join(sending, theirs.read_to_end(&mut received)).await.1.unwrap();
+            assert!(received == sent);
+        };
+        join_all((0..4).map(copy)).await;
+    });
+}
+
+#[test]
+fn what_a_full_socket_left_is_sent_when_it_has_room_and_before_its_end() {
+    on_a_core(|| async {
+        for closes in [false, true] {
+            let (mut ours, theirs) = batching_pair().await;
+            let mut count = 0;
+            while stage(&mut ours, &[9; BATCHED_BYTES]) {
+                ours.socket.sockets.end_staging();
+                count += BATCHED_BYTES;
+            }
+            ours.socket.sockets.end_staging();
+            assert!((1..=BATCHED_BYTES).contains(&held(&ours, Direction::Write)));
+            let (mut theirs, mut received) =
+                (Stream::new(theirs.into(), false).unwrap(), vec![0; count]);
+            let closing = async {
+                if closes {
+                    ours.close().await.unwrap();
+                }
+            };
+            join(closing, theirs.read_exact(&mut received)).await.1.unwrap();
+        }
+    });
+}
+
+#[test]
+fn what_is_staged_leaves_with_a_stream_that_is_dropped_and_never_on_the_next_one() {
+    on_a_core(|| async {
+        let ((mut ours, mut theirs), (spare, mut others)) = (batching_pair().await, pair().await);
+        assert!(stage(&mut ours, b"last words") && held(&ours, Direction::Write) > 0);
+        let number = ours.socket.number;
+        drop(ours);
+        let mut next = Stream::new(spare.socket.socket().try_clone().unwrap(), false).unwrap();
+        assert_eq!(next.socket.number, number);
+        next.socket.sockets.end_staging();
+        next.close().await.unwrap();
+        assert_eq!(io::read_to_string(&mut theirs).unwrap(), "last words");
+        assert_eq!(io::read_to_string(&mut others).unwrap(), "");
+    });
+}
+
+#[test]
+fn a_reset_that_a_batch_meets_is_no_orderly_end() {
+    on_a_core(|| async {
+        let (mut ours, theirs): (Vec<_>, Vec<_>) = [pair().await, pair().await].into_iter().unzip();
+        let read = async |stream: &mut Stream| stream.read(&mut [0]).await.unwrap_err().kind();
+        let resetting = async {
+            timer::sleep(A_WHILE).await;
+            theirs.into_iter().for_each(reset);
+        };
+        let (errors, ()) = join(join_all(ours.iter_mut().map(read)), resetting).await;
+        assert_eq!(errors, [io::ErrorKind::ConnectionReset; 2]);
+
+        let (mut ours, theirs) = batching_pair().await;
+        reset(theirs);
+        assert!(stage(&mut ours, b"to nobody"));
+        ours.socket.sockets.end_staging();
+        assert_eq!(ours.write(b"more").await.unwrap_err().kind(), io::ErrorKind::ConnectionReset);
     });
 }

@@ -280,7 +280,14 @@ where
             self.check = Some((self.sleep)(limits::CHECK_INTERVAL));
             self.check_waker.wake_by_ref();
         }
-        Ok(self.connection.is_finished() && self.connection.output().is_empty() && !self.must_flush)
+        let is_sent = self.connection.output().is_empty() && !self.must_flush;
+        Ok(is_sent && self.connection.is_finished() && self.close())
+    }
+
+    /// Whether the end has left, or never will. The socket may still hold the last bytes of an answer.
+    fn close(&mut self) -> bool {
+        let mut context = Context::from_waker(&self.write_waker);
+        Pin::new(&mut self.stream).poll_close(&mut context).is_ready()
     }
 
     /// Reads once; `true` at the end of what the client sends.

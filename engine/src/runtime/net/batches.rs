@@ -1,0 +1,181 @@
+//! Small reads and writes of many connections, with one call of the system for all of them.
+//!
+//! Each node has a connection of its own and one small request on it. Served one by one, the kernel's code and
+//! ours push each other out of the processor's caches. So all sockets that are ready are read before any of
+//! their tasks runs, and what those write is staged until all have had their turn.
+
+use std::io::{self, IoSlice, Read as _};
+use std::mem::take;
+use std::task::{Context, Poll, ready};
+
+use bytes::{Buf, BytesMut};
+use socket2::Socket;
+
+use super::readiness::{Direction, Side, Sockets, Watched};
+use super::ring::Transfer;
+use crate::limits::{BATCHED_BYTES, SENDS_AT_ONCE};
+
+impl Side {
+    /// Takes back the buffer of a transfer that is over.
+    fn transferred(&mut self, Transfer { bytes, error, .. }: Transfer) {
+        // A silent connection keeps no memory.
+        self.bytes = if bytes.is_empty() { BytesMut::new() } else { bytes };
+        match error {
+            None | Some(libc::EINTR) => {}
+            Some(libc::EAGAIN) => self.is_exhausted = true,
+            Some(error) => (self.failure, self.bytes) = (Some(error), BytesMut::new()),
+        }
+    }
+
+    fn check(&self) -> io::Result<()> {
+        self.failure.map_or(Ok(()), |error| Err(io::Error::from_raw_os_error(error)))
+    }
+
+    fn pass(&mut self, bytes: usize) {
+        self.bytes.advance(bytes);
+        if self.bytes.is_empty() {
+            self.bytes = BytesMut::new();
+        }
+    }
+}
+
+impl Sockets {
+    /// Reads for those who were just woken to do so. One alone is better off doing it itself.
+    pub(super) fn read_ahead(&self, numbers: &[usize]) {
+        if numbers.len() < 2 {
+            return;
+        }
+        let mut all = self.all.borrow_mut();
+        let transfer = |&number: &usize| {
+            let socket = all.get(number)?.socket;
+            let bytes = BytesMut::with_capacity(BATCHED_BYTES);
+            Some(Transfer { number, socket, bytes, error: None })
+        };
+        let mut transfers: Vec<Transfer> = numbers.iter().filter_map(transfer).collect();
+        self.ring.borrow_mut().transfer(Direction::Read, &mut transfers);
+        for transfer in transfers {
+            let side = all[transfer.number].side(Direction::Read);
+            side.has_read(transfer.bytes.len(), transfer.bytes.capacity());
+            side.transferred(transfer);
+        }
+    }
+
+    /// Writes may be staged from now on, by a caller who is going to [send](Sockets::send_staged) them.
+    pub(in crate::runtime) fn begin_staging(&self) {
+        self.is_staging.set(true);
+    }
+
+    /// Writes go straight to their sockets from now on.
+    pub(in crate::runtime) fn end_staging(&self) {
+        self.is_staging.set(false);
+        self.send_staged();
+    }
+
+    /// Sends what is staged. What a socket has no room for is sent when the kernel says that it has.
+    pub(in crate::runtime) fn send_staged(&self) {
+        let (mut all, mut staged) = (self.all.borrow_mut(), self.staged.borrow_mut());
+        while !staged.is_empty() {
+            // A number may be there twice, or be another socket's by now.
+            let transfer = |number| {
+                let state = all.get_mut(number)?;
+                let bytes = take(&mut state.side(Direction::Write).bytes);
+                let socket = state.socket;
+                (!bytes.is_empty()).then_some(Transfer { number, socket, bytes, error: None })
+            };
+            let count = staged.len().min(SENDS_AT_ONCE);
+            let mut transfers: Vec<Transfer> = staged.drain(..count).filter_map(transfer).collect();
+            self.ring.borrow_mut().transfer(Direction::Write, &mut transfers);
+            for transfer in transfers {
+                let number = transfer.number;
+                let side = all[number].side(Direction::Write);
+                side.transferred(transfer);
+                if !side.bytes.is_empty() && !side.is_exhausted {
+                    staged.push(number);
+                }
+            }
+        }
+    }
+}
+
+impl Watched {
+    /// Gives what was read ahead, or else reads.
+    pub(super) fn receive(
+        &self,
+        context: &Context<'_>,
+        buffer: &mut [u8],
+    ) -> Poll<io::Result<usize>> {
+        let ahead = self.with(Direction::Read, |side| {
+            side.is_stream = true;
+            let bytes = side.bytes.len().min(buffer.len());
+            buffer[..bytes].copy_from_slice(&side.bytes[..bytes]);
+            side.pass(bytes);
+            side.check().map(|()| bytes)
+        })?;
+        if ahead > 0 || buffer.is_empty() {
+            return Poll::Ready(Ok(ahead));
+        }
+        let read = self.attempt(Direction::Read, context, |mut socket| socket.read(buffer));
+        let bytes = ready!(read)?;
+        self.with(Direction::Read, |side| side.has_read(bytes, buffer.len()));
+        Poll::Ready(Ok(bytes))
+    }
+
+    /// Takes all of `buffers` for the next batch, and gives their bytes; `None` when they are to be sent now.
+    pub(super) fn stage(&self, buffers: &[IoSlice<'_>]) -> Option<usize> {
+        let bytes: usize = buffers.iter().map(|buffer| buffer.len()).sum();
+        let is_wanted = self.sockets.is_staging.get() && bytes > 0;
+        let count = self.with(Direction::Write, |side| {
+            let is_open = !side.is_exhausted && !side.has_ended && side.failure.is_none();
+            if !is_wanted || !is_open || side.bytes.len() + bytes > BATCHED_BYTES {
+                return None;
+            }
+            let mut staged = self.sockets.staged.borrow_mut();
+            if side.bytes.is_empty() {
+                staged.push(self.number);
+            }
+            side.bytes.reserve(bytes);
+            buffers.iter().for_each(|buffer| side.bytes.extend_from_slice(buffer));
+            Some(staged.len())
+        })?;
+        if count >= SENDS_AT_ONCE {
+            self.sockets.send_staged();
+        }
+        Some(bytes)
+    }
+
+    /// Sends now, behind what is staged.
+    pub(super) fn send(
+        &self,
+        context: &Context<'_>,
+        buffers: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        ready!(self.catch_up(context))?;
+        self.attempt(Direction::Write, context, |socket| send(socket, buffers))
+    }
+
+    /// Resolves when the kernel has all that was staged here.
+    pub(super) fn catch_up(&self, context: &Context<'_>) -> Poll<io::Result<()>> {
+        while self.with(Direction::Write, |side| side.check().map(|()| !side.bytes.is_empty()))? {
+            ready!(self.attempt(Direction::Write, context, |_| self.send_own()))?;
+        }
+        Poll::Ready(Ok(()))
+    }
+
+    /// One attempt to send what is staged here, if there is anything.
+    pub(super) fn send_own(&self) -> io::Result<()> {
+        self.with(Direction::Write, |side| {
+            if !side.bytes.is_empty() {
+                let sent = send(self.socket(), &[IoSlice::new(&side.bytes)])?;
+                side.pass(sent);
+            }
+            Ok(())
+        })
+    }
+}
+
+fn send(socket: &Socket, buffers: &[IoSlice<'_>]) -> io::Result<usize> {
+    match buffers {
+        [only] => socket.send_with_flags(only, libc::MSG_NOSIGNAL),
+        several => socket.send_vectored_with_flags(several, libc::MSG_NOSIGNAL),
+    }
+}
