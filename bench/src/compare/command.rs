@@ -180,8 +180,13 @@ pub fn peer_facts(peer: &Peer, members: usize) -> PeerFacts {
     PeerFacts {
         name: peer.name.clone(),
         version: facts::version(&peer.path),
-        command: format!("{} {}", peer.path.display(), flags.replace(":0", ":PORT")),
+        command: format!("{} {}", program(peer), flags.replace(":0", ":PORT")),
     }
+}
+
+/// Without its directory: reports are passed on.
+fn program(peer: &Peer) -> impl std::fmt::Display {
+    peer.path.file_name().unwrap_or_default().display()
 }
 
 /// What a report says of an API server. The dots stand for the flags that `Door::start` gives it.
@@ -191,7 +196,7 @@ fn door_facts(peer: &Peer) -> PeerFacts {
         version = format!("{version}, with {}", facts::version(&store.path));
     }
     let verb = if peer.kind == PeerKind::Mainstay { " serve" } else { "" };
-    let command = format!("{}{verb} … {}", peer.path.display(), peer.arguments.join(" "));
+    let command = format!("{}{verb} … {}", program(peer), peer.arguments.join(" "));
     PeerFacts { name: peer.name.clone(), version, command: command.trim_end().to_owned() }
 }
 
