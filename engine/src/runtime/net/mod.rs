@@ -45,12 +45,7 @@ impl Listener {
     /// Listens on a TCP port. Each core binds the same address (SO_REUSEPORT); the kernel spreads
     /// connections over them.
     pub fn tcp(address: SocketAddr) -> io::Result<Listener> {
-        let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
-        // Or a port that another program (an etcd that
-        // was stopped just now) had connections on stays taken for a minute.
-        socket.set_reuse_address(true)?;
-        socket.set_reuse_port(true)?;
-        socket.bind(&address.into())?;
+        let socket = shared_socket(address)?;
         socket.listen(BACKLOG)?;
         Ok(Listener { socket: Watched::new(socket)?, unix: None })
     }
@@ -66,6 +61,17 @@ impl Listener {
         let next = poll_fn(|context| self.socket.attempt(Direction::Read, context, Socket::accept));
         Stream::new(next.await?.0, self.unix.is_some())
     }
+}
+
+/// A TCP socket at an address that others of this process may have, too.
+fn shared_socket(address: SocketAddr) -> io::Result<Socket> {
+    let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
+    // Or a port that another program (an etcd that was stopped just now) had connections on stays taken
+    // for a minute.
+    socket.set_reuse_address(true)?;
+    socket.set_reuse_port(true)?;
+    socket.bind(&address.into())?;
+    Ok(socket)
 }
 
 /// A connection that lives on this core.

@@ -3,7 +3,7 @@
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
-use super::listeners;
+use super::{listeners, shared_socket};
 
 /// Fails when something else listens on `address`; gives it back, with a free port for port 0.
 ///
@@ -13,7 +13,7 @@ use super::listeners;
 /// are remembered, which is no reason not to start.
 pub fn check_free(address: SocketAddr) -> io::Result<SocketAddr> {
     if address.port() == 0 {
-        return std::net::TcpListener::bind(address)?.local_addr();
+        return reserve(address);
     }
     // The text takes the kernel milliseconds, as it goes through all connections that there might be.
     let listeners = listeners::ask().unwrap_or_else(|_| listed());
@@ -21,6 +21,15 @@ pub fn check_free(address: SocketAddr) -> io::Result<SocketAddr> {
         return Err(io::Error::from_raw_os_error(libc::EADDRINUSE));
     }
     Ok(address)
+}
+
+/// A port of the kernel's choice, which stays this process's: otherwise another one that starts at the same time
+/// could be given it, too, before the cores listen, and both would share its clients in silence.
+fn reserve(address: SocketAddr) -> io::Result<SocketAddr> {
+    let socket = shared_socket(address)?;
+    let chosen = socket.local_addr()?.as_socket().expect("an internet address");
+    std::mem::forget(socket);
+    Ok(chosen)
 }
 
 /// All listeners, from the kernel's list as text.
@@ -64,6 +73,16 @@ fn overlap(one: SocketAddr, other: SocketAddr) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_port_that_was_chosen_is_kept_for_the_cores() {
+        let chosen = check_free(SocketAddr::from(([127, 0, 0, 1], 0))).expect("some port is free");
+        // As strict as the kernel is when it chooses for somebody else.
+        let other =
+            socket2::Socket::new(socket2::Domain::IPV4, socket2::Type::STREAM, None).unwrap();
+        assert_eq!(other.bind(&chosen.into()).unwrap_err().kind(), io::ErrorKind::AddrInUse);
+        shared_socket(chosen).unwrap().listen(1).unwrap();
+    }
 
     #[test]
     fn listeners_are_found_in_the_kernels_table() {
