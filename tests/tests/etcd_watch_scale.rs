@@ -145,7 +145,8 @@ fn slow_watchers_cost_nobody() {
         watch(&mut late, "hot/".to_owned(), "hot0".to_owned());
         assert!(late.next().await.expect("created").created);
         let writer = Client::connect(&server.etcd).await;
-        let mut fast: WatchStream = writer.stream(WATCH).await;
+        // Not on the writer's connection: an event may come before its put's answer, and use up the window.
+        let mut fast: WatchStream = Client::connect(&server.etcd).await.stream(WATCH).await;
         watch(&mut fast, "hot/".to_owned(), "hot0".to_owned());
         assert!(fast.next().await.expect("created").created);
         let mut slowest = Duration::ZERO;

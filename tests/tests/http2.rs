@@ -519,13 +519,13 @@ fn a_graceful_end_lets_requests_finish() {
 }
 
 #[test]
-fn a_graceful_end_waits_for_what_the_socket_still_holds() {
+fn the_end_waits_for_what_the_socket_still_holds() {
     run(async {
         LATE_CLOSES.set(3);
-        let mut server = serve(real_time, |_| std::future::pending());
-        let _client = server.client(65_535).await;
-        server.shutdown.take().expect("once").send(()).expect("the server lives");
-        assert!(server.ended.await.expect("no panic").is_ok());
+        let mut server = serve(haste, |_| std::future::pending());
+        let mut client = server.stream.take().expect("one client");
+        tokio::io::AsyncWriteExt::write_all(&mut client, &[b'?'; 100]).await.expect("room");
+        assert!(matches!(server.ended.await.expect("no panic"), Err(DriveError::Fault(_))));
         assert_eq!(LATE_CLOSES.get(), 0);
     });
 }

@@ -8,7 +8,7 @@ use futures_util::future::{join, join_all};
 use futures_util::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::*;
-use crate::limits::{BATCHED_BYTES, SOCKETS_AT_ONCE};
+use crate::limits::{BATCHED_BYTES, SENDS_AT_ONCE, SOCKETS_AT_ONCE};
 use crate::runtime::run_alone;
 
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -113,7 +113,7 @@ fn reset(theirs: TcpStream) {
 #[test]
 fn requests_of_many_are_read_ahead_and_their_answers_leave_unasked() {
     on_a_core(|| async {
-        let pairs = join_all((0..SOCKETS_AT_ONCE + 10).map(|_| batching_pair())).await;
+        let pairs = join_all((0..SENDS_AT_ONCE + 10).map(|_| batching_pair())).await;
         let (mut ours, theirs): (Vec<_>, Vec<_>) = pairs.into_iter().unzip();
         let echo = async |stream: &mut Stream| {
             let mut two = [0; 2];
