@@ -275,8 +275,10 @@ pub fn ratio_text(ratio: f64) -> String {
         format!("{ratio:.0}×")
     } else if ratio >= 10.0 {
         format!("{ratio:.1}×")
-    } else {
+    } else if ratio >= 0.1 {
         format!("{ratio:.2}×")
+    } else {
+        format!("{ratio:.3}×")
     }
 }
 
@@ -360,9 +362,13 @@ mod tests {
         {
             assert_eq!(tick_label(microseconds), expected);
         }
-        for (ratio, expected) in
-            [(0.333, "0.33×"), (2.0, "2.00×"), (12.34, "12.3×"), (123.4, "123×")]
-        {
+        for (ratio, expected) in [
+            (0.0147, "0.015×"),
+            (0.333, "0.33×"),
+            (2.0, "2.00×"),
+            (12.34, "12.3×"),
+            (123.4, "123×"),
+        ] {
             assert_eq!(ratio_text(ratio), expected);
         }
     }
