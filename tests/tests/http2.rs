@@ -82,6 +82,14 @@ where
     H: Fn(Request<RequestBody>) -> F + 'static,
     F: Future<Output = Response<BoxedBody>> + 'static,
 {
+    serve_within(Bounds::default(), sleep, handler)
+}
+
+fn serve_within<H, F>(bounds: Bounds, sleep: fn(Duration) -> Sleep, handler: H) -> Server
+where
+    H: Fn(Request<RequestBody>) -> F + 'static,
+    F: Future<Output = Response<BoxedBody>> + 'static,
+{
     let (client, server) = tokio::io::duplex(100_000);
     let (shutdown, requested) = oneshot::channel();
     let world = World {
@@ -95,9 +103,10 @@ where
         }),
         buffer: Rc::new(RefCell::new(vec![0; 64 << 10].into_boxed_slice())),
     };
-    let ended = spawn_local(async move {
-        driver::serve(Stream(server), b"", world, Bounds::default(), handler).await
-    });
+    let ended =
+        spawn_local(
+            async move { driver::serve(Stream(server), b"", world, bounds, handler).await },
+        );
     Server { stream: Some(client), shutdown: Some(shutdown), ended }
 }
 
@@ -527,6 +536,22 @@ fn the_end_waits_for_what_the_socket_still_holds() {
         tokio::io::AsyncWriteExt::write_all(&mut client, &[b'?'; 100]).await.expect("room");
         assert!(matches!(server.ended.await.expect("no panic"), Err(DriveError::Fault(_))));
         assert_eq!(LATE_CLOSES.get(), 0);
+    });
+}
+
+#[test]
+fn the_end_does_not_wait_for_ever_without_keep_alive() {
+    run(async {
+        LATE_CLOSES.set(u32::MAX);
+        let bounds = Bounds { keep_alive_interval: Duration::ZERO, ..Bounds::default() };
+        let mut server = serve_within(bounds, haste, |_| std::future::pending());
+        let mut client = server.stream.take().expect("one client");
+        let settings = [0, 0, 0, 4, 0, 0, 0, 0, 0];
+        let goaway = [0, 0, 8, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
+        let words = [&b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"[..], &settings, &goaway].concat();
+        tokio::io::AsyncWriteExt::write_all(&mut client, &words).await.expect("room");
+        let ended = tokio::time::timeout(Duration::from_secs(10), server.ended).await;
+        assert!(matches!(ended.expect("an end").expect("no panic"), Err(DriveError::Stalled)));
     });
 }
 

@@ -276,12 +276,13 @@ where
         }
         self.write()?;
         self.connection.account();
-        if self.check.is_none() && self.connection.needs_checks() {
+        let is_finished = self.connection.is_finished();
+        if self.check.is_none() && (is_finished || self.connection.needs_checks()) {
             self.check = Some((self.sleep)(limits::CHECK_INTERVAL));
             self.check_waker.wake_by_ref();
         }
         let is_sent = self.connection.output().is_empty() && !self.must_flush;
-        Ok(is_sent && self.connection.is_finished() && self.close())
+        Ok(is_sent && is_finished && self.close())
     }
 
     /// Whether the end has left, or never will. The socket may still hold the last bytes of an answer.
@@ -378,7 +379,9 @@ where
             return Ok(());
         }
         self.check = None;
-        let blocked = !self.may_write && !self.connection.output().is_empty();
+        // One that is finished and still here waits for TLS or the socket to get rid of its last bytes.
+        let blocked = self.connection.is_finished()
+            || !self.may_write && !self.connection.output().is_empty();
         self.stalled = if mem::take(&mut self.taken) || !blocked { 0 } else { self.stalled + 1 };
         if self.stalled > limits::STALLED_CHECKS {
             return Err(DriveError::Stalled);
