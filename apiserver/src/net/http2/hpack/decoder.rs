@@ -256,6 +256,25 @@ mod tests {
         }
     }
 
+    #[test]
+    fn the_last_path_stands_only_for_the_very_same_bytes() {
+        let mut decoder = Decoder::default();
+        for (block, expected) in [
+            ("04 02 2f61", Ok(&[":path: /a"][..])),
+            ("04 02 2f61 82", Ok(&[":path: /a", ":method: GET"])),
+            ("04 03 2f6162", Ok(&[":path: /ab"])),
+            ("04 03 2f6163", Ok(&[":path: /ac"])),
+            ("04 03 2f61", Err(DecodeError::Truncated)),
+            ("04 03 2f6163", Ok(&[":path: /ac"])),
+            ("04 01 61", Ok(&["malformed Path"])),
+            ("04 01 61", Ok(&["malformed Path"])),
+        ] {
+            let expected = expected.map(|fields| fields.iter().map(|&one| one.into()).collect());
+            assert_eq!(decode(&mut decoder, block), expected, "{block}");
+            assert_eq!(decoder.bytes, 0, "{block}");
+        }
+    }
+
     /// RFC 7541, appendix C.3 (plain) and C.4 (Huffman): three requests on one connection.
     #[test]
     fn requests_of_the_rfc() {

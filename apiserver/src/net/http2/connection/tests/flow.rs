@@ -285,3 +285,48 @@ fn a_whole_answer_is_sent_as_its_parts_would_be() {
         }
     }
 }
+
+/// Two answers that have begun, on a connection whose streams have windows of so many bytes.
+fn two_answers(window: u32) -> (Connection, [StreamKey; 2]) {
+    let mut connection = connected();
+    receive(&mut connection, &setting(4, window));
+    let keys = [1, 3].map(|id| {
+        receive(&mut connection, &get(id));
+        answer(&mut connection, id, false)
+    });
+    sent(&mut connection);
+    (connection, keys)
+}
+
+#[test]
+fn data_that_would_fit_does_not_overtake_its_own() {
+    let (mut connection, [key, _]) = two_answers(10);
+    connection.send_data(key, bytes(15), false);
+    receive(&mut connection, &window_update(1, 100));
+    connection.send_data(key, bytes(2), true);
+    connection.send_pending();
+    let expected =
+        ["DATA 1 flags 0, 10 bytes", "DATA 1 flags 0, 5 bytes", "DATA 1 flags 1, 2 bytes"];
+    assert_eq!(sent(&mut connection), expected);
+}
+
+#[test]
+fn data_that_would_fit_does_not_overtake_a_stream_whose_turn_it_is() {
+    let (mut connection, [first, second]) = two_answers(10);
+    connection.send_data(first, bytes(15), true);
+    receive(&mut connection, &window_update(1, 100));
+    connection.send_data(second, bytes(2), true);
+    connection.send_pending();
+    let expected =
+        ["DATA 1 flags 0, 10 bytes", "DATA 1 flags 1, 5 bytes", "DATA 3 flags 1, 2 bytes"];
+    assert_eq!(sent(&mut connection), expected);
+    assert_eq!(connection.streams(), 0);
+}
+
+#[test]
+fn data_that_leaves_at_once_spends_its_window() {
+    let (mut connection, [key, _]) = two_answers(10);
+    connection.send_data(key, bytes(6), false);
+    connection.send_data(key, bytes(6), true);
+    assert_eq!(sent(&mut connection), ["DATA 1 flags 0, 6 bytes", "DATA 1 flags 0, 4 bytes"]);
+}
