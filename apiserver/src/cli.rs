@@ -18,6 +18,7 @@ mod requests;
 mod tls;
 mod without_effect;
 
+use std::ffi::OsString;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -59,14 +60,21 @@ pub struct Cli {
 }
 
 impl Cli {
-    /// The command line of this process; ends it when that can't be understood.
-    pub fn read() -> Cli {
-        Cli::try_read(std::env::args_os()).unwrap_or_else(|error| error.exit())
+    /// What the command line of this process asks for; ends it when that can't be understood.
+    pub fn read() -> Command {
+        let arguments: Vec<OsString> = std::env::args_os().collect();
+        read_quickly(&arguments).unwrap_or_else(|| {
+            Cli::try_read(arguments).unwrap_or_else(|error| error.exit()).asked()
+        })
     }
 
-    /// As [`read`](Cli::read), of these arguments; the environment has etcd's variables.
+    fn asked(self) -> Command {
+        self.command.unwrap_or_else(|| Command::Serve(Box::new(self.serve)))
+    }
+
+    /// Reads these arguments; the environment has etcd's variables.
     pub fn try_read(
-        arguments: impl IntoIterator<Item = impl Into<std::ffi::OsString> + Clone>,
+        arguments: impl IntoIterator<Item = impl Into<OsString> + Clone>,
     ) -> Result<Cli, clap::Error> {
         let matches = Cli::full_command().try_get_matches_from(arguments)?;
         if let Some(("apiserver", given)) = matches.subcommand() {
@@ -77,15 +85,33 @@ impl Cli {
 
     /// The commands and flags with their variables: those of `store` wherever they occur.
     pub fn full_command() -> clap::Command {
-        let store = StoreFlags::augment_args(clap::Command::new("store"));
-        let names: Vec<String> =
-            store.get_arguments().filter_map(|one| one.get_long().map(str::to_owned)).collect();
+        let names = names_of_store();
         etcd::with_environment(Cli::command(), &names).mut_subcommands(|command| {
             match command.get_name() {
                 "apiserver" => without_store(command, &names),
                 _ => etcd::with_environment(command, &names),
             }
         })
+    }
+}
+
+fn names_of_store() -> Vec<String> {
+    let store = StoreFlags::augment_args(clap::Command::new("store"));
+    store.get_arguments().filter_map(|one| one.get_long().map(str::to_owned)).collect()
+}
+
+/// Reads the flags of `serve` or `store` without setting up those of all commands, which takes
+/// milliseconds of a start. `None` for everything else, mistakes and `--help` included.
+fn read_quickly(arguments: &[OsString]) -> Option<Command> {
+    fn flags<T: Args>(arguments: &[OsString]) -> Option<Box<T>> {
+        let command = T::augment_args(clap::Command::new("mainstay"));
+        let command = etcd::with_environment(command, &names_of_store());
+        T::from_arg_matches(&command.try_get_matches_from(arguments).ok()?).ok().map(Box::new)
+    }
+    match arguments.get(1).and_then(|first| first.to_str()) {
+        Some("store") => flags(&arguments[1..]).map(Command::Store),
+        Some("serve") => flags(&arguments[1..]).map(Command::Serve),
+        _ => flags(arguments).map(Command::Serve),
     }
 }
 
@@ -312,6 +338,29 @@ fn parse_range(text: &str) -> Result<AddressRange, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_quick_reading_agrees_with_the_full_one_or_leaves_it_the_word() {
+        for (line, is_quick) in [
+            ("mainstay", true),
+            ("mainstay --secure-port 1 --name store", true),
+            ("mainstay serve --data-dir a --bind-address ::1", true),
+            ("mainstay store --cores 1 --listen-client-urls http://127.0.0.1:1", true),
+            ("mainstay store --secure-port 1", false),
+            ("mainstay --name a store", false),
+            ("mainstay serve --help", false),
+            ("mainstay --version", false),
+            ("mainstay apiserver --etcd-servers http://127.0.0.1:1", false),
+        ] {
+            let arguments: Vec<OsString> = line.split(' ').map(OsString::from).collect();
+            let quick = read_quickly(&arguments);
+            assert_eq!(quick.is_some(), is_quick, "{line}");
+            if let Some(quick) = quick {
+                let full = Cli::try_read(arguments).expect(line).asked();
+                assert_eq!(format!("{quick:?}"), format!("{full:?}"), "{line}");
+            }
+        }
+    }
     use crate::etcd::ETCD_VERSION;
 
     #[test]

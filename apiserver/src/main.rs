@@ -16,12 +16,10 @@ static ALLOCATOR: Recycling<Mimalloc> = unsafe { Recycling::new(Mimalloc) };
 fn main() -> ExitCode {
     huge_pages::put_off();
     barriers::register();
-    let cli = Cli::read();
-    let served = match &cli.command {
-        Some(Command::Store(flags)) => serve::store(flags),
-        Some(Command::Serve(flags)) => serve::serve(flags),
-        Some(Command::Apiserver(flags)) => serve::apiserver(flags),
-        None => serve::serve(&cli.serve),
+    let served = match Cli::read() {
+        Command::Store(flags) => serve::store(&flags),
+        Command::Serve(flags) => serve::serve(&flags),
+        Command::Apiserver(flags) => serve::apiserver(&flags),
     };
     match served {
         Ok(()) => ExitCode::SUCCESS,

@@ -48,10 +48,8 @@ fn read_role(line: &str) -> Value {
     let mut words = line.split(' ');
     let place = words.next().unwrap_or("");
     let kind = if place.contains('/') { "Role" } else { "ClusterRole" };
-    let mut role = json!({
-        "apiVersion": format!("{GROUP}/v1"), "kind": kind,
-        "metadata": metadata(place), "rules": [],
-    });
+    let mut role = json!({"apiVersion": format!("{GROUP}/v1"), "kind": kind, "rules": []});
+    role["metadata"] = metadata(place);
     let label = |name: &str| format!("{GROUP}/aggregate-to-{name}");
     for word in words {
         match word.split_once('=') {
@@ -106,9 +104,9 @@ fn binding(role: &Value, name: Option<&str>, subjects: &str) -> Value {
     }
     let mut binding = json!({
         "apiVersion": format!("{GROUP}/v1"), "kind": format!("{kind}Binding"),
-        "metadata": metadata,
         "roleRef": {"apiGroup": GROUP, "kind": kind, "name": role["metadata"]["name"]},
     });
+    binding["metadata"] = metadata;
     if !subjects.is_empty() {
         binding["subjects"] = subjects.into();
     }

@@ -48,7 +48,8 @@ impl Rule {
     }
 
     pub fn to_value(&self) -> Value {
-        let mut rule = json!({"verbs": self.verbs});
+        let mut rule = json!({});
+        rule["verbs"] = self.verbs.iter().collect();
         for (name, list) in [
             ("apiGroups", &self.groups),
             ("resources", &self.resources),
@@ -56,7 +57,7 @@ impl Rule {
             ("nonResourceURLs", &self.urls),
         ] {
             if !list.is_empty() {
-                rule[name] = json!(list);
+                rule[name] = list.iter().collect();
             }
         }
         rule

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use futures_util::future::try_join_all;
@@ -45,8 +46,22 @@ const LIMITED: [(&str, u32, u32, Queues); 7] = [
     (CATCH_ALL, 5, 0, None),
 ];
 
-/// The specs of all levels by name.
-pub fn levels() -> Vec<(&'static str, Value)> {
+/// A name, and the spec of the object that has it.
+pub type Named = (&'static str, Value);
+
+/// All levels.
+pub fn levels() -> &'static [Named] {
+    static ALL: LazyLock<Vec<Named>> = LazyLock::new(make_levels);
+    &ALL
+}
+
+/// All schemas.
+pub fn schemas() -> &'static [Named] {
+    static ALL: LazyLock<Vec<Named>> = LazyLock::new(make_schemas);
+    &ALL
+}
+
+fn make_levels() -> Vec<Named> {
     let limited = LIMITED.iter().map(|(name, shares, lendable, queues)| {
         let response = match queues {
             Some((queues, hand)) => json!({"type": "Queue", "queuing": {
@@ -95,8 +110,7 @@ fn resources(verbs: &[&str], group: &str, resources: &[&str], cluster_scope: boo
     rule
 }
 
-/// The specs of all schemas by name.
-pub fn schemas() -> Vec<(&'static str, Value)> {
+fn make_schemas() -> Vec<Named> {
     let (controllers, scheduler) = ("system:kube-controller-manager", "system:kube-scheduler");
     let mut leaders = users(&[controllers, scheduler]);
     leaders.push(system_accounts());
@@ -169,11 +183,11 @@ pub fn is_mandatory(name: &str) -> bool {
 
 fn missing<T: serde::de::DeserializeOwned>(
     known: &[Configured<T>],
-    all: Vec<(&'static str, Value)>,
+    all: &[Named],
 ) -> Vec<Configured<T>> {
     let is_missing =
         |name: &str| is_mandatory(name) && !known.iter().any(|known| known.name == name);
-    let made = all.into_iter().filter(|(name, _)| is_missing(name)).map(|(name, spec)| {
+    let made = all.iter().filter(|(name, _)| is_missing(name)).cloned().map(|(name, spec)| {
         let spec = mainstay_json::from_value(spec).expect("what is made here can be read");
         Configured { name: name.to_owned(), uid: String::new(), spec }
     });
@@ -201,8 +215,11 @@ pub(super) fn with_mandatory_schemas(
 
 /// Creates what is missing and updates what is to be kept up to date.
 pub async fn ensure(registry: &Registry) -> Result<(), ApiError> {
-    let all = |plural, kind: &'static str, specs: Vec<(&'static str, Value)>| {
-        specs.into_iter().map(move |(name, spec)| ensure_one(registry, plural, kind, name, spec))
+    let all = |plural, kind: &'static str, specs: &'static [Named]| {
+        specs
+            .iter()
+            .cloned()
+            .map(move |(name, spec)| ensure_one(registry, plural, kind, name, spec))
     };
     try_join_all(all(LEVELS, "PriorityLevelConfiguration", levels())).await?;
     try_join_all(all(SCHEMAS, "FlowSchema", schemas())).await?;
@@ -319,14 +336,11 @@ fn covers(current: &Value, wanted: &Value) -> bool {
 
 /// Deletes what an earlier version of this server suggested and kept up to date.
 async fn remove_outdated(registry: &Registry) -> Result<(), ApiError> {
-    let names = |specs: Vec<(&'static str, Value)>| -> Vec<&'static str> {
-        specs.into_iter().map(|(name, _)| name).collect()
-    };
-    for (plural, wanted) in [(SCHEMAS, names(schemas())), (LEVELS, names(levels()))] {
+    for (plural, wanted) in [(SCHEMAS, schemas()), (LEVELS, levels())] {
         let entry = target(registry, plural, "")?.entry;
         for object in follow::read_all(registry, &entry).await? {
             let name = object::name(&object);
-            if wanted.contains(&name) || auto_update(&object) != Some(true) {
+            if wanted.iter().any(|(own, _)| *own == name) || auto_update(&object) != Some(true) {
                 continue;
             }
             let (target, now) = (target(registry, plural, name)?, Now::new(timer::wall_clock()));
@@ -348,9 +362,9 @@ mod tests {
     fn all_of_them_can_be_read() {
         assert_eq!(levels().len(), 8);
         assert_eq!(schemas().len(), 11);
-        let levels: Vec<&str> = levels().into_iter().map(|(name, _)| name).collect();
+        let levels: Vec<&str> = levels().iter().map(|(name, _)| *name).collect();
         for (name, spec) in schemas() {
-            let spec: FlowSchemaSpec = mainstay_json::from_value(spec).expect(name);
+            let spec: FlowSchemaSpec = mainstay_json::from_value(spec.clone()).expect(name);
             assert!(levels.contains(&spec.priority_level_configuration.name.as_str()), "{name}");
         }
     }

@@ -112,9 +112,9 @@ fn shown(shape: &Shape, value: &Value) -> String {
 }
 
 /// The spec that there always is under this name.
-fn fixed(name: &str, all: Vec<(&'static str, Value)>) -> Option<Value> {
-    let is_it = |one: &(&str, Value)| one.0 == name && bootstrap::is_mandatory(name);
-    all.into_iter().find(is_it).map(|(_, spec)| spec)
+fn fixed(name: &str, all: &[bootstrap::Named]) -> Option<Value> {
+    let is_it = |one: &&bootstrap::Named| one.0 == name && bootstrap::is_mandatory(name);
+    all.iter().find(is_it).map(|(_, spec)| spec.clone())
 }
 
 pub(super) fn schema(schema: &Object, errors: &mut Errors) {
