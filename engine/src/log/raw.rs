@@ -101,6 +101,11 @@ impl RawBatch {
         self.controls.iter().map(|(_, control)| control)
     }
 
+    /// Of the keys of all changes, in order.
+    pub fn hashes(&self) -> impl Iterator<Item = u64> {
+        self.changes.iter().map(|place| place.hash)
+    }
+
     /// Passes on all controls, and the changes of keys whose hash is wanted, in order.
     pub fn steps<'a>(&'a self, wanted: impl Fn(u64) -> bool, mut visit: impl FnMut(Step<'a>)) {
         let mut controls = self.controls.iter().peekable();

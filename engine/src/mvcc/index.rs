@@ -133,10 +133,13 @@ impl Mvcc {
         self.hashes.reserve(keys);
     }
 
-    /// Fetches the places of these hashes in the index side by side, before each is needed in turn.
+    /// Fetches the places of these hashes in the index, and the keys that are there already, side by
+    /// side, before each is needed in turn.
     pub(crate) fn expect(&self, hashes: impl Iterator<Item = u64>) {
         for hash in hashes {
-            std::hint::black_box(self.hashes.find(hash, |_| true));
+            if let Some(handle) = self.hashes.find(hash, |_| true) {
+                self.entries.get(handle).prefetch();
+            }
         }
     }
 

@@ -25,6 +25,11 @@ impl Restoring {
         Restoring { mvcc, first_new }
     }
 
+    /// Fetches what [`install`](Restoring::install) is going to look at for keys with these hashes.
+    pub fn expect(&self, hashes: impl Iterator<Item = u64>) {
+        self.mvcc.expect(hashes);
+    }
+
     /// Makes a committed record the only version of its key, whose hash is `hash`, unless that is
     /// at a later revision already: what a snapshot holds may be newer than the log behind it. One
     /// of the same revision replaces what is there: a key that a transaction deleted and put ends

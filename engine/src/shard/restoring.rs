@@ -10,6 +10,9 @@ use crate::log::decode::RawChange;
 use crate::log::raw::{RawBatch, Step};
 use crate::mvcc;
 
+/// Changes whose keys are fetched together.
+const BUNCH: usize = 64;
+
 /// A shard's keys and leases as the log tells of them; see [`mvcc::Restoring`].
 #[derive(Debug)]
 pub struct Restoring {
@@ -27,8 +30,16 @@ impl Restoring {
 
     /// Follows the next batch of the log, in which keys with a `wanted` hash are this shard's.
     pub fn follow(&mut self, batch: &RawBatch, wanted: impl Fn(u64) -> bool) {
-        batch.steps(wanted, |step| match step {
-            Step::Change(hash, change) => self.install(hash, &change),
+        let mut ahead = batch.hashes().filter(|&hash| wanted(hash));
+        let mut changes = 0_usize;
+        batch.steps(&wanted, |step| match step {
+            Step::Change(hash, change) => {
+                if changes.is_multiple_of(BUNCH) {
+                    self.mvcc.expect(ahead.by_ref().take(BUNCH));
+                }
+                changes += 1;
+                self.install(hash, &change);
+            }
             Step::Control(control) => self.apply_control(control),
         });
         self.mvcc.settle(batch.revision_after());
