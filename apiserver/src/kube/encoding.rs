@@ -1,7 +1,10 @@
 //! The way to the codecs: bodies to objects, objects to bodies.
 
+use std::sync::LazyLock;
+
 use bytes::{Bytes, BytesMut};
 use mainstay_json::Value;
+use memchr::memmem::Finder;
 
 use super::codec::TypeMeta;
 use super::codec::json::glance_at_text;
@@ -207,11 +210,14 @@ fn metadata_type() -> TypeId {
 
 /// Like [`stored_message`], of the object's `PartialObjectMetadata`.
 pub fn stored_metadata_message(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<u8>> {
+    // To prepare the search for so long a name takes longer than the search.
+    static INNER: LazyLock<Vec<Finder<'static>>> =
+        LazyLock::new(|| inner_annotations().map(|name| Finder::new(*name)).collect());
     if !entry.serves_as_stored(value) {
         return None;
     }
     let metadata = glance_at_text(value, ["metadata"])?;
-    if inner_annotations().any(|name| memchr::memmem::find(metadata, name.as_bytes()).is_some()) {
+    if INNER.iter().any(|name| name.find(metadata).is_some()) {
         return None;
     }
     let head = format!(r#"{{"metadata":{{"resourceVersion":"{revision}","#);

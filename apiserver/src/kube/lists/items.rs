@@ -6,19 +6,22 @@ use bytes::{BufMut, Bytes, BytesMut};
 use mainstay_json::{Value, json};
 
 use super::{Style, context};
+use crate::kube::codec::json::glance_at_text;
 use crate::kube::codec::protobuf::ListEncoder;
 use crate::kube::encoding::{self, encode_value, stored_metadata_message};
 use crate::kube::registry::Registry;
 use crate::kube::registry::catalog::Entry;
 use crate::kube::registry::seen::Seen;
 use crate::kube::request::negotiation::{Encoding, Representation, Shape};
-use crate::kube::shape::{ShapeContext, shape_item, shape_list};
+use crate::kube::shape::{IncludeObject, ShapeContext, shape_item, shape_list};
 use crate::kube::status::ApiError;
 use crate::kube::storage::{Stored, value};
-use crate::kube::table;
+use crate::kube::{object, table};
 
 /// In indented JSON items lie two levels deep.
 const NEW_LINE: &[u8] = b"\n    ";
+
+const MANAGED: &str = "managedFields";
 
 /// Writes the items of one list.
 pub(super) struct Items {
@@ -85,6 +88,9 @@ impl Items {
         {
             return Ok(());
         }
+        if let Some(managed) = self.managed_fields_of_row(stored) {
+            return self.write_row(stored, managed, out);
+        }
         match self.tree(stored)? {
             Value::Object(item) if !pretty => {
                 let mut json = Vec::with_capacity(stored.value.len());
@@ -92,6 +98,42 @@ impl Items {
                 out.put_slice(&json);
             }
             item => put_indented(&encode_value(&item, Encoding::Json, pretty), out),
+        }
+        Ok(())
+    }
+
+    /// The text of `managedFields`, if it is for a row that carries it as it is. That is half of most objects,
+    /// and only the columns of a custom resource could look at it.
+    fn managed_fields_of_row<'a>(&self, stored: &'a Stored) -> Option<&'a [u8]> {
+        let Representation { shape, pretty, .. } = self.style.representation;
+        let is_carried = matches!(shape, Shape::Table(_))
+            && !pretty
+            && self.style.include == IncludeObject::Metadata
+            && self.entry.custom.is_none()
+            && self.entry.serves_as_stored(&stored.value);
+        let text = is_carried.then(|| glance_at_text(&stored.value, ["metadata", MANAGED]))?;
+        text.filter(|text| text.starts_with(b"["))
+    }
+
+    /// Makes the row without `managed`, which is a part of what is stored, and puts that in unread.
+    fn write_row(
+        &self,
+        stored: &Stored,
+        managed: &[u8],
+        out: &mut BytesMut,
+    ) -> Result<(), ApiError> {
+        /// Of the metadata, the object and the row: each is the last member of the next.
+        const ENDS: &[u8] = b"}}}";
+        let Stored { key, value, revision, .. } = stored;
+        let start = managed.as_ptr().addr() - value.as_ptr().addr();
+        let lighter = [&value[..start], b"null", &value[start + managed.len()..]].concat();
+        let mut object = self.registry.decode_value(&self.entry, key, &lighter, *revision)?;
+        object::metadata_mut(&mut object).remove(MANAGED);
+        let mut row = Vec::with_capacity(lighter.len());
+        shape_item(&self.context(), object, self.style.representation.shape).write(&mut row);
+        let open = row.strip_suffix(ENDS).expect("a row ends with its object's metadata");
+        for part in [open, b",\"", MANAGED.as_bytes(), b"\":", managed, ENDS] {
+            out.put_slice(part);
         }
         Ok(())
     }

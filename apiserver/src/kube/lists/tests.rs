@@ -35,12 +35,16 @@ fn store(world: &World, number: usize, value: Option<Bytes>) {
     done(world.0.storage.write(Write { key, expected_revision, value, ttl_seconds: 0 })).unwrap();
 }
 
-/// Some are stored in an order that has to be decoded.
+/// Some have managed fields, and some are stored in an order that has to be decoded.
 fn map(number: usize, bytes: usize) -> Bytes {
-    let map = json!({"kind": "ConfigMap", "apiVersion": "v1", "data": {"a": "b\nc"}, "metadata": {
+    let mut map = json!({"kind": "ConfigMap", "apiVersion": "v1", "data": {"a": "b\nc"}, "metadata": {
         "name": format!("m{number:04}"), "namespace": "ns", "labels": {"odd": (number % 2).to_string()},
         "annotations": {"a": "x".repeat(bytes)},
     }});
+    if number.is_multiple_of(3) {
+        map["metadata"]["managedFields"] =
+            json!([{"manager": "\"]}", "fieldsV1": {"f:data": {"f:a": {}}}}]);
+    }
     if number % 700 == 699 { map.to_string().into() } else { value::encode(&into_object(map)) }
 }
 
@@ -98,6 +102,31 @@ fn lists_are_those_of_trees_whatever_is_written_meanwhile() {
             };
             assert!(is_same, "{query} {form:?}");
         }
+    }
+}
+
+#[test]
+fn rows_carry_managed_fields_only_where_the_object_does() {
+    let world = World::new();
+    let pod = json!({
+        "kind": "Pod", "apiVersion": "v1", "status": {"phase": "Succeeded"},
+        "metadata": {"name": "p", "namespace": "ns", "managedFields": [{"manager": "m"}]},
+    });
+    let key = world.target("", "pods", "p").key().into();
+    let value = Some(value::encode(&into_object(pod.clone())));
+    done(world.0.storage.write(Write { key, expected_revision: 0, value, ttl_seconds: 0 }))
+        .unwrap();
+    let managed = &pod["metadata"]["managedFields"];
+    for (include, expected) in [
+        (IncludeObject::Metadata, managed),
+        (IncludeObject::Whole, managed),
+        (IncludeObject::Nothing, &Value::Null),
+    ] {
+        let (target, style) = (world.target("", "pods", ""), Style { include, ..style(FORMS[5]) });
+        let answer = done(list(world.0.clone(), target, asked(&world, "").1, style)).unwrap();
+        let row = &parsed(&body(answer).unwrap())["rows"][0];
+        assert_eq!(row["conditions"][0]["type"], "Completed");
+        assert_eq!(&row["object"]["metadata"]["managedFields"], expected, "{include:?}");
     }
 }
 
