@@ -102,7 +102,7 @@ impl Items {
         Ok(())
     }
 
-    /// The text of `managedFields`, if it is for a row that carries it as it is. That is half of most objects,
+    /// The text of `managedFields`, if it is for a row that carries it as it is. Its tree is dear,
     /// and only the columns of a custom resource could look at it.
     fn managed_fields_of_row<'a>(&self, stored: &'a Stored) -> Option<&'a [u8]> {
         let Representation { shape, pretty, .. } = self.style.representation;
