@@ -136,6 +136,11 @@ impl RawChange<'_> {
         self.put.is_none()
     }
 
+    /// As [`Record::version`]: 0 for a deletion.
+    pub fn version(&self) -> i64 {
+        self.put.map_or(0, |put| put.version)
+    }
+
     pub fn to_record(&self) -> Record {
         match &self.put {
             None => Record::tombstone(self.key, self.revision),

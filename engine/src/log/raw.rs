@@ -5,9 +5,13 @@ use super::decode::{self, DecodeError, RawChange, Walked};
 use super::frame::{FrameHeader, FrameKind};
 use super::replay::EMPTY_BATCH;
 use crate::effect::{Batch, Control};
-use crate::placement;
 use crate::record::Revision;
 use crate::sequencer::LogEntry;
+use crate::{placement, prefetch};
+
+/// Another thread has read the payload: the key and the numbers of a change are fetched so many changes ahead.
+const AHEAD: usize = 8;
+const HEAD_BYTES: usize = 128;
 
 /// A batch that was read and found in order.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -112,6 +116,9 @@ impl RawBatch {
         for (number, place) in self.changes.iter().enumerate() {
             while let Some((_, control)) = controls.next_if(|(before, _)| *before <= number) {
                 visit(Step::Control(control));
+            }
+            if let Some(soon) = self.changes.get(number + AHEAD).filter(|soon| wanted(soon.hash)) {
+                prefetch::from(self.payload[soon.offset as usize..].as_ptr(), HEAD_BYTES);
             }
             if wanted(place.hash) {
                 let change =

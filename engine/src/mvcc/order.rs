@@ -114,34 +114,28 @@ impl Order {
         leaf.settled = leaf.settled.max(revision);
     }
 
-    /// The same order with new keys, which come sorted, among the others: all leaves are made anew.
-    pub(super) fn rebuilt_with(
-        &self,
-        entries: &Entries,
-        new: impl Iterator<Item = Handle> + Clone,
-    ) -> Order {
-        let old = self.leaves.values().flat_map(|leaf| leaf.handles.iter().copied());
+    /// Puts new keys, which come sorted, among the others. Leaves that get none stay as they are:
+    /// to make one anew fetches each of its keys from memory.
+    pub(super) fn merge(&mut self, entries: &Entries, new: impl Iterator<Item = Handle> + Clone) {
         let key = |handle: &Handle| entries.get(*handle).key();
-        let (old, new) = (fetching_ahead(entries, old), fetching_ahead(entries, new));
-        let (mut old, mut new) = (old.peekable(), new.peekable());
-        let mut merged = std::iter::from_fn(|| match (old.peek(), new.peek()) {
-            (Some(left), Some(right)) if key(left) < key(right) => old.next(),
-            (_, Some(_)) => new.next(),
-            (_, None) => old.next(),
-        });
-        let mut leaves: Vec<(Box<[u8]>, Leaf)> = Vec::new();
-        let mut last: Option<Handle> = None;
-        loop {
-            let handles: Vec<Handle> = merged.by_ref().take(BUILT).collect();
-            let Some(first) = handles.first() else { break };
-            let bound = last.map_or(&[][..], |last| shortest_between(key(&last), key(first)));
-            last = handles.last().copied();
-            leaves.push((bound.into(), Leaf::built(entries, handles)));
+        let mut new = fetching_ahead(entries, new).peekable();
+        let mut before = std::mem::take(&mut self.leaves).into_iter().peekable();
+        let mut leaves = Vec::new();
+        while let Some((bound, leaf)) = before.next() {
+            let end = before.peek().map(|(end, _)| &end[..]);
+            let belongs = |handle: &Handle| end.is_none_or(|end| key(handle) < end);
+            if !new.peek().is_some_and(belongs) {
+                leaves.push((bound, leaf));
+                continue;
+            }
+            let mut old = fetching_ahead(entries, leaf.handles.iter().copied()).peekable();
+            let merged = std::iter::from_fn(|| match old.peek() {
+                Some(next) => new.next_if(|new| key(new) < key(next)).or_else(|| old.next()),
+                None => new.next_if(belongs),
+            });
+            build_leaves(entries, &bound, merged, &mut leaves);
         }
-        if leaves.is_empty() {
-            return Order::default();
-        }
-        Order { leaves: leaves.into_iter().collect() }
+        self.leaves = leaves.into_iter().collect();
     }
 
     /// Notes that a key began or ceased to live at `revision`.
@@ -244,6 +238,24 @@ impl Order {
         self.leaves
             .range::<[u8], _>((Bound::Included(&first[..]), Bound::Unbounded))
             .map(|(bound, leaf)| (&bound[..], leaf))
+    }
+}
+
+/// Appends leaves of `handles`, which come sorted; the first one has `first_bound`.
+fn build_leaves(
+    entries: &Entries,
+    first_bound: &[u8],
+    mut handles: impl Iterator<Item = Handle>,
+    leaves: &mut Vec<(Box<[u8]>, Leaf)>,
+) {
+    let key = |handle: Handle| entries.get(handle).key();
+    let mut last = None;
+    loop {
+        let own: Vec<Handle> = handles.by_ref().take(BUILT).collect();
+        let Some(&first) = own.first() else { return };
+        let bound = last.map_or(first_bound, |last| shortest_between(key(last), key(first)));
+        last = own.last().copied();
+        leaves.push((bound.into(), Leaf::built(entries, own)));
     }
 }
 

@@ -6,9 +6,6 @@ use super::sorting;
 use super::version::Handle;
 use crate::record::{Record, Revision};
 
-/// New keys are put in their places one by one when there are fewer than one to so many others.
-const FEW: usize = 8;
-
 /// Keys that are being restored; not to be read before [`finish`](Restoring::finish).
 #[derive(Debug)]
 pub struct Restoring {
@@ -28,6 +25,19 @@ impl Restoring {
     /// Fetches what [`install`](Restoring::install) is going to look at for keys with these hashes.
     pub fn expect(&self, hashes: impl Iterator<Item = u64>) {
         self.mvcc.expect(hashes);
+    }
+
+    /// Whether a key is at this version of this revision, or at a later revision: then no record has
+    /// to be made of it. A snapshot holds much of what the log says while it is written.
+    ///
+    /// Changes of a key that follow each other in one revision differ in their versions (0 for a
+    /// deletion), so the last one is passed over only where it is the first, and the snapshot has it.
+    pub fn has(&self, hash: u64, key: &[u8], revision: Revision, version: i64) -> bool {
+        self.mvcc.handle_of(key, hash).is_some_and(|handle| {
+            let newest = self.mvcc.entries.get(handle).newest();
+            newest.mod_revision() > revision
+                || (newest.mod_revision(), newest.version()) == (revision, version)
+        })
     }
 
     /// Makes a committed record the only version of its key, whose hash is `hash`, unless that is
@@ -90,16 +100,8 @@ impl Restoring {
         if end == first_new {
             return mvcc;
         }
-        let entries = &mvcc.entries;
-        let new = sorting::by_key(entries, first_new..end);
-        if new.len() < first_new as usize / FEW {
-            for handle in new {
-                let newest = entries.get(handle).newest();
-                mvcc.order.insert(entries, handle, !newest.is_tombstone(), newest.mod_revision());
-            }
-        } else {
-            mvcc.order = mvcc.order.rebuilt_with(entries, new);
-        }
+        let new = sorting::by_key(&mvcc.entries, first_new..end);
+        mvcc.order.merge(&mvcc.entries, new);
         mvcc
     }
 }

@@ -1,7 +1,7 @@
 //! Sorting very many keys: by eight bytes of each at a time, as numbers, behind what the keys have
 //! in common. Comparing whole keys instead fetches two of them from memory for every comparison.
 
-use super::version::{Entries, Handle};
+use super::version::{Entries, Handle, fetching_ahead};
 
 /// So few keys are compared whole.
 const FEW: usize = 24;
@@ -26,10 +26,10 @@ struct Run {
 /// The handles in order of their keys. All keys differ.
 pub(super) fn by_key(
     entries: &Entries,
-    handles: impl Iterator<Item = Handle>,
+    handles: impl Iterator<Item = Handle> + Clone,
 ) -> impl ExactSizeIterator<Item = Handle> + Clone {
     let item = |handle| Item { word: 0, key: entries.get(handle).key(), handle };
-    let mut items: Vec<Item> = handles.map(item).collect();
+    let mut items: Vec<Item> = fetching_ahead(entries, handles).map(item).collect();
     // A run is split into runs with more in common, so the loop ends where keys do.
     let mut runs = vec![Run { start: 0, end: items.len(), common: 0 }];
     while let Some(Run { start, end, common }) = runs.pop() {

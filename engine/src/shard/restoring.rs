@@ -46,6 +46,9 @@ impl Restoring {
     }
 
     fn install(&mut self, hash: u64, change: &RawChange<'_>) {
+        if self.mvcc.has(hash, change.key, change.revision, change.version()) {
+            return;
+        }
         if let Some((before, now)) = self.mvcc.install(hash, change.to_record()) {
             self.attachments.follow(change.key, before.as_ref(), Some(now));
         }

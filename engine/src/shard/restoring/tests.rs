@@ -57,17 +57,12 @@ impl History {
         changes.push(Change { record, previous: None });
     }
 
-    /// A transaction; a key that it deletes it may put again.
+    /// A transaction; it may change a key again and again.
     fn effect(&mut self) -> Effect {
         self.revision += 1;
         let (revision, mut changes) = (self.revision, Vec::new());
-        let mut used = Vec::new();
         for _ in 0..1 + self.random.below(4) {
             let key = self.key();
-            if used.contains(&key) {
-                continue;
-            }
-            used.push(key.clone());
             let deletes = self.newest(&key).is_some() && self.random.below(3) == 0;
             if deletes {
                 self.install(Record::tombstone(&key, revision), &mut changes);

@@ -22,6 +22,9 @@ const EXTENT_BYTES: u64 = 1 << 20;
 /// Pieces that one reading thread has ready.
 const PIECES_READY: usize = 2;
 
+/// Reading threads for each processor: one works while the other waits for the disk.
+const READERS_PER_PROCESSOR: usize = 2;
+
 /// Entries whose memory is fetched together.
 const BUNCH: usize = 64;
 
@@ -30,14 +33,14 @@ pub(super) type Hashed = (u64, Settled);
 
 type Piece = Result<Vec<Hashed>, SnapshotError>;
 
-/// Fills shards that are empty with what a snapshot holds, using about `threads` threads.
+/// Fills shards that are empty with what a snapshot holds, on about so many `processors`.
 pub fn load(
     file: &SnapshotFile,
     shards: &mut [Shard],
-    threads: usize,
+    processors: usize,
 ) -> Result<(), SnapshotError> {
     let count = shards.len();
-    let readers = threads.div_ceil(count).max(1);
+    let readers = (READERS_PER_PROCESSOR * processors).div_ceil(count).max(1);
     thread::scope(|scope| {
         let builders: Vec<_> = shards
             .iter_mut()
