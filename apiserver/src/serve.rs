@@ -10,6 +10,7 @@ mod requests;
 
 use std::io::Write as _;
 use std::net::SocketAddr;
+use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -20,7 +21,9 @@ use std::time::Duration;
 use futures_util::future::{join, join_all};
 use mainstay_engine::runtime::net::Listener;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{self, Core, Options, Settings, StartError, timer};
+use mainstay_engine::runtime::{
+    self, Core, Opened, Options, Recovered, Settings, StartError, timer,
+};
 use time::OffsetDateTime;
 
 use crate::cli::{EtcdFlags, ListenAddress, ListenUrl, LogLevel, ServeFlags, StoreFlags};
@@ -155,10 +158,18 @@ fn run(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Result<(), ServeE
     let encrypted = all_urls(flags).any(|url| url.tls);
     let request = (kubernetes.is_some() || encrypted).then(|| pki_request(flags, kubernetes));
     let plan = Plan::new(flags, kubernetes, request);
-    // Members of a cluster sign with the same key: one that has none asks the others first.
-    if door.election.is_none() || !plan.lacks_authority()? {
-        plan.make()?;
+    if let Some(flags) = kubernetes {
+        choose_api(flags)?;
     }
+    let recovered = if door.election.is_none() && !opened.has_data().map_err(failed)? {
+        begin_alone(opened, &plan, failed)?
+    } else {
+        // Members of a cluster sign with the same key: one that has none asks the others first.
+        if door.election.is_none() || !plan.lacks_authority()? {
+            plan.make()?;
+        }
+        opened.recover().map_err(failed)?
+    };
     let doors = Doors {
         plan: Arc::new(plan),
         options: door,
@@ -168,10 +179,29 @@ fn run(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Result<(), ServeE
         kubernetes_bounds: flags.bounds.of_kubernetes(),
     };
     let banner = doors.banner.clone();
-    opened.run(move |core| open(core, doors.clone())).map_err(failed)?;
+    recovered.run(move |core| open(core, doors.clone())).map_err(failed)?;
     match banner.failure.get() {
         Some(failure) => Err(ServeError::Door(failure.clone())),
         None => Ok(()),
+    }
+}
+
+/// A first start makes certificates and a log side by side: both wait for the disk. With data it is one
+/// after the other, so that nobody waits for a replay to hear of a wrong flag.
+fn begin_alone(
+    opened: Opened,
+    plan: &Plan,
+    failed: impl Fn(StartError) -> ServeError,
+) -> Result<Recovered, ServeError> {
+    let (made, recovered) = thread::scope(|scope| {
+        let making = scope.spawn(|| plan.make());
+        let recovered = opened.recover();
+        (making.join().unwrap_or_else(|panic| resume_unwind(panic)), recovered)
+    });
+    let recovered = recovered.map_err(&failed)?;
+    match made {
+        Ok(()) => Ok(recovered),
+        Err(error) => recovered.abandon().map_err(failed).and(Err(error)),
     }
 }
 
@@ -226,14 +256,21 @@ async fn renew(request: Arc<pki::Request>) {
     }
 }
 
-/// Says which features of Kubernetes are on.
-fn choose_features(entries: &[String]) -> Result<(), ServeError> {
-    let (gates, unknown) = Gates::parse(entries).map_err(ServeError::FeatureGates)?;
+/// Says which features and versions of Kubernetes are on, and begins to read their schema.
+fn choose_api(flags: &ServeFlags) -> Result<(), ServeError> {
+    let (gates, unknown) =
+        Gates::parse(&flags.store.feature_gates).map_err(ServeError::FeatureGates)?;
     for name in unknown {
         let what = format_args!("--feature-gates: {name} changes nothing here");
         log::write(LogLevel::Warn, what);
     }
     gates.choose();
+    Schema::choose(Choice::parse(&flags.runtime_config).map_err(ServeError::RuntimeConfig)?);
+    // It is read while the log is; who wants it before that waits.
+    let reading = thread::Builder::new().name("schema".to_owned());
+    let _detached = reading.spawn(|| {
+        let _read = Schema::builtin();
+    });
     Ok(())
 }
 
@@ -243,19 +280,12 @@ fn kube_port(flags: &ServeFlags, pki: &Pki) -> Result<KubePort, ServeError> {
         Some(advertised) => SocketAddr::new(advertised, address.port()),
         None => reachable(address),
     };
-    choose_features(&flags.store.feature_gates)?;
     for (name, why) in flags.kubernetes.without_effect.reasons() {
         log::write(LogLevel::Warn, format_args!("--{name} has no effect: {why}"));
     }
     if !flags.kubernetes.allow_privileged {
         refuse_privileged();
     }
-    Schema::choose(Choice::parse(&flags.runtime_config).map_err(ServeError::RuntimeConfig)?);
-    // It is read while the log is; who wants it before that waits.
-    let reading = thread::Builder::new().name("schema".to_owned());
-    let _detached = reading.spawn(|| {
-        let _read = Schema::builtin();
-    });
     outward::check_egress(flags.aggregation.egress_selector_config_file.as_deref())?;
     let told_address = match &flags.kubernetes.external_hostname {
         Some(name) => format!("{name}:{}", address.port()),

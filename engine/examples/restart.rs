@@ -54,7 +54,7 @@ fn fill(directory: &Path, keys: usize, bytes: usize, snapshot: bool) -> Result<(
         Pace { log_bytes: u64::MAX, quiet_log_bytes: u64::MAX, ..Pace::default() }
     };
     let tuning = Tuning { snapshots, ..Tuning::default() };
-    open(&options)?.tune(tuning).run(move |core| {
+    open(&options)?.tune(tuning).recover()?.run(move |core| {
         let data_dir = data_dir.clone();
         async move {
             if core.number > 0 {
@@ -101,7 +101,7 @@ fn start(
     started: Instant,
 ) -> Result<(), Box<dyn Error>> {
     let options = Options { data_dir: directory.to_owned(), cores, ..Options::default() };
-    open(&options)?.run(move |core| async move {
+    open(&options)?.recover()?.run(move |core| async move {
         let status = core.store.status();
         println!("core {}: ready after {:.0?}", core.number, started.elapsed());
         if core.number > 0 {

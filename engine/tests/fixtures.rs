@@ -54,6 +54,7 @@ where
         ..LogOptions::default()
     };
     let tuned = open(&options).expect("it opens").tune(Tuning { log, snapshots });
+    let tuned = tuned.recover().expect("it can be read");
     let ran = tuned.run(move |core| {
         let door = door.clone();
         async move {

@@ -43,7 +43,7 @@ where
 {
     let options = Options { data_dir: directory.0.clone(), cores, ..Options::default() };
     let opened = open(&options).expect("the directory can be used").tune(tuning);
-    let ran = opened.run(move |core| {
+    let ran = opened.recover().expect("it can be read").run(move |core| {
         let work = work.clone();
         async move {
             if core.number == 0 {

@@ -78,7 +78,7 @@ where
 {
     let options = Options { data_dir: directory.0.clone(), cores, ..Options::default() };
     let log = LogOptions { segment_bytes: 1 << 20, ..LogOptions::default() };
-    open(&options)?.tune(Tuning { log, snapshots: pace }).run(move |core| {
+    open(&options)?.tune(Tuning { log, snapshots: pace }).recover()?.run(move |core| {
         let door = door.clone();
         async move {
             if core.number == 0 {

@@ -150,6 +150,29 @@ fn a_second_server_touches_nothing_of_the_first() {
 }
 
 #[test]
+fn a_start_with_a_wrong_flag_begins_no_log_and_removes_none() {
+    let refused = |directory: &Directory| {
+        let output = Command::new(binary())
+            .args(["serve", "--listen-client-urls=http://127.0.0.1:0", "--secure-port=0"])
+            .args(["--controllers=nobody", "--data-dir"])
+            .arg(directory.path())
+            .output()
+            .expect("the binary runs");
+        let said = String::from_utf8_lossy(&output.stderr);
+        assert!(!output.status.success() && said.contains("--controllers"), "{said}");
+    };
+    let empty = Directory::new();
+    refused(&empty);
+    // With a log it could not become a member of a new cluster any more.
+    assert_eq!(std::fs::read_dir(empty.path().join("member/wal")).expect("a folder").count(), 0);
+    assert_eq!(count(empty.path()), 0);
+
+    let filled = filled();
+    refused(&filled);
+    assert_eq!(count(filled.path()), KEYS as i64);
+}
+
+#[test]
 fn the_store_alone_writes_no_kubeconfig() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--listen-client-urls=https://127.0.0.1:0"]);

@@ -12,7 +12,7 @@ use time::OffsetDateTime;
 
 use super::ports::{self, KubePort, Place};
 use super::{
-    Banner, ServeError, absolute, kube_port, listen, pki_request, reachable, renew,
+    Banner, ServeError, absolute, choose_api, kube_port, listen, pki_request, reachable, renew,
     wait_for_bootstrap,
 };
 use crate::cli::{ApiserverFlags, ListenAddress, LogLevel, ServersOverride};
@@ -55,6 +55,7 @@ pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
     // Its own certificates name no address of an etcd door.
     serve.store.listen_client_urls.clear();
     let request = pki_request(&serve.store, Some(&serve));
+    choose_api(&serve)?;
     let pki = pki::prepare(&request, OffsetDateTime::now_utc())?;
     let port = kube_port(&serve, &pki)?;
     let servers: Vec<String> = flags.etcd_servers.iter().map(ToString::to_string).collect();

@@ -2,8 +2,10 @@
 #![allow(unsafe_code)] // sched_getaffinity has no safe wrapper among the dependencies.
 
 use std::cell::Cell;
-use std::io;
-use std::mem;
+use std::panic::resume_unwind;
+use std::{io, mem, thread};
+
+use rustix::thread::{CpuSet, sched_setaffinity};
 
 /// The processors in this process's affinity mask, ascending.
 pub(super) fn allowed_cpus() -> io::Result<Vec<usize>> {
@@ -17,6 +19,23 @@ pub(super) fn allowed_cpus() -> io::Result<Vec<usize>> {
     let limit = libc::CPU_SETSIZE as usize;
     // SAFETY: every index is below CPU_SETSIZE, and the set is initialised.
     Ok((0..limit).filter(|&cpu| unsafe { libc::CPU_ISSET(cpu, &set) }).collect())
+}
+
+/// Does `work` on a thread that is pinned to `cpu`, as all threads are that it starts.
+///
+/// glommio can pin an executor itself, but reads the topology of all processors for each one: some fifty
+/// files for every pair of them.
+pub(super) fn pinned<T: Send>(cpu: usize, work: impl FnOnce() -> T + Send) -> io::Result<T> {
+    let pin_and_work = || {
+        let mut only = CpuSet::new();
+        only.set(cpu);
+        sched_setaffinity(None, &only)?;
+        Ok(work())
+    };
+    thread::scope(|scope| {
+        let pinned = thread::Builder::new().spawn_scoped(scope, pin_and_work)?;
+        pinned.join().unwrap_or_else(|panic| resume_unwind(panic))
+    })
 }
 
 /// Lets the calling thread run where the process may and not where its parent was pinned, behind
@@ -57,11 +76,12 @@ mod tests {
     #[test]
     fn what_blocks_is_not_pinned_where_its_executor_is() {
         let all = super::allowed_cpus().expect("a mask");
-        let pinned = glommio::Placement::Fixed(all[0]);
-        let threads = glommio::PoolPlacement::Unbound(2);
-        let executor = glommio::LocalExecutorBuilder::new(pinned)
-            .blocking_thread_pool_placement(threads)
-            .spawn(|| async {
+        let (cpu, threads) = (all[0], glommio::PoolPlacement::Unbound(2));
+        let builder =
+            glommio::LocalExecutorBuilder::default().blocking_thread_pool_placement(threads);
+        let executor = super::pinned(cpu, || {
+            builder.spawn(move || async move {
+                assert_eq!(super::allowed_cpus().expect("a mask"), [cpu]);
                 let where_to = crate::runtime::blocking(super::allowed_cpus).await;
                 // Two at once: one that takes long holds up no other.
                 let (tell, told) = std::sync::mpsc::channel();
@@ -70,7 +90,8 @@ mod tests {
                 let (heard, sent) = futures_util::future::join(waits, tells).await;
                 (heard.is_ok() && sent.is_ok()).then_some(where_to)
             })
-            .expect("an executor");
+        });
+        let executor = executor.expect("a processor").expect("an executor");
         let found = executor.join().expect("no panic").expect("both were done");
         assert_eq!(found.expect("a mask"), all);
     }

@@ -90,6 +90,7 @@ pub use history::{HistoryError, HistoryReader};
 pub use identity::Identity;
 pub use kernel::{check_io_uring, check_memlock};
 pub use lookup::Base;
+pub(super) use recovery::remove_unused_log;
 pub use recovery::{Log, Recovery};
 pub use snapshot::{
     Draft, Incoming, IncomingEntries, Outgoing, Partial, SnapshotFile, SnapshotFolder, load,

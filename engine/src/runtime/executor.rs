@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use glommio::PoolPlacement;
 
+use super::affinity;
 use super::company::Company;
-use super::disk::{DataDirectory, LogOptions};
+use super::disk::{self, DataDirectory, LogOptions};
 use super::local::AbortOnPanic;
 use super::lookout;
 use super::signal::{self, Shutdown};
@@ -123,13 +124,13 @@ pub fn open(options: &Options) -> Result<Opened, StartError> {
     Ok(Opened { directory, cpus, settings, tuning, company: None })
 }
 
-/// [`open`] and [`Opened::run`].
+/// [`open`], [`Opened::recover`] and [`Recovered::run`].
 pub fn run<D, F>(options: &Options, door: D) -> Result<(), StartError>
 where
     D: Fn(Core) -> F + Clone + Send + 'static,
     F: Future<Output = ()> + 'static,
 {
-    open(options)?.run(door)
+    open(options)?.recover()?.run(door)
 }
 
 impl Opened {
@@ -154,7 +155,37 @@ impl Opened {
         Opened { company: Some(company), ..self }
     }
 
-    /// Replays the log and runs `door` on every core until shutdown.
+    /// Loads the newest snapshot and replays the log behind it, or begins a log.
+    pub fn recover(self) -> Result<Recovered, StartError> {
+        let Opened { directory, cpus, settings, tuning, company } = self;
+        let is_new = company.is_none() && directory.is_fresh()?;
+        let new_log = is_new.then(|| directory.wal().to_owned());
+        let mut seats = start::replay(directory, cpus.len(), &tuning, company)?;
+        seats.iter_mut().for_each(|seat| seat.configure(&settings));
+        Ok(Recovered { cpus, seats, new_log })
+    }
+}
+
+/// A store that is in memory, and whose cores don't run yet.
+pub struct Recovered {
+    cpus: Vec<usize>,
+    seats: Vec<Seat>,
+    /// The directory of a log that was begun just now, by a member that is alone.
+    new_log: Option<PathBuf>,
+}
+
+impl Recovered {
+    /// Gives the start up. A log that a lone member has begun for it is removed, so that the directory can
+    /// still become that of a member with company.
+    pub fn abandon(self) -> Result<(), StartError> {
+        // The seats hold the directory's lock until this is done.
+        match &self.new_log {
+            Some(wal) => Ok(disk::remove_unused_log(wal)?),
+            None => Ok(()),
+        }
+    }
+
+    /// Runs `door` on every core until shutdown.
     ///
     /// Returns when every `door` future has returned and everything that was acknowledged, and all
     /// else that was under way, is in the log.
@@ -163,11 +194,9 @@ impl Opened {
         D: Fn(Core) -> F + Clone + Send + 'static,
         F: Future<Output = ()> + 'static,
     {
-        let Opened { directory, cpus, settings, tuning, company } = self;
+        let Recovered { cpus, seats, .. } = self;
         let shutdown = Shutdown::default();
-        let mut seats = start::replay(directory, cpus.len(), &tuning, company)?;
         let removed = seats.first().map(Seat::removed).unwrap_or_default();
-        seats.iter_mut().for_each(|seat| seat.configure(&settings));
         let cores = seats.len();
         let result = run_seats(cpus, seats, move |number, seat| {
             let (door, shutdown) = (door.clone(), shutdown.clone());
@@ -226,21 +255,25 @@ where
     let start = |number: usize, cpu: usize, begun: Arc<Begun<T>>, attempt: usize| {
         let body = body.clone();
         let descriptors = lookout::Descriptors::open()?;
-        glommio::LocalExecutorBuilder::new(glommio::Placement::Fixed(cpu))
+        let builder = glommio::LocalExecutorBuilder::default()
             .name(&format!("mainstay-{number}"))
             .io_memory(IO_MEMORY_BYTES)
-            .blocking_thread_pool_placement(PoolPlacement::Unbound(BLOCKING_THREADS))
-            .spawn(move || async move {
-                // Another one has begun in its place.
-                let Some(seat) = begun.begin(attempt) else { return Ok(()) };
-                // A task that panics unwinds through its executor: the other cores can't go on
-                // without this one.
-                let _guard = AbortOnPanic;
-                super::recycling::begin_on_this_thread();
-                let spin_us = if cores > 1 { SPIN_US } else { 0 };
-                lookout::run(descriptors, spin_us, async { body(number, seat).await }).await?
-            })
-            .map_err(|error| StartError::Executor { core: number, reason: error.to_string() })
+            .blocking_thread_pool_placement(PoolPlacement::Unbound(BLOCKING_THREADS));
+        let first_task = move || async move {
+            // Another one has begun in its place.
+            let Some(seat) = begun.begin(attempt) else { return Ok(()) };
+            // A task that panics unwinds through its executor: the other cores can't go on
+            // without this one.
+            let _guard = AbortOnPanic;
+            super::recycling::begin_on_this_thread();
+            let spin_us = if cores > 1 { SPIN_US } else { 0 };
+            lookout::run(descriptors, spin_us, async { body(number, seat).await }).await?
+        };
+        let failed = |reason: String| StartError::Executor { core: number, reason };
+        affinity::pinned(cpu, || {
+            builder.spawn(first_task).map_err(|error| failed(error.to_string()))
+        })
+        .map_err(|error| failed(format!("it can't be pinned to processor {cpu}: {error}")))?
     };
     let mut attempts = Vec::with_capacity(cores);
     for (number, (seat, cpu)) in seats.into_iter().zip(cpus).enumerate() {
@@ -316,7 +349,7 @@ impl<T> Begun<T> {
 /// can't move to another processor, so one that shares its own waits out somebody's time slice in
 /// the middle of a request. The first is left, which mostly has the interrupts, too.
 fn usable_cpus(wanted: usize) -> Result<Vec<usize>, StartError> {
-    let mut cpus = super::affinity::allowed_cpus()?;
+    let mut cpus = affinity::allowed_cpus()?;
     let available = cpus.len();
     if wanted > available {
         return Err(StartError::TooManyCores { asked: wanted, available });

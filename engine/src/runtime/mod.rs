@@ -31,7 +31,8 @@ mod watcher;
 
 pub use company::Company;
 pub use executor::{
-    Core, Opened, Options, Post, Settings, StartError, Tuning, open, run, run_without_store,
+    Core, Opened, Options, Post, Recovered, Settings, StartError, Tuning, open, run,
+    run_without_store,
 };
 pub use tasks::{spawn_local, yield_now};
 pub use thread::run_blocking;

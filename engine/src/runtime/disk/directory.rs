@@ -77,7 +77,7 @@ impl DataDirectory {
         &self.path
     }
 
-    pub(super) fn wal(&self) -> &Path {
+    pub(crate) fn wal(&self) -> &Path {
         &self.wal
     }
 

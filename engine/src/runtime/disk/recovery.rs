@@ -276,6 +276,13 @@ fn begin(wal: &Path, sequences: &[u64], bytes: u64, direct: bool) -> io::Result<
     install(&draft, wal, 1)
 }
 
+/// Removes the one segment of a log that was begun and never written to.
+pub(crate) fn remove_unused_log(wal: &Path) -> Result<(), DiskError> {
+    fs::remove_file(wal.join(file_name(1)))
+        .and_then(|()| sync_directory(wal))
+        .map_err(DiskError::directory(wal, "removing a log that was not used"))
+}
+
 fn choose_mode(
     wal: &Path,
     end: &LogEnd,
