@@ -122,7 +122,10 @@ impl Mainstay {
     pub fn serve(directory: &Path, flags: &[&str]) -> Mainstay {
         let mut command = Command::new(binary());
         command.arg("serve").arg("--data-dir").arg(directory);
-        command.args(["--listen-client-urls=http://127.0.0.1:0", "--secure-port=0"]);
+        command.arg("--listen-client-urls=http://127.0.0.1:0");
+        if !flags.iter().any(|flag| flag.starts_with("--secure-port")) {
+            command.arg("--secure-port=0");
+        }
         command.args(flags);
         Mainstay::spawn(command)
     }

@@ -1,14 +1,38 @@
-//! How connections and the server end, so that clients behind a load balancer notice nothing.
+//! How the server begins, and how it and its connections end, so that clients behind a load balancer notice nothing.
 
+use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
 use mainstay_tests::api::{Connection, Door};
+use mainstay_tests::cluster::free_port;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::raw::{self, flag, kind};
 use serde_json::json;
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 const PATIENCE: Duration = Duration::from_secs(30);
+
+#[test]
+fn who_asks_early_whether_it_is_ready_is_not_told_no_at_once() {
+    let (directory, port) = (Directory::new(), free_port());
+    let (address, flag) = (format!("127.0.0.1:{port}"), format!("--secure-port={port}"));
+    std::thread::scope(|scope| {
+        let starting = scope.spawn(|| Mainstay::serve(directory.path(), &["--cores=1", &flag]));
+        let begun = Instant::now();
+        let has_certificates = || directory.path().join("admin.kubeconfig").exists();
+        while !has_certificates() || TcpStream::connect(&address).is_err() {
+            assert!(begun.elapsed() < PATIENCE, "it listens");
+            std::thread::sleep(Duration::from_millis(1));
+        }
+        let mut connection = Door::at(&address, directory.path()).connect();
+        let asked = Instant::now();
+        let answer = connection.get("/readyz");
+        // On a busy machine a start may take longer than a check waits.
+        let waited = asked.elapsed();
+        assert!(answer.status == 200 || waited >= Duration::from_millis(250), "{waited:?}");
+        assert!(starting.join().expect("it starts").stop().success());
+    });
+}
 
 #[test]
 fn a_stop_is_announced_and_lets_requests_end() {

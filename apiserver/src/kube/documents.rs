@@ -16,7 +16,7 @@ use super::discovery::openapi::{Form, OpenApi, SWAGGER_PROTOBUF_TYPES};
 use super::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document, KUBERNETES_VERSION};
 use super::fairness;
 use super::health::{self, Check};
-use super::limits::GZIP_MIN_BYTES;
+use super::limits::{GZIP_MIN_BYTES, HEALTH_PATIENCE};
 use super::measures;
 use super::request::negotiation::{Encoding, Offer};
 use super::server::Kube;
@@ -241,6 +241,9 @@ fn root(kube: &Kube, call: &Call) -> Result<Answer, ApiError> {
 }
 
 async fn health_report(kube: &Kube, call: &Call) -> Answer {
+    if !kube.is_bootstrapped() {
+        let _in_time = kube.is_bootstrapped_within(HEALTH_PATIENCE).await;
+    }
     let facts = health::Facts {
         stopping: kube.shutdown.is_announced(),
         bootstrapped: kube.is_bootstrapped(),

@@ -177,3 +177,7 @@ pub const AUDIT_WAITING_BYTES: usize = 128 << 20;
 pub const AUDIT_FAREWELL: Duration = Duration::from_secs(3);
 
 const _: () = assert!(FEED_SLICE < FEED_CHANGES, "watches have their turn before changes are gone");
+
+/// How long a health check waits for the system's own objects before it says that they are missing. They
+/// take some 20 ms, and who hears no asks again much later; a kubelet waits a second for its probe.
+pub const HEALTH_PATIENCE: Duration = Duration::from_millis(250);

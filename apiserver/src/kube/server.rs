@@ -47,7 +47,7 @@ use crate::net::{BoxError, ConnectionInfo};
 
 /// How long to wait for the system's own objects, and how often to look: a start takes some 50 ms.
 const BOOTSTRAP_WAIT: Duration = Duration::from_secs(10);
-const BOOTSTRAP_POLL: Duration = Duration::from_millis(2);
+const BOOTSTRAP_POLL: Duration = Duration::from_millis(1);
 
 /// What the door is told at start.
 #[derive(Debug, Clone)]
@@ -353,12 +353,17 @@ impl Kube {
 
     /// Waits until the system's own objects are there, or until shutdown; false when that takes too long.
     pub async fn wait_for_bootstrap(&self) -> bool {
+        self.is_bootstrapped_within(BOOTSTRAP_WAIT).await
+    }
+
+    /// The same for who has less time.
+    pub async fn is_bootstrapped_within(&self, patience: Duration) -> bool {
         let done = async {
             while !self.is_bootstrapped() && !self.shutdown.is_requested() {
                 timer::sleep(BOOTSTRAP_POLL).await;
             }
         };
-        timer::timeout(BOOTSTRAP_WAIT, done).await.is_some()
+        timer::timeout(patience, done).await.is_some()
     }
 
     pub fn is_bootstrapped(&self) -> bool {

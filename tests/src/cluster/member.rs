@@ -207,7 +207,7 @@ impl Member {
 
 /// A port of this machine that nobody listens on, outside the range that outgoing connections take theirs from: a member
 /// that starts again finds it free.
-pub(crate) fn free_port() -> u16 {
+pub fn free_port() -> u16 {
     static NEXT: AtomicU16 = AtomicU16::new(0);
     const FIRST: u16 = 20_000;
     const COUNT: u16 = 12_000;

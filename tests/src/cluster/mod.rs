@@ -362,4 +362,4 @@ impl Drop for Cluster {
     }
 }
 
-pub(crate) use member::free_port;
+pub use member::free_port;
