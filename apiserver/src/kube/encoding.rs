@@ -66,9 +66,7 @@ pub fn decode_value(body: &[u8], format: BodyFormat) -> Result<Value, ApiError> 
 
 /// Reads an applied patch, whose types are not looked at yet.
 pub fn decode_patch_yaml(body: &[u8]) -> Result<Value, ApiError> {
-    let document = codec::yaml::parse_untyped(body);
-    let document = document.map_err(|error| ApiError::bad_request(error.to_string()))?;
-    Ok(document.node.into_value())
+    codec::yaml::parse_untyped(body).map_err(|error| ApiError::bad_request(error.to_string()))
 }
 
 /// An applied patch in CBOR, as JSON; `None` when the patch is of another type.

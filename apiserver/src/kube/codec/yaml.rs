@@ -5,11 +5,13 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 
 use granit_parser::{ErrorKind, Event, Parser, ScalarStyle, ScanError, Span, Tag};
+use mainstay_json::Value;
+use memchr::memmem;
 
-use super::DecodeError;
 use super::limits::{DEPTH, YAML_COPIED_BYTES, YAML_NODES};
 use super::node::Node;
 use super::yaml_scalar::plain;
+use super::{DecodeError, json};
 
 /// A document and what a strict reader says of it.
 #[derive(Debug, Clone, PartialEq)]
@@ -38,8 +40,27 @@ pub fn parse(bytes: &[u8]) -> Result<Document, DecodeError> {
 }
 
 /// Like [`parse`], for what go-yaml reads without knowing a type: `y` and `n` are booleans, too.
-pub fn parse_untyped(bytes: &[u8]) -> Result<Document, DecodeError> {
-    read(bytes, true)
+pub fn parse_untyped(bytes: &[u8]) -> Result<Value, DecodeError> {
+    match as_json(bytes) {
+        Some(node) => Ok(node.into_value()),
+        None => Ok(read(bytes, true)?.node.into_value()),
+    }
+}
+
+/// A document in JSON that means the same as YAML, which takes many times as long to read: client-go sends
+/// all that it applies so. The two differ in characters beyond ASCII, surrogates, and numbers out of range.
+fn as_json(bytes: &[u8]) -> Option<Node<'_>> {
+    fn has_whole_numbers(node: &Node<'_>) -> bool {
+        match node {
+            Node::Number(digits) => digits.parse::<i64>().is_ok(),
+            Node::List(elements) => elements.iter().all(has_whole_numbers),
+            Node::Object(members) => members.iter().all(|(_, value)| has_whole_numbers(value)),
+            Node::Null | Node::Boolean(_) | Node::String(_) => true,
+        }
+    }
+    let is_plain = bytes.trim_ascii_end().iter().all(|byte| matches!(byte, b' '..=b'~'))
+        && [b"\\ud", b"\\uD"].iter().all(|half| memmem::find(bytes, *half).is_none());
+    is_plain.then(|| json::parse(bytes).ok())?.filter(has_whole_numbers)
 }
 
 fn read(bytes: &[u8], is_untyped: bool) -> Result<Document, DecodeError> {
@@ -346,7 +367,9 @@ fn problem_at(line: usize, problem: &str) -> DecodeError {
 
 #[cfg(test)]
 mod tests {
-    use mainstay_json::{Value, json};
+    use mainstay_json::json;
+    use proptest::collection::vec;
+    use proptest::prelude::{Strategy, prop_oneof};
 
     use super::*;
 
@@ -457,7 +480,34 @@ mod tests {
         }
     }
 
+    #[test]
+    fn json_is_read_as_yaml_where_the_two_differ() {
+        for text in [r#""\ud83d\ude00""#, "1e999", "[1.5]", "\"\u{85}\"", "\"\u{7f}\"", "{a: 1}"] {
+            assert_eq!(as_json(text.as_bytes()), None, "{text}");
+        }
+        assert!(as_json(b"{\"a\":[1,null,\"\\u003c\"]}\n").is_some());
+        assert_eq!(parse_untyped(b"1e999").unwrap(), json!("1e999"));
+    }
+
+    fn json_texts() -> impl Strategy<Value = String> {
+        let text = r#""([ #-\[\]-~]|<<|\\["\\/bfnrt]|\\u[0-9a-cef][0-9a-f]{3}){0,4}""#;
+        let leaf = prop_oneof![text, "null|true|false|-?(0|[1-9][0-9]{0,17})"];
+        leaf.prop_recursive(4, 30, 4, move |inner| {
+            let member = (text, ": ?", inner.clone()).prop_map(|(a, b, c)| [a, b, c].concat());
+            prop_oneof![
+                vec(inner, 0..4).prop_map(|elements| format!("[{}]", elements.join(", "))),
+                vec(member, 0..4).prop_map(|members| format!("{{{}}}", members.join(","))),
+            ]
+        })
+    }
+
     proptest::proptest! {
+        #[test]
+        fn json_means_the_same_on_both_roads(text in json_texts()) {
+            let as_yaml = read(text.as_bytes(), true).map(|document| document.node.into_value());
+            proptest::prop_assert_eq!(as_json(text.as_bytes()).map(Node::into_value), as_yaml.ok());
+        }
+
         #[test]
         fn never_panics(text in r#"[\[\]{}":,a-z0-9 .&*<|>!~\n-]{0,60}"#) {
             let _ = parse(text.as_bytes());
