@@ -1,5 +1,5 @@
-//! `mainstay-bench floor`: what this machine charges for a durable write, an answer over TLS and an event, when
-//! nothing else is done for them. Beside it a server's processor time tells how much of that is its own.
+//! `mainstay-bench floor`: what this machine charges for a durable write, an answer over TLS, an event and memory,
+//! when nothing else is done for them. Beside it a server's processor time tells how much of that is its own.
 
 use crate::compare::server::ScratchDirectory;
 use crate::compare::statistics::Spread;
@@ -11,7 +11,9 @@ use futures_rustls::rustls::{
 use indicatif::ProgressIterator;
 use rustix::time::{ClockId, clock_gettime};
 use std::fs::OpenOptions;
+use std::hint::black_box;
 use std::io::{self, Read, Write};
+use std::mem::ManuallyDrop;
 use std::net::{TcpListener, TcpStream};
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
@@ -47,6 +49,7 @@ pub fn run(options: &FloorOptions) -> Result<ExitCode, String> {
     tell("29 MB out over TLS (10,000 pods)", || answer_us(1, 29_000_000, 20))?;
     tell("an event of 1 KiB, 400 connections", || event_us(400, 1, 100))?;
     tell("the same, 8 connections of 125 watchers", || event_us(8, 125, 1000))?;
+    tell("1 MB of memory that is new to the process", || new_memory_us(220))?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -65,6 +68,21 @@ fn each_us(count: usize, work: impl FnMut(usize) -> io::Result<()>) -> io::Resul
     (0..count).try_for_each(work)?;
     let taken = clock_gettime(ClockId::ThreadCPUTime) - before;
     Ok((taken.tv_sec as f64 * 1e6 + taken.tv_nsec as f64 / 1e3) / count as f64)
+}
+
+/// Touches each page once. They are not given back, or the next run would get the same: all runs together take
+/// what a million Leases do.
+fn new_memory_us(megabytes: usize) -> Result<f64, Failure> {
+    const MEGABYTE: usize = 1_000_000;
+    let memory = Vec::<u8>::with_capacity(megabytes * MEGABYTE);
+    let mut memory = ManuallyDrop::new(memory);
+    let mut pieces = memory.spare_capacity_mut().chunks_mut(MEGABYTE);
+    Ok(each_us(megabytes, |_| {
+        for page in pieces.next().into_iter().flat_map(|piece| piece.chunks_mut(BLOCK_BYTES)) {
+            black_box(page[0].write(1));
+        }
+        Ok(())
+    })?)
 }
 
 /// Past the page cache, into blocks that were written before: the file system has nothing to note.
