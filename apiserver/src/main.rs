@@ -13,8 +13,19 @@ use mainstay_engine::runtime::{barriers, huge_pages};
 // SAFETY: it is the only one.
 static ALLOCATOR: Recycling<Mimalloc> = unsafe { Recycling::new(Mimalloc) };
 
+/// Runs before mimalloc's constructor (priority 101), which would get two huge pages for a few kilobytes.
+#[used]
+#[allow(unsafe_code)]
+// SAFETY: the section holds pointers to such functions, and this one needs nothing set up: it makes one system call.
+#[unsafe(link_section = ".init_array.00100")]
+static BEFORE_THE_ALLOCATOR: extern "C" fn() = {
+    extern "C" fn put_off_huge_pages() {
+        huge_pages::put_off();
+    }
+    put_off_huge_pages
+};
+
 fn main() -> ExitCode {
-    huge_pages::put_off();
     barriers::register();
     let served = match Cli::read() {
         Command::Store(flags) => serve::store(&flags),

@@ -188,9 +188,18 @@ impl Mainstay {
 
     /// Bytes of memory that it has now.
     pub fn memory_bytes(&self) -> usize {
-        let path = format!("/proc/{}/status", self.child.id());
-        let status = std::fs::read_to_string(path).expect("it runs");
-        let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
+        self.bytes_told("status", "VmRSS:")
+    }
+
+    /// Those of them that it has written to in huge pages.
+    pub fn huge_page_bytes(&self) -> usize {
+        self.bytes_told("smaps_rollup", "AnonHugePages:")
+    }
+
+    fn bytes_told(&self, file: &str, name: &str) -> usize {
+        let path = format!("/proc/{}/{file}", self.child.id());
+        let text = std::fs::read_to_string(path).expect("it runs");
+        let line = text.lines().find_map(|line| line.strip_prefix(name));
         let kilobytes = line.and_then(|line| line.trim().strip_suffix("kB"));
         kilobytes.and_then(|text| text.trim().parse::<usize>().ok()).expect("a number") << 10
     }

@@ -1,5 +1,6 @@
 //! What a start says of a data directory or a kernel that it can't work with. Nothing is lost by it.
 
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -170,6 +171,20 @@ fn a_start_with_a_wrong_flag_begins_no_log_and_removes_none() {
     let filled = filled();
     refused(&filled);
     assert_eq!(count(filled.path()), KEYS as i64);
+}
+
+#[test]
+fn a_small_server_has_no_huge_pages() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=1"]);
+    let (huge, all) = (server.huge_page_bytes(), server.memory_bytes());
+    if all < 48 << 20 {
+        assert_eq!(huge, 0);
+    } else {
+        let _lost =
+            writeln!(std::io::stderr(), "NOT TESTED: huge pages: {all} bytes are not small");
+    }
+    assert!(server.stop().success());
 }
 
 #[test]

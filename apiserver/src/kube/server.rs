@@ -334,6 +334,8 @@ impl Kube {
             spawn_local(async move {
                 // There is much to do at a start, and nothing to look after yet.
                 let _in_time = kube.wait_for_bootstrap().await;
+                // Their first round takes milliseconds: who waits for the start hears of it before.
+                timer::sleep(2 * BOOTSTRAP_POLL).await;
                 let options = &kube.options.controllers;
                 let run = || controllers::desk::run(&kube.registry, options, &kube.shutdown);
                 kube.while_leading(run).await;
