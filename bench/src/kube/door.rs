@@ -203,20 +203,34 @@ fn write_identities(directory: &Path, port: u16) -> Result<PathBuf, String> {
 fn wait_ready(kubeconfig: &Path, started: Instant) -> Result<Target, String> {
     let runtime = event_loop()?;
     let mut last_error = String::from("no answer yet");
+    let mut known = None;
     while started.elapsed() < limits::SERVER_READY_TIMEOUT {
         if interrupt::requested() {
             return Err("stopped while waiting for it".to_owned());
         }
-        // Mainstay writes its kubeconfig as it starts.
-        match config::read(kubeconfig)
-            .and_then(|target| probe(&runtime, &target, "/readyz").map(|()| target))
-        {
-            Ok(target) => return Ok(target),
+        let target = read_if_changed(kubeconfig, &mut known);
+        match target.and_then(|target| probe(&runtime, target, "/readyz").map(|()| target)) {
+            Ok(target) => return Ok(target.clone()),
             Err(error) => last_error = error,
         }
         std::thread::sleep(limits::SERVER_PROBE_PAUSE);
     }
     Err(format!("not ready after {:?}: {last_error}", limits::SERVER_READY_TIMEOUT))
+}
+
+/// Mainstay writes its kubeconfig as it starts. To make TLS settings of it for each attempt would take a fifth of a
+/// processor from the start that is timed.
+fn read_if_changed<'a>(
+    kubeconfig: &Path,
+    known: &'a mut Option<(Vec<u8>, Target)>,
+) -> Result<&'a Target, String> {
+    let text =
+        std::fs::read(kubeconfig).map_err(|error| format!("{}: {error}", kubeconfig.display()))?;
+    let target = match known.take() {
+        Some((before, target)) if before == text => target,
+        _ => config::read(kubeconfig)?,
+    };
+    Ok(&known.insert((text, target)).1)
 }
 
 fn event_loop() -> Result<tokio::runtime::Runtime, String> {
