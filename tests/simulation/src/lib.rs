@@ -11,6 +11,7 @@ mod damage;
 mod disk;
 mod evaluate;
 mod keeper;
+pub mod linearizability;
 mod log;
 mod model;
 pub(crate) mod random;
@@ -19,6 +20,7 @@ pub mod report;
 mod requests;
 mod start;
 mod swarm;
+pub mod watch_history;
 mod watches;
 mod world;
 

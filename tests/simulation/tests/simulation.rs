@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use mainstay_tests::simulation::{self, Bug, Report};
+use mainstay_simulation::{self as simulation, Bug, Report};
 
 /// Of one history here: short, so that there are many.
 const REQUESTS: usize = 200;
@@ -51,7 +51,7 @@ fn a_seed_is_always_the_same_history() {
 }
 
 mod clusters {
-    use mainstay_tests::simulation::cluster::{self, Bug, Faults, Report, Scenario};
+    use mainstay_simulation::cluster::{self, Bug, Faults, Report, Scenario};
 
     use super::*;
 

@@ -1,5 +1,5 @@
 //! What the default roles allow, as `kubectl auth can-i --list` asks for it (a SelfSubjectRulesReview):
-//! the answers of kube-apiserver are in `kubernetes_rules.txt`.
+//! the answers of kube-apiserver are in `rules.txt`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ const NAMESPACE: &str = "rules";
 fn expected() -> BTreeMap<String, (bool, Rights)> {
     let mut all = BTreeMap::new();
     let mut section = None;
-    for line in include_str!("kubernetes_rules.txt").lines() {
+    for line in include_str!("rules.txt").lines() {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }

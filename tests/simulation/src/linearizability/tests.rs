@@ -8,7 +8,7 @@ use super::history::{
 };
 use super::state::State;
 use super::{STEPS_MAX, Verdict, check};
-use crate::simulation::random::Random;
+use crate::random::Random;
 
 const KEYS: usize = 4;
 

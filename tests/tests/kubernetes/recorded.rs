@@ -1,7 +1,7 @@
 //! Replays what was recorded from kube-apiserver against a real server.
 //!
 //! The recordings and the script that replays them lie beside the project, in `../shared/golden`.
-//! `kubernetes_known.txt` lists the scenarios that are not answered alike (yet): one that begins to
+//! `known_differences.txt` lists the scenarios that are not answered alike (yet): one that begins to
 //! differ fails the test, and one that does not differ any more has to leave the list.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +13,7 @@ use std::process::{Command, Stdio};
 use mainstay_tests::process::{Directory, Mainstay};
 
 /// Scenarios that differ, one a line.
-const KNOWN: &str = include_str!("kubernetes_known.txt");
+const KNOWN: &str = include_str!("known_differences.txt");
 
 /// What is replayed: areas that need nobody beside the server and wait for nothing.
 const AREAS: [&str; 49] = [

@@ -1,0 +1,21 @@
+//! The etcd API, with real clients and recorded scenarios.
+
+#![allow(clippy::unwrap_used)]
+
+mod auth;
+mod auth_methods;
+mod auth_streams;
+mod certificates;
+mod client_crate;
+mod etcdctl;
+mod gateway;
+mod http;
+mod listeners;
+mod locks;
+mod operation;
+mod protocol;
+mod python;
+mod recorded;
+mod tls;
+mod watch_progress;
+mod watch_scale;

@@ -1,0 +1,28 @@
+//! The Kubernetes API, with real clients and recorded scenarios.
+
+#![allow(clippy::unwrap_used)]
+
+mod access;
+mod aggregation;
+mod audit;
+mod by_node;
+mod calls;
+mod controllers;
+mod conversion;
+mod encryption;
+mod fairness;
+mod heartbeats;
+mod kube_crate;
+mod kubectl;
+mod load;
+mod nodes;
+mod pages;
+mod policies;
+mod programs;
+mod python;
+mod recorded;
+mod remote_storage;
+mod rules;
+mod stop;
+mod versions;
+mod webhooks;

@@ -1,0 +1,10 @@
+//! The data directory: durability across kills, snapshots, and migration from and to etcd.
+
+#![allow(clippy::unwrap_used)]
+
+mod data_directory;
+mod durability;
+mod etcd_migration;
+mod migration_sources;
+mod relaxed_durability;
+mod snapshots;
