@@ -17,7 +17,7 @@ pub fn is_present(what: &str) -> bool {
     let etcd = Command::new("etcd").arg("--version").stdout(Stdio::null()).status();
     let present = etcd.is_ok() && crate::etcdctl::is_present();
     if !present {
-        eprintln!("NOT TESTED: {what}: etcd or etcdctl is not on PATH");
+        crate::skip(what, "etcd or etcdctl is not on PATH");
     }
     present
 }

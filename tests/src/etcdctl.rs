@@ -10,7 +10,7 @@ const LINE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Says loudly that something went untested, and why.
 pub fn skipped(what: &str) {
-    let _lost = writeln!(std::io::stderr(), "NOT TESTED: {what}: etcdctl is not on PATH");
+    crate::skip(what, "etcdctl is not on PATH");
 }
 
 pub fn is_present() -> bool {

@@ -13,7 +13,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Says loudly that something went untested, and why.
 pub fn skipped(what: &str) {
-    let _lost = writeln!(std::io::stderr(), "NOT TESTED: {what}: kubectl is not on PATH");
+    crate::skip(what, "kubectl is not on PATH");
 }
 
 pub fn is_present() -> bool {

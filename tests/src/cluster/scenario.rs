@@ -1,6 +1,5 @@
 //! What tests of clusters have in common: one at a time on this machine, which kind is tested, and the verdict.
 
-use std::io::Write as _;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -25,9 +24,7 @@ pub fn options(what: &str, network: Wanted) -> Option<Options> {
 pub fn is_long(what: &str) -> bool {
     let long = std::env::var_os("MAINSTAY_TEST_LONG").is_some();
     if !long {
-        let text = format!("LEFT OUT: {what}; MAINSTAY_TEST_LONG=1 has it");
-        // The test harness hides what goes through its own macros.
-        let _lost = writeln!(std::io::stderr(), "{text}");
+        crate::skip(what, "MAINSTAY_TEST_LONG is not set");
     }
     long
 }

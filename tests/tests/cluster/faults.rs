@@ -217,7 +217,7 @@ fn a_disk_is_full() {
     let _alone = one_at_a_time();
     let disk = match SmallDisk::new(DISK_BYTES) {
         Ok(disk) => disk,
-        Err(reason) => return eprintln!("NOT TESTED: a full disk: {reason}"),
+        Err(reason) => return mainstay_tests::skip("a full disk", reason),
     };
     let Some(mut options) = options("a full disk", Wanted::Direct) else { return };
     let member = 1;
@@ -260,7 +260,7 @@ const DISK_BYTES: u64 = 512 << 20;
 #[test]
 fn soak() {
     let Ok(seconds) = std::env::var("MAINSTAY_TEST_SOAK_SECONDS") else {
-        return eprintln!("LEFT OUT: random faults; MAINSTAY_TEST_SOAK_SECONDS=600 has them");
+        return mainstay_tests::skip("random faults", "MAINSTAY_TEST_SOAK_SECONDS is not set");
     };
     let seconds: u64 = seconds.parse().expect("MAINSTAY_TEST_SOAK_SECONDS is a number");
     let _alone = one_at_a_time();

@@ -37,7 +37,7 @@ fn a_leader_with_a_full_disk_gives_the_lead_away() {
     let _alone = one_at_a_time();
     let disk = match SmallDisk::new(DISK_BYTES) {
         Ok(disk) => disk,
-        Err(reason) => return eprintln!("NOT TESTED: a leader with a full disk: {reason}"),
+        Err(reason) => return mainstay_tests::skip("a leader with a full disk", reason),
     };
     if !etcdctl::is_present() {
         return etcdctl::skipped("a leader with a full disk");

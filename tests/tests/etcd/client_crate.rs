@@ -1,14 +1,13 @@
 //! The etcd door, driven by the `etcd-client` crate. Its build needs `protoc`, so it is a program of
 //! its own, in `tests/etcd-client`.
 
-use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
 use mainstay_tests::process::{Directory, Mainstay};
 
 fn left_out(reason: &str) {
-    let _lost = writeln!(std::io::stderr(), "NOT TESTED: the etcd-client crate: {reason}");
+    mainstay_tests::skip("the etcd-client crate", reason);
 }
 
 fn has_protoc() -> bool {

@@ -1,12 +1,10 @@
 //! The etcd door, driven by the Python package `etcd3`, in an environment of its own.
 
-use std::io::Write as _;
-
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::python;
 
 fn left_out(reason: &str) {
-    let _lost = writeln!(std::io::stderr(), "NOT TESTED: the Python package etcd3: {reason}");
+    mainstay_tests::skip("the Python package etcd3", reason);
 }
 
 #[test]

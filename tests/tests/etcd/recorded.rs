@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -20,20 +19,12 @@ struct Outcome {
     difference: String,
 }
 
-fn recordings() -> Option<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/golden");
-    folder.join("replay.py").exists().then_some(folder)
-}
-
 fn has_python() -> bool {
     Command::new("python3").arg("--version").stdout(Stdio::null()).status().is_ok()
 }
 
 fn skipped(reason: &str) {
-    let _lost = writeln!(
-        std::io::stderr(),
-        "NOT TESTED: the answers of etcd's JSON gateway, scenario by scenario: {reason}"
-    );
+    mainstay_tests::skip("the answers of etcd's JSON gateway, scenario by scenario", reason);
 }
 
 /// Replays all etcd scenarios against `server`.
@@ -59,9 +50,7 @@ fn replay(server: &Mainstay, recordings: &Path, results: &Path) -> BTreeMap<Stri
 
 #[test]
 fn etcd_scenarios() {
-    let Some(recordings) = recordings() else {
-        return skipped("../shared/golden is not there");
-    };
+    let Some(recordings) = mainstay_test_support::data("golden") else { return };
     if !has_python() {
         return skipped("python3 is not on PATH");
     }

@@ -72,7 +72,10 @@ fn an_idle_watcher_costs_little() {
     let wanted = std::env::var("MAINSTAY_WATCHERS").ok().and_then(|text| text.parse().ok());
     let watchers = wanted.unwrap_or(SOME_IDLE);
     if watchers < ALL_IDLE {
-        say(&format!("LEFT OUT: {watchers} idle watchers, not {ALL_IDLE} (MAINSTAY_WATCHERS)"));
+        mainstay_tests::skip(
+            "all idle watchers",
+            format_args!("MAINSTAY_WATCHERS is {watchers}, not {ALL_IDLE}"),
+        );
     }
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--cores=2"]);

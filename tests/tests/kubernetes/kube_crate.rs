@@ -1,14 +1,13 @@
 //! The Kubernetes door, driven by the crate `kube` and its runtime, as operators in Rust are. Its
 //! dependencies are nobody else's, so it is a program of its own, in `tests/kube-client`.
 
-use std::io::Write as _;
 use std::path::Path;
 use std::process::Command;
 
 use mainstay_tests::process::{Directory, Mainstay};
 
 fn left_out(reason: &str) {
-    let _lost = writeln!(std::io::stderr(), "NOT TESTED: the kube crate: {reason}");
+    mainstay_tests::skip("the kube crate", reason);
 }
 
 #[test]

@@ -153,7 +153,7 @@ fn pods_and_services_are_reached_and_this_machine_is_not() {
     assert!(refused.contains("address not allowed"), "{refused}");
 
     let Some(address) = own_address() else {
-        eprintln!("NOT TESTED: proxies to pods: this machine has only loopback addresses");
+        mainstay_tests::skip("proxies to pods", "this machine has only loopback addresses");
         return;
     };
     let listener = TcpListener::bind((address, 0)).expect("a free port");

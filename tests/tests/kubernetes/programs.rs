@@ -5,7 +5,6 @@
 //! later: Debian has no package of them, conda-forge's is called `kubernetes-server`.
 
 use std::fs::File;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
@@ -269,7 +268,7 @@ fn controllers_and_scheduler_do_their_work() {
     let Some(folder) = std::env::var_os("MAINSTAY_TEST_KUBE_BIN").map(PathBuf::from) else {
         let reason = "MAINSTAY_TEST_KUBE_BIN names no folder with them";
         let what = "kube-controller-manager and kube-scheduler";
-        let _lost = writeln!(std::io::stderr(), "NOT TESTED: {what}: {reason}");
+        mainstay_tests::skip(what, reason);
         return;
     };
     let directory = Directory::new();

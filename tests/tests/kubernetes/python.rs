@@ -1,12 +1,10 @@
 //! The Kubernetes door, driven by the Python package `kubernetes`, in an environment of its own.
 
-use std::io::Write as _;
-
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::python;
 
 fn left_out(reason: &str) {
-    let _lost = writeln!(std::io::stderr(), "NOT TESTED: the Python package kubernetes: {reason}");
+    mainstay_tests::skip("the Python package kubernetes", reason);
 }
 
 #[test]

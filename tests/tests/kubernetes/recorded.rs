@@ -6,7 +6,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -75,11 +74,6 @@ struct Outcome {
     difference: String,
 }
 
-fn recordings() -> Option<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/golden");
-    folder.join("replay.py").exists().then_some(folder)
-}
-
 fn can_run(program: &str, argument: &str) -> bool {
     let output =
         Command::new(program).arg(argument).stdout(Stdio::null()).stderr(Stdio::null()).status();
@@ -87,10 +81,7 @@ fn can_run(program: &str, argument: &str) -> bool {
 }
 
 fn skipped(reason: &str) {
-    let _lost = writeln!(
-        std::io::stderr(),
-        "NOT TESTED: the answers of kube-apiserver, scenario by scenario: {reason}"
-    );
+    mainstay_tests::skip("the answers of kube-apiserver, scenario by scenario", reason);
 }
 
 /// Certificates for the server and for everybody who asks it in a scenario.
@@ -172,9 +163,7 @@ fn met_the_next_second(outcome: &Outcome) -> bool {
 
 #[test]
 fn kubernetes_scenarios() {
-    let Some(recordings) = recordings() else {
-        return skipped("../shared/golden is not there");
-    };
+    let Some(recordings) = mainstay_test_support::data("golden") else { return };
     if !can_run("python3", "--version") || !can_run("openssl", "version") {
         return skipped("python3 and openssl are not both on PATH");
     }

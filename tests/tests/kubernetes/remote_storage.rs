@@ -1,7 +1,6 @@
 //! API servers without a store: two on one etcd (Debian's, and Mainstay's own), and two on a cluster
 //! that loses a member under them.
 
-use std::io::Write as _;
 use std::process::Command;
 
 use mainstay_tests::api::Door;
@@ -122,7 +121,7 @@ fn two_api_servers_share_a_real_etcd() {
         return kubectl::skipped(WHAT);
     }
     if !etcd::is_present(WHAT) {
-        let _lost = writeln!(std::io::stderr(), "NOT TESTED: {WHAT}: there is no etcd");
+        mainstay_tests::skip(WHAT, "there is no etcd");
         return;
     }
     let directory = Directory::new();
@@ -136,7 +135,7 @@ fn etcd_and_an_api_server_show_each_other_certificates() {
         return kubectl::skipped(WHAT);
     }
     if !etcd::is_present(WHAT) {
-        let _lost = writeln!(std::io::stderr(), "NOT TESTED: {WHAT}: there is no etcd");
+        mainstay_tests::skip(WHAT, "there is no etcd");
         return;
     }
     let (etcd_directory, directory) = (Directory::new(), Directory::new());

@@ -163,7 +163,10 @@ fn a_silent_crowd_keeps_nobody_out() {
         }
     }
     if crowd.len() < 10_000 {
-        eprintln!("SKIPPED in part: only {} connections could be opened", crowd.len());
+        mainstay_tests::skip(
+            "the full number of connections",
+            format_args!("only {} could be opened", crowd.len()),
+        );
     }
     let begun = Instant::now();
     assert_eq!(door.get(door.admin(), "/api/v1/namespaces/default").code, 200);

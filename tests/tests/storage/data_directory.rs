@@ -1,6 +1,5 @@
 //! What a start says of a data directory or a kernel that it can't work with. Nothing is lost by it.
 
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -181,8 +180,7 @@ fn a_small_server_has_no_huge_pages() {
     if all < 48 << 20 {
         assert_eq!(huge, 0);
     } else {
-        let _lost =
-            writeln!(std::io::stderr(), "NOT TESTED: huge pages: {all} bytes are not small");
+        mainstay_tests::skip("huge pages", format_args!("{all} bytes are not small"));
     }
     assert!(server.stop().success());
 }

@@ -13,7 +13,7 @@ use super::apply::{
 };
 use super::{go_value, json as json_patch, merge, strategic};
 use crate::kube::codec::normalize;
-use crate::kube::schema::golden::{first_difference, say, shared_folder};
+use crate::kube::schema::golden::{first_difference, say};
 use crate::kube::schema::{Resource, Schema};
 
 /// Recorded times are placeholders; entries that change get this one.
@@ -138,11 +138,8 @@ impl Tally {
 
 fn scenarios() -> Vec<(String, Vec<Value>)> {
     let mut files: Vec<PathBuf> = Vec::new();
-    let root = shared_folder().join("golden");
-    let Ok(areas) = fs::read_dir(&root) else {
-        eprintln!("NOT COMPARED: {} is missing", root.display());
-        return Vec::new();
-    };
+    let Some(root) = mainstay_test_support::data("golden") else { return Vec::new() };
+    let areas = fs::read_dir(&root).unwrap();
     for area in areas.map(|area| area.unwrap().path()).filter(|area| area.is_dir()) {
         files.extend(fs::read_dir(area).unwrap().map(|file| file.unwrap().path()));
     }

@@ -29,19 +29,13 @@ pub(crate) struct Exchange {
 
 /// A file beside the project, or an announcement that it is missing.
 pub(crate) fn shared(path: &str) -> Option<String> {
-    let file = shared_folder().join(path);
-    let text = fs::read_to_string(&file);
-    text.inspect_err(|error| eprintln!("NOT COMPARED: {}: {error}", file.display())).ok()
-}
-
-pub(crate) fn shared_folder() -> PathBuf {
-    PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../../shared"))
+    Some(fs::read_to_string(mainstay_test_support::data(path)?).unwrap())
 }
 
 /// Says how much was compared; at least `least`, when there are recordings at all.
 pub(crate) fn say(what: &str, compared: usize, least: usize) {
     println!("{what}: {compared} compared");
-    let present = shared_folder().join("golden").is_dir();
+    let present = mainstay_test_support::data_directory().join("golden").is_dir();
     assert!(!present || compared >= least, "{what}: only {compared} compared");
 }
 
@@ -60,7 +54,7 @@ pub(crate) fn scenario_texts(areas: &[&str]) -> Vec<(String, String)> {
 }
 
 fn files(areas: &[&str]) -> Vec<PathBuf> {
-    let root = shared_folder().join("golden");
+    let Some(root) = mainstay_test_support::data("golden") else { return Vec::new() };
     let mut files: Vec<PathBuf> = Vec::new();
     for area in folder(&root) {
         let name = area.file_name().unwrap().to_string_lossy().into_owned();
@@ -76,12 +70,10 @@ fn files(areas: &[&str]) -> Vec<PathBuf> {
 }
 
 fn folder(path: &Path) -> Vec<PathBuf> {
-    let Ok(entries) = fs::read_dir(path) else {
-        if !path.is_file() {
-            eprintln!("NOT COMPARED: {} is missing", path.display());
-        }
+    if path.is_file() {
         return Vec::new();
-    };
+    }
+    let entries = fs::read_dir(path).unwrap();
     let mut paths: Vec<PathBuf> = entries.map(|entry| entry.unwrap().path()).collect();
     paths.sort();
     paths

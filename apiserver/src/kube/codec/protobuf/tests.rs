@@ -32,10 +32,8 @@ fn decode(bytes: &[u8]) -> Option<Value> {
 
 #[test]
 fn objects_of_every_type_survive() {
-    let folder = golden::shared_folder().join("kubernetes/testdata/HEAD");
-    let Ok(entries) = fs::read_dir(&folder) else {
-        return eprintln!("NOT COMPARED: {} is missing", folder.display());
-    };
+    let Some(folder) = mainstay_test_support::data("kubernetes/testdata/HEAD") else { return };
+    let entries = fs::read_dir(&folder).unwrap();
     let mut files: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
     files.sort();
     let (mut same_bytes, mut objects, mut unknown) = (0, 0, Vec::new());

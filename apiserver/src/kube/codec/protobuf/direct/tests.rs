@@ -33,10 +33,8 @@ fn is_written(type_id: TypeId, object: &Value) -> bool {
 
 #[test]
 fn objects_of_every_type() {
-    let folder = golden::shared_folder().join("kubernetes/testdata/HEAD");
-    let Ok(entries) = fs::read_dir(&folder) else {
-        return eprintln!("NOT COMPARED: {} is missing", folder.display());
-    };
+    let Some(folder) = mainstay_test_support::data("kubernetes/testdata/HEAD") else { return };
+    let entries = fs::read_dir(&folder).unwrap();
     let (mut written, mut others) = (0, Vec::new());
     for entry in entries {
         let file = entry.unwrap().path();
