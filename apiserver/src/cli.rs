@@ -1,6 +1,5 @@
 //! The command line: flags with etcd's and kube-apiserver's names.
 
-mod admission;
 mod aggregation;
 mod audit;
 mod authentication;
@@ -10,8 +9,6 @@ mod cluster;
 mod etcd;
 mod kubelet;
 mod kubernetes;
-mod listen;
-mod peer_tls;
 mod providers;
 mod remote;
 mod requests;
@@ -23,24 +20,23 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::parser::ValueSource;
-use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
-
-use mainstay_engine::durability::Classes;
-
-pub use admission::AdmissionFlags;
 pub use aggregation::AggregationFlags;
 pub use audit::{AuditFlags, EncryptionFlags};
 pub use authentication::{AuthenticationFlags, FrontProxyFlags};
 pub use authorization::{AuthorizationFlags, Mode};
 pub use bounds::BoundFlags;
+use clap::parser::ValueSource;
+use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 pub use cluster::{ClusterFlags, ClusterState};
 pub use etcd::EtcdFlags;
 pub use kubelet::KubeletFlags;
 pub use kubernetes::{KubernetesFlags, NamedCertificate};
-pub use listen::{ListenAddress, ListenUrl};
-use listen::{parse_mode, parse_url};
-pub use peer_tls::PeerTlsFlags;
+use mainstay_engine::durability::Classes;
+pub use mainstay_kube::admission::flags::AdmissionFlags;
+pub use mainstay_net::listen_url::{ListenAddress, ListenUrl};
+use mainstay_net::listen_url::{parse_mode, parse_url};
+pub use mainstay_net::log::LogLevel;
+pub use mainstay_net::peers::flags::PeerTlsFlags;
 pub use providers::ProviderFlags;
 pub use remote::{ApiserverFlags, ServersOverride};
 pub use requests::RequestFlags;
@@ -280,16 +276,6 @@ pub struct ServeFlags {
     pub controllers: Vec<String>,
 }
 
-/// How much to say.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
-pub enum LogLevel {
-    #[value(aliases = ["dpanic", "panic", "fatal"])]
-    Error,
-    Warn,
-    Info,
-    Debug,
-}
-
 /// Addresses with a common prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AddressRange {
@@ -361,7 +347,7 @@ mod tests {
             }
         }
     }
-    use crate::etcd::ETCD_VERSION;
+    use mainstay_etcd::ETCD_VERSION;
 
     #[test]
     fn the_command_line_is_consistent() {

@@ -24,31 +24,31 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{
     self, Core, Opened, Options, Recovered, Settings, StartError, timer,
 };
-use time::OffsetDateTime;
-
-use crate::cli::{EtcdFlags, ListenAddress, ListenUrl, LogLevel, ServeFlags, StoreFlags};
-use crate::etcd::alarm::Alarms;
-use crate::etcd::auto_compaction::{self, Retention};
-use crate::etcd::{AuthOptions, Door, DoorOptions};
-use crate::kube::controllers::ControllerOptions;
-use crate::kube::controllers::names::{self, Selected};
-use crate::kube::gates::Gates;
-use crate::kube::resources::address_range::{AddressRangeError, ServiceRanges};
-use crate::kube::resources::rules::security::refuse_privileged;
-use crate::kube::schema::{Choice, Schema};
-use crate::kube::terms::Choices;
-use crate::kube::{Kube, KubeOptions, admission, authn};
-use crate::net::listener::Gate;
-use crate::net::listener::{self, PortError};
-use crate::net::peers::PeerNetworkError;
-use crate::net::tls::{Acceptor, TlsError};
-use crate::net::{Bounds, Server, held};
-use crate::pki::signing::Signer;
-use crate::pki::{self, Pki, PkiError};
-use crate::{log, metrics, open_files};
+use mainstay_etcd::alarm::Alarms;
+use mainstay_etcd::auto_compaction::Retention;
+use mainstay_etcd::{AuthOptions, Door, DoorOptions, auto_compaction, metrics};
+use mainstay_kube::controllers::names::Selected;
+use mainstay_kube::controllers::{ControllerOptions, names};
+use mainstay_kube::terms::Choices;
+use mainstay_kube::{Kube, KubeOptions, admission, authn};
+use mainstay_machinery::gates::Gates;
+use mainstay_machinery::schema::{Choice, Schema};
+use mainstay_net::listen_url::{ListenAddress, ListenUrl};
+use mainstay_net::listener::{Gate, PortError};
+use mainstay_net::log::LogLevel;
+use mainstay_net::peers::PeerNetworkError;
+use mainstay_net::pki::signing::Signer;
+use mainstay_net::pki::{Pki, PkiError};
+use mainstay_net::tls::{Acceptor, TlsError};
+use mainstay_net::{Bounds, Server, held, listener, log, open_files, pki};
+use mainstay_resources::address_range::{AddressRangeError, ServiceRanges};
+use mainstay_resources::rules::security::refuse_privileged;
 use plan::Plan;
 use ports::{KubePort, Place, Serves};
 pub use remote::apiserver;
+use time::OffsetDateTime;
+
+use crate::cli::{EtcdFlags, ServeFlags, StoreFlags};
 
 /// How often certificates of our own are looked at: they are renewed a month before their end.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(3600);
@@ -425,6 +425,7 @@ async fn open(core: Core, doors: Doors) {
         let place = Place::new(ListenAddress::Tcp(port.address), 0);
         let Some(listener) = listen(&core.shutdown, &doors.banner, &place) else { return };
         let kube = Kube::new(core.store.clone(), core.shutdown.clone(), port.options);
+        kube.store_metrics.get_or_init(|| metrics::render);
         if doors.options.election.is_some() {
             kube.registry.admission.charges.expect_others();
         }

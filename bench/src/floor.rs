@@ -1,15 +1,6 @@
 //! `mainstay-bench floor`: what this machine charges for a durable write, an answer over TLS, an event and memory,
 //! when nothing else is done for them. Beside it a server's processor time tells how much of that is its own.
 
-use crate::compare::server::ScratchDirectory;
-use crate::compare::statistics::Spread;
-use futures_rustls::rustls::crypto::aws_lc_rs;
-use futures_rustls::rustls::pki_types::PrivateKeyDer;
-use futures_rustls::rustls::{
-    ClientConfig, ClientConnection, RootCertStore, ServerConfig, ServerConnection, StreamOwned,
-};
-use indicatif::ProgressIterator;
-use rustix::time::{ClockId, clock_gettime};
 use std::fs::OpenOptions;
 use std::hint::black_box;
 use std::io::{self, Read, Write};
@@ -19,6 +10,17 @@ use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
+
+use futures_rustls::rustls::crypto::aws_lc_rs;
+use futures_rustls::rustls::pki_types::PrivateKeyDer;
+use futures_rustls::rustls::{
+    ClientConfig, ClientConnection, RootCertStore, ServerConfig, ServerConnection, StreamOwned,
+};
+use indicatif::ProgressIterator;
+use rustix::time::{ClockId, clock_gettime};
+
+use crate::compare::server::ScratchDirectory;
+use crate::compare::statistics::Spread;
 
 type Failure = Box<dyn std::error::Error>;
 

@@ -1,8 +1,9 @@
 //! The command line of `mainstay-bench`: reads options, runs, and turns errors into exit codes.
 
+use std::process::ExitCode;
+
 use clap::Parser;
 use mainstay_bench::cli::{Cli, Command};
-use std::process::ExitCode;
 
 /// The loader makes and drops a few small objects per request: a faster allocator leaves more of
 /// the machine to the server.

@@ -1,8 +1,9 @@
 //! What Linux tells about a process in `/proc`: processor time, memory, bytes written.
 
-use crate::sys;
 use std::io;
 use std::time::Duration;
+
+use crate::sys;
 
 /// A process at one moment.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]

@@ -1,6 +1,13 @@
 //! `mainstay-bench start`: from exec to the first `ok` of `/readyz`, and the memory then, with an empty
 //! directory and with the Leases of many nodes.
 
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::Parser;
+use indicatif::{ProgressBar, ProgressIterator};
+
 use crate::cli::{Cli, Command};
 use crate::compare::peer::{Peer, PeerKind};
 use crate::compare::statistics::Spread;
@@ -8,11 +15,6 @@ use crate::kube::door::Door;
 use crate::kube::objects::{self, LEASES};
 use crate::load::run::{self, Observer};
 use crate::{limits, proc};
-use clap::Parser;
-use indicatif::{ProgressBar, ProgressIterator};
-use std::path::PathBuf;
-use std::process::ExitCode;
-use std::time::Duration;
 
 /// Before memory is looked at: controllers begin when the server is ready.
 const SETTLING: Duration = Duration::from_secs(1);

@@ -6,6 +6,7 @@ use std::os::fd::{AsRawFd, FromRawFd, OwnedFd};
 use std::os::unix::process::CommandExt;
 use std::process::Command;
 use std::time::Duration;
+
 use tokio::io::unix::AsyncFd;
 
 /// A non-blocking monotonic `timerfd`. tokio's own timer has a grain of a millisecond, which

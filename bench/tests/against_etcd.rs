@@ -2,13 +2,14 @@
 //! its exit codes, and a short comparison.
 #![allow(clippy::unwrap_used)] // helpers of tests are tests
 
-use mainstay_bench::compare::peer::{Peer, find};
-use mainstay_bench::compare::server::{ScratchDirectory, Server};
-use serde_json::Value;
 use std::io::Write;
 use std::path::Path;
 use std::process::{Command, Output};
 use std::time::Duration;
+
+use mainstay_bench::compare::peer::{Peer, find};
+use mainstay_bench::compare::server::{ScratchDirectory, Server};
+use serde_json::Value;
 
 /// Starts etcd; without one says loudly what is not tested (the test harness hides `eprintln`).
 fn etcd(label: &str) -> Option<Server> {

@@ -8,16 +8,15 @@ use mainstay_raft::{Config, HardState, Node, Snapshot};
 
 use crate::effect::{Batch, Control};
 use crate::lease::LeaseTable;
-use crate::log;
 use crate::log::encode::encode;
 use crate::log::raw::RawBatch;
 use crate::log::replay::{Reached, Replayed};
-use crate::placement;
 use crate::record::Revision;
 use crate::replica::Member;
 use crate::sequencer::{LogEntry, Sequencer};
 use crate::shard::{Restoring, Shard};
 use crate::snapshot::{Layout, SnapshotBytes, SnapshotError};
+use crate::{log, placement};
 
 /// The state of a store.
 #[derive(Default)]

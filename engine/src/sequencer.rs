@@ -15,15 +15,14 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use mainstay_raft::Node;
+use tail::Tail;
+pub(crate) use tail::{Next, Own};
+pub use write::{LogEntry, LogWrite};
 
 use crate::durability::{Class, Classes, ceiling};
 use crate::effect::{Batch, Control, Deletion, Effect, Item, SharedBatch};
 use crate::limits;
 use crate::record::Revision;
-
-use tail::Tail;
-pub(crate) use tail::{Next, Own};
-pub use write::{LogEntry, LogWrite};
 
 /// What the log is to hold of a batch, made ahead.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -7,12 +7,6 @@ mod restoring;
 #[cfg(test)]
 mod tests;
 
-use crate::effect::{Control, Effect};
-use crate::error::StoreError;
-use crate::lease::Attachments;
-use crate::mvcc::{Evaluation, Mvcc, Seen, View, evaluate};
-use crate::record::{LeaseId, Record, Revision};
-use crate::request::{KeyRange, Transaction, TransactionResponse};
 use std::collections::VecDeque;
 
 use ending::Ending;
@@ -20,6 +14,13 @@ pub use footprint::Footprint;
 use footprint::Held;
 use freeze::{Gate, Waiting};
 pub use restoring::Restoring;
+
+use crate::effect::{Control, Effect};
+use crate::error::StoreError;
+use crate::lease::Attachments;
+use crate::mvcc::{Evaluation, Mvcc, Seen, View, evaluate};
+use crate::record::{LeaseId, Record, Revision};
+use crate::request::{KeyRange, Transaction, TransactionResponse};
 
 /// The caller's name for a request that may have to wait.
 pub type RequestId = u64;

@@ -203,8 +203,9 @@ fn socket_of(address: SocketAddr) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use std::io::{Read, Write};
+
+    use super::*;
 
     /// Two members that are both this very process: 0 dials 1.
     fn pair_over(proxy: &Proxy, listener: &std::net::TcpListener) -> [std::net::TcpStream; 2] {

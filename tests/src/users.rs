@@ -3,8 +3,7 @@
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use mainstay_proto::auth as proto;
-use mainstay_proto::kv;
+use mainstay_proto::{auth as proto, kv};
 use prost::Message;
 
 use crate::etcdctl::Etcdctl;

@@ -3,11 +3,11 @@
 use std::hint::black_box;
 
 use bytes::Bytes;
-use mainstay_apiserver::net::http2::{Connection, Event, PREFACE};
 use mainstay_engine::request::{
     Compare, CompareTarget, Comparison, KeyRange, Operation, Put, Transaction,
 };
 use mainstay_engine::shard::{Outcome, Shard};
+use mainstay_net::http2::{Connection, Event, PREFACE};
 
 use super::work::{LEASE, Work};
 

@@ -7,28 +7,29 @@ use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use futures_util::FutureExt as _;
-use mainstay_apiserver::kube::authn::User;
-use mainstay_apiserver::kube::codec::Format;
-use mainstay_apiserver::kube::encoding::stored_message;
-use mainstay_apiserver::kube::lists::{self, Style};
-use mainstay_apiserver::kube::registry::catalog::Catalog;
-use mainstay_apiserver::kube::registry::context::{Now, Random, WriteContext};
-use mainstay_apiserver::kube::registry::patch::PatchKind;
-use mainstay_apiserver::kube::registry::selection::Selection;
-use mainstay_apiserver::kube::registry::{Registry, Target};
-use mainstay_apiserver::kube::request::negotiation::{
-    Encoding, MetaVersion, Representation, Shape,
-};
-use mainstay_apiserver::kube::request::options::{ListOptions, WriteOptions};
-use mainstay_apiserver::kube::request::query::Query;
-use mainstay_apiserver::kube::resources::address_range::ServiceRanges;
-use mainstay_apiserver::kube::schema::Schema;
-use mainstay_apiserver::kube::shape::IncludeObject;
-use mainstay_apiserver::kube::storage::memory::Memory;
-use mainstay_apiserver::kube::storage::{Change, Stored};
-use mainstay_apiserver::kube::watch::{Feed, Interest};
 use mainstay_engine::Record;
 use mainstay_engine::effect::{self, Batch, Effect, Item};
+use mainstay_kube::authn::User;
+use mainstay_kube::encoding::stored_message;
+use mainstay_kube::lists;
+use mainstay_kube::lists::Style;
+use mainstay_kube::random::Random;
+use mainstay_kube::registry::catalog::Catalog;
+use mainstay_kube::registry::context::WriteContext;
+use mainstay_kube::registry::patch::PatchKind;
+use mainstay_kube::registry::selection::Selection;
+use mainstay_kube::registry::{Registry, Target};
+use mainstay_kube::shape::IncludeObject;
+use mainstay_kube::storage::memory::Memory;
+use mainstay_kube::storage::{Change, Stored};
+use mainstay_kube::watch::{Feed, Interest};
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::codec::Format;
+use mainstay_machinery::request::negotiation::{Encoding, MetaVersion, Representation, Shape};
+use mainstay_machinery::request::options::{ListOptions, WriteOptions};
+use mainstay_machinery::request::query::Query;
+use mainstay_machinery::schema::Schema;
+use mainstay_resources::address_range::ServiceRanges;
 
 /// Does something once.
 pub(crate) type Work = Box<dyn FnMut()>;

@@ -1,11 +1,12 @@
 //! Signed tokens (RFC 7519), read with suspicion: what they say counts only once a key has vouched for
 //! it, and only by an algorithm that somebody chose.
 
-use crate::key::{ALGORITHMS, PublicKey};
-use crate::signer::Signer;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use mainstay_json::{Value, json};
+
+use crate::key::{ALGORITHMS, PublicKey};
+use crate::signer::Signer;
 
 /// Bytes of a token that is looked at: far above any that fits into a request's header.
 const TOKEN_BYTES: usize = 64 * 1024;

@@ -10,21 +10,25 @@
 mod access;
 mod compare;
 mod convert;
+mod error;
 pub mod map;
+pub mod node;
+pub mod parser;
 mod serial;
 #[cfg(test)]
 mod tests;
 mod write;
 
+#[doc(hidden)]
+pub use serde_json as __serde_json;
 pub use serde_json::Number;
 pub use smol_str::SmolStr as Text;
 
 pub use crate::access::Place;
 pub use crate::convert::{from_value, to_value};
+pub use crate::error::DecodeError;
 pub use crate::map::{Entry, Map};
 pub use crate::write::write_text;
-#[doc(hidden)]
-pub use serde_json as __serde_json;
 
 /// Any JSON value.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Default)]

@@ -4,9 +4,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{ArgAction, Args};
-
-use crate::duration;
-use crate::kube::audit::written::Mode;
+use mainstay_duration as duration;
+use mainstay_kube::audit::written::Mode;
 
 /// What is written down, and where.
 #[derive(Debug, Clone, Args)]

@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{ArgAction, Args};
+use mainstay_duration as duration;
 
 use super::ProviderFlags;
-use crate::duration;
 
 /// How clients of the Kubernetes door show who they are, besides by certificates.
 #[derive(Debug, Clone, Args)]

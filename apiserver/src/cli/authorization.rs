@@ -4,8 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-
-use crate::duration;
+use mainstay_duration as duration;
 
 /// Who is asked whether somebody may do something.
 #[derive(Debug, Clone, Args)]

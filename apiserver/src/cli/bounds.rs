@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use clap::Args;
-
-use crate::duration;
-use crate::net::{Bounds, held, limits};
+use mainstay_duration as duration;
+use mainstay_net::{Bounds, held, limits};
 
 /// What clients may have and do.
 #[derive(Debug, Clone, Args)]

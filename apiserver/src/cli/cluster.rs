@@ -2,10 +2,9 @@
 
 use clap::{Args, ValueEnum};
 use mainstay_engine::cluster::{ClusterOptions, Initial};
-
-use super::listen::{ListenUrl, parse_url};
-use super::peer_tls::PeerTlsFlags;
-use crate::membership;
+use mainstay_etcd::membership;
+use mainstay_net::listen_url::{ListenUrl, parse_url};
+use mainstay_net::peers::flags::PeerTlsFlags;
 
 /// Longer elections would leave a cluster without a leader for too long: etcd's bound.
 const ELECTION_MS_MAX: u64 = 50_000;

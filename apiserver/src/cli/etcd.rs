@@ -4,12 +4,12 @@
 use std::time::Duration;
 
 use clap::{Args, Command};
+use mainstay_etcd::alarm::Quota;
+use mainstay_etcd::auto_compaction::{Mode, Retention};
+use mainstay_net::listen_url::{ListenUrl, parse_url};
 
-use super::listen::{ListenUrl, parse_url};
 use super::without_effect::Kind::{Switch, Value};
 use super::without_effect::{Flag, Table, WithoutEffect};
-use crate::etcd::alarm::Quota;
-use crate::etcd::auto_compaction::{Mode, Retention};
 
 /// Flags of etcd that mean the same here.
 #[derive(Debug, Clone, Args)]
@@ -159,14 +159,15 @@ pub(super) fn with_environment(command: Command, flags: &[String]) -> Command {
 
 /// Shorter intervals would keep a server with many watchers busy; etcd has the same bound.
 pub(super) fn parse_interval(text: &str) -> Result<Duration, String> {
-    Ok(crate::duration::parse(text)?.max(Duration::from_millis(100)))
+    Ok(mainstay_duration::parse(text)?.max(Duration::from_millis(100)))
 }
 
 #[cfg(test)]
 mod tests {
+    use clap::Arg;
+
     use super::*;
     use crate::cli::{Cli, Command as Chosen, StoreFlags};
-    use clap::Arg;
 
     fn store(flags: &[&str]) -> Result<StoreFlags, clap::Error> {
         let arguments = ["mainstay", "store"].iter().chain(flags);

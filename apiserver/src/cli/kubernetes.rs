@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{ArgAction, Args};
+use mainstay_duration as duration;
+use mainstay_kube::allocator::PortRange;
 
 use super::without_effect::Kind::{Switch, Value};
 use super::without_effect::{Flag, Table, WithoutEffect};
-use crate::duration;
-use crate::kube::resources::PortRange;
 
 /// What operators choose about objects and about the Kubernetes door.
 #[derive(Debug, Clone, Args)]

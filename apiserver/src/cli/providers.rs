@@ -4,8 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-
-use crate::duration;
+use mainstay_duration as duration;
 
 /// Identity providers and webhooks.
 #[derive(Debug, Clone, Args)]

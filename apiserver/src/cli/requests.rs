@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use clap::{ArgAction, Args};
-
-use crate::duration;
+use mainstay_duration as duration;
 
 /// What a request may take.
 #[derive(Debug, Clone, Args)]

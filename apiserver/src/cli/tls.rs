@@ -3,8 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-
-use crate::net::tls::{AllowedNames, CipherName, TlsPolicy, Version};
+use mainstay_net::tls::{AllowedNames, CipherName, TlsPolicy, Version};
 
 /// How etcd clients and this server prove who they are. Files are read again when they change.
 #[derive(Debug, Clone, Args)]

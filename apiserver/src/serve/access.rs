@@ -10,18 +10,19 @@ use mainstay_gate::front_proxy::Headers;
 use mainstay_gate::issuer::Issuer;
 use mainstay_gate::oidc::{Authenticator, Claim, Source};
 use mainstay_gate::token_file::TokenFile;
+use mainstay_kube::authn::Vouchers;
+use mainstay_kube::authn::settings::{Anonymous, FrontProxy, Settings};
+use mainstay_kube::authn::webhook::TokenWebhook;
+use mainstay_kube::authz::authorizers::{Authorizer, Verdict};
+use mainstay_kube::authz::configuration;
+use mainstay_kube::authz::webhook::Webhook;
+use mainstay_kube::outside::Reviewer;
+use mainstay_kube::{authn, authz};
+use mainstay_net::pki::{PROXY_CLIENT, Pki};
+use mainstay_net::tls::{Files, Reloading, Rules};
 
 use super::ServeError;
 use crate::cli::{AuthenticationFlags, AuthorizationFlags, Mode, ProviderFlags, ServeFlags};
-use crate::kube::authn::settings::{Anonymous, FrontProxy, Settings};
-use crate::kube::authn::webhook::TokenWebhook;
-use crate::kube::authn::{self, Vouchers};
-use crate::kube::authz::authorizers::{Authorizer, Verdict};
-use crate::kube::authz::webhook::Webhook;
-use crate::kube::authz::{self, configuration};
-use crate::kube::outside::Reviewer;
-use crate::net::tls::{Files, Reloading, Rules};
-use crate::pki::{PROXY_CLIENT, Pki};
 
 /// How long an answer of a webhook that a flag names is waited for: kube-apiserver's time.
 const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(30);

@@ -6,11 +6,12 @@ use mainstay_engine::cluster::{Initial, MemberInfo, MemberUpdate};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{Company, Opened, timer};
 use mainstay_engine::{Store, StoreError};
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+use mainstay_net::peers::{PeerTlsOptions, network};
 
 use super::{ServeError, client_urls, ports};
-use crate::cli::{LogLevel, StoreFlags};
-use crate::log;
-use crate::net::peers::{PeerTlsOptions, network};
+use crate::cli::StoreFlags;
 
 /// How long to wait before the others are told again.
 const PUBLISH_INTERVAL: Duration = Duration::from_millis(250);
@@ -37,7 +38,7 @@ pub(super) fn company(flags: &StoreFlags, opened: &Opened) -> Result<Option<Comp
     let listeners = ports::reserve(&listeners)?;
     let tls = PeerTlsOptions::of_flags(&flags.cluster.peer_tls, flags.tls.policy());
     let network = network(&listeners, &tls).map_err(ServeError::PeerNetwork)?;
-    Ok(Some(Company { options, network, metrics: crate::metrics::server().peers() }))
+    Ok(Some(Company { options, network, metrics: mainstay_etcd::metrics::server().peers() }))
 }
 
 /// Tells the other members this one's name and where clients reach it, until they know.

@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use mainstay_json::Value;
+use mainstay_kube::aggregation::AggregationOptions;
+use mainstay_kube::proxy::KubeletOptions;
+use mainstay_net::client::TlsPaths;
+use mainstay_net::pki::Pki;
 
 use super::ServeError;
 use crate::cli::{AggregationFlags, KubeletFlags};
-use crate::kube::aggregation::AggregationOptions;
-use crate::kube::proxy::KubeletOptions;
-use crate::net::client::TlsPaths;
-use crate::pki::Pki;
 
 /// How other API servers are asked: with the certificate of the flags, or one of our own.
 pub(super) fn aggregation(flags: &AggregationFlags, pki: &Pki) -> AggregationOptions {

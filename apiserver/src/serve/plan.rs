@@ -8,13 +8,14 @@ use std::time::Duration;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{Core, timer};
 use mainstay_engine::{Store, StoreError};
+use mainstay_net::log::LogLevel;
+use mainstay_net::pki::{PkiError, Shared};
+use mainstay_net::{log, pki};
 use time::OffsetDateTime;
 
 use super::ports::{self, EtcdPort, KubePort};
 use super::{Banner, ServeError, banner, kube_port};
-use crate::cli::{LogLevel, ServeFlags, StoreFlags};
-use crate::log;
-use crate::pki::{self, PkiError, Shared};
+use crate::cli::{ServeFlags, StoreFlags};
 
 /// Where members keep what their certificates are signed with, beside the keys.
 const AUTHORITY: &[u8] = b"pki/authority";

@@ -6,15 +6,16 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use http::{Request, Response, StatusCode};
 use mainstay_engine::runtime::net::{self, Listener, UnixSocket};
+use mainstay_kube::KubeOptions;
+use mainstay_net::grpc::{Code, Status};
+use mainstay_net::listen_url::{ListenAddress, ListenUrl};
+use mainstay_net::listener::{Gate, PortError};
+use mainstay_net::pki::Pki;
+use mainstay_net::tls::{Files, NamedFiles, Reloading, Rules};
+use mainstay_net::{BoxedBody, RequestBody, grpc};
 
 use super::ServeError;
-use crate::cli::{ListenAddress, ListenUrl, NamedCertificate, ServeFlags, StoreFlags};
-use crate::kube::KubeOptions;
-use crate::net::grpc::{self, Code, Status};
-use crate::net::listener::{Gate, PortError};
-use crate::net::tls::{Files, NamedFiles, Reloading, Rules};
-use crate::net::{BoxedBody, RequestBody};
-use crate::pki::Pki;
+use crate::cli::{NamedCertificate, ServeFlags, StoreFlags};
 
 /// The port to serve Kubernetes clients on.
 #[derive(Clone)]

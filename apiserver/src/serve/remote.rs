@@ -8,6 +8,16 @@ use std::sync::{Arc, OnceLock};
 
 use futures_util::future::join;
 use mainstay_engine::runtime::{self, Post};
+use mainstay_kube::storage::parted::Parted;
+use mainstay_kube::storage::remote::Remote;
+use mainstay_kube::storage::{Storage, keys};
+use mainstay_kube::{Kube, compaction};
+use mainstay_machinery::schema::Schema;
+use mainstay_net::client::{Calls, Route, TlsOptions, TlsPaths};
+use mainstay_net::listen_url::ListenAddress;
+use mainstay_net::log::LogLevel;
+use mainstay_net::tls::Acceptor;
+use mainstay_net::{Bounds, Server, held, listener, log, open_files, pki};
 use time::OffsetDateTime;
 
 use super::ports::{self, KubePort, Place};
@@ -15,18 +25,7 @@ use super::{
     Banner, ServeError, absolute, choose_api, kube_port, listen, pki_request, reachable, renew,
     wait_for_bootstrap,
 };
-use crate::cli::{ApiserverFlags, ListenAddress, LogLevel, ServersOverride};
-use crate::kube::Kube;
-use crate::kube::compaction;
-use crate::kube::schema::Schema;
-use crate::kube::storage::parted::Parted;
-use crate::kube::storage::remote::Remote;
-use crate::kube::storage::{Storage, keys};
-use crate::net::client::{Calls, Route, TlsOptions, TlsPaths};
-use crate::net::listener;
-use crate::net::tls::Acceptor;
-use crate::net::{Bounds, Server, held};
-use crate::{log, open_files, pki};
+use crate::cli::{ApiserverFlags, ServersOverride};
 
 /// What every core needs.
 #[derive(Clone)]

@@ -3,19 +3,19 @@
 use std::sync::Arc;
 
 use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_kube::audit;
+use mainstay_kube::audit::log::Log;
+use mainstay_kube::audit::policy::Policy;
+use mainstay_kube::audit::webhook::Webhook;
+use mainstay_kube::audit::{Auditor, waiting};
+use mainstay_kube::browsers::Browsers;
+use mainstay_kube::fairness::shared::{Settings, Shared};
+use mainstay_kube::storage::encryption::reload::Configured;
+use mainstay_kube::terms::Terms;
+use mainstay_machinery::limits::AUDIT_WAITING_BYTES;
 
 use super::ServeError;
 use crate::cli::{AuditFlags, EncryptionFlags, RequestFlags, ServeFlags};
-use crate::kube::audit::log::Log;
-use crate::kube::audit::policy::Policy;
-use crate::kube::audit::waiting;
-use crate::kube::audit::webhook::Webhook;
-use crate::kube::audit::{self, Auditor};
-use crate::kube::browsers::Browsers;
-use crate::kube::fairness::shared::{Settings, Shared};
-use crate::kube::limits::AUDIT_WAITING_BYTES;
-use crate::kube::storage::encryption::reload::Configured;
-use crate::kube::terms::Terms;
 
 pub(super) fn terms(all: &ServeFlags) -> Result<Arc<Terms>, ServeError> {
     let flags = &all.requests;

@@ -1,5 +1,11 @@
 //! The `mainstay-bench catchup` command.
 
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::Parser;
+
 use super::measure;
 use super::report::{self, Report};
 use crate::cli::{self, CatchUpOptions, Cli, Command};
@@ -8,10 +14,6 @@ use crate::compare::facts::Facts;
 use crate::compare::peer::{Peer, PeerKind};
 use crate::limits;
 use crate::load::run::{End, Plan};
-use clap::Parser;
-use std::path::Path;
-use std::process::ExitCode;
-use std::time::Duration;
 
 /// etcd takes no more than 2 GiB unless it is told to.
 const ETCD_QUOTA: &str = "--quota-backend-bytes=17179869184";

@@ -1,5 +1,10 @@
 //! One cluster: filled, loaded, joined by one more.
 
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+
+use serde::Serialize;
+
 use crate::cli::CatchUpOptions;
 use crate::compare::fleet::Fleet;
 use crate::compare::peer::Peer;
@@ -8,9 +13,6 @@ use crate::load::run::{self, Finished, Observer, Plan};
 use crate::load::worker::key_shape;
 use crate::result::figures::Latencies;
 use crate::{interrupt, limits};
-use serde::Serialize;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
 
 /// What clients felt in some stretch of time.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]

@@ -1,5 +1,9 @@
 //! The figures of `mainstay-bench catchup` as text for the terminal and as one self-contained page.
 
+use std::fmt::Write;
+
+use serde::Serialize;
+
 use super::measure::{Felt, Outcome, Point};
 use crate::compare::chart::escape;
 use crate::compare::comparison::{PeerFacts, Unit};
@@ -7,8 +11,6 @@ use crate::compare::facts::Facts;
 use crate::compare::scale::LogScale;
 use crate::compare::sheet;
 use crate::result::summary::grouped;
-use serde::Serialize;
-use std::fmt::Write;
 
 /// Everything that was asked and measured.
 #[derive(Clone, Debug, Serialize)]

@@ -1,9 +1,11 @@
 //! Options of the commands that measure whole clusters.
 
-use super::{PeerOptions, parse_duration};
-use clap::Args;
 use std::path::PathBuf;
 use std::time::Duration;
+
+use clap::Args;
+
+use super::{PeerOptions, parse_duration};
 
 /// Options of `mainstay-bench failover`.
 #[derive(Args, Clone, Debug)]

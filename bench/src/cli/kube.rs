@@ -1,12 +1,14 @@
 //! The options of `mainstay-bench kube`, and what all loads have in common.
 
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::Args;
+
 use super::parse_duration;
 use crate::kube::mix::Mix;
 use crate::limits;
 use crate::load::run::{End, Kind, Plan};
-use clap::Args;
-use std::path::PathBuf;
-use std::time::Duration;
 
 /// Where the figures of a run go.
 #[derive(Args, Clone, Debug)]

@@ -3,17 +3,18 @@
 mod cluster;
 mod kube;
 
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, Parser, Subcommand, ValueEnum};
+pub use cluster::{CatchUpOptions, FailoverOptions};
+pub use kube::{KubeOptions, OutputOptions};
+
 use crate::limits;
 use crate::load::grpc::Endpoint;
 use crate::load::lease_object::lease_value;
 use crate::load::run::{End, Kind, Plan};
 use crate::load::workload::lease_shape;
-use clap::{Args, Parser, Subcommand, ValueEnum};
-use std::path::PathBuf;
-use std::time::Duration;
-
-pub use cluster::{CatchUpOptions, FailoverOptions};
-pub use kube::{KubeOptions, OutputOptions};
 
 /// Load and side-by-side measurement of etcd v3 servers and Kubernetes API servers, over public
 /// protocols.

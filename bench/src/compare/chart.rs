@@ -1,10 +1,11 @@
 //! Charts as inline SVG. Colours and type come from the page's style sheet (classes `c0` to `c3`
 //! for the peers), so that they follow light and dark.
 
+use std::fmt::Write;
+
 use super::comparison::{CurvePoint, Unit};
 use super::scale::{LogScale, halvings, percentile_ticks};
 use super::statistics::Spread;
-use std::fmt::Write;
 
 /// Text made safe for HTML.
 #[must_use]

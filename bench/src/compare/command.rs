@@ -1,6 +1,12 @@
 //! The `mainstay-bench compare` command: takes turns among the servers, round by round, and
 //! writes the report.
 
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use clap::{Parser, ValueEnum};
+
 use super::comparison::{Comparison, PeerFacts};
 use super::facts::{self, Facts};
 use super::measure::{self, Request};
@@ -10,10 +16,6 @@ use crate::cli::{self, Cli, Command, CompareOptions, PeerOptions};
 use crate::load::run::Plan;
 use crate::result::summary::{grouped, microseconds};
 use crate::{interrupt, limits};
-use clap::{Parser, ValueEnum};
-use std::path::Path;
-use std::process::ExitCode;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// Rough time for starting, preparing and stopping a server, for the estimate only.
 const OVERHEAD: Duration = Duration::from_secs(2);

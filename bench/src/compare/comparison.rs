@@ -1,10 +1,11 @@
 //! A comparison as data: the runs, the metrics that are read from them, and their spreads.
 
+use serde::Serialize;
+
 use super::facts::Facts;
 use super::statistics::Spread;
 use crate::result::figures::Figures;
 use crate::result::summary::{grouped, microseconds};
-use serde::Serialize;
 
 /// One measurement of one server.
 #[derive(Clone, Debug, Serialize)]
@@ -277,12 +278,14 @@ fn distinct<T: PartialEq>(values: impl Iterator<Item = T>) -> Vec<T> {
 
 #[cfg(test)]
 pub mod tests {
+    use std::time::{Duration, SystemTime};
+
+    use clap::Parser;
+
     use super::*;
     use crate::cli::{Cli, Command};
     use crate::load::recorder::Measures;
     use crate::load::run::Finished;
-    use clap::Parser;
-    use std::time::{Duration, SystemTime};
 
     /// A run with `operations` in a second, latencies growing evenly up to `slowest_us`.
     fn run(peer: &str, clients: usize, round: usize, operations: u64, slowest_us: u64) -> Run {

@@ -1,10 +1,11 @@
 //! The machine and the versions that figures were taken on: without them they mean nothing.
 
-use serde::Serialize;
 use std::io::Read;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
+
+use serde::Serialize;
 
 /// Time for a binary to tell its version.
 const VERSION_TIMEOUT: Duration = Duration::from_secs(10);

@@ -1,14 +1,16 @@
 //! All members of a cluster under measurement (or the one server that is alone): started together,
 //! killed and started again one by one, always ended, their directories always removed.
 
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use bytes::{Bytes, BytesMut};
+
 use super::peer::{MemberPlace, Peer};
 use super::server::{DATA, ScratchDirectory, Server, free_ports};
 use crate::limits;
 use crate::load::grpc::{CallError, Channel, Endpoint, Method};
 use crate::load::wire;
-use bytes::{Bytes, BytesMut};
-use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
 /// gRPC's code for what may be asked again.
 const UNAVAILABLE: u32 = 14;

@@ -1,5 +1,8 @@
 //! One measurement of one server: start it, let it idle, load it, stop it.
 
+use std::path::Path;
+use std::time::{Duration, Instant};
+
 use super::comparison::Run;
 use super::fleet::Fleet;
 use super::peer::Peer;
@@ -8,8 +11,6 @@ use crate::load::command::Cpu;
 use crate::load::run::{self, Kind, Observer, Plan};
 use crate::proc::{self, Sample};
 use crate::result::figures::Figures;
-use std::path::Path;
-use std::time::{Duration, Instant};
 
 /// What to measure.
 #[derive(Clone, Debug)]

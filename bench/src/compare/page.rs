@@ -1,12 +1,14 @@
 //! The report: one HTML page that needs nothing else, in light and dark, on paper and phone.
 
+use std::fmt::Write;
+
+use time::OffsetDateTime;
+use time::macros::format_description;
+
 use super::chart::{self, BarGroup, Curve, escape, ratio_text};
 use super::comparison::{self, Comparison, Metric, PeerFacts, Run};
 use super::statistics::Spread;
 use crate::result::summary::grouped;
-use std::fmt::Write;
-use time::OffsetDateTime;
-use time::macros::format_description;
 
 /// With fewer rounds two ranges may lie apart by chance: nothing is called better or worse.
 const ROUNDS_TO_JUDGE: usize = 3;

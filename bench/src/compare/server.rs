@@ -1,17 +1,19 @@
 //! A server under measurement: started on a fresh directory and free ports, always ended and its
 //! directory always removed, whatever happens.
 
-use super::peer::Peer;
-use crate::load::grpc::{Channel, Endpoint, Method};
-use crate::load::template::{self, KeyShape};
-use crate::{interrupt, limits, sys};
-use bytes::BytesMut;
 use std::fs::File;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
+
+use bytes::BytesMut;
+
+use super::peer::Peer;
+use crate::load::grpc::{Channel, Endpoint, Method};
+use crate::load::template::{self, KeyShape};
+use crate::{interrupt, limits, sys};
 
 /// The data directory's name beneath a scratch directory.
 pub const DATA: &str = "data";

@@ -1,10 +1,11 @@
 //! What the smaller pages share: a head with the machine and the servers, tables with a column for
 //! each of them, and a foot with the commands.
 
+use std::fmt::Write;
+
 use super::chart::escape;
 use super::comparison::PeerFacts;
 use super::facts::Facts;
-use std::fmt::Write;
 
 /// The page up to its first section.
 #[must_use]

@@ -1,5 +1,10 @@
 //! The `mainstay-bench data` command.
 
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::Parser;
+
 use super::measure;
 use super::report::{self, Report};
 use crate::cli::{Cli, Command, DataOptions};
@@ -7,9 +12,6 @@ use crate::compare::command::{peer_facts, peers_of};
 use crate::compare::facts::Facts;
 use crate::interrupt;
 use crate::load::run::{End, Plan};
-use clap::Parser;
-use std::process::ExitCode;
-use std::time::Duration;
 
 /// Runs the command.
 ///

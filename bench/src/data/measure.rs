@@ -1,15 +1,17 @@
 //! The life of one server with data: filled, stopped, started, killed, started; and another one
 //! whose few keys are rewritten.
 
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use serde::Serialize;
+
 use crate::compare::peer::Peer;
 use crate::compare::server::{ScratchDirectory, Server};
 use crate::limits;
 use crate::load::recorder::Measures;
 use crate::load::run::{self, Observer, Plan};
 use crate::proc::{self, Sample};
-use serde::Serialize;
-use std::path::Path;
-use std::time::{Duration, Instant};
 
 /// A server at one moment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]

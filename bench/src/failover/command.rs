@@ -1,13 +1,14 @@
 //! The `mainstay-bench failover` command.
 
+use std::path::Path;
+use std::process::ExitCode;
+
 use super::measure;
 use super::report::{self, Report};
 use crate::cli::{self, FailoverOptions};
 use crate::compare::command::{peer_facts, peers_of};
 use crate::compare::facts::Facts;
 use crate::limits;
-use std::path::Path;
-use std::process::ExitCode;
 
 /// Runs the command.
 ///

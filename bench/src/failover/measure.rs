@@ -1,13 +1,15 @@
 //! One cluster whose leader is killed again and again.
 
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use serde::Serialize;
+
 use super::prober::{self, Prober, Seen};
 use crate::cli::FailoverOptions;
 use crate::compare::fleet::Fleet;
 use crate::compare::peer::Peer;
 use crate::{interrupt, limits};
-use serde::Serialize;
-use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
 
 /// What one kill did.
 #[derive(Clone, Debug, PartialEq, Serialize)]

@@ -2,16 +2,18 @@
 //! be reached: when writes are answered is when the cluster can be written to, independent of how
 //! long a client would wait for one of them.
 
-use crate::limits;
-use crate::load::grpc::{Channel, Endpoint, Method};
-use crate::load::template::{self, KeyShape, Template};
-use bytes::BytesMut;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use bytes::BytesMut;
+
+use crate::limits;
+use crate::load::grpc::{Channel, Endpoint, Method};
+use crate::load::template::{self, KeyShape, Template};
 
 /// Keys that the probes write, in turn.
 const KEYS: u64 = 1000;

@@ -1,13 +1,15 @@
 //! The gaps of `mainstay-bench failover` as text for the terminal and as one self-contained page.
 
+use std::fmt::Write;
+
+use serde::Serialize;
+
 use super::measure::{Kill, Outcome};
 use crate::compare::chart::escape;
 use crate::compare::comparison::{PeerFacts, Unit};
 use crate::compare::facts::Facts;
 use crate::compare::sheet;
 use crate::result::summary::grouped;
-use serde::Serialize;
-use std::fmt::Write;
 
 /// Everything that was asked and measured.
 #[derive(Clone, Debug, Serialize)]

@@ -1,14 +1,16 @@
 //! Requests to an API server over one HTTP/2 connection.
 
-use super::config::Target;
-use crate::limits;
-use crate::load::grpc::CallError;
-use crate::load::link::Link;
+use std::time::Duration;
+
 use bytes::{Bytes, BytesMut};
 use h2::RecvStream;
 use http::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_TYPE, USER_AGENT};
 use http::{HeaderValue, Method, Request, StatusCode, Version};
-use std::time::Duration;
+
+use super::config::Target;
+use crate::limits;
+use crate::load::grpc::CallError;
+use crate::load::link::Link;
 
 /// The types of what is sent and received.
 pub const JSON: HeaderValue = HeaderValue::from_static("application/json");

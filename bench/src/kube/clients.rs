@@ -1,5 +1,17 @@
 //! The clients of one loader thread: they make the objects that the load needs, then act by the mix.
 
+use std::error::Error;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::mpsc::Sender;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use http::{HeaderValue, Method, StatusCode};
+use time::OffsetDateTime;
+use tokio::sync::oneshot;
+use tokio::task::JoinSet;
+
 use super::client::{Ask, Client, JSON, PROTOBUF, STRATEGIC_MERGE, success};
 use super::lists::Lister;
 use super::mix::{Action, Mix};
@@ -12,16 +24,6 @@ use crate::load::grpc::CallError;
 use crate::load::random::Random;
 use crate::load::run::Event;
 use crate::load::worker::{Context, Shared, Start};
-use bytes::Bytes;
-use http::{HeaderValue, Method, StatusCode};
-use std::error::Error;
-use std::rc::Rc;
-use std::sync::Arc;
-use std::sync::mpsc::Sender;
-use std::time::{Duration, Instant};
-use time::OffsetDateTime;
-use tokio::sync::oneshot;
-use tokio::task::JoinSet;
 
 /// Runs the clients of thread `number`.
 ///

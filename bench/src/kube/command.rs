@@ -1,9 +1,10 @@
 //! The `mainstay-bench kube` command.
 
+use std::process::ExitCode;
+
 use super::config;
 use crate::cli::KubeOptions;
 use crate::load::command;
-use std::process::ExitCode;
 
 /// Runs the command.
 ///

@@ -1,8 +1,9 @@
 //! Reads a kubeconfig: where the server is, whom to trust, who we are. Client certificates and
 //! nothing else, since that is what a load of many connections can do without a helper program.
 
-use crate::load::grpc::Endpoint;
-use crate::load::link::Tls;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use futures_rustls::rustls::crypto::aws_lc_rs;
@@ -10,8 +11,9 @@ use futures_rustls::rustls::pki_types::pem::PemObject;
 use futures_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use futures_rustls::rustls::{CipherSuite, ClientConfig, RootCertStore};
 use serde::Deserialize;
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
+
+use crate::load::grpc::Endpoint;
+use crate::load::link::Tls;
 
 /// An API server and our identity there.
 #[derive(Clone, Debug)]

@@ -1,16 +1,18 @@
 //! An API server under measurement: Mainstay's, or a kube-apiserver with an etcd of its own.
 
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use rcgen::{
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
+    Issuer, KeyPair,
+};
+
 use super::client::{Ask, Client, JSON};
 use super::config::{self, Target};
 use crate::compare::peer::{Peer, PeerKind};
 use crate::compare::server::{DATA, ScratchDirectory, Server, free_ports};
 use crate::{interrupt, limits};
-use rcgen::{
-    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
-    Issuer, KeyPair,
-};
-use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
 /// The servers behind one API endpoint.
 pub struct Door {

@@ -1,12 +1,14 @@
 //! Lists as kubelets, controllers and kubectl ask for them. With `resourceVersion=0` where those say so, which
 //! lets a kube-apiserver answer from its cache at once.
 
+use std::time::Duration;
+
+use http::HeaderValue;
+use memchr::memmem;
+
 use super::client::{Ask, Client, success};
 use super::objects::{self, PODS};
 use crate::load::grpc::CallError;
-use http::HeaderValue;
-use memchr::memmem;
-use std::time::Duration;
 
 pub(super) struct Lister<'a> {
     pub(super) client: &'a Client,

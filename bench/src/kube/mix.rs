@@ -1,8 +1,9 @@
 //! Which requests a load consists of, and how often each: built in by name, or from a file.
 
-use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::path::Path;
+
+use serde::Deserialize;
 
 /// What a client may do next.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd)]

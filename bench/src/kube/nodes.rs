@@ -1,15 +1,17 @@
 //! Certificates of nodes, for loads whose clients are who they would be in a cluster: each goes through the
 //! Node authorizer, NodeRestriction and the queues of its priority level, as an administrator does not.
 
-use super::config::Target;
-use super::objects;
+use std::error::Error;
+use std::path::Path;
+use std::sync::Arc;
+
 use futures_rustls::rustls::client::Resumption;
 use futures_rustls::rustls::pki_types::PrivateKeyDer;
 use futures_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rcgen::{CertificateParams, DnType, ExtendedKeyUsagePurpose, Issuer, KeyPair};
-use std::error::Error;
-use std::path::Path;
-use std::sync::Arc;
+
+use super::config::Target;
+use super::objects;
 
 /// The authority that a server checks its clients by.
 pub struct Authority(Issuer<'static, KeyPair>);

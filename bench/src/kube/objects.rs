@@ -1,6 +1,7 @@
 //! The objects of the load as JSON, and where they live.
 
 use std::ops::Range;
+
 use time::OffsetDateTime;
 use time::macros::format_description;
 
@@ -201,8 +202,9 @@ pub fn with_member(document: &[u8], name: &str, text: &str) -> Option<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use serde_json::Value;
+
+    use super::*;
 
     #[test]
     fn objects_are_json() {

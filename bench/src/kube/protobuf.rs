@@ -1,7 +1,8 @@
 //! Objects as protobuf, which is what kubelets and controllers speak.
 
-use crate::load::wire::{Field, Fields, put_varint};
 use time::OffsetDateTime;
+
+use crate::load::wire::{Field, Fields, put_varint};
 
 /// Before every object.
 const PREFIX: &[u8] = b"k8s\0";

@@ -1,14 +1,16 @@
 //! Watches beside the load: those that every kubelet holds, and watchers of ConfigMaps that measure
 //! how long an event takes.
 
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+
+use bytes::BytesMut;
+use h2::RecvStream;
+
 use super::client::{Ask, Client};
 use super::objects::{self, CONFIG_MAPS, string_member};
 use crate::load::grpc::CallError;
 use crate::load::worker::Context;
-use bytes::BytesMut;
-use h2::RecvStream;
-use std::rc::Rc;
-use std::time::{Duration, Instant};
 
 /// The longest line taken: an event with an object of the largest size.
 const EVENT_BYTES_MAX: usize = 8 * 1024 * 1024;

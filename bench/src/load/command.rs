@@ -1,6 +1,14 @@
 //! The `mainstay-bench etcd` command: runs a plan with a progress bar, prints the summary, writes
 //! the files that were asked for.
 
+use std::fs::File;
+use std::io::{BufWriter, IsTerminal};
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::{Duration, SystemTime};
+
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+
 use super::recorder::Measures;
 use super::run::{self, End, Observer, Plan};
 use crate::cli::{EtcdOptions, OutputOptions};
@@ -9,12 +17,6 @@ use crate::result::figures::{Asked, Figures};
 use crate::result::hdr_log::HdrLog;
 use crate::result::percentiles::distribution;
 use crate::result::summary::{grouped, summary};
-use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-use std::fs::File;
-use std::io::{BufWriter, IsTerminal};
-use std::path::Path;
-use std::process::ExitCode;
-use std::time::{Duration, SystemTime};
 
 /// Runs the command.
 ///

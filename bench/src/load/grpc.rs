@@ -1,15 +1,17 @@
 //! gRPC over HTTP/2, as little of it as a load generator needs: unary calls and one streaming
 //! call, over the `h2` crate. Requests arrive as finished frames.
 
-use super::link::Link;
-use super::template::GRPC_PREFIX_BYTES;
-use crate::limits;
+use std::collections::VecDeque;
+use std::time::Duration;
+
 use bytes::{Bytes, BytesMut};
 use h2::{RecvStream, SendStream};
 use http::{HeaderMap, HeaderValue, Method as HttpMethod, Request, Uri, Version};
-use std::collections::VecDeque;
-use std::time::Duration;
 use thiserror::Error;
+
+use super::link::Link;
+use super::template::GRPC_PREFIX_BYTES;
+use crate::limits;
 
 /// The calls that workloads make.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,17 +1,19 @@
 //! One HTTP/2 connection, plain or over TLS, opened again after it broke. Lives on one thread.
 
-use super::grpc::{CallError, Endpoint};
-use crate::limits;
+use std::cell::{Cell, RefCell};
+use std::sync::Arc;
+
 use bytes::Bytes;
 use futures_rustls::TlsConnector;
 use futures_rustls::rustls::ClientConfig;
 use futures_rustls::rustls::pki_types::ServerName;
 use h2::client::SendRequest;
-use std::cell::{Cell, RefCell};
-use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_util::compat::{FuturesAsyncReadCompatExt, TokioAsyncReadCompatExt};
+
+use super::grpc::{CallError, Endpoint};
+use crate::limits;
 
 /// Whom a TLS connection trusts, who it says it is, and the name it expects.
 #[derive(Clone, Debug)]

@@ -2,14 +2,16 @@
 //! depend on how fast the server answers; latency is measured from that time, so a stall is
 //! charged to every request that should have been sent during it (coordinated omission).
 
-use crate::sys;
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::io;
 use std::os::fd::OwnedFd;
 use std::time::{Duration, Instant};
+
 use tokio::io::unix::AsyncFd;
 use tokio::sync::oneshot;
+
+use crate::sys;
 
 /// Evenly spaced intended send times, shared out among threads.
 #[derive(Clone, Copy, Debug, PartialEq)]

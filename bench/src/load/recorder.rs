@@ -1,11 +1,13 @@
 //! What is measured: every thread records into a slot of its own, the main thread takes the slots
 //! empty once per interval and merges them.
 
-use crate::limits::{ERROR_KINDS_MAX, LATENCY_DIGITS, LATENCY_NS_MAX};
-use hdrhistogram::Histogram;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+use hdrhistogram::Histogram;
+
+use crate::limits::{ERROR_KINDS_MAX, LATENCY_DIGITS, LATENCY_NS_MAX};
 
 /// The measurements of some stretch of time.
 #[derive(Clone, Debug)]
@@ -125,8 +127,9 @@ pub fn collect(recorders: &[std::sync::Arc<Recorder>]) -> Measures {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use std::sync::Arc;
+
+    use super::*;
 
     #[test]
     fn slots_merge_and_start_empty_again() {

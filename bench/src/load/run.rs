@@ -1,17 +1,19 @@
 //! A run: what is asked for (`Plan`), the threads that do it, and the clock that begins and ends
 //! the measuring window.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::time::{Duration, Instant, SystemTime};
+
+use thiserror::Error;
+
 use super::grpc::Endpoint;
 use super::recorder::{self, Measures, Recorder};
 use super::worker::{self, Shared, Start};
 use crate::kube::config::Target;
 use crate::kube::mix::Mix;
 use crate::{interrupt, limits};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
-use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
-use std::time::{Duration, Instant, SystemTime};
-use thiserror::Error;
 
 /// Which requests are sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,8 +1,9 @@
 //! A request encoded once: every further request copies it and patches the key's digits, a stamp
 //! in the value and, for optimistic updates, the expected revision.
 
-use super::wire::{put_bytes, put_number, put_varint, varint_width};
 use bytes::{Bytes, BytesMut};
+
+use super::wire::{put_bytes, put_number, put_varint, varint_width};
 
 /// Stands in a value where the stamp goes (16 hexadecimal digits).
 pub const STAMP_PLACEHOLDER: &[u8; STAMP_WIDTH] = b"<stamp-16-bytes>";
@@ -240,14 +241,15 @@ pub fn read_stamp(value: &[u8]) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::load::wire::message;
     use mainstay_proto::kv::{
         Compare, CompareResult, CompareTarget, PutRequest, RangeRequest, Request, RequestOp,
         TargetUnion, TxnRequest,
     };
     use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion};
     use prost::Message;
+
+    use super::*;
+    use crate::load::wire::message;
 
     fn shape() -> KeyShape {
         KeyShape::new("/registry/things/", 100_000)

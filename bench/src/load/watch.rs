@@ -1,6 +1,16 @@
 //! The watch workload: watchers on a prefix, writers beneath it. Every value carries the time at
 //! which its put was due, so each received event yields the time from put to delivery.
 
+use std::cell::Cell;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::mpsc::Sender;
+use std::time::{Duration, Instant};
+
+use bytes::{Bytes, BytesMut};
+use h2::SendStream;
+use tokio::sync::oneshot;
+
 use super::grpc::{CallError, Channel, FrameReader, Method};
 use super::random::Random;
 use super::run::{Event, Kind, Plan};
@@ -8,14 +18,6 @@ use super::template::{self, Template};
 use super::wire::{self, Field, Fields, WireError};
 use super::worker::{Context, Shared, Start, key_shape};
 use super::workload::stamped_value;
-use bytes::{Bytes, BytesMut};
-use h2::SendStream;
-use std::cell::Cell;
-use std::rc::Rc;
-use std::sync::Arc;
-use std::sync::mpsc::Sender;
-use std::time::{Duration, Instant};
-use tokio::sync::oneshot;
 
 /// A gRPC stream with its watchers.
 struct Stream {
@@ -226,10 +228,11 @@ async fn write(
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use mainstay_proto::watch::WatchResponse;
     use mainstay_proto::{Event, KeyValue};
     use prost::Message;
+
+    use super::*;
 
     #[test]
     fn stamps_are_read_from_events_and_a_cancellation_is_an_error() {

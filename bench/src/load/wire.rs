@@ -189,10 +189,11 @@ pub fn number(of: &[u8], number: u64) -> Result<u64, WireError> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use mainstay_proto::kv::{PutResponse, RangeResponse, Response, ResponseOp, TxnResponse};
     use mainstay_proto::{KeyValue, ResponseHeader};
     use prost::Message;
+
+    use super::*;
 
     #[test]
     fn varints_round_trip_and_know_their_width() {

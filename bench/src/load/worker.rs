@@ -1,5 +1,15 @@
 //! One loader thread: its connections, its share of the keys to prepare, its clients.
 
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::mpsc::Sender;
+use std::time::Instant;
+
+use bytes::{Bytes, BytesMut};
+use tokio::sync::oneshot;
+
 use super::grpc::{CallError, Channel, Method};
 use super::lease_object::lease_value;
 use super::pacer::{Pacer, Schedule};
@@ -7,20 +17,11 @@ use super::random::Random;
 use super::recorder::Recorder;
 use super::run::{End, Event, Kind, Plan};
 use super::template::{self, KeyShape, Template, UpdateTemplates};
-use super::watch;
-use super::wire;
 use super::workload::{
     KeyChoice, Outcome, Puts, Ranges, Revisions, Updates, Workload, lease_shape, stamped_value,
 };
+use super::{watch, wire};
 use crate::limits;
-use bytes::{Bytes, BytesMut};
-use std::cell::{Cell, RefCell};
-use std::rc::Rc;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::mpsc::Sender;
-use std::time::Instant;
-use tokio::sync::oneshot;
 
 /// What all threads of a run share.
 pub struct Shared {

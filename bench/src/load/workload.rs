@@ -1,12 +1,14 @@
 //! What a client sends: each workload makes the next request and judges its answer.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
+
+use bytes::{Bytes, BytesMut};
+
 use super::grpc::Method;
 use super::random::Random;
 use super::template::{self, KeyShape, Template, UpdateTemplates};
 use super::wire::{self, WireError};
-use bytes::{Bytes, BytesMut};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
 
 /// What became of a request that was answered without an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,11 +1,13 @@
 //! The figures of a run as plain data, the form in which they go to JSON files.
 
-use super::curve::{self, Point};
-use crate::load::run::{End, Finished, Kind, Plan};
-use hdrhistogram::Histogram;
-use serde::Serialize;
 use std::collections::BTreeMap;
 use std::time::{Duration, UNIX_EPOCH};
+
+use hdrhistogram::Histogram;
+use serde::Serialize;
+
+use super::curve::{self, Point};
+use crate::load::run::{End, Finished, Kind, Plan};
 
 /// Latencies in microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]

@@ -1,11 +1,13 @@
 //! The interval log in HdrHistogram's format (V2, compressed), which its plotters and log
 //! analyzers of every language read. Values and maxima are nanoseconds.
 
-use crate::load::recorder::Measures;
-use hdrhistogram::serialization::V2DeflateSerializer;
-use hdrhistogram::serialization::interval_log::IntervalLogWriterBuilder;
 use std::io::{self, Write};
 use std::time::{Duration, SystemTime};
+
+use hdrhistogram::serialization::V2DeflateSerializer;
+use hdrhistogram::serialization::interval_log::IntervalLogWriterBuilder;
+
+use crate::load::recorder::Measures;
 
 /// A log that keeps the first error until the end, so that a full disk does not stop a run.
 pub struct HdrLog<W: Write> {
@@ -66,11 +68,12 @@ impl<W: Write> HdrLog<W> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use base64::Engine;
     use hdrhistogram::Histogram;
     use hdrhistogram::serialization::Deserializer;
     use hdrhistogram::serialization::interval_log::{IntervalLogIterator, LogEntry};
+
+    use super::*;
 
     #[test]
     fn a_log_reads_back_as_it_was_recorded() {

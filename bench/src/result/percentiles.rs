@@ -1,8 +1,9 @@
 //! The percentile distribution as text (`.hgrm`), the form that HdrHistogram's plot page and most
 //! load generators' users know: milliseconds, and the reciprocal distance to 100 %.
 
-use hdrhistogram::Histogram;
 use std::fmt::Write;
+
+use hdrhistogram::Histogram;
 
 /// Points per halving of the distance to 100 %, as other tools write them.
 const TICKS_PER_HALVING: u32 = 5;
@@ -44,9 +45,10 @@ pub fn distribution(latencies: &Histogram<u64>) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
     use crate::load::recorder::Measures;
-    use std::time::Duration;
 
     #[test]
     fn a_distribution_counts_everything_and_ends_at_the_maximum() {

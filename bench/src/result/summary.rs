@@ -1,7 +1,8 @@
 //! The result of a run in words, for a terminal.
 
-use super::figures::{Asked, Figures};
 use std::fmt::Write;
+
+use super::figures::{Asked, Figures};
 
 /// A few lines: what was done, how fast, how evenly, what went wrong.
 #[must_use]

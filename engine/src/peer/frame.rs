@@ -12,8 +12,7 @@
 use bytes::Bytes;
 use rkyv::util::AlignedVec;
 
-use super::limits;
-use super::{LEAST_VERSION, NEWEST_VERSION};
+use super::{LEAST_VERSION, NEWEST_VERSION, limits};
 
 /// Bytes before a frame's payload.
 pub const HEADER_BYTES: usize = 16;

@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use mainstay_raft::{Install, Role};
+
 use super::applying::{Applied, Applying};
 use super::forwarding::Forwarding;
 use super::reading_index::ReadingIndex;
@@ -14,8 +16,6 @@ use crate::message::{Answer, Message, Reign};
 use crate::peer::PeerMessage;
 use crate::sequencer::{Committed, LogWrite, Next};
 use crate::shared::Shared;
-
-use mainstay_raft::{Install, Role};
 
 /// Entries that one turn applies before others have theirs.
 const APPLIED_AT_ONCE: usize = 64;

@@ -12,8 +12,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::heavy::{Heavy, HeavyDone};
-use super::owner;
-use super::{Mail, Ticket};
+use super::{Mail, Ticket, owner};
 use crate::effect::{Change, Deletion, Effect};
 use crate::error::StoreError;
 use crate::lease::LeaseTable;

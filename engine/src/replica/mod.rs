@@ -43,17 +43,6 @@ mod work;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
-use crate::effect::{Control, Deleted, Item, SharedBatch};
-use crate::error::StoreError;
-use crate::message::{Answer, Gather, Message, Reign, Request, Token};
-use crate::record::{LeaseId, Record, Revision};
-use crate::request::{Transaction, WatchRequest};
-use crate::sequencer::Committed;
-use crate::shard::{self, Shard};
-use crate::shared::Shared;
-use crate::snapshot::Part;
-use crate::watch::{WatchHub, WatcherId};
-
 use answers::Hidden;
 pub use clustering::Rules;
 use collect::Collecting;
@@ -69,6 +58,17 @@ use past::PastReads;
 use reading::Looking;
 use reads::{Gathering, Sum};
 use usage::UsageByPrefix;
+
+use crate::effect::{Control, Deleted, Item, SharedBatch};
+use crate::error::StoreError;
+use crate::message::{Answer, Gather, Message, Reign, Request, Token};
+use crate::record::{LeaseId, Record, Revision};
+use crate::request::{Transaction, WatchRequest};
+use crate::sequencer::Committed;
+use crate::shard::{self, Shard};
+use crate::shared::Shared;
+use crate::snapshot::Part;
+use crate::watch::{WatchHub, WatcherId};
 
 /// Keys that each batch looks at for versions to evict, besides two for each of its changes: in the
 /// end as many leave memory as come.

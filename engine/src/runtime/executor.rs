@@ -7,14 +7,13 @@ use std::time::Duration;
 
 use glommio::PoolPlacement;
 
-use super::affinity;
 use super::company::Company;
 use super::disk::{self, DataDirectory, LogOptions};
 use super::local::AbortOnPanic;
-use super::lookout;
 use super::signal::{self, Shutdown};
 use super::start::{self, Seat};
 use super::store::Store;
+use super::{affinity, lookout};
 use crate::durability::Classes;
 use crate::limits::BLOCKING_THREADS;
 use crate::snapshot::policy::Pace;

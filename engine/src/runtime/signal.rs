@@ -194,11 +194,13 @@ async fn watch_signals(shutdown: Shutdown) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use futures_util::FutureExt;
     use std::future::Future;
     use std::pin::pin;
     use std::task::Context;
+
+    use futures_util::FutureExt;
+
+    use super::*;
 
     #[test]
     fn work_is_counted_where_a_stop_waits_for_it() {

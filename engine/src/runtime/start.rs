@@ -8,7 +8,6 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-
 use mainstay_raft::Membership;
 
 use super::company::{Company, Removed};

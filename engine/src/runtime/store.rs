@@ -10,6 +10,7 @@ use futures_util::FutureExt as _;
 use super::core::CoreState;
 use super::random;
 use super::start::Identity;
+pub use super::watcher::Watcher;
 use crate::cluster::{MemberChange, MemberInfo, MemberUpdate};
 use crate::durations::DurationCounts;
 use crate::error::StoreError;
@@ -19,8 +20,6 @@ use crate::request::{
     HashKv, KeyRange, LeaseStatus, PrefixUsage, RangeRequest, RangeResponse, Transaction,
     TransactionResponse, WatchRequest,
 };
-
-pub use super::watcher::Watcher;
 
 /// One core's handle. Cheap to clone, never leaves its core.
 ///

@@ -6,12 +6,11 @@
 
 use std::cell::{Cell, OnceCell};
 use std::future::poll_fn;
-use std::io;
 use std::mem::{replace, take};
 use std::os::fd::OwnedFd;
-use std::ptr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::task::{Context, Poll, Wake, Waker};
+use std::{io, ptr};
 
 use rustix::event::{EventfdFlags, eventfd};
 

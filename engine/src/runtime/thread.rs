@@ -1,11 +1,10 @@
 //! Work that takes long and that no core has time for: a thread for each piece of it.
 
 use std::future::poll_fn;
-use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Poll, Waker};
-use std::thread;
+use std::{io, thread};
 
 use super::affinity::stand_back;
 use super::local::AbortOnPanic;

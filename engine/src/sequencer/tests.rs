@@ -1,9 +1,9 @@
-use crate::durability::ceiling_of;
 use std::collections::BTreeSet;
 
 use mainstay_raft::{Config, HardState};
 
 use super::*;
+use crate::durability::ceiling_of;
 use crate::effect::Change;
 use crate::record::Record;
 

@@ -1,10 +1,10 @@
 //! One core's watchers and the committed batches that they have yet to see.
 
+use std::sync::Arc;
+
 use super::cursor::{Cursor, Touched};
 use super::groups::Groups;
 use super::ring::{Ring, revised_from};
-use std::sync::Arc;
-
 use crate::effect::{Change, Control, Deleted, Deletion, Item, Revised, SharedBatch};
 use crate::error::StoreError;
 use crate::limits::WATCH_RING_BYTES;

@@ -1,10 +1,10 @@
 //! Recent committed batches, bounded by bytes.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use crate::effect::{Batch, Deleted, Item, Revised, SharedBatch};
 use crate::record::{Record, Revision};
-use std::sync::Arc;
 
 #[derive(Debug)]
 pub(super) struct Ring {

@@ -1,11 +1,10 @@
 //! Snapshots: taken slice by slice while everything goes on, and what is given up because of them.
 
-use mainstay_engine::Record;
-use mainstay_engine::Revision;
 use mainstay_engine::message::Request;
 use mainstay_engine::mvcc::SettledChunk;
 use mainstay_engine::snapshot::policy::{Kept, Retention};
 use mainstay_engine::snapshot::{Encoder, Header, Part, Slice, Step, Taking};
+use mainstay_engine::{Record, Revision};
 
 use super::bugs::Bug;
 use super::log::SALT;

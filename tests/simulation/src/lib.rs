@@ -14,7 +14,7 @@ mod keeper;
 pub mod linearizability;
 mod log;
 mod model;
-pub(crate) mod random;
+pub mod random;
 mod recovery;
 pub mod report;
 mod requests;

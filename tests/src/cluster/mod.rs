@@ -11,17 +11,16 @@ pub mod scenario;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+pub use disk::SmallDisk;
 use mainstay_proto::cluster::{MemberAddRequest, MemberAddResponse};
 use mainstay_proto::maintenance::{HashKvRequest, HashKvResponse, StatusRequest, StatusResponse};
+pub use member::Kind;
+use member::{Launch, Member};
+pub use network::{Network, Wanted};
 use prost::Message;
 
 use crate::grpc::{Client, Failure, block_on};
 use crate::process::Directory;
-
-pub use disk::SmallDisk;
-pub use member::Kind;
-use member::{Launch, Member};
-pub use network::{Network, Wanted};
 
 /// How long a cluster may take to become healthy on a busy machine.
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(60);

@@ -2,13 +2,14 @@
 
 use std::sync::LazyLock;
 
-use mainstay_apiserver::kube::codec::{self, Format, json_text, protobuf as pb, yaml_text};
-use mainstay_apiserver::kube::patch::{self, strategic};
-use mainstay_apiserver::kube::proxy::html::{HtmlLinks, TAG_BYTES};
-use mainstay_apiserver::kube::request::field_selector::FieldSelector;
-use mainstay_apiserver::kube::request::label_selector::LabelSelector;
-use mainstay_apiserver::kube::schema::{FieldKind, GroupVersionKind, Schema, TypeId};
 use mainstay_json::Value;
+use mainstay_kube::proxy::html::{HtmlLinks, TAG_BYTES};
+use mainstay_machinery::codec::{Format, json_text, protobuf as pb, yaml_text};
+use mainstay_machinery::patch::strategic;
+use mainstay_machinery::request::field_selector::FieldSelector;
+use mainstay_machinery::request::label_selector::LabelSelector;
+use mainstay_machinery::schema::{FieldKind, GroupVersionKind, Schema, TypeId};
+use mainstay_machinery::{codec, patch};
 
 /// Types with everything that types have: maps, lists, quantities, times, numbers or strings, bytes.
 static KINDS: LazyLock<Vec<(GroupVersionKind, TypeId)>> = LazyLock::new(|| {
@@ -105,7 +106,8 @@ pub fn cbor(data: &[u8]) {
 pub fn patch(data: &[u8]) {
     let mut parts = data.splitn(2, |byte| *byte == 0);
     let (Some(document), Some(patch)) = (parts.next(), parts.next()) else { return };
-    let (Ok(document), Ok(patch)) = (codec::json::parse(document), codec::json::parse(patch))
+    let (Ok(document), Ok(patch)) =
+        (mainstay_json::parser::parse(document), mainstay_json::parser::parse(patch))
     else {
         return;
     };

@@ -3,11 +3,11 @@
 use bytes::Bytes;
 use futures_util::{FutureExt, stream};
 use http::Response;
-use mainstay_apiserver::etcd::{json_of_answer, request_of_json};
-use mainstay_apiserver::net::BoxedBody;
-use mainstay_apiserver::net::grpc::Messages;
-use mainstay_apiserver::net::http2::connection::Extra;
-use mainstay_apiserver::net::http2::{Connection, Event, PREFACE};
+use mainstay_etcd::{json_of_answer, request_of_json};
+use mainstay_net::BoxedBody;
+use mainstay_net::grpc::Messages;
+use mainstay_net::http2::connection::Extra;
+use mainstay_net::http2::{Connection, Event, PREFACE};
 use mainstay_proto::{auth, cluster, kv, lease, maintenance, watch};
 use prost::Message;
 

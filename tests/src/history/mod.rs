@@ -12,16 +12,15 @@ mod watchers;
 use std::cell::RefCell;
 use std::time::{Duration, Instant};
 
-use mainstay_proto::watch::WatchResponse;
-
-use crate::cluster::Cluster;
-use crate::grpc::{Client, block_on};
-
 pub use ask::Asked;
 pub use check::{Summary, check};
 pub use clients::{Clients, Load, seed};
 pub use leases::{LeaseHolder, LeaseStory};
+use mainstay_proto::watch::WatchResponse;
 pub use watchers::{Watched, Watchers};
+
+use crate::cluster::Cluster;
+use crate::grpc::{Client, block_on};
 
 /// All keys of a history begin with this.
 pub const PREFIX: &str = "/history/";

@@ -4,8 +4,7 @@
 use bytes::Bytes;
 
 use super::{Call, Change, History, Operation, Outcome, PREFIX, PREFIX_END, Pair};
-use crate::linearizability::history as checked;
-use crate::linearizability::{STEPS_MAX, Verdict, check};
+use crate::linearizability::{STEPS_MAX, Verdict, check, history as checked};
 
 /// A new store, before any change.
 const START_REVISION: i64 = 1;

@@ -14,10 +14,10 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::WebPkiClientVerifier;
 use rustls::{RootCertStore, ServerConfig, ServerConnection, StreamOwned};
-
-use crate::tls::Identity;
 use spdy::Spdy;
 use websocket::WebSocket;
+
+use crate::tls::Identity;
 
 /// The pause between two lines of a log that is followed.
 const PAUSE: Duration = Duration::from_millis(50);

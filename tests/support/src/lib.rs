@@ -1,5 +1,7 @@
 //! Support for the tests of every crate: reporting a skipped test, and locating recorded data.
 
+pub mod recordings;
+
 use std::fmt::Display;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};

@@ -2,8 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use mainstay_proto::auth as proto;
-use mainstay_proto::lease;
+use mainstay_proto::{auth as proto, lease};
 use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay};

@@ -1,7 +1,6 @@
 //! What every method of the etcd door asks of its caller.
 
-use mainstay_proto::auth as proto;
-use mainstay_proto::{cluster, election, kv, lease, lock, maintenance};
+use mainstay_proto::{auth as proto, cluster, election, kv, lease, lock, maintenance};
 use mainstay_tests::grpc::block_on;
 use mainstay_tests::http::get_as;
 use mainstay_tests::process::{Directory, Mainstay};

@@ -4,8 +4,7 @@
 use std::process::Command;
 
 use mainstay_tests::api::Door;
-use mainstay_tests::cluster::Kind;
-use mainstay_tests::cluster::{Cluster, Options};
+use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::etcd::{self, Etcd};
 use mainstay_tests::http;
 use mainstay_tests::kubectl::{self, Kubectl};

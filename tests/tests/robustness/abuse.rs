@@ -3,7 +3,7 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use mainstay_apiserver::net::limits;
+use mainstay_net::limits;
 use mainstay_proto::kv::{PutRequest, PutResponse, RangeRequest, RangeResponse};
 use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion};
 use mainstay_tests::grpc::{self, Client, block_on};

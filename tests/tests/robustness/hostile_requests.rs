@@ -150,7 +150,7 @@ fn huge_heads_are_refused() {
 /// Ten thousand who connect and say nothing cost little, and keep nobody from being served.
 #[test]
 fn a_silent_crowd_keeps_nobody_out() {
-    mainstay_apiserver::open_files::raise_limit();
+    mainstay_net::open_files::raise_limit();
     let door = Door::open(&[]);
     let before = door.server.memory_bytes();
     let begun = Instant::now();

@@ -16,9 +16,9 @@ use h2::client::SendRequest;
 use http::{HeaderMap, HeaderValue, Request, Response};
 use http_body::{Body, Frame};
 use http_body_util::BodyExt;
-use mainstay_apiserver::net::http2::driver::{self, DriveError, World};
-use mainstay_apiserver::net::limits;
-use mainstay_apiserver::net::{Bounds, BoxedBody, RequestBody};
+use mainstay_net::http2::driver;
+use mainstay_net::http2::driver::{DriveError, World};
+use mainstay_net::{Bounds, BoxedBody, RequestBody, limits};
 use tokio::io::{DuplexStream, ReadBuf};
 use tokio::sync::{Notify, oneshot};
 use tokio::task::{JoinHandle, LocalSet, spawn_local};
@@ -210,7 +210,7 @@ fn echo(request: Request<RequestBody>) -> impl Future<Output = Response<BoxedBod
     struct Echo(RequestBody);
     impl Body for Echo {
         type Data = Bytes;
-        type Error = mainstay_apiserver::net::BoxError;
+        type Error = mainstay_net::BoxError;
         fn poll_frame(
             mut self: Pin<&mut Self>,
             context: &mut Context<'_>,

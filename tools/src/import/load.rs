@@ -9,10 +9,9 @@ use std::time::Duration;
 use mainstay_bbolt::etcd::read::{self, Facts, Version};
 use mainstay_bbolt::etcd::{Lease, document};
 use mainstay_bbolt::reader;
-use mainstay_engine::Record;
 use mainstay_engine::effect::{Change, Control, Effect};
-use mainstay_engine::limits;
 use mainstay_engine::runtime::disk::offline::Filling;
+use mainstay_engine::{Record, limits};
 
 use super::source::Database;
 use crate::failure::Failure;

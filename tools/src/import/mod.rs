@@ -10,13 +10,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use load::Loaded;
+use source::Database;
 
 use crate::failure::Failure;
 use crate::files::{beside, sync_parent};
 use crate::progress::rate;
 use crate::remote::Access;
-use load::Loaded;
-use source::Database;
 
 #[derive(Args)]
 #[group(id = "source", required = true, multiple = false)]

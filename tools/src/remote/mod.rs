@@ -11,9 +11,9 @@ mod tls;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use client::{CallError, Client};
 
 use crate::failure::Failure;
-use client::{CallError, Client};
 
 /// gRPC's code for a method that a server does not have.
 const UNIMPLEMENTED: u32 = 12;

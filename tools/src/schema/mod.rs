@@ -13,7 +13,6 @@ mod values;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-
 pub(crate) use error::SchemaError;
 
 #[derive(Subcommand)]

@@ -8,11 +8,10 @@ use mainstay_proto::mvcc::KeyValue;
 use proptest::prelude::*;
 use prost::Message;
 
-use super::document;
 use super::message::{Role, User};
 use super::read::{self, Version};
 use super::write::{Chunks, Contents, Facts, KeyVersion};
-use super::{Auth, Lease, Member, RevisionKey};
+use super::{Auth, Lease, Member, RevisionKey, document};
 use crate::reader::{Database, Source};
 use crate::writer::KEY_BYTES_MAX;
 

@@ -2,8 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use mainstay_json::Map as JsonObject;
-use mainstay_json::{Number, Value as Json};
+use mainstay_json::{Map as JsonObject, Number, Value as Json};
 
 use super::{Key, List, Map, Outcome, Value};
 use crate::declared::{Declared, Reading, TextFormat};

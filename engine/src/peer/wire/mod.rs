@@ -25,15 +25,14 @@ mod tests;
 mod transaction;
 
 use bytes::Bytes;
+use contents::{Contents, Reading};
+pub use greeting::{decode_hello, decode_ping, decode_refusal, hello, ping, refusal};
+pub use join::{decode_join_answer, decode_join_question, join_answer, join_question};
 use rkyv::rancor::Error;
 use rkyv::util::AlignedVec;
 
 use super::frame::{ALIGNMENT, Kind, Received, open, seal};
 use super::{PeerMessage, limits};
-use contents::{Contents, Reading};
-
-pub use greeting::{decode_hello, decode_ping, decode_refusal, hello, ping, refusal};
-pub use join::{decode_join_answer, decode_join_question, join_answer, join_question};
 
 /// Bytes before the archive.
 const PREFIX_BYTES: usize = 16;

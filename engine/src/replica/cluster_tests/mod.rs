@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use machine::{Asked, Disk, Machine, Outside, Snapshot};
 
 use super::tests::{History, Random, expand};
 use super::*;
@@ -22,7 +23,6 @@ use crate::request::{
     Compare, CompareTarget, Comparison, DeleteRange, KeyRange, Operation, OperationResponse, Put,
     RangeRequest, TransactionResponse,
 };
-use machine::{Asked, Disk, Machine, Outside, Snapshot};
 
 /// Steps of the world in a millisecond, and milliseconds in a tick of raft.
 const STEPS_IN_MS: usize = 50;

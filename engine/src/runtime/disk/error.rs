@@ -1,8 +1,7 @@
 //! What can go wrong with the data directory. Every text names the place and the remedy.
 
-use std::fmt;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fmt, io};
 
 use crate::log::LogError;
 use crate::snapshot::SnapshotError;

@@ -1,7 +1,6 @@
 //! Reading history back, and what becomes of segments that are no longer needed.
 
-use std::fs;
-use std::thread;
+use std::{fs, thread};
 
 use super::tests::{TestDirectory, append_all, batch, block_on};
 use super::*;

@@ -1,7 +1,6 @@
 //! Whether the kernel allows what the runtime needs, said before anything else fails obscurely.
 
-use std::fs;
-use std::io;
+use std::{fs, io};
 
 use super::error::DiskError;
 

@@ -5,14 +5,13 @@
 //! segment: its blocks are written already, and its old frames do not count under the new number.
 
 use std::collections::VecDeque;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, TryRecvError};
 use std::thread::{Builder, JoinHandle};
 use std::time::Duration;
+use std::{fs, io};
 
 use super::directory::sync_directory;
 use super::error::LogFailure;

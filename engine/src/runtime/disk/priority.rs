@@ -5,8 +5,7 @@
 //! needs 0.1 ms. (Kernel workers, on which io_uring relies for synced writes, can't be preferred.)
 #![allow(unsafe_code)] // one system call that has no safe wrapper in our dependencies
 
-use std::io;
-use std::thread;
+use std::{io, thread};
 
 /// Tries it on a thread of its own.
 pub(super) fn may_be_preferred() -> bool {

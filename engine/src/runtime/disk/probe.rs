@@ -3,10 +3,9 @@
 //! They go to where the log's next frames will: bytes that do not count, on blocks like those that
 //! will be written.
 
-use std::io;
 use std::path::Path;
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{io, thread};
 
 use super::buffer::AlignedBuffer;
 use super::file::{OpenMode, SegmentFile};

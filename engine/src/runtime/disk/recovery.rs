@@ -1,9 +1,8 @@
 //! From what is in the directory to a log that can be written.
 
-use std::fs;
-use std::io;
 use std::path::Path;
 use std::sync::{Arc, Mutex, mpsc};
+use std::{fs, io};
 
 use super::buffer::AlignedBuffer;
 use super::directory::{DataDirectory, sync_directory};
@@ -18,9 +17,8 @@ use super::priority::may_be_preferred;
 use super::probe::{Free, synced_writes_are_faster};
 use super::staged::Stager;
 use super::state::{Shared, Start, State};
-use super::stopped;
-use super::worker;
 use super::writer::{Durability, LogOptions, LogWriter};
+use super::{stopped, worker};
 use crate::effect::Batch;
 use crate::limits;
 use crate::log::LogError;

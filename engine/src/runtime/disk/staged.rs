@@ -5,13 +5,11 @@
 //! left to write then is its first block, with the header. Until that is there the segment holds
 //! nothing that counts, so a crash at any moment leaves the whole frame or nothing of it.
 
-use std::fs;
-use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::thread;
 use std::time::Duration;
+use std::{fs, io, thread};
 
 use super::buffer::AlignedBuffer;
 use super::directory::sync_directory;

@@ -23,13 +23,12 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use futures_util::io::{AsyncRead, AsyncWrite};
+pub use ports::check_free;
+use readiness::{Direction, Watched};
 use socket2::{Domain, Protocol, Socket, Type};
+pub use unix::{UnixSocket, check_free as check_path_free};
 
 use super::timer;
-use readiness::{Direction, Watched};
-
-pub use ports::check_free;
-pub use unix::{UnixSocket, check_free as check_path_free};
 
 /// Connections that wait for [`Listener::accept`].
 const BACKLOG: i32 = 1024;

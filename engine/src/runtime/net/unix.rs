@@ -1,11 +1,10 @@
 //! Unix domain sockets: files that programs on the same machine connect to.
 
 use std::fs::{self, File, Permissions, TryLockError};
-use std::io;
 use std::os::unix::fs::{FileTypeExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
-use std::thread;
 use std::time::Duration;
+use std::{io, thread};
 
 use socket2::{Domain, SockAddr, Socket, Type};
 
@@ -119,8 +118,9 @@ pub fn check_free(path: &Path) -> io::Result<Found> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use std::os::unix::net::{UnixListener, UnixStream};
+
+    use super::*;
 
     fn path(name: &str) -> PathBuf {
         let path = std::env::temp_dir().join(format!("mainstay-{name}-{}", std::process::id()));

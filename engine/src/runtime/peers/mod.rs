@@ -21,6 +21,13 @@ use std::io;
 use std::rc::Rc;
 use std::sync::Arc;
 
+pub use join::{JoinError, ask_to_join, ask_whether_known};
+use link::Link;
+pub use metrics::{PeerCounters, PeerCounts, PeerMetrics};
+pub use network::{
+    BoxedStream, Incoming, LocalFuture, PeerListener, PeerNetwork, PeerStream, PlainNetwork,
+};
+
 use super::spawn_local;
 use super::timer::sleep;
 use crate::cluster::MemberInfo;
@@ -28,14 +35,6 @@ use crate::error::StoreError;
 use crate::peer::outbox::Pushed;
 use crate::peer::session::removed;
 use crate::peer::{Identity, JoinAnswer, PeerMessage, PeerUrl, Roster};
-
-pub use join::{JoinError, ask_to_join, ask_whether_known};
-pub use metrics::{PeerCounters, PeerCounts, PeerMetrics};
-pub use network::{
-    BoxedStream, Incoming, LocalFuture, PeerListener, PeerNetwork, PeerStream, PlainNetwork,
-};
-
-use link::Link;
 
 /// What the connections tell whoever owns them.
 pub trait Handler {

@@ -32,11 +32,11 @@ mod world;
 
 pub use bugs::Bug;
 pub use report::{Faults, Report};
+use swarm::Swarm;
+use world::World;
 
 use super::caught;
 use super::random::Random;
-use swarm::Swarm;
-use world::World;
 
 /// Which history to run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

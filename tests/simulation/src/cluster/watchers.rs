@@ -6,9 +6,8 @@ use mainstay_engine::StoreError;
 use mainstay_engine::request::{WatchBatch, WatchRequest};
 use mainstay_engine::watch::{FromLog, Step, WatcherId};
 
-use super::Bug;
-use super::translate;
 use super::world::{Event, World};
+use super::{Bug, translate};
 use crate::linearizability::history::Revision;
 use crate::watch_history::{Event as Seen, Told, Watch};
 

@@ -1,0 +1,432 @@
+//! The etcd v3 door: gRPC services, their JSON gateway and HTTP endpoints on one port.
+//!
+//! [`Door::handle`] routes a request; each service has a file. A request is validated, turned
+//! into the store's vocabulary, and its answer turned back; nothing is kept in between.
+
+pub mod alarm;
+mod alone;
+mod auth;
+pub mod auto_compaction;
+mod candidates;
+mod cluster;
+mod convert;
+mod election;
+mod endpoints;
+mod errors;
+mod gateway;
+mod health;
+mod kv;
+mod leadership;
+mod lease;
+mod limits;
+mod lock;
+mod maintenance;
+pub mod membership;
+mod methods;
+pub mod metrics;
+mod range_stream;
+mod snapshot;
+mod validate;
+mod watch;
+
+use std::cell::{Cell, RefCell};
+use std::future::Future;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub use auth::AuthOptions;
+use auth::{Auth, Caller, Guarded, service as users};
+use futures_util::future::LocalBoxFuture;
+pub use gateway::{json_of_answer, request_of_json};
+use http::{Request, Response};
+use leadership::Leaderless;
+use mainstay_engine::Store;
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::spawn_local;
+use mainstay_net::grpc::{Code, Head, Status};
+use mainstay_net::{BoxedBody, ConnectionInfo, RequestBody, grpc, in_a_box};
+use mainstay_proto::ResponseHeader;
+pub use methods::{Kind, Method};
+use prost::Message;
+
+use self::alarm::Alarms;
+use self::errors::EtcdError;
+use crate::metrics::{CallGuard, CoreMetrics};
+
+/// The version of etcd's API that this door speaks, as clients that ask for etcd's version want
+/// to hear it: kube-apiserver looks for 3.5.13 or newer before it asks for progress.
+pub const ETCD_VERSION: &str = "3.6.13";
+
+/// The version of the cluster as a whole, in etcd's sense.
+pub const ETCD_CLUSTER_VERSION: &str = "3.6.0";
+
+/// The same as etcd shows it in some places.
+pub const ETCD_MINOR_VERSION: &str = "3.6";
+
+/// What the door is told: about the member it speaks for, and how to behave.
+#[derive(Debug, Clone)]
+pub struct DoorOptions {
+    pub name: String,
+    pub client_urls: Vec<String>,
+    /// What the list of members shows while the member is alone.
+    pub peer_urls: Vec<String>,
+    /// How long members go without a leader before they elect one; `None` for a member that is alone
+    /// and has no port for others.
+    pub election: Option<Duration>,
+    /// How often a silent watcher that asked for it hears how far it has come.
+    pub progress_interval: Duration,
+    /// Operations in one branch of a transaction, nested ones included.
+    pub transaction_operations: usize,
+    /// Shared by all cores, and loaded before any of them serves.
+    pub alarms: Arc<Alarms>,
+    /// The largest write request, bytes.
+    pub request_bytes: usize,
+    /// How users show who they are.
+    pub auth: Arc<AuthOptions>,
+}
+
+/// The door of one core.
+pub struct Door {
+    store: Store,
+    options: DoorOptions,
+    shutdown: Shutdown,
+    metrics: &'static CoreMetrics,
+    auth: Rc<Auth>,
+    /// Of a member that may have no leader.
+    leaderless: Option<Rc<Leaderless>>,
+    /// Watch streams opened so far.
+    streams: Cell<u32>,
+    recent_events: RefCell<watch::Recent>,
+}
+
+impl Door {
+    pub fn new(
+        store: Store,
+        options: DoorOptions,
+        shutdown: Shutdown,
+        metrics: &'static CoreMetrics,
+    ) -> Rc<Door> {
+        let auth = Auth::new(store.clone(), options.auth.clone());
+        spawn_local(auth.clone().tell_of_changes(shutdown.clone()));
+        let leaderless = options.election.map(|election| {
+            let (leaderless, store) = (Rc::new(Leaderless::default()), store.clone());
+            let is_a_leader = move || store.leader() != 0;
+            spawn_local(leaderless.clone().watch(is_a_leader, election, shutdown.clone()));
+            leaderless
+        });
+        let (streams, recent_events) = (Cell::new(0), RefCell::default());
+        Rc::new(Door {
+            store,
+            options,
+            shutdown,
+            metrics,
+            auth,
+            leaderless,
+            streams,
+            recent_events,
+        })
+    }
+
+    /// The number of a new watch stream.
+    fn count_stream(&self) -> u32 {
+        self.streams.replace(self.streams.get().wrapping_add(1))
+    }
+
+    /// Whether a write may go on that takes `cost` bytes more: no alarm and no quota forbids it.
+    async fn check_write(&self, cost: u64) -> Result<(), EtcdError> {
+        let checked = self.options.alarms.check(&self.store, cost).await;
+        if checked.is_err() {
+            metrics::server().refused_writes.add(1);
+        }
+        checked
+    }
+
+    /// What an answer begins with: who we are, and `revision`.
+    fn header(&self, revision: i64) -> ResponseHeader {
+        ResponseHeader {
+            cluster_id: self.store.cluster_id(),
+            member_id: self.store.member_id(),
+            revision,
+            raft_term: self.store.term(),
+        }
+    }
+
+    /// Answers one request, gRPC or plain HTTP.
+    pub async fn handle(
+        self: Rc<Door>,
+        request: Request<RequestBody>,
+        connection: Rc<ConnectionInfo>,
+    ) -> Response<BoxedBody> {
+        self.route(request, connection).await
+    }
+
+    /// Finds who answers. Each kind of request has a future of its own size: most are small, and a few
+    /// large ones would make all of them large.
+    fn route(
+        self: Rc<Door>,
+        request: Request<RequestBody>,
+        connection: Rc<ConnectionInfo>,
+    ) -> Answering {
+        let is_grpc = grpc::is_grpc(request.headers());
+        let at_gateway = !is_grpc && gateway::is_path(request.uri().path());
+        let caller = Rc::new(Caller::new(request.headers(), connection, at_gateway));
+        if at_gateway {
+            return Box::pin(gateway::handle(self, caller, request));
+        }
+        if request.uri().path() == endpoints::USAGE && request.method() == http::Method::GET {
+            return Box::pin(async move {
+                self.usage(&caller, request.uri().query().unwrap_or("")).await
+            });
+        }
+        if !is_grpc && !is_service_path(request.uri().path()) {
+            return Box::pin(self.monitor(request));
+        }
+        let (method, timeout) = match Head::of(&request) {
+            Ok(head) => match find(&head) {
+                Ok(method) => (method, head.timeout),
+                Err(status) => return answered(grpc::refuse(&status)),
+            },
+            Err(response) => return answered(*response),
+        };
+        self.call(method, caller, timeout, request.into_body())
+    }
+
+    /// Answers a request on a port that is for monitoring alone.
+    pub async fn monitor(self: Rc<Door>, request: Request<RequestBody>) -> Response<BoxedBody> {
+        self.endpoint(&request).await
+    }
+
+    /// Calls a method with the messages of `body`.
+    fn call(
+        self: Rc<Door>,
+        method: Method,
+        caller: Rc<Caller>,
+        timeout: Option<Duration>,
+        body: RequestBody,
+    ) -> Answering {
+        let call = self.metrics.call(method);
+        if method.kind() != Kind::Unary
+            && let Err(error) = self.check_leadership(&caller, method == Method::Snapshot)
+        {
+            let status = Status::from(error);
+            call.end(status.code);
+            return answered(grpc::refuse(&status));
+        }
+        match method {
+            Method::Watch => answered(watch::serve(self, caller, body, call)),
+            Method::LeaseKeepAlive => answered(lease::keep_alive(self, &caller, body, call)),
+            Method::RangeStream => Box::pin(range_stream::serve(self, caller, body, call)),
+            Method::Observe => Box::pin(election::observe(self, caller, body, call)),
+            Method::HealthWatch => {
+                Box::pin(async move { health::watch(self, &caller, body, call).await })
+            }
+            Method::Snapshot => Box::pin(async move {
+                match self.auth.permit(&caller, auth::Need::who(auth::Who::Root)).await {
+                    Ok(permit) => snapshot::serve(self, &caller, permit, body, call).await,
+                    Err(status) => {
+                        call.end(status.code);
+                        grpc::refuse(&status)
+                    }
+                }
+            }),
+            _ => self.unary(method, caller, timeout, body, call),
+        }
+    }
+
+    fn unary(
+        self: Rc<Door>,
+        method: Method,
+        caller: Rc<Caller>,
+        timeout: Option<Duration>,
+        body: RequestBody,
+        call: CallGuard,
+    ) -> Answering {
+        let call = Unary { door: self, caller, timeout, body, call };
+        match method {
+            Method::Range => call.run(kv::range),
+            Method::Put => call.run_write(kv::put),
+            Method::DeleteRange => call.run_write(kv::delete_range),
+            Method::Txn => call.run_write(kv::transaction),
+            Method::Compact => call.run(kv::compact),
+            Method::LeaseGrant => call.run(lease::grant),
+            Method::LeaseRevoke => call.run(lease::revoke),
+            Method::LeaseTimeToLive => call.run(lease::time_to_live),
+            Method::LeaseLeases => call.run(lease::leases),
+            Method::MemberAdd => call.run(cluster::add),
+            Method::MemberRemove => call.run(cluster::remove),
+            Method::MemberUpdate => call.run(cluster::update),
+            Method::MemberList => call.run(cluster::list),
+            Method::MemberPromote => call.run(cluster::promote),
+            Method::Alarm => call.run(maintenance::alarm),
+            Method::Status => call.run(maintenance::status),
+            Method::Defragment => call.run(maintenance::defragment),
+            Method::Hash => call.run(maintenance::hash),
+            Method::HashKv => call.run(maintenance::hash_kv),
+            Method::MoveLeader => call.run(maintenance::move_leader),
+            Method::Downgrade => call.run(maintenance::downgrade),
+            Method::AuthEnable => call.run_as(users::enable),
+            Method::AuthDisable => call.run_as(users::disable),
+            Method::AuthStatus => call.run(users::status),
+            Method::Authenticate => call.run(users::authenticate),
+            Method::UserAdd => call.run_as(users::user_add),
+            Method::UserGet => call.run(users::user_get),
+            Method::UserList => call.run(users::user_list),
+            Method::UserDelete => call.run_as(users::user_delete),
+            Method::UserChangePassword => call.run_as(users::user_change_password),
+            Method::UserGrantRole => call.run_as(users::user_grant_role),
+            Method::UserRevokeRole => call.run_as(users::user_revoke_role),
+            Method::RoleAdd => call.run_as(users::role_add),
+            Method::RoleGet => call.run(users::role_get),
+            Method::RoleList => call.run(users::role_list),
+            Method::RoleDelete => call.run_as(users::role_delete),
+            Method::RoleGrantPermission => call.run_as(users::role_grant_permission),
+            Method::RoleRevokePermission => call.run_as(users::role_revoke_permission),
+            Method::Lock => call.run(lock::lock),
+            Method::Unlock => call.run(lock::unlock),
+            Method::Campaign => call.run(election::campaign),
+            Method::Proclaim => call.run(election::proclaim),
+            Method::Leader => call.run(election::leader),
+            Method::Resign => call.run(election::resign),
+            Method::HealthCheck => call.run(health::check),
+            Method::RangeStream
+            | Method::Watch
+            | Method::LeaseKeepAlive
+            | Method::Observe
+            | Method::HealthWatch
+            | Method::Snapshot => unreachable!("streams are routed before"),
+        }
+    }
+}
+
+/// An answer that is being found, boxed: see [`Door::route`].
+type Answering = LocalBoxFuture<'static, Response<BoxedBody>>;
+
+fn answered(answer: Response<BoxedBody>) -> Answering {
+    Box::pin(std::future::ready(answer))
+}
+
+/// A unary call on its way to a function of a service.
+struct Unary {
+    door: Rc<Door>,
+    caller: Rc<Caller>,
+    timeout: Option<Duration>,
+    body: RequestBody,
+    call: CallGuard,
+}
+
+impl Unary {
+    fn run<Q, A, F>(self, handle: impl FnOnce(Rc<Door>, Q) -> F + 'static) -> Answering
+    where
+        Q: Message + Default + Guarded + 'static,
+        A: Message + 'static,
+        F: Future<Output = Result<A, Status>> + 'static,
+    {
+        in_a_box(|| self.run_checked(handle, usize::MAX))
+    }
+
+    /// As [`run`](Unary::run), for a function that has to know who calls.
+    fn run_as<Q, A, F>(
+        self,
+        handle: impl FnOnce(Rc<Door>, Rc<Caller>, Q) -> F + 'static,
+    ) -> Answering
+    where
+        Q: Message + Default + Guarded + 'static,
+        A: Message + 'static,
+        F: Future<Output = Result<A, Status>> + 'static,
+    {
+        let caller = self.caller.clone();
+        self.run(|door, request| handle(door, caller, request))
+    }
+
+    /// As [`run`](Unary::run), with etcd's limit on the size of a write.
+    fn run_write<Q, A, F>(self, handle: impl FnOnce(Rc<Door>, Q) -> F + 'static) -> Answering
+    where
+        Q: Message + Default + Guarded + 'static,
+        A: Message + 'static,
+        F: Future<Output = Result<A, Status>> + 'static,
+    {
+        let limit = self.door.options.request_bytes;
+        in_a_box(|| self.run_checked(handle, limit))
+    }
+
+    async fn run_checked<Q, A, F>(
+        self,
+        handle: impl FnOnce(Rc<Door>, Q) -> F,
+        limit: usize,
+    ) -> Response<BoxedBody>
+    where
+        Q: Message + Default + Guarded,
+        A: Message,
+        F: Future<Output = Result<A, Status>>,
+    {
+        let Unary { door, caller, timeout, body, call } = self;
+        let received = &call;
+        let door_request_bytes = door.options.request_bytes;
+        let answer = async move |request: Q, size: usize| {
+            received.received(size);
+            door.check_leadership(&caller, request.learners_answer())?;
+            validate::size(size, limit).map_err(Status::from)?;
+            if Q::WAITS {
+                let permit = door.auth.permit(&caller, request.need()?).await?;
+                let waiting = handle(door.clone(), request);
+                return Box::pin(door.auth.while_permitted(&permit, waiting)).await;
+            }
+            let permit = door.auth.admit(&caller, &request).await?;
+            let answer = handle(door.clone(), request).await?;
+            if let (true, Some(permit)) = (Q::READS, permit) {
+                door.auth.renew(&permit).await?;
+            }
+            Ok(answer)
+        };
+        let most = limits::message_bytes(door_request_bytes);
+        let result = grpc::unary(body, timeout, most, answer).await;
+        match &result {
+            Ok(message) => call.sent(message.encoded_len()),
+            Err(_) => call.sent(0),
+        }
+        call.end(result.as_ref().map_or_else(|status| status.code, |_| Code::Ok));
+        if Q::READS { grpc::answer(result) } else { grpc::answer_change(result) }
+    }
+}
+
+/// Whether a path looks like a gRPC method's, so that a wrong content type can be told.
+fn is_service_path(path: &str) -> bool {
+    path.strip_prefix('/')
+        .and_then(|path| path.split_once('/'))
+        .is_some_and(|(service, _)| methods::is_service(service))
+}
+
+/// The method that a call names, or the words in which grpc-go says that there is none.
+fn find(head: &Head<'_>) -> Result<Method, Status> {
+    Method::find(head.service, head.method).ok_or_else(|| {
+        let message = if methods::is_service(head.service) {
+            format!("unknown method {} for service {}", head.method, head.service)
+        } else {
+            format!("unknown service {}", head.service)
+        };
+        Status::new(Code::Unimplemented, message)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unknown_methods_are_told_apart_from_unknown_services() {
+        for (service, method, expected) in [
+            ("etcdserverpb.KV", "Range", Ok(Method::Range)),
+            (
+                "etcdserverpb.KV",
+                "RangeStreams",
+                Err("unknown method RangeStreams for service etcdserverpb.KV"),
+            ),
+            ("v3lockpb.Lock", "Lock", Ok(Method::Lock)),
+            ("v3lockpb.Locks", "Lock", Err("unknown service v3lockpb.Locks")),
+        ] {
+            let found = find(&Head { service, method, timeout: None });
+            assert_eq!(found.map_err(|status| status.message), expected.map_err(str::to_owned));
+        }
+    }
+}

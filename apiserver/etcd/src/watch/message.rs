@@ -1,0 +1,176 @@
+//! What a watch stream sends: watchers created and ended, events, progress.
+
+use bytes::Bytes;
+use mainstay_engine::request::Event;
+use mainstay_net::grpc::encode;
+use mainstay_proto::ResponseHeader;
+use mainstay_proto::watch::WatchResponse;
+use prost::Message;
+
+use crate::convert;
+
+/// The id in answers that are about no watcher, or about all of them.
+pub(super) const NO_WATCHER: i64 = -1;
+
+pub(super) fn created(header: ResponseHeader, watch_id: i64) -> Bytes {
+    encode(&WatchResponse { created: true, ..about(header, watch_id) })
+}
+
+/// A watcher that could not be made.
+pub(super) fn refused(header: ResponseHeader, reason: &str) -> Bytes {
+    encode(&WatchResponse {
+        created: true,
+        canceled: true,
+        cancel_reason: reason.to_owned(),
+        ..about(header, NO_WATCHER)
+    })
+}
+
+/// The end of a watcher: asked for by the client if there is no reason.
+pub(super) fn canceled(header: ResponseHeader, watch_id: i64, cancel_reason: String) -> Bytes {
+    encode(&WatchResponse { canceled: true, cancel_reason, ..about(header, watch_id) })
+}
+
+/// The end of a watcher whose next events have been compacted. As in etcd, the header's revision
+/// is 0.
+pub(super) fn compacted(header: ResponseHeader, watch_id: i64, compact_revision: i64) -> Bytes {
+    encode(&WatchResponse { canceled: true, compact_revision, ..about(header, watch_id) })
+}
+
+/// The end of a watcher that can't be served any more.
+pub(super) fn broken(header: ResponseHeader, watch_id: i64, reason: &str) -> Bytes {
+    let cancel_reason = reason.to_owned();
+    encode(&WatchResponse { canceled: true, cancel_reason, ..about(header, watch_id) })
+}
+
+/// Everything up to the header's revision has been sent.
+pub(super) fn progress(header: ResponseHeader, watch_id: i64) -> Bytes {
+    encode(&about(header, watch_id))
+}
+
+/// Events of whole revisions, in one message.
+pub(super) fn events(header: ResponseHeader, watch_id: i64, events: &[Event]) -> Bytes {
+    let events = events.iter().map(convert::event).collect();
+    encode(&WatchResponse { events, ..about(header, watch_id) })
+}
+
+/// The same for a client that allows fragments: in as many messages of `limit` bytes as it takes, of
+/// which all but the last are marked.
+pub(super) fn fragments(
+    header: ResponseHeader,
+    watch_id: i64,
+    events: &[Event],
+    limit: usize,
+) -> Vec<Bytes> {
+    let empty = WatchResponse { fragment: true, ..about(header, watch_id) };
+    let empty_bytes = empty.encoded_len();
+    let mut parts = Vec::new();
+    let mut part = empty.clone();
+    let mut part_bytes = empty_bytes;
+    for event in events.iter().map(convert::event) {
+        let event_bytes = framed_bytes(event.encoded_len());
+        if !part.events.is_empty() && part_bytes + event_bytes > limit {
+            parts.push(encode(&std::mem::replace(&mut part, empty.clone())));
+            part_bytes = empty_bytes;
+        }
+        part_bytes += event_bytes;
+        part.events.push(event);
+    }
+    part.fragment = false;
+    parts.push(encode(&part));
+    parts
+}
+
+/// Whether one message of these events could have more than `limit` bytes.
+pub(super) fn may_exceed(events: &[Event], limit: usize) -> bool {
+    /// More than the numbers, tags and lengths of a record, or of a message's head.
+    const AROUND_BYTES: usize = 128;
+    let records = events.iter().flat_map(|event| event.previous.iter().chain([&event.record]));
+    let bytes = records.map(|record| AROUND_BYTES + record.key().len() + record.value().len());
+    AROUND_BYTES + bytes.sum::<usize>() > limit
+}
+
+/// An event inside a message: its bytes, their length, a tag of one byte.
+fn framed_bytes(length: usize) -> usize {
+    1 + prost::length_delimiter_len(length) + length
+}
+
+pub(super) fn about(header: ResponseHeader, watch_id: i64) -> WatchResponse {
+    WatchResponse { header: Some(header), watch_id, ..WatchResponse::default() }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_engine::Record;
+
+    use super::*;
+
+    fn decode(bytes: &Bytes) -> WatchResponse {
+        WatchResponse::decode(&bytes[5..]).expect("our own message")
+    }
+
+    #[test]
+    fn large_batches_are_split_between_events_when_allowed() {
+        let event = |number: i64| Event {
+            record: Record::new(format!("key-{number}").as_bytes(), &[b'v'; 100], 5, 5, 1, 0),
+            previous: None,
+        };
+        let batch: Vec<_> = (0..10).map(event).collect();
+        let header = ResponseHeader { revision: 5, ..ResponseHeader::default() };
+        assert_eq!(fragments(header, 3, &batch, 1 << 20), [events(header, 3, &batch)]);
+        for limit in [1, 130, 300, 1_000] {
+            let parts: Vec<_> = fragments(header, 3, &batch, limit).iter().map(decode).collect();
+            assert!(parts.len() > 1, "limit {limit}");
+            for (position, part) in parts.iter().enumerate() {
+                assert_eq!(part.fragment, position + 1 < parts.len());
+                assert_eq!(part.watch_id, 3);
+                assert_eq!(part.header, Some(header));
+                assert!(part.events.len() == 1 || part.encoded_len() <= limit, "limit {limit}");
+            }
+            let keys: Vec<_> = parts.iter().flat_map(|part| &part.events).collect();
+            let expected: Vec<_> = batch.iter().map(convert::event).collect();
+            assert_eq!(keys, expected.iter().collect::<Vec<_>>());
+        }
+    }
+
+    #[test]
+    fn control_messages() {
+        let header = ResponseHeader { revision: 9, ..ResponseHeader::default() };
+        let base = about(header, 4);
+        for (bytes, expected) in [
+            (created(header, 4), WatchResponse { created: true, ..base.clone() }),
+            (canceled(header, 4, String::new()), WatchResponse { canceled: true, ..base.clone() }),
+            (
+                compacted(header, 4, 7),
+                WatchResponse { canceled: true, compact_revision: 7, ..base.clone() },
+            ),
+            (
+                broken(header, 4, "why"),
+                WatchResponse { canceled: true, cancel_reason: "why".to_owned(), ..base.clone() },
+            ),
+            (progress(header, 4), base.clone()),
+            (
+                refused(header, "why"),
+                WatchResponse {
+                    created: true,
+                    canceled: true,
+                    cancel_reason: "why".to_owned(),
+                    watch_id: -1,
+                    ..base
+                },
+            ),
+        ] {
+            assert_eq!(decode(&bytes), expected);
+        }
+    }
+
+    #[test]
+    fn sizes_are_not_underestimated() {
+        let record = Record::new(&[1; 300], &[2; 70_000], i64::MAX, i64::MAX, i64::MAX, -1);
+        let batch = [Event { record: record.clone(), previous: Some(record) }];
+        let (cluster_id, member_id, raft_term) = (u64::MAX, u64::MAX, u64::MAX);
+        let header = ResponseHeader { cluster_id, member_id, raft_term, revision: i64::MAX };
+        let bytes = events(header, -2, &batch).len();
+        assert!(may_exceed(&batch, bytes) && !may_exceed(&batch, bytes + 500));
+    }
+}

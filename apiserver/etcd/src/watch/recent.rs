@@ -1,0 +1,104 @@
+//! The events that this core has encoded last. Watchers of one range are woken one after the other, and
+//! nearly all of them want the same.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use mainstay_engine::request::Event;
+use mainstay_net::grpc;
+use mainstay_proto::ResponseHeader;
+use prost::Message;
+
+use super::message;
+use crate::limits::{WATCH_RECENT_BYTES, WATCH_RECENT_MESSAGES};
+
+/// A few messages, the newest first.
+#[derive(Default)]
+pub(crate) struct Recent(VecDeque<Sent>);
+
+struct Sent {
+    events: Vec<Event>,
+    to: (ResponseHeader, i64),
+    /// The events are its end, from `events_at` on.
+    message: Bytes,
+    events_at: usize,
+}
+
+impl Recent {
+    /// What [`message::events`] gives.
+    pub(super) fn events(
+        &mut self,
+        header: ResponseHeader,
+        watch_id: i64,
+        events: Vec<Event>,
+    ) -> Bytes {
+        let (to, head) = ((header, watch_id), || message::about(header, watch_id));
+        if let Some(sent) = self.0.iter().find(|sent| are_same(&sent.events, &events)) {
+            return match sent.to == to {
+                true => sent.message.clone(),
+                false => grpc::encode_with(&head(), &sent.message[sent.events_at..]),
+            };
+        }
+        let message = message::events(header, watch_id, &events);
+        if message.len() <= WATCH_RECENT_BYTES {
+            let events_at = grpc::PREFIX_BYTES + head().encoded_len();
+            self.0.truncate(WATCH_RECENT_MESSAGES - 1);
+            self.0.push_front(Sent { events, to, message: message.clone(), events_at });
+        }
+        message
+    }
+}
+
+/// The very same records, so that nobody is sent anything but what the store gave for him.
+fn are_same(these: &[Event], those: &[Event]) -> bool {
+    let is_same = |(this, that): (&Event, &Event)| {
+        this.record.is(&that.record)
+            && match (&this.previous, &that.previous) {
+                (Some(this), Some(that)) => this.is(that),
+                (this, that) => this.is_none() && that.is_none(),
+            }
+    };
+    these.len() == those.len() && these.iter().zip(those).all(is_same)
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_engine::Record;
+    use proptest::prelude::*;
+
+    use super::*;
+
+    #[test]
+    fn what_is_not_too_large_is_encoded_once() {
+        for (bytes, is_shared) in [(1000, true), (WATCH_RECENT_BYTES, false)] {
+            let record = Record::new(b"key", &vec![1; bytes], 5, 5, 1, 0);
+            let (events, mut recent) = (vec![Event { record, previous: None }], Recent::default());
+            let [first, second] =
+                [0; 2].map(|id| recent.events(ResponseHeader::default(), id, events.clone()));
+            assert_eq!(first.as_ptr() == second.as_ptr(), is_shared);
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn each_watcher_is_sent_its_own(
+            asked in prop::collection::vec(
+                (127..129_i64, 0..3_i64, prop::collection::vec((0..2_usize, 0..3_usize), 1..3)),
+                0..60,
+            )
+        ) {
+            let records = [b"a", b"b"].map(|key| Record::new(key, b"value", 5, 5, 1, 0));
+            let event = |&(now, before): &(usize, usize)| {
+                Event { record: records[now].clone(), previous: records.get(before).cloned() }
+            };
+            let mut recent = Recent::default();
+            for (revision, watch_id, events) in asked {
+                let header = ResponseHeader { revision, ..ResponseHeader::default() };
+                let events: Vec<Event> = events.iter().map(event).collect();
+                let expected = message::events(header, watch_id, &events);
+                prop_assert_eq!(recent.events(header, watch_id, events), expected);
+                prop_assert!(recent.0.len() <= WATCH_RECENT_MESSAGES);
+            }
+        }
+    }
+}

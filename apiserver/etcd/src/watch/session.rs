@@ -1,0 +1,435 @@
+//! The state of one watch stream.
+
+use std::collections::VecDeque;
+use std::rc::Rc;
+use std::task::{Context, Poll, ready};
+
+use bytes::Bytes;
+use futures_util::future::{FutureExt, LocalBoxFuture};
+use futures_util::stream;
+use http::Response;
+use mainstay_engine::request::{KeyRange, WatchBatch};
+use mainstay_engine::runtime::{timer, yield_now};
+use mainstay_engine::{Revision, StoreError, request};
+use mainstay_net::bell::Bell;
+use mainstay_net::grpc::{Messages, Status};
+use mainstay_net::held::Held;
+use mainstay_net::{BoxedBody, RequestBody, grpc};
+use mainstay_proto::watch::{FilterType, WatchCreateRequest, WatchRequest, WatchRequestUnion};
+
+use super::message;
+use super::progress::Progress;
+use super::rights::Rights;
+use super::room::{self, Room};
+use super::watchers::{Entry, Slot, Watchers};
+use crate::metrics::{CallGuard, Gauge};
+use crate::{Caller, Door, convert, errors, limits};
+
+/// Watchers held against changed rights before other tasks get their turn: a millisecond's worth.
+const RENEWALS_AT_ONCE: usize = 512;
+
+/// Answers a watch call with a stream that lives as long as the client wants it.
+pub(crate) fn serve(
+    door: Rc<Door>,
+    caller: Rc<Caller>,
+    body: RequestBody,
+    call: CallGuard,
+) -> Response<BoxedBody> {
+    let mut session = Some(Box::new(Session::new(door.clone(), caller.clone(), body, call)));
+    // Has the session while that does something that may wait. Events do not, and need no future.
+    let mut errand: Option<LocalBoxFuture<'static, Result<Box<Session>, Status>>> = None;
+    let messages = stream::poll_fn(move |context| {
+        loop {
+            if let Some(running) = &mut errand {
+                let done = ready!(running.as_mut().poll(context));
+                errand = None;
+                session = Some(done?);
+            }
+            let Some(idle) = &mut session else { return Poll::Ready(None) };
+            match ready!(idle.poll_next(context)) {
+                Next::Message(bytes) => return Poll::Ready(Some(Ok(bytes))),
+                Next::Errand(happened) => {
+                    errand = session.take().map(|idle| idle.run_errand(happened).boxed_local());
+                }
+            }
+        }
+    });
+    door.stream(&caller, messages)
+}
+
+struct Session {
+    door: Rc<Door>,
+    rights: Rights,
+    call: CallGuard,
+    watchers: Watchers,
+    room: Room,
+    /// The slots that watchers have left.
+    spare: Held,
+    next_id: i64,
+    progress: Progress,
+    /// Before all that is waited for beside events.
+    bell: Bell,
+    seldom: Box<Seldom>,
+    /// Encoded and not yet taken: the messages of one step.
+    outgoing: VecDeque<Bytes>,
+    /// Events among them.
+    held: Held,
+    _counted: Gauge,
+}
+
+/// What a stream waits for beside events and rights.
+struct Seldom {
+    /// `None` once the client has sent its last request; watchers go on.
+    requests: Option<Messages<RequestBody>>,
+    /// Runs while some watcher wants notices of progress.
+    interval: Option<LocalBoxFuture<'static, ()>>,
+    /// This stream's part of a tenth of the interval, in sixteenths.
+    apart: u32,
+    stopping: LocalBoxFuture<'static, ()>,
+}
+
+enum Happened {
+    Request(Bytes),
+    Batch(Slot, Result<WatchBatch, StoreError>),
+    IntervalPassed,
+    RightsChanged,
+    End(Status),
+}
+
+enum Next {
+    Message(Bytes),
+    Errand(Happened),
+}
+
+impl Seldom {
+    fn poll(&mut self, rights: &mut Rights, context: &mut Context<'_>) -> Poll<Happened> {
+        if self.stopping.poll_unpin(context).is_ready() {
+            return Poll::Ready(Happened::End(errors::STOPPED.into()));
+        }
+        if rights.poll_changed(context).is_ready() {
+            return Poll::Ready(Happened::RightsChanged);
+        }
+        if let Some(requests) = &mut self.requests {
+            match requests.poll_next(context) {
+                Poll::Ready(Ok(Some(bytes))) => return Poll::Ready(Happened::Request(bytes)),
+                Poll::Ready(Err(status)) => return Poll::Ready(Happened::End(status)),
+                Poll::Ready(Ok(None)) => self.requests = None,
+                Poll::Pending => {}
+            }
+        }
+        let Some(interval) = &mut self.interval else { return Poll::Pending };
+        ready!(interval.poll_unpin(context));
+        self.interval = None;
+        Poll::Ready(Happened::IntervalPassed)
+    }
+}
+
+impl Session {
+    fn new(door: Rc<Door>, caller: Rc<Caller>, body: RequestBody, call: CallGuard) -> Session {
+        let shutdown = door.shutdown.clone();
+        Session {
+            rights: Rights::new(&door, caller.clone()),
+            room: Room::new(caller),
+            spare: Held::connection(),
+            call,
+            watchers: Watchers::new(),
+            next_id: 0,
+            progress: Progress::default(),
+            bell: Bell::default(),
+            seldom: Box::new(Seldom {
+                requests: Some(Messages::new(body, limits::MESSAGE_BYTES)),
+                interval: None,
+                apart: door.count_stream() % 16,
+                stopping: Box::pin(async move { shutdown.requested().await }),
+            }),
+            outgoing: VecDeque::new(),
+            held: Held::connection(),
+            _counted: Gauge::up(&door.metrics.watch_streams),
+            door,
+        }
+    }
+
+    /// Called when the client has room for a message, and not before: that is all the flow control there is.
+    fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<Next> {
+        let mut is_idle = false;
+        loop {
+            self.progress.tell(&mut self.watchers, |watch_id, revision| {
+                self.outgoing.push_back(message::progress(self.door.header(revision), watch_id));
+            });
+            if let Some(bytes) = self.outgoing.pop_front() {
+                self.held.set(self.held.bytes().saturating_sub(bytes.len()));
+                self.call.sent(bytes.len());
+                return Poll::Ready(Next::Message(bytes));
+            }
+            if is_idle {
+                return Poll::Pending;
+            }
+            let seldom =
+                self.bell.poll(context, |context| self.seldom.poll(&mut self.rights, context));
+            if seldom.is_ready() {
+                return seldom.map(Next::Errand);
+            }
+            match self.watchers.poll_next(context) {
+                Poll::Ready((slot, batch)) if self.rights.have_changed() => {
+                    return Poll::Ready(Next::Errand(Happened::Batch(slot, batch)));
+                }
+                Poll::Ready((slot, batch)) => self.deliver(slot, batch),
+                // One may have found that nothing is for it, which is progress.
+                Poll::Pending => is_idle = true,
+            }
+        }
+    }
+
+    async fn run_errand(mut self: Box<Self>, happened: Happened) -> Result<Box<Self>, Status> {
+        if let Err(status) = self.handle(happened).await {
+            self.call.end(status.code);
+            return Err(status);
+        }
+        self.bell.ask_again();
+        Ok(self)
+    }
+
+    async fn handle(&mut self, happened: Happened) -> Result<(), Status> {
+        if self.rights.have_changed() && !matches!(happened, Happened::End(_)) {
+            self.renew_permits().await?;
+        }
+        match happened {
+            Happened::End(status) => return Err(status),
+            Happened::RightsChanged => {}
+            Happened::Request(bytes) => {
+                self.call.received(bytes.len());
+                self.request(grpc::decode(bytes)?).await?;
+            }
+            Happened::Batch(slot, batch) => self.deliver(slot, batch),
+            Happened::IntervalPassed => {
+                if self.watchers.iter().any(|entry| entry.progress_notify) {
+                    self.progress.interval_passed(self.door.store.published_revision());
+                    self.start_interval();
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn request(&mut self, request: WatchRequest) -> Result<(), Status> {
+        match request.request_union {
+            Some(WatchRequestUnion::Create(create)) => self.create(create).await?,
+            Some(WatchRequestUnion::Cancel(cancel)) => self.cancel(cancel.watch_id),
+            Some(WatchRequestUnion::Progress(_)) => {
+                // What this core's watchers can have come to by now; the others' commits are on their way.
+                self.progress.request(self.door.store.published_revision());
+            }
+            // etcd ignores what it does not know.
+            None => {}
+        }
+        Ok(())
+    }
+
+    /// Ends the watchers whose user may not watch any more.
+    async fn renew_permits(&mut self) -> Result<(), Status> {
+        self.rights.note_change();
+        let mut ended = Vec::new();
+        for (number, entry) in self.watchers.iter().enumerate() {
+            if number % RENEWALS_AT_ONCE == RENEWALS_AT_ONCE - 1 {
+                yield_now().await;
+            }
+            if let Some(reason) = self.rights.lost(&entry.permit).await? {
+                ended.push((entry.watch_id, reason));
+            }
+        }
+        for (watch_id, reason) in ended {
+            self.end(watch_id, reason);
+        }
+        Ok(())
+    }
+
+    async fn create(&mut self, create: WatchCreateRequest) -> Result<(), Status> {
+        // Copies: a part of what was received would keep all of it.
+        let create = WatchCreateRequest {
+            key: Bytes::copy_from_slice(&create.key),
+            range_end: Bytes::copy_from_slice(&create.range_end),
+            ..create
+        };
+        let permit = match self.rights.permit(&create).await? {
+            Ok(permit) => permit,
+            Err(reason) => {
+                let header = self.door.header(self.door.store.revision());
+                self.outgoing.push_back(message::refused(header, &reason));
+                return Ok(());
+            }
+        };
+        let watch_id = match self.check(&create) {
+            Ok(watch_id) => watch_id,
+            Err(reason) => {
+                let header = self.door.header(self.door.store.revision());
+                self.outgoing.push_back(message::refused(header, reason));
+                return Ok(());
+            }
+        };
+        let (progress_notify, fragment) = (create.progress_notify, create.fragment);
+        let (start_revision, cost) = (create.start_revision, room::cost(&create));
+        match self.door.store.watch(watch_request(create)).await {
+            Ok(watcher) => {
+                let header = self.door.header(watcher.created_revision());
+                self.outgoing.push_back(message::created(header, watch_id));
+                let entry = Entry {
+                    watch_id,
+                    permit,
+                    progress_notify,
+                    silent: true,
+                    fragment,
+                    start_revision,
+                    delivered: sent_before(start_revision, watcher.created_revision()),
+                    watcher,
+                    cost,
+                    _counted: Gauge::up(&self.door.metrics.watchers),
+                };
+                self.room.add(cost);
+                self.watchers.insert(entry);
+                self.progress.watcher_added(watch_id);
+                if progress_notify && self.seldom.interval.is_none() {
+                    self.start_interval();
+                }
+                Ok(())
+            }
+            // As etcd does: the watcher is made, and ended by its first answer.
+            Err(StoreError::Compacted { compacted, .. }) => {
+                let header = self.door.header(self.door.store.revision());
+                self.outgoing.push_back(message::created(header, watch_id));
+                let header = self.door.header(0);
+                self.outgoing.push_back(message::compacted(header, watch_id, compacted));
+                Ok(())
+            }
+            Err(error) => Err(errors::from_store(error)),
+        }
+    }
+
+    /// The id for a new watcher, or why there can't be one.
+    fn check(&mut self, create: &WatchCreateRequest) -> Result<i64, &'static str> {
+        if create.start_revision < 0 {
+            return Err(errors::WATCH_COMPACTED);
+        }
+        if !matches!(&create.range_end[..], [] | [0]) && create.key >= create.range_end {
+            return Err(errors::WATCH_EMPTY_RANGE);
+        }
+        if !self.room.has_place(room::cost(create)) {
+            return Err(errors::TOO_MANY_REQUESTS.1);
+        }
+        if create.watch_id != 0 {
+            return match self.watchers.contains(create.watch_id) {
+                true => Err(errors::WATCH_DUPLICATE_ID),
+                false => Ok(create.watch_id),
+            };
+        }
+        while self.watchers.contains(self.next_id) {
+            self.next_id += 1;
+        }
+        let watch_id = self.next_id;
+        self.next_id += 1;
+        Ok(watch_id)
+    }
+
+    /// Ends a watcher that the client is done with; an id that is not there is ignored, as in etcd.
+    fn cancel(&mut self, watch_id: i64) {
+        self.end(watch_id, String::new());
+    }
+
+    fn end(&mut self, watch_id: i64, reason: String) {
+        if self.forget(watch_id) {
+            let header = self.door.header(self.door.store.revision());
+            self.outgoing.push_back(message::canceled(header, watch_id, reason));
+        }
+    }
+
+    /// Whether there was such a watcher.
+    fn forget(&mut self, watch_id: i64) -> bool {
+        let Some(entry) = self.watchers.remove(watch_id) else { return false };
+        self.room.remove(entry.cost);
+        self.spare.set(self.watchers.spare_bytes());
+        true
+    }
+
+    fn deliver(&mut self, slot: Slot, batch: Result<WatchBatch, StoreError>) {
+        // It may have lost its rights meanwhile.
+        let Some(entry) = self.watchers.at(slot) else { return };
+        let watch_id = entry.watch_id;
+        let batch = match batch {
+            Ok(batch) => batch,
+            Err(error) => return self.fail(watch_id, &error),
+        };
+        entry.delivered = entry.delivered.max(batch.revision);
+        let Some(last) = batch.events.last() else { return };
+        self.progress.event_sent(last.record.mod_revision());
+        entry.silent = false;
+        self.door.metrics.events_total.add(batch.events.len() as u64);
+        let header = self.door.header(batch.revision);
+        let mut send = |message: Bytes| {
+            self.held.set(self.held.bytes() + message.len());
+            self.outgoing.push_back(message);
+        };
+        if entry.fragment && message::may_exceed(&batch.events, limits::MESSAGE_BYTES) {
+            let parts = message::fragments(header, watch_id, &batch.events, limits::MESSAGE_BYTES);
+            parts.into_iter().for_each(send);
+        } else {
+            send(self.door.recent_events.borrow_mut().events(header, watch_id, batch.events));
+        }
+    }
+
+    fn fail(&mut self, watch_id: i64, error: &StoreError) {
+        self.forget(watch_id);
+        let header = self.door.header(0);
+        self.outgoing.push_back(match error {
+            StoreError::Compacted { compacted, .. } => {
+                message::compacted(header, watch_id, *compacted)
+            }
+            // The store is stopping, and so will this stream by its own signal; or it can't read
+            // what it wrote.
+            other => message::broken(header, watch_id, &other.to_string()),
+        });
+    }
+
+    /// Streams that a client opened together tell their progress a little apart.
+    fn start_interval(&mut self) {
+        let interval = self.door.options.progress_interval;
+        let sleep = timer::sleep(interval + interval / 160 * self.seldom.apart);
+        self.seldom.interval = Some(Box::pin(sleep));
+    }
+}
+
+/// Up to where a new watcher has nothing to send: one that begins in the past has all since then.
+fn sent_before(start_revision: Revision, created_revision: Revision) -> Revision {
+    if (1..=created_revision).contains(&start_revision) {
+        start_revision - 1
+    } else {
+        created_revision
+    }
+}
+
+/// A create request that passed [`Session::check`].
+fn watch_request(create: WatchCreateRequest) -> request::WatchRequest {
+    let filters: Vec<FilterType> = create.filters().collect();
+    // The smallest key that there is.
+    let key = if create.key.is_empty() { Bytes::from_static(&[0]) } else { create.key };
+    let range: KeyRange = convert::key_range(key, create.range_end);
+    request::WatchRequest {
+        range,
+        start_revision: create.start_revision,
+        previous: create.prev_kv,
+        no_put: filters.contains(&FilterType::NoPut),
+        no_delete: filters.contains(&FilterType::NoDelete),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_watcher_that_begins_in_the_past_is_behind() {
+        for (start_revision, created_revision, expected) in
+            [(0, 9, 9), (1, 9, 0), (4, 9, 3), (9, 9, 8), (10, 9, 9), (1_000, 9, 9)]
+        {
+            assert_eq!(sent_before(start_revision, created_revision), expected, "{start_revision}");
+        }
+    }
+}

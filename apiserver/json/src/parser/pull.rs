@@ -1,0 +1,201 @@
+//! JSON piece by piece, for who knows what comes and needs no [`Node`](crate::node::Node).
+//! `None` always means that it was something else; the parser is of no use then.
+
+use std::borrow::Cow;
+
+use super::{Parser, plain_length};
+
+/// A value that was passed over.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Skipped<'a> {
+    /// As it is written.
+    pub json: &'a [u8],
+    /// Without white space, and no character by its number.
+    pub is_compact: bool,
+}
+
+impl<'a> Parser<'a> {
+    /// All that was read so far.
+    pub fn behind(&self) -> &'a [u8] {
+        &self.bytes[..self.place]
+    }
+
+    pub fn is_at_end(&mut self) -> bool {
+        self.skip_space();
+        self.peek().is_none()
+    }
+
+    /// Enters an object or a list; whether there is something in it.
+    pub fn opens(&mut self, open: u8, close: u8) -> Option<bool> {
+        if !self.accept(open) {
+            return None;
+        }
+        self.skip_space();
+        Some(!self.accept(close))
+    }
+
+    /// After a member or an element: whether there is another one.
+    pub fn goes_on(&mut self, close: u8) -> Option<bool> {
+        self.skip_space();
+        if self.accept(b',') {
+            self.skip_space();
+            return Some(true);
+        }
+        self.accept(close).then_some(false)
+    }
+
+    /// The name of a member, and all that is before its value.
+    pub fn key(&mut self) -> Option<Cow<'a, str>> {
+        let key = self.text()?;
+        self.skip_space();
+        if !self.accept(b':') {
+            return None;
+        }
+        self.skip_space();
+        Some(key)
+    }
+
+    /// Like [`key`](Parser::key), for who only wants to know whether it is `name`.
+    pub fn key_is(&mut self, name: &str) -> Option<bool> {
+        let rest = self.bytes[self.place..].strip_prefix(b"\"")?;
+        let (plain, behind) = rest.split_at(plain_length(rest));
+        if !behind.starts_with(b"\":") {
+            return Some(self.key()? == name);
+        }
+        self.place += plain.len() + 3;
+        self.skip_space();
+        Some(plain == name.as_bytes())
+    }
+
+    pub fn is_text(&self) -> bool {
+        self.peek() == Some(b'"')
+    }
+
+    pub fn text(&mut self) -> Option<Cow<'a, str>> {
+        if self.is_text() { self.string().ok() } else { None }
+    }
+
+    pub fn accepts_null(&mut self) -> bool {
+        self.accepts_word(b"null")
+    }
+
+    pub fn boolean(&mut self) -> Option<bool> {
+        if self.accepts_word(b"true") {
+            return Some(true);
+        }
+        self.accepts_word(b"false").then_some(false)
+    }
+
+    /// A number that is written without a point or an exponent.
+    pub fn whole_number(&mut self) -> Option<i64> {
+        let start = self.place;
+        let _negative = self.accept(b'-');
+        self.digits();
+        if matches!(self.peek(), Some(b'.' | b'e' | b'E')) {
+            return None;
+        }
+        str::from_utf8(&self.bytes[start..self.place]).ok()?.parse().ok()
+    }
+
+    /// Passes over a value. Only its brackets and strings are looked at.
+    pub fn skip(&mut self) -> Option<Skipped<'a>> {
+        let start = self.place;
+        let (mut depth, mut is_compact) = (0_usize, true);
+        loop {
+            match self.peek()? {
+                b'"' => is_compact &= self.skip_string()?,
+                byte => {
+                    match byte {
+                        b'{' | b'[' => depth += 1,
+                        b'}' | b']' => depth = depth.checked_sub(1)?,
+                        // Numbers and words, and what stands between members.
+                        _ => is_compact &= byte > b' ',
+                    }
+                    self.place += 1;
+                }
+            }
+            let ends = || matches!(self.peek(), None | Some(b',' | b'}' | b']' | b' ' | b'\n'));
+            if depth == 0 && ends() {
+                return Some(Skipped { json: &self.bytes[start..self.place], is_compact });
+            }
+        }
+    }
+
+    /// Whether it is written without numbers of characters.
+    fn skip_string(&mut self) -> Option<bool> {
+        let mut is_compact = true;
+        self.place += 1;
+        loop {
+            self.place += plain_length(&self.bytes[self.place..]);
+            match self.peek()? {
+                b'"' => {
+                    self.place += 1;
+                    return Some(is_compact);
+                }
+                b'\\' => {
+                    is_compact &= self.bytes.get(self.place + 1) != Some(&b'u');
+                    self.place = (self.place + 2).min(self.bytes.len());
+                }
+                _ => return None,
+            }
+        }
+    }
+
+    fn accepts_word(&mut self, word: &[u8]) -> bool {
+        let found = self.bytes[self.place..].starts_with(word);
+        self.place += if found { word.len() } else { 0 };
+        found
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parser(text: &[u8]) -> Parser<'_> {
+        Parser::new(text)
+    }
+
+    #[test]
+    fn values_are_passed_over() {
+        for text in [
+            r#"{"a":[1,{"b":"}\"]"}],"c":null}"#,
+            r#""te\\xt""#,
+            "-1.5e3",
+            "true",
+            "[]",
+            "{}",
+            r#"["a",2,{"b":[]}]"#,
+        ] {
+            for behind in ["", ",1", "}", "]", " ", "\n"] {
+                let document = format!("{text}{behind}");
+                let mut parser = parser(document.as_bytes());
+                let skipped = Skipped { json: text.as_bytes(), is_compact: true };
+                assert_eq!(parser.skip(), Some(skipped), "{document}");
+                assert_eq!(parser.place, text.len());
+            }
+        }
+        for text in [r#"{"a": 1}"#, "[1,\n2]", r#"["a b","\u0041"]"#] {
+            assert!(!parser(text.as_bytes()).skip().unwrap().is_compact, "{text}");
+        }
+        assert!(parser(br#"["a b"]"#).skip().unwrap().is_compact);
+        for broken in ["", "]", "\"a", "{\"a\"", "[1", "\"\\"] {
+            assert_eq!(parser(broken.as_bytes()).skip(), None, "{broken}");
+        }
+    }
+
+    #[test]
+    fn whole_numbers() {
+        for (text, expected) in [
+            ("0", Some(0)),
+            ("-12", Some(-12)),
+            ("1.0", None),
+            ("1e3", None),
+            ("", None),
+            ("-", None),
+            ("9223372036854775808", None),
+        ] {
+            assert_eq!(parser(text.as_bytes()).whole_number(), expected, "{text}");
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! One write, as plugins look at it.
+
+use std::rc::Rc;
+
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+
+use crate::registry::context::WriteContext;
+use crate::registry::{Registry, Target, storage_error};
+
+/// What a plugin may want to know besides the new object.
+#[derive(Clone, Copy)]
+pub(super) struct Attempt<'a> {
+    pub(super) registry: &'a Registry,
+    pub(super) target: &'a Target,
+    /// The object as it is now; none when it is new.
+    pub(super) old: Option<&'a Object>,
+    pub(super) context: &'a WriteContext,
+}
+
+impl Attempt<'_> {
+    /// Whether it is about objects of this resource as a whole, and not a part of them.
+    pub(super) fn is_of(&self, group: &str, plural: &str) -> bool {
+        self.is_part_of(group, plural, "")
+    }
+
+    pub(super) fn is_part_of(&self, group: &str, plural: &str, subresource: &str) -> bool {
+        let row = &self.target.entry.resource;
+        row.group == group && row.plural == plural && self.target.subresource == subresource
+    }
+
+    pub(super) fn forbidden(&self, object: &Object, why: &str) -> ApiError {
+        let name = match object::name(object) {
+            "" => self.target.name.as_str(),
+            name => name,
+        };
+        ApiError::forbidden(self.target.resource(), name, why)
+    }
+
+    /// An object of a built-in resource that a plugin needs to look at.
+    pub(super) async fn find(
+        &self,
+        group: &str,
+        plural: &str,
+        namespace: &str,
+        name: &str,
+    ) -> Result<Option<Object>, ApiError> {
+        let catalog = &self.registry.catalog;
+        let Some(entry) = catalog.entry(group, "v1", plural) else { return Ok(None) };
+        let target = Target {
+            entry: entry.clone(),
+            namespace: namespace.into(),
+            name: name.into(),
+            subresource: "".into(),
+        };
+        Ok(self.registry.find(&target).await?.map(|(object, _)| object))
+    }
+
+    /// All objects of a built-in resource of the whole cluster, of which there are few.
+    pub(super) async fn list(
+        &self,
+        group: &str,
+        plural: &str,
+    ) -> Result<Vec<Rc<Object>>, ApiError> {
+        let catalog = &self.registry.catalog;
+        let Some(entry) = catalog.entry(group, "v1", plural) else { return Ok(Vec::new()) };
+        let directory = entry.directory("");
+        let directory = directory.as_bytes();
+        let storage = &self.registry.storage;
+        let page = storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
+        page.items.iter().map(|stored| self.registry.look_at(entry, stored)).collect()
+    }
+}

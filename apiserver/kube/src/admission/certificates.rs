@@ -1,0 +1,124 @@
+//! CertificateApproval, CertificateSigning, CertificateSubjectRestriction and ClusterTrustBundleAttest: who may
+//! vouch for whom. Who asks for a certificate is written into the request by the server, never by the client.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use mainstay_json::json;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::pki::signing;
+
+use super::attempt::Attempt;
+use crate::authn::{MASTERS_GROUP, User};
+use crate::authz::Attributes;
+use crate::authz::authorizers::decide;
+
+const GROUP: &str = "certificates.k8s.io";
+const REQUESTS: &str = "certificatesigningrequests";
+const CLIENT_SIGNER: &str = "kubernetes.io/kube-apiserver-client";
+
+pub(super) fn create(request: &mut Object, user: &User) {
+    let spec = object::map_mut(request, "spec");
+    for field in ["username", "uid", "groups", "extra"] {
+        spec.remove(field);
+    }
+    spec.insert("username", user.name.as_str().into());
+    spec.insert("groups", json!(user.groups));
+    if !user.uid.is_empty() {
+        spec.insert("uid", user.uid.as_str().into());
+    }
+    if !user.extra.is_empty() {
+        spec.insert("extra", json!(user.extra));
+    }
+}
+
+fn signer(object: &Object) -> &str {
+    object::text_at(object, &["spec", "signerName"])
+}
+
+/// Whether the user may do something in a signer's name, or in that of all signers of its domain.
+async fn may(attempt: Attempt<'_>, verb: &str, signer: &str) -> bool {
+    let domain = signer.split('/').next().unwrap_or("");
+    for name in [signer, &format!("{domain}/*")] {
+        let asked =
+            Attributes { verb, group: GROUP, resource: "signers", name, ..Attributes::default() };
+        if decide(attempt.registry, &attempt.context.user, &asked).await.is_allowed() {
+            return true;
+        }
+    }
+    false
+}
+
+pub(super) async fn check_approval(attempt: Attempt<'_>, request: &Object) -> Result<(), ApiError> {
+    let Some(old) = attempt.old.filter(|_| attempt.is_part_of(GROUP, REQUESTS, "approval")) else {
+        return Ok(());
+    };
+    let signer = signer(old);
+    if may(attempt, "approve", signer).await {
+        return Ok(());
+    }
+    let why = format!("user not permitted to approve requests with signerName \"{signer}\"");
+    Err(attempt.forbidden(request, &why))
+}
+
+pub(super) async fn check_signing(attempt: Attempt<'_>, request: &Object) -> Result<(), ApiError> {
+    let Some(old) = attempt.old.filter(|_| attempt.is_part_of(GROUP, REQUESTS, "status")) else {
+        return Ok(());
+    };
+    let is_same = |field: &str| {
+        let path = ["status", field];
+        object::same(object::at(request, &path), object::at(old, &path))
+    };
+    let signer = signer(old);
+    if (is_same("certificate") && is_same("conditions")) || may(attempt, "sign", signer).await {
+        return Ok(());
+    }
+    let why = format!("user not permitted to sign requests with signerName \"{signer}\"");
+    Err(attempt.forbidden(request, &why))
+}
+
+/// Nobody becomes a member of the group that may do everything by way of a request.
+pub(super) fn check_subject(attempt: Attempt<'_>, request: &Object) -> Result<(), ApiError> {
+    if !attempt.is_of(GROUP, REQUESTS) || attempt.old.is_some() || signer(request) != CLIENT_SIGNER
+    {
+        return Ok(());
+    }
+    let pem = BASE64.decode(object::text_at(request, &["spec", "request"])).unwrap_or_default();
+    let asked = signing::asked(&pem)
+        .map_err(|why| attempt.forbidden(request, &format!("failed to parse CSR: {why}")))?;
+    match asked.organizations.iter().any(|group| group == MASTERS_GROUP) {
+        true => {
+            let why =
+                format!("use of {CLIENT_SIGNER} signer with {MASTERS_GROUP} group is not allowed");
+            Err(attempt.forbidden(request, &why))
+        }
+        false => Ok(()),
+    }
+}
+
+pub(super) async fn check_bundle(attempt: Attempt<'_>, bundle: &Object) -> Result<(), ApiError> {
+    let signer = signer(bundle);
+    let is_same = attempt.old.is_some_and(|old| old.get("spec") == bundle.get("spec"));
+    let concerns = attempt.is_of(GROUP, "clustertrustbundles") && !signer.is_empty() && !is_same;
+    if !concerns || may(attempt, "attest", signer).await {
+        return Ok(());
+    }
+    let why = format!("user not permitted to attest for signerName \"{signer}\"");
+    Err(attempt.forbidden(bundle, &why))
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn nobody_asks_in_the_name_of_others() {
+        let mut request = into_object(json!({"spec": {"username": "root", "uid": "1"}}));
+        let user = User { name: "alice".to_owned(), ..User::default() };
+        create(&mut request, &user);
+        assert_eq!(request["spec"], json!({"username": "alice", "groups": []}));
+    }
+}

@@ -1,0 +1,271 @@
+//! A request as webhooks and policies see it.
+
+use std::cell::OnceCell;
+use std::rc::Rc;
+
+use mainstay_json::{Value, json};
+use mainstay_machinery::object;
+use mainstay_machinery::object::{Object, into_object};
+use mainstay_machinery::patch::apply::check_managed_fields;
+use mainstay_machinery::schema::{GroupVersionKind, Resource};
+use mainstay_machinery::status::{ApiError, Named};
+
+use crate::authn::User;
+use crate::registry::catalog::Entry;
+use crate::registry::context::Warnings;
+use crate::registry::{Registry, Target, storage_error};
+use crate::storage::keys;
+
+pub const NAMESPACES: Named<'static> = Named { group: "", kind: "namespaces" };
+
+const BAD_MANAGERS: &str = ".metadata.managedFields was in an invalid state after admission; this could be caused by an outdated mutating admission controller; please fix your requests: ";
+
+/// What is done to an object.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Operation {
+    Create,
+    Update,
+    Delete,
+    /// A connection to a pod, a service or a node.
+    Connect,
+}
+
+impl Operation {
+    pub fn name(self) -> &'static str {
+        match self {
+            Operation::Create => "CREATE",
+            Operation::Update => "UPDATE",
+            Operation::Delete => "DELETE",
+            Operation::Connect => "CONNECT",
+        }
+    }
+}
+
+/// Everything about a request but its objects.
+pub struct Attributes<'a> {
+    pub registry: &'a Registry,
+    pub operation: Operation,
+    pub target: &'a Target,
+    /// As the client gave it: empty where the server makes up a name.
+    pub name: String,
+    pub user: &'a User,
+    /// Warnings for the client and annotations for the audit log.
+    pub notes: &'a Warnings,
+    pub dry_run: bool,
+    /// `CreateOptions`, `UpdateOptions`, `DeleteOptions`, or none.
+    pub options: Value,
+    equivalents: OnceCell<Vec<Rc<Entry>>>,
+    namespace: OnceCell<Rc<Object>>,
+}
+
+/// The object that is written (none when one is deleted), and the one that is stored.
+#[derive(Clone, Copy)]
+pub struct Objects<'a> {
+    pub new: Option<&'a Object>,
+    pub old: Option<&'a Object>,
+}
+
+/// Objects in the version that somebody wants to see them in.
+#[derive(Clone)]
+pub struct Shown {
+    pub entry: Rc<Entry>,
+    pub new: Option<Object>,
+    pub old: Option<Object>,
+}
+
+impl<'a> Attributes<'a> {
+    pub fn new(
+        registry: &'a Registry,
+        operation: Operation,
+        target: &'a Target,
+        user: &'a User,
+        notes: &'a Warnings,
+    ) -> Attributes<'a> {
+        Attributes {
+            registry,
+            operation,
+            target,
+            name: target.name.to_string(),
+            user,
+            notes,
+            dry_run: false,
+            options: Value::Null,
+            equivalents: OnceCell::new(),
+            namespace: OnceCell::new(),
+        }
+    }
+
+    fn resource(&self) -> &Resource {
+        &self.target.entry.resource
+    }
+
+    pub fn is_of_namespace(&self) -> bool {
+        let row = self.resource();
+        row.group.is_empty() && row.plural == "namespaces"
+    }
+
+    /// A namespace is taken to be in itself.
+    pub fn namespace(&self) -> &str {
+        if self.is_of_namespace() { &self.name } else { &self.target.namespace }
+    }
+
+    /// The kind of the request's object in this version of the resource: a subresource may have one
+    /// of its own.
+    pub fn kind_in(&self, entry: &Entry) -> GroupVersionKind {
+        let parts = &entry.resource.subresources;
+        let part = parts.iter().find(|part| part.name == self.target.subresource);
+        part.map_or_else(|| entry.gvk(), |part| part.kind.clone())
+    }
+
+    /// Other versions of the resource, in which it is the same objects.
+    pub fn equivalents(&self) -> &[Rc<Entry>] {
+        self.equivalents.get_or_init(|| {
+            let part = &self.target.subresource;
+            let mut others = self.registry.catalog.equivalents(&self.target.entry);
+            others.retain(|entry| part.is_empty() || entry.has_subresource(part));
+            others
+        })
+    }
+
+    /// The name that refusals give: that of the object, or what its name will begin with.
+    pub fn shown_name(&self, new: Option<&Object>) -> String {
+        let own = new.map_or("", object::name);
+        let prefix = new.map_or("", |new| object::meta_text(new, "generateName"));
+        let names = [self.name.as_str(), own, prefix, "Unknown"];
+        names.into_iter().find(|name| !name.is_empty()).unwrap_or_default().to_owned()
+    }
+
+    /// The namespace that the request's object is in; none for objects outside of all, and for
+    /// namespaces themselves.
+    pub async fn namespace_object(&self) -> Result<Option<Rc<Object>>, ApiError> {
+        if self.is_of_namespace() || self.target.namespace.is_empty() {
+            return Ok(None);
+        }
+        self.read_namespace(&self.target.namespace).await.map(Some)
+    }
+
+    async fn read_namespace(&self, name: &str) -> Result<Rc<Object>, ApiError> {
+        if let Some(known) = self.namespace.get() {
+            return Ok(known.clone());
+        }
+        let key = keys::object("namespaces", "", name);
+        let (stored, _) = self.registry.storage.get(key.as_bytes()).await.map_err(storage_error)?;
+        let entry = self.registry.catalog.entry("", "v1", "namespaces");
+        let (Some(stored), Some(entry)) = (stored, entry) else {
+            return Err(ApiError::not_found(NAMESPACES, name));
+        };
+        let found = Rc::new(self.registry.decode(entry, &stored)?);
+        Ok(self.namespace.get_or_init(|| found).clone())
+    }
+
+    /// The labels that a `namespaceSelector` looks at; `None` where there is nothing to select by.
+    pub async fn namespace_labels(&self, objects: Objects<'_>) -> Result<Option<Object>, ApiError> {
+        let namespace = self.namespace();
+        if namespace.is_empty() && !self.is_of_namespace() {
+            return Ok(None);
+        }
+        let is_written = matches!(self.operation, Operation::Create | Operation::Update);
+        if self.is_of_namespace() && self.target.subresource.is_empty() && is_written {
+            let labels = objects.new.and_then(object::labels).cloned();
+            return Ok(Some(labels.unwrap_or_default()));
+        }
+        let found = self.read_namespace(namespace).await?;
+        Ok(Some(object::labels(&found).cloned().unwrap_or_default()))
+    }
+
+    /// The request's objects in another version of its resource.
+    pub async fn show(&self, entry: &Rc<Entry>, objects: Objects<'_>) -> Result<Shown, ApiError> {
+        let shown = async |object: Option<&Object>| match object {
+            Some(object) => self.convert(&self.target.entry, entry, object.clone()).await.map(Some),
+            None => Ok(None),
+        };
+        let (new, old) = (shown(objects.new).await?, shown(objects.old).await?);
+        Ok(Shown { entry: entry.clone(), new, old })
+    }
+
+    /// An object from one version to another. Kinds of subresources are alike in all.
+    pub async fn convert(
+        &self,
+        from: &Rc<Entry>,
+        to: &Rc<Entry>,
+        object: Object,
+    ) -> Result<Object, ApiError> {
+        let has_own_kind = self.kind_in(from) != from.gvk();
+        match Rc::ptr_eq(from, to) || has_own_kind {
+            true => Ok(object),
+            false => self.registry.convert(from, to, object).await,
+        }
+    }
+
+    /// Reads what somebody made of `before`, the request's object, as if a client had sent it.
+    pub fn read_changed(
+        &self,
+        entry: &Entry,
+        before: &Object,
+        changed: Value,
+    ) -> Result<Object, String> {
+        if self.kind_in(entry) != entry.gvk() {
+            return Ok(into_object(changed));
+        }
+        let decoded = entry.decode_tree(&changed)?;
+        let mut changed = entry.completed(into_object(decoded.value));
+        if let Err(why) = check_managed_fields(&changed) {
+            let (from, to) = (object::metadata(before), object::metadata_mut(&mut changed));
+            object::copy_field(from.unwrap_or(&Object::new()), to, "managedFields");
+            self.notes.add(format!("{BAD_MANAGERS}{why}"));
+        }
+        Ok(changed)
+    }
+
+    /// The request as `AdmissionRequest` of `admission.k8s.io` tells it, without its objects: in the
+    /// version of `entry`.
+    pub fn request(&self, entry: &Entry) -> Object {
+        let own = &self.target.entry;
+        let part = &self.target.subresource;
+        let mut request = into_object(json!({
+            "kind": kind_value(&self.kind_in(entry)),
+            "resource": resource_value(&entry.resource),
+            "requestKind": kind_value(&self.kind_in(own)),
+            "requestResource": resource_value(&own.resource),
+            "operation": self.operation.name(),
+            "userInfo": user_value(self.user),
+            "dryRun": self.dry_run,
+            "options": self.options,
+        }));
+        for (field, text) in [
+            ("subResource", part.as_str()),
+            ("requestSubResource", part.as_str()),
+            ("name", self.name.as_str()),
+            ("namespace", self.namespace()),
+        ] {
+            if !text.is_empty() {
+                request.insert(field, text.into());
+            }
+        }
+        request
+    }
+}
+
+fn kind_value(kind: &GroupVersionKind) -> Value {
+    json!({"group": kind.group, "version": kind.version, "kind": kind.kind})
+}
+
+fn resource_value(row: &Resource) -> Value {
+    json!({"group": row.group, "version": row.version, "resource": row.plural})
+}
+
+fn user_value(user: &User) -> Value {
+    let mut value = Object::new();
+    for (field, text) in [("username", &user.name), ("uid", &user.uid)] {
+        if !text.is_empty() {
+            value.insert(field, text.as_str().into());
+        }
+    }
+    if !user.groups.is_empty() {
+        value.insert("groups", json!(user.groups));
+    }
+    if !user.extra.is_empty() {
+        value.insert("extra", json!(user.extra));
+    }
+    Value::Object(value)
+}

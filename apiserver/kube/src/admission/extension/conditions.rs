@@ -1,0 +1,66 @@
+//! `matchConditions`: expressions that must all be true for a webhook or a policy to be called.
+
+use mainstay_cel::{Budget, Value, limits};
+use mainstay_json::Value as Json;
+use mainstay_resources::expressions::{Expression, Language, Problem, Wanted};
+
+use super::scene::{Facts, Scene};
+
+/// The conditions of one webhook or policy.
+#[derive(Debug, Default)]
+pub struct Conditions {
+    expressions: Vec<Expression>,
+    /// What can't be evaluated refuses the request; else the webhook or policy is left out.
+    fails: bool,
+}
+
+impl Conditions {
+    pub fn read(language: &Language, conditions: &[Json], fails: bool) -> Conditions {
+        let texts = conditions.iter().filter_map(|one| one.get("expression")?.as_str());
+        let expressions = texts.map(|text| language.compile(text, Wanted::Bool)).collect();
+        Conditions { expressions, fails }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.expressions.is_empty()
+    }
+
+    /// Whether all of them are true.
+    ///
+    /// # Errors
+    /// One can't be evaluated, none is false, and that is to refuse the request.
+    pub fn hold(
+        &self,
+        facts: &Facts<'_>,
+        variables: &[(String, Expression)],
+    ) -> Result<bool, String> {
+        if self.is_empty() {
+            return Ok(true);
+        }
+        let scene = Scene::new(facts, variables);
+        let mut budget = Budget::new(limits::COST_OF_MATCH_CONDITIONS);
+        let mut problems: Vec<String> = Vec::new();
+        for expression in &self.expressions {
+            match scene.evaluate(expression, &mut budget) {
+                Ok(Value::Bool(false)) => return Ok(false),
+                Ok(_) => {}
+                Err(problem) => {
+                    let why = problem.to_string();
+                    if !problems.contains(&why) {
+                        problems.push(why);
+                    }
+                    if problem == Problem::OutOfBudget {
+                        problems = problems.split_off(problems.len() - 1);
+                        break;
+                    }
+                }
+            }
+        }
+        match (problems.as_slice(), self.fails) {
+            ([], _) => Ok(true),
+            (_, false) => Ok(false),
+            ([one], true) => Err(one.clone()),
+            (many, true) => Err(format!("[{}]", many.join(", "))),
+        }
+    }
+}

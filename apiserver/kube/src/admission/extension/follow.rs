@@ -1,0 +1,50 @@
+//! Webhooks and policies as they change. They are few, and change rarely: with each change, all of a
+//! kind are taken anew.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+
+use super::GROUP;
+use crate::follow;
+use crate::follow::Change;
+use crate::registry::Registry;
+
+const PLURALS: [&str; 6] = [
+    "mutatingadmissionpolicies",
+    "mutatingadmissionpolicybindings",
+    "mutatingwebhookconfigurations",
+    "validatingadmissionpolicies",
+    "validatingadmissionpolicybindings",
+    "validatingwebhookconfigurations",
+];
+
+/// Follows everything that is configured until shutdown.
+pub async fn run(registry: &Registry, shutdown: &Shutdown) {
+    // By resource and name.
+    let known = RefCell::<BTreeMap<String, BTreeMap<String, Object>>>::default();
+    follow::run(registry, shutdown, GROUP, &PLURALS, |entry, change| {
+        let plural = &entry.resource.plural;
+        let mut known = known.borrow_mut();
+        let known = known.entry(plural.clone()).or_default();
+        let name = |object| object::name(object).to_owned();
+        match change {
+            Change::Found(object) => {
+                known.insert(name(object), object.clone());
+                return;
+            }
+            Change::Set(object) => drop(known.insert(name(object), object.clone())),
+            Change::Removed(object) => drop(known.remove(object::name(object))),
+            Change::Only(names) => known.retain(|name, _| {
+                // They have no namespace.
+                names.contains(&(String::new(), name.clone()))
+            }),
+        }
+        let all: Vec<Object> = known.values().cloned().collect();
+        registry.extensions.set(plural, &all);
+    })
+    .await;
+}

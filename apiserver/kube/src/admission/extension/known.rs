@@ -1,0 +1,110 @@
+//! What is configured, as one core knows it.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::time::Duration;
+
+use mainstay_engine::runtime::timer;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+
+use super::attributes::Attributes;
+use crate::admission::policy::definition::{Bound, Policy, bind};
+
+/// How long a request waits for what is configured to be read after a start, as kube-apiserver does.
+const READY_WAIT: Duration = Duration::from_secs(10);
+const READY_STEP: Duration = Duration::from_millis(10);
+
+/// Everything of one kind.
+#[derive(Debug)]
+pub(super) struct Known<T> {
+    all: RefCell<Rc<[T]>>,
+    /// Somebody reads it, but has not read it yet.
+    is_awaited: Cell<bool>,
+}
+
+impl<T> Default for Known<T> {
+    fn default() -> Known<T> {
+        Known { all: RefCell::new(Rc::from([])), is_awaited: Cell::new(false) }
+    }
+}
+
+impl<T> Known<T> {
+    pub(super) fn expect(&self) {
+        self.is_awaited.set(true);
+    }
+
+    pub(super) fn set(&self, all: Vec<T>) {
+        *self.all.borrow_mut() = all.into();
+        self.is_awaited.set(false);
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.has_none(|_| true)
+    }
+
+    /// Whether it is known that there is no such one.
+    pub(super) fn has_none(&self, is_such: impl FnMut(&T) -> bool) -> bool {
+        !self.is_awaited.get() && !self.all.borrow().iter().any(is_such)
+    }
+
+    /// What is configured. Nothing passes by it only because the server has just started.
+    pub(super) async fn get(&self, request: &Attributes<'_>) -> Result<Rc<[T]>, ApiError> {
+        let steps = READY_WAIT.as_millis() / READY_STEP.as_millis();
+        for _ in 0..steps {
+            if !self.is_awaited.get() {
+                return Ok(self.all.borrow().clone());
+            }
+            timer::sleep(READY_STEP).await;
+        }
+        let why = "not yet ready to handle request";
+        Err(ApiError::forbidden(request.target.resource(), &request.name, why))
+    }
+}
+
+/// Policies by name, each with the version that was compiled.
+type Compiled = BTreeMap<String, (String, Rc<Policy>)>;
+
+/// Policies of one kind with what binds them, which are objects of their own.
+#[derive(Debug, Default)]
+pub(super) struct Policies {
+    pub(super) bound: Known<Bound>,
+    /// None before they were read.
+    policies: RefCell<Option<Compiled>>,
+    bindings: RefCell<Option<Vec<Object>>>,
+}
+
+impl Policies {
+    /// Takes these policies for all there are. Those that are as before are not compiled again.
+    pub(super) fn set_policies(&self, policies: &[Object]) {
+        let mut before = self.policies.take().unwrap_or_default();
+        let mut all = BTreeMap::new();
+        for policy in policies {
+            let name = object::name(policy).to_owned();
+            let version = object::meta_text(policy, "resourceVersion");
+            let known = before.remove(&name).filter(|(own, _)| own == version);
+            let compiled =
+                known.unwrap_or_else(|| (version.to_owned(), Rc::new(Policy::read(policy))));
+            all.insert(name, compiled);
+        }
+        *self.policies.borrow_mut() = Some(all);
+        self.join();
+    }
+
+    pub(super) fn set_bindings(&self, bindings: &[Object]) {
+        *self.bindings.borrow_mut() = Some(bindings.to_vec());
+        self.join();
+    }
+
+    fn join(&self) {
+        if let (Some(policies), Some(bindings)) =
+            (&*self.policies.borrow(), &*self.bindings.borrow())
+        {
+            let policies: Vec<Rc<Policy>> =
+                policies.values().map(|(_, policy)| policy.clone()).collect();
+            self.bound.set(bind(&policies, bindings));
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! What people add to admission: webhooks and policies. Every core holds what is configured, and
+//! this file is the order in which it is asked.
+
+pub mod attributes;
+pub mod conditions;
+pub mod follow;
+mod known;
+pub mod matching;
+pub mod options;
+pub mod reinvocation;
+mod rights;
+pub mod scene;
+
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+
+use self::attributes::{Attributes, Objects};
+use self::known::{Known, Policies};
+use self::reinvocation::Rounds;
+use super::plugins::Plugin;
+use super::webhook::hook::Hook;
+use super::{policy, webhook};
+
+pub const GROUP: &str = "admissionregistration.k8s.io";
+
+/// All webhooks and policies, as one core knows them.
+#[derive(Debug, Default)]
+pub struct Extensions {
+    mutating_policies: Policies,
+    mutating_webhooks: Known<Hook>,
+    validating_policies: Policies,
+    validating_webhooks: Known<Hook>,
+}
+
+impl Extensions {
+    /// Makes requests wait until everything was read once.
+    pub fn expect(&self) {
+        self.mutating_policies.bound.expect();
+        self.mutating_webhooks.expect();
+        self.validating_policies.bound.expect();
+        self.validating_webhooks.expect();
+    }
+
+    /// Takes these objects, which are in the order of their names, for all there are of a resource.
+    pub(crate) fn set(&self, plural: &str, objects: &[Object]) {
+        let hooks = || objects.iter().flat_map(Hook::read_all).collect();
+        match plural {
+            "mutatingadmissionpolicies" => self.mutating_policies.set_policies(objects),
+            "mutatingadmissionpolicybindings" => self.mutating_policies.set_bindings(objects),
+            "mutatingwebhookconfigurations" => self.mutating_webhooks.set(hooks()),
+            "validatingadmissionpolicies" => self.validating_policies.set_policies(objects),
+            "validatingadmissionpolicybindings" => self.validating_policies.set_bindings(objects),
+            "validatingwebhookconfigurations" => self.validating_webhooks.set(hooks()),
+            _ => unreachable!("only these are followed"),
+        }
+    }
+
+    /// Whether nobody has configured anything that changes objects.
+    pub fn changes_nothing(&self) -> bool {
+        self.mutating_policies.bound.is_empty() && self.mutating_webhooks.is_empty()
+    }
+
+    /// Whether nobody has configured anything that refuses objects.
+    pub fn refuses_nothing(&self) -> bool {
+        self.validating_policies.bound.is_empty() && self.validating_webhooks.is_empty()
+    }
+
+    /// Whether no rule names this request, whatever its objects are.
+    pub fn ignore(&self, request: &Attributes<'_>) -> bool {
+        let policies = [&self.mutating_policies.bound, &self.validating_policies.bound];
+        let hooks = [&self.mutating_webhooks, &self.validating_webhooks];
+        policies
+            .iter()
+            .all(|known| known.has_none(|bound| bound.policy.matching.entry(request).is_some()))
+            && hooks
+                .iter()
+                .all(|known| known.has_none(|hook| hook.matching.entry(request).is_some()))
+    }
+
+    /// Lets all who may change an object do so, once; gives whether it changed.
+    pub async fn change(
+        &self,
+        request: &Attributes<'_>,
+        object: &mut Option<Object>,
+        old: Option<&Object>,
+        rounds: &mut Rounds,
+    ) -> Result<bool, ApiError> {
+        if is_exempt(request) {
+            return Ok(false);
+        }
+        let mut has_changed = false;
+        if is_on(request, Plugin::MutatingAdmissionPolicy) {
+            let policies = self.mutating_policies.bound.get(request).await?;
+            has_changed |= policy::mutating::run(&policies, request, object, old, rounds).await?;
+        }
+        if is_on(request, Plugin::MutatingAdmissionWebhook) {
+            let hooks = self.mutating_webhooks.get(request).await?;
+            has_changed |= webhook::mutating::run(&hooks, request, object, old, rounds).await?;
+        }
+        Ok(has_changed)
+    }
+
+    /// Asks all who may refuse a request.
+    pub async fn check(
+        &self,
+        request: &Attributes<'_>,
+        objects: Objects<'_>,
+    ) -> Result<(), ApiError> {
+        if is_exempt(request) {
+            return Ok(());
+        }
+        if is_on(request, Plugin::ValidatingAdmissionPolicy) {
+            let policies = self.validating_policies.bound.get(request).await?;
+            policy::validating::run(&policies, request, objects).await?;
+        }
+        if is_on(request, Plugin::ValidatingAdmissionWebhook) {
+            let hooks = self.validating_webhooks.get(request).await?;
+            webhook::validating::run(&hooks, request, objects).await?;
+        }
+        Ok(())
+    }
+}
+
+fn is_on(request: &Attributes<'_>, plugin: Plugin) -> bool {
+    request.registry.admission.enabled.has(plugin)
+}
+
+/// Nobody is asked about their own configuration: a broken one could never be mended.
+fn is_exempt(request: &Attributes<'_>) -> bool {
+    request.target.entry.resource.group == GROUP
+}

@@ -1,0 +1,175 @@
+//! What expressions see of a request, and how they are evaluated.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use mainstay_cel::value::{Fields, Map, Outcome};
+use mainstay_cel::{Budget, EvaluationError, ResourceQuestion, Value, Variables, limits};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_resources::expressions::{Expression, Problem, REQUEST_RESOURCE};
+
+use super::attributes::{Attributes, Shown};
+use super::rights::Rights;
+
+/// Everything about a request that expressions can ask for.
+#[derive(Debug)]
+pub struct Facts<'a> {
+    pub object: Option<&'a Object>,
+    old: Option<&'a Object>,
+    request: Object,
+    namespace: Option<Object>,
+    params: Option<&'a Object>,
+    rights: Rights<'a>,
+    of_request: ResourceQuestion<'a>,
+}
+
+/// What of a namespace's metadata expressions don't see.
+const HIDDEN_METADATA: [&str; 3] = ["managedFields", "ownerReferences", "selfLink"];
+
+impl<'a> Facts<'a> {
+    pub fn new(
+        request: &'a Attributes<'_>,
+        shown: &'a Shown,
+        namespace: Option<&Object>,
+        params: Option<&'a Object>,
+    ) -> Facts<'a> {
+        let namespace = namespace.map(|namespace| {
+            let mut seen = namespace.clone();
+            let metadata = object::metadata_mut(&mut seen);
+            HIDDEN_METADATA.iter().for_each(|field| drop(metadata.remove(field)));
+            seen
+        });
+        Facts {
+            object: shown.new.as_ref(),
+            old: shown.old.as_ref(),
+            request: request.request(&shown.entry),
+            namespace,
+            params,
+            rights: Rights::new(request.registry, request.user),
+            of_request: ResourceQuestion {
+                group: &request.target.entry.resource.group,
+                resource: &request.target.entry.resource.plural,
+                subresource: &request.target.subresource,
+                namespace: request.namespace(),
+                name: &request.name,
+                ..ResourceQuestion::default()
+            },
+        }
+    }
+
+    /// Evaluates expressions that see these facts: again when they ask what has to be waited for.
+    pub async fn settle<T>(&self, evaluate: impl Fn() -> T) -> T {
+        self.rights.settle(evaluate).await
+    }
+
+    fn variables(&'a self) -> Variables<'a> {
+        let value = |object: Option<&'a Object>| match object {
+            Some(object) => Value::Map(Map::Json(object)),
+            None => Value::Null,
+        };
+        let rights = Rc::new(self.rights.clone());
+        Variables::new()
+            .with("authorizer", Value::authorizer(rights.clone()))
+            .with(REQUEST_RESOURCE, Value::request_resource(rights, &self.of_request))
+            .with("object", value(self.object))
+            .with("oldObject", value(self.old))
+            .with("request", value(Some(&self.request)))
+            .with("namespaceObject", value(self.namespace.as_ref()))
+            .with("params", value(self.params))
+    }
+}
+
+/// The facts, with a policy's own variables.
+#[derive(Debug)]
+pub struct Scene<'a>(Rc<Shared<'a>>);
+
+#[derive(Debug)]
+struct Shared<'a> {
+    facts: Variables<'a>,
+    definitions: &'a [(String, Expression)],
+    /// The variables that were asked for so far.
+    known: RefCell<BTreeMap<&'a str, Outcome<'a>>>,
+    /// What working them out cost since somebody paid for it.
+    spent: Cell<u64>,
+}
+
+impl<'a> Scene<'a> {
+    pub fn new(facts: &'a Facts<'a>, definitions: &'a [(String, Expression)]) -> Scene<'a> {
+        Scene(Rc::new(Shared {
+            facts: facts.variables(),
+            definitions,
+            known: RefCell::default(),
+            spent: Cell::new(0),
+        }))
+    }
+
+    /// The value of an expression, paid for from `budget`.
+    pub fn evaluate(
+        &self,
+        expression: &'a Expression,
+        budget: &mut Budget,
+    ) -> Result<Value<'a>, Problem> {
+        let program = expression
+            .program()
+            .map_err(|why| Problem::Failed(format!("compilation error: {why}")))?;
+        let outcome = program.evaluate(&self.0.variables(), budget);
+        if !budget.spend(self.0.spent.take()) {
+            return Err(Problem::OutOfBudget);
+        }
+        outcome.map_err(|error| match error {
+            EvaluationError::BudgetExceeded => Problem::OutOfBudget,
+            error => {
+                let text = expression.text();
+                Problem::Failed(format!("expression '{text}' resulted in error: {error}"))
+            }
+        })
+    }
+}
+
+impl Drop for Scene<'_> {
+    fn drop(&mut self) {
+        // A variable may hold all variables, and so itself.
+        self.0.known.borrow_mut().clear();
+    }
+}
+
+impl<'a> Shared<'a> {
+    fn variables(self: &Rc<Self>) -> Variables<'a> {
+        let own = Rc::new(Own(self.clone()));
+        self.facts.clone().with("variables", Value::Map(Map::Fields(own)))
+    }
+}
+
+/// `variables`: each is worked out when it is first asked for.
+#[derive(Debug)]
+struct Own<'a>(Rc<Shared<'a>>);
+
+impl<'a> Fields<'a> for Own<'a> {
+    fn field(&self, name: &str) -> Option<Outcome<'a>> {
+        let shared = &self.0;
+        let (name, expression) = shared.definitions.iter().find(|(own, _)| own == name)?;
+        if let Some(known) = shared.known.borrow().get(name.as_str()) {
+            return Some(known.clone());
+        }
+        let outcome = match expression.program() {
+            Err(why) => Err(EvaluationError::Failed(format!(
+                "composited variable \"{name}\" fails to compile: {why}"
+            ))),
+            Ok(program) => {
+                let mut budget = Budget::new(limits::COST_PER_OBJECT);
+                let value = program.evaluate(&shared.variables(), &mut budget);
+                let cost = limits::COST_PER_OBJECT - budget.left();
+                shared.spent.set(shared.spent.get().saturating_add(cost));
+                value.map_err(|error| {
+                    EvaluationError::Failed(format!(
+                        "composited variable \"{name}\" fails to evaluate: {error}"
+                    ))
+                })
+            }
+        };
+        shared.known.borrow_mut().insert(name, outcome.clone());
+        Some(outcome)
+    }
+}

@@ -1,0 +1,209 @@
+//! What is asked before a write: may this object be made, changed, deleted, and what is added to it?
+//!
+//! As in kube-apiserver plugins are asked twice, in the order of [`plugins`]: those that change an object
+//! before its rules are checked (`create`, `update`), those that only refuse when it is as it would be
+//! stored (`check_create`, `check_update`). Each plugin is a file; this one is their order.
+
+mod attempt;
+mod certificates;
+mod classes;
+pub mod extension;
+pub mod flags;
+mod limit_ranger;
+mod namespace_lifecycle;
+mod node_restriction;
+mod nodes;
+mod optional;
+mod order;
+mod outside;
+pub mod plugins;
+pub mod pod_groups;
+mod pod_security;
+mod pods;
+pub mod policy;
+mod priority;
+pub mod quota;
+mod requests;
+mod resize;
+mod runtime_class;
+mod service_account;
+pub mod settings;
+mod tolerations;
+mod volumes;
+pub mod webhook;
+
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+use mainstay_resources as resources;
+
+use self::attempt::Attempt;
+use self::extension::reinvocation::Rounds;
+pub use self::outside::{Deletion, check_delete, connect, pass_by};
+use self::plugins::Plugin;
+use self::quota::charges::Charge;
+pub use self::settings::Settings;
+use super::authn::User;
+use super::authz::escalation;
+use super::authz::node::node_of;
+use super::registry::context::WriteContext;
+use super::registry::{Registry, Target};
+
+/// Everybody who may change a new object: plugins, then webhooks and policies. When these change it, all
+/// are asked once more, as the new object may be another one to them.
+pub async fn create(
+    registry: &Registry,
+    target: &Target,
+    object: &mut Object,
+    context: &WriteContext,
+) -> Result<(), ApiError> {
+    let mut rounds = Rounds::default();
+    change_new(registry, target, object, context).await?;
+    outside::change(registry, target, object, None, context, &mut rounds).await?;
+    if rounds.wants_second {
+        rounds.is_second = true;
+        change_new(registry, target, object, context).await?;
+        outside::change(registry, target, object, None, context, &mut rounds).await?;
+    }
+    Ok(())
+}
+
+/// Plugins that may change a new object.
+async fn change_new(
+    registry: &Registry,
+    target: &Target,
+    object: &mut Object,
+    context: &WriteContext,
+) -> Result<(), ApiError> {
+    escalation::check(registry, target, &context.user, object, None).await?;
+    if resources::certificates::are_of(&target.entry.resource) {
+        certificates::create(object, &context.user);
+    }
+    order::change(Attempt { registry, target, old: None, context }, object).await
+}
+
+/// Plugins that may refuse a new object, which is as it would be stored. What quotas were charged is to
+/// be kept until it is.
+pub async fn check_create(
+    registry: &Registry,
+    target: &Target,
+    object: &Object,
+    context: &WriteContext,
+) -> Result<Vec<Charge>, ApiError> {
+    order::check(Attempt { registry, target, old: None, context }, object).await?;
+    outside::check(registry, target, object, None, context).await?;
+    // Last, so that nothing is counted that others refuse.
+    match registry.admission.enabled.has(Plugin::ResourceQuota) {
+        true => quota::charge(registry, target, object, None, context).await,
+        false => Ok(Vec::new()),
+    }
+}
+
+/// Everybody who may change an object that is written again; gives whether webhooks or policies did.
+pub async fn update(
+    registry: &Registry,
+    target: &Target,
+    new: &mut Object,
+    old: &Object,
+    context: &WriteContext,
+) -> Result<bool, ApiError> {
+    let mut rounds = Rounds::default();
+    change_old(registry, target, new, old, context).await?;
+    outside::change(registry, target, new, Some(old), context, &mut rounds).await?;
+    if !rounds.wants_second {
+        return Ok(false);
+    }
+    rounds.is_second = true;
+    change_old(registry, target, new, old, context).await?;
+    outside::change(registry, target, new, Some(old), context, &mut rounds).await?;
+    Ok(true)
+}
+
+/// Plugins that may change an object that is written again.
+async fn change_old(
+    registry: &Registry,
+    target: &Target,
+    new: &mut Object,
+    old: &Object,
+    context: &WriteContext,
+) -> Result<(), ApiError> {
+    escalation::check(registry, target, &context.user, new, Some(old)).await?;
+    order::change(Attempt { registry, target, old: Some(old), context }, new).await
+}
+
+/// Like [`check_create`] for an object that is written again.
+pub async fn check_update(
+    registry: &Registry,
+    target: &Target,
+    new: &Object,
+    old: &Object,
+    context: &WriteContext,
+) -> Result<Vec<Charge>, ApiError> {
+    order::check(Attempt { registry, target, old: Some(old), context }, new).await?;
+    outside::check(registry, target, new, Some(old), context).await?;
+    // Nothing else can come to use more than when it was made.
+    let may_grow = is_pod(target) || is_claim(target) || is_service(target);
+    match may_grow && registry.admission.enabled.has(Plugin::ResourceQuota) {
+        true => quota::charge(registry, target, new, Some(old), context).await,
+        false => Ok(Vec::new()),
+    }
+}
+
+/// Whether nobody would have a word to say of an update that changes nothing but what no rule looks at
+/// ([`Strategy::renewed`](mainstay_resources::Strategy)). The plugins that are on by default look at who writes,
+/// or at other things than those that can be renewed.
+pub fn ignores_renewals(registry: &Registry, target: &Target, context: &WriteContext) -> bool {
+    let is_its_own = |node| node == target.name || is_core(target, "events");
+    registry.admission.enabled.has_no_more_than_default()
+        && node_of(&context.user).is_none_or(is_its_own)
+        && outside::ignores_update(registry, target, context)
+}
+
+/// Plugins that add to the binding of a pod to its node.
+pub async fn bind(
+    registry: &Registry,
+    pod: &Target,
+    binding: &mut Object,
+    context: &WriteContext,
+) -> Result<(), ApiError> {
+    match registry.admission.enabled.has(Plugin::PodTopologyLabels) {
+        true => nodes::label(Attempt { registry, target: pod, old: None, context }, binding).await,
+        false => Ok(()),
+    }
+}
+
+pub async fn delete(registry: &Registry, target: &Target, user: &User) -> Result<(), ApiError> {
+    let on = |plugin| registry.admission.enabled.has(plugin);
+    if on(Plugin::NodeRestriction) {
+        node_restriction::delete(registry, target, user, false).await?;
+    }
+    priority::delete(target)?;
+    match on(Plugin::NamespaceLifecycle) {
+        true => namespace_lifecycle::delete(target),
+        false => Ok(()),
+    }
+}
+
+/// An eviction deletes a pod.
+pub async fn evict(registry: &Registry, target: &Target, user: &User) -> Result<(), ApiError> {
+    match registry.admission.enabled.has(Plugin::NodeRestriction) {
+        true => node_restriction::delete(registry, target, user, true).await,
+        false => Ok(()),
+    }
+}
+
+fn is_service(target: &Target) -> bool {
+    is_core(target, "services")
+}
+
+fn is_claim(target: &Target) -> bool {
+    is_core(target, "persistentvolumeclaims")
+}
+
+fn is_pod(target: &Target) -> bool {
+    is_core(target, "pods")
+}
+
+/// Whether a target is of this resource of the core group.
+fn is_core(target: &Target, plural: &str) -> bool {
+    target.entry.resource.group.is_empty() && target.entry.resource.plural == plural
+}

@@ -1,0 +1,51 @@
+//! TaintNodesByCondition and PodTopologyLabels: a new node is not ready until somebody says so, and a pod knows
+//! the zone and region of its node.
+
+use mainstay_json::json;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+
+use super::attempt::Attempt;
+
+const NOT_READY: &str = "node.kubernetes.io/not-ready";
+/// The labels of a node that its pods get.
+const TOPOLOGY: [&str; 2] = ["topology.kubernetes.io/region", "topology.kubernetes.io/zone"];
+
+pub(super) fn taint(attempt: Attempt<'_>, node: &mut Object) {
+    if !attempt.is_of("", "nodes") {
+        return;
+    }
+    let spec = object::map_mut(node, "spec");
+    let mut taints = object::list(spec, "taints").to_vec();
+    let is_there =
+        taints.iter().any(|one| one["key"] == NOT_READY && one["effect"] == "NoSchedule");
+    if !is_there {
+        taints.push(json!({"key": NOT_READY, "effect": "NoSchedule"}));
+        spec.insert("taints", taints.into());
+    }
+}
+
+/// Gives a new pod that has a node, or a binding to one, the labels of that node's place.
+pub(super) async fn label(attempt: Attempt<'_>, object: &mut Object) -> Result<(), ApiError> {
+    let path: &[&str] = match () {
+        () if attempt.is_of("", "pods") => &["spec", "nodeName"],
+        () if attempt.is_part_of("", "pods", "binding")
+            && object::text_at(object, &["target", "kind"]) == "Node" =>
+        {
+            &["target", "name"]
+        }
+        () => return Ok(()),
+    };
+    let name = object::text_at(object, path);
+    if name.is_empty() {
+        return Ok(());
+    }
+    let Some(node) = attempt.find("", "nodes", "", name).await? else { return Ok(()) };
+    let labels = object::labels(&node).into_iter().flatten();
+    for (key, value) in labels.filter(|(key, _)| TOPOLOGY.contains(&key.as_str())) {
+        let own = object::map_mut(object::metadata_mut(object), "labels");
+        own.insert(key.clone(), value.clone());
+    }
+    Ok(())
+}

@@ -1,0 +1,200 @@
+//! ImagePolicyWebhook: another server says whether the images of a pod may run here, by an `ImageReview`.
+
+use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use mainstay_engine::runtime::timer;
+use mainstay_json::{Value, json};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+
+use super::super::attempt::Attempt;
+use crate::authz::configuration;
+use crate::outside::{Remembered, Reviewer};
+
+/// How long one answer is waited for: kube-apiserver's time.
+const TIMEOUT: Duration = Duration::from_secs(30);
+/// Answers that are remembered, twice over.
+const ANSWERS: usize = 1024;
+/// Only these annotations of a pod are for the server.
+const ANNOTATIONS: &str = ".image-policy.k8s.io/";
+const AUDITED: &str = "imagepolicywebhook.image-policy.k8s.io";
+
+/// An answer, and until when it counts.
+#[derive(Clone)]
+struct Told {
+    status: Value,
+    until_ms: u64,
+}
+
+/// The server, and what it said to all cores.
+#[derive(Clone)]
+pub(crate) struct ImagePolicy {
+    server: Reviewer,
+    allowed_for: Duration,
+    refused_for: Duration,
+    /// What is not answered is allowed.
+    fails_open: bool,
+    answers: Arc<Mutex<Remembered<Told>>>,
+}
+
+impl std::fmt::Debug for ImagePolicy {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.debug_struct("ImagePolicy").field("server", &self.server).finish_non_exhaustive()
+    }
+}
+
+/// A time of the configuration: 0 is the usual one, -1 is none.
+fn duration(
+    config: &Value,
+    name: &str,
+    unit: Duration,
+    usual: Duration,
+    longest: Duration,
+) -> Result<Duration, String> {
+    let given = config[name].as_i64().unwrap_or(0);
+    let time = match given {
+        0 => return Ok(usual),
+        -1 => return Ok(Duration::ZERO),
+        _ => u32::try_from(given).ok().and_then(|given| unit.checked_mul(given)),
+    };
+    time.filter(|time| *time <= longest)
+        .ok_or_else(|| format!("imagePolicy.{name}: must be -1, 0, or at most {longest:?}"))
+}
+
+impl ImagePolicy {
+    pub(in super::super) fn read(document: &Object) -> Result<Option<ImagePolicy>, String> {
+        const MILLISECOND: Duration = Duration::from_millis(1);
+        const SECOND: Duration = Duration::from_secs(1);
+        const MINUTE: Duration = Duration::from_secs(60);
+        let config = &document.get("imagePolicy").cloned().unwrap_or_default();
+        let kubeconfig = config["kubeConfigFile"].as_str().unwrap_or("");
+        if kubeconfig.is_empty() {
+            return Err("imagePolicy.kubeConfigFile: must name a kubeconfig".to_owned());
+        }
+        let pause = duration(config, "retryBackoff", MILLISECOND, MILLISECOND * 500, MINUTE * 5)?;
+        let server = configuration::reviewer(Path::new(kubeconfig), TIMEOUT)
+            .map_err(|why| format!("imagePolicy.kubeConfigFile: {why}"))?;
+        Ok(Some(ImagePolicy {
+            server: server.with_first_delay(pause),
+            allowed_for: duration(config, "allowTTL", SECOND, MINUTE * 5, MINUTE * 30)?,
+            refused_for: duration(config, "denyTTL", SECOND, SECOND * 30, MINUTE * 30)?,
+            fails_open: config["defaultAllow"] == true,
+            answers: Arc::new(Mutex::new(Remembered::new(ANSWERS))),
+        }))
+    }
+
+    fn known(&self, key: &str) -> Option<Value> {
+        let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
+        let told = answers.get(key)?;
+        (timer::monotonic_ms() < told.until_ms).then_some(told.status)
+    }
+
+    fn remember(&self, key: &str, status: &Value) {
+        let counts_for =
+            if status["allowed"] == true { self.allowed_for } else { self.refused_for };
+        let until_ms = timer::monotonic_ms() + counts_for.as_millis() as u64;
+        let told = Told { status: status.clone(), until_ms };
+        self.answers.lock().unwrap_or_else(PoisonError::into_inner).put(key, told);
+    }
+}
+
+/// What is asked about a pod. Of an update of ephemeral containers only these count.
+fn spec(pod: &Object, namespace: &str, of_ephemeral: bool) -> Value {
+    let lists: &[&str] =
+        if of_ephemeral { &["ephemeralContainers"] } else { &["containers", "initContainers"] };
+    let images = lists.iter().flat_map(|list| object::list_at(pod, &["spec", list]));
+    let images: Vec<Value> = images.map(|one| json!({"image": one["image"]})).collect();
+    let mut spec = json!({"containers": images, "namespace": namespace});
+    let annotations = object::at(pod, &["metadata", "annotations"]).and_then(Value::as_object);
+    let annotations =
+        annotations.into_iter().flatten().filter(|(key, _)| key.contains(ANNOTATIONS));
+    for (key, value) in annotations {
+        spec["annotations"][key] = value.clone();
+    }
+    spec
+}
+
+pub(in super::super) async fn check(attempt: Attempt<'_>, pod: &Object) -> Result<(), ApiError> {
+    let of_ephemeral = attempt.is_part_of("", "pods", "ephemeralcontainers");
+    let Some(policy) = attempt.registry.admission.image_policy.as_ref() else { return Ok(()) };
+    if !of_ephemeral && !attempt.is_of("", "pods") {
+        return Ok(());
+    }
+    let spec = spec(pod, &attempt.target.namespace, of_ephemeral);
+    let key = spec.to_string();
+    let notes = &attempt.context.warnings;
+    let status = match policy.known(&key) {
+        Some(status) => status,
+        None => {
+            let review = json!({
+                "apiVersion": "imagepolicy.k8s.io/v1alpha1", "kind": "ImageReview",
+                "metadata": {}, "spec": spec, "status": {"allowed": false},
+            });
+            match policy.server.ask(&attempt.registry.client, &review).await {
+                Ok(answer) => {
+                    policy.remember(&key, &answer["status"]);
+                    answer["status"].clone()
+                }
+                Err(_) if policy.fails_open => {
+                    notes.annotate(format!("{AUDITED}/failed-open"), "true");
+                    return Ok(());
+                }
+                Err(why) => return Err(attempt.forbidden(pod, &why)),
+            }
+        }
+    };
+    for (key, value) in status["auditAnnotations"].as_object().into_iter().flatten() {
+        notes.annotate(format!("{AUDITED}/{key}"), value.as_str().unwrap_or(""));
+    }
+    match (status["allowed"] == true, status["reason"].as_str().unwrap_or("")) {
+        (true, _) => Ok(()),
+        (false, "") => {
+            Err(attempt.forbidden(pod, "one or more images rejected by webhook backend"))
+        }
+        (false, reason) => {
+            let why = format!("image policy webhook backend denied one or more images: {reason}");
+            Err(attempt.forbidden(pod, &why))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn the_server_sees_images_and_what_is_meant_for_it() {
+        let pod = into_object(json!({
+            "metadata": {"annotations": {"a": "b", "my.image-policy.k8s.io/ticket": "1"}},
+            "spec": {
+                "containers": [{"name": "a", "image": "one"}],
+                "initContainers": [{"name": "b", "image": "two"}],
+                "ephemeralContainers": [{"name": "c", "image": "three"}],
+            },
+        }));
+        let annotations = json!({"my.image-policy.k8s.io/ticket": "1"});
+        let expected = json!({
+            "containers": [{"image": "one"}, {"image": "two"}],
+            "namespace": "n", "annotations": annotations,
+        });
+        assert_eq!(spec(&pod, "n", false), expected);
+        assert_eq!(spec(&pod, "n", true)["containers"], json!([{"image": "three"}]));
+    }
+
+    #[test]
+    fn times_are_bounded() {
+        let second = Duration::from_secs(1);
+        for (given, expected) in
+            [(0, Ok(30)), (-1, Ok(0)), (5, Ok(5)), (60, Ok(60)), (61, Err(())), (-2, Err(()))]
+        {
+            let config = json!({"denyTTL": given});
+            let found = duration(&config, "denyTTL", second, 30 * second, 60 * second);
+            assert_eq!(found.map(|time| time.as_secs()).map_err(drop), expected, "{given}");
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! OwnerReferencesPermissionEnforcement: who makes an object belong to another one must be allowed to delete the
+//! first, and to hold up the deletion of the second if that is asked for.
+
+use mainstay_json::Value;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+
+use super::super::attempt::Attempt;
+use crate::authz::Attributes;
+use crate::authz::authorizers::decide;
+
+fn owners(object: &Object) -> &[Value] {
+    object::list_at(object, &["metadata", "ownerReferences"])
+}
+
+async fn may(attempt: Attempt<'_>, asked: Attributes<'_>) -> bool {
+    decide(attempt.registry, &attempt.context.user, &asked).await.is_allowed()
+}
+
+pub(in super::super) async fn check(attempt: Attempt<'_>, new: &Object) -> Result<(), ApiError> {
+    let before = attempt.old.map(owners).unwrap_or_default();
+    if owners(new) == before || attempt.is_part_of("", "pods", "status") {
+        return Ok(());
+    }
+    let (registry, target) = (attempt.registry, attempt.target);
+    let row = &target.entry.resource;
+    if attempt.old.is_some() {
+        let deletion = Attributes {
+            verb: "delete",
+            group: &row.group,
+            resource: &row.plural,
+            subresource: &target.subresource,
+            name: &target.name,
+            namespace: &target.namespace,
+            ..Attributes::default()
+        };
+        if !may(attempt, deletion).await {
+            let why = "cannot set an ownerRef on a resource you can't delete: , <nil>";
+            return Err(attempt.forbidden(new, why));
+        }
+    }
+    let blocks = |owner: &&Value| owner["blockOwnerDeletion"] == true;
+    let is_new =
+        |owner: &&Value| !before.iter().any(|old| old["uid"] == owner["uid"] && blocks(&old));
+    let finalize =
+        Attributes { verb: "update", subresource: "finalizers", ..Attributes::default() };
+    let anything = Attributes { group: "*", resource: "*", name: "*", ..finalize };
+    let mut blocking = owners(new).iter().filter(blocks).filter(is_new).peekable();
+    if blocking.peek().is_none() || may(attempt, anything).await {
+        return Ok(());
+    }
+    let all = registry.catalog.all();
+    for owner in blocking {
+        let (version, kind) = (owner["apiVersion"].as_str(), owner["kind"].as_str());
+        let is_it = |row: &str, known: &str| Some(known) == version && Some(row) == kind;
+        let found = all.iter().find(|one| is_it(&one.resource.kind, &one.api_version));
+        let Some(found) = found else {
+            let (version, kind) = (version.unwrap_or(""), kind.unwrap_or(""));
+            let why = format!(
+                "cannot set blockOwnerDeletion in this case because cannot find RESTMapping for APIVersion {version} Kind {kind}: no matches for kind \"{kind}\" in version \"{version}\""
+            );
+            return Err(attempt.forbidden(new, &why));
+        };
+        let row = &found.resource;
+        let asked = Attributes {
+            group: &row.group,
+            resource: &row.plural,
+            name: owner["name"].as_str().unwrap_or(""),
+            namespace: if row.namespaced { &target.namespace } else { "" },
+            ..finalize
+        };
+        if !may(attempt, asked).await {
+            let why = "cannot set blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on: , <nil>";
+            return Err(attempt.forbidden(new, why));
+        }
+    }
+    Ok(())
+}

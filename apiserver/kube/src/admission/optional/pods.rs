@@ -1,0 +1,151 @@
+//! AlwaysPullImages, ExtendedResourceToleration, LimitPodHardAntiAffinityTopology and PodTolerationRestriction.
+
+use std::collections::BTreeSet;
+
+use mainstay_json::{Text, Value, json};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+use mainstay_resources::quality_of_service;
+
+use super::super::attempt::Attempt;
+use super::super::tolerations;
+
+const HOST: &str = "kubernetes.io/hostname";
+const DEFAULT_TOLERATIONS: &str = "scheduler.alpha.kubernetes.io/defaultTolerations";
+const ALLOWED_TOLERATIONS: &str = "scheduler.alpha.kubernetes.io/tolerationsWhitelist";
+
+/// What `PodTolerationRestriction` says for namespaces that say nothing.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Tolerations {
+    default: Vec<Value>,
+    allowed: Vec<Value>,
+}
+
+impl Tolerations {
+    pub(crate) fn read(document: &Object) -> Result<Tolerations, String> {
+        let list = |field: &str| object::list(document, field).to_vec();
+        Ok(Tolerations { default: list("default"), allowed: list("whitelist") })
+    }
+}
+
+fn containers(pod: &Object) -> impl Iterator<Item = &Value> {
+    let fields = ["initContainers", "containers", "ephemeralContainers"].into_iter();
+    fields.flat_map(|field| object::list_at(pod, &["spec", field]))
+}
+
+/// AlwaysPullImages: who may not pull an image must not get it from a node that has it.
+pub(in super::super) fn pull_always(attempt: Attempt<'_>, pod: &mut Object) {
+    let images = |pod: &Object| -> BTreeSet<String> {
+        containers(pod).map(|one| one["image"].as_str().unwrap_or("").to_owned()).collect()
+    };
+    let has_new = attempt.old.is_none_or(|old| !images(pod).is_subset(&images(old)));
+    if !attempt.is_of("", "pods") || !has_new {
+        return;
+    }
+    let spec = object::map_mut(pod, "spec");
+    for field in ["initContainers", "containers", "ephemeralContainers"] {
+        let Some(Value::Array(containers)) = spec.get_mut(field) else { continue };
+        containers.iter_mut().for_each(|one| one["imagePullPolicy"] = "Always".into());
+    }
+    if let Some(Value::Array(volumes)) = spec.get_mut("volumes") {
+        let images = volumes.iter_mut().filter_map(|volume| volume.get_mut("image"));
+        images
+            .filter(|image| image.is_object())
+            .for_each(|image| image["pullPolicy"] = "Always".into());
+    }
+}
+
+/// ExtendedResourceToleration: who asks for a device may go where only such pods may.
+pub(in super::super) fn tolerate_devices(attempt: Attempt<'_>, pod: &mut Object) {
+    if !attempt.is_of("", "pods") {
+        return;
+    }
+    let asked = containers(pod).filter_map(|one| one["resources"]["requests"].as_object());
+    let is_extended = |name: &&Text| {
+        name.contains('/') && !name.contains("kubernetes.io/") && !name.starts_with("requests.")
+    };
+    let names: BTreeSet<Text> =
+        asked.flat_map(|requests| requests.keys()).filter(is_extended).cloned().collect();
+    if names.is_empty() {
+        return;
+    }
+    let spec = object::map_mut(pod, "spec");
+    let mut own = object::list(spec, "tolerations").to_vec();
+    for name in names {
+        let toleration = json!({"key": name, "operator": "Exists", "effect": "NoSchedule"});
+        if !own.contains(&toleration) {
+            own.push(toleration);
+        }
+    }
+    spec.insert("tolerations", own.into());
+}
+
+/// LimitPodHardAntiAffinityTopology: nobody keeps others off more than a node.
+pub(in super::super) fn check_affinity(attempt: Attempt<'_>, pod: &Object) -> Result<(), ApiError> {
+    const TERMS: [&str; 4] =
+        ["spec", "affinity", "podAntiAffinity", "requiredDuringSchedulingIgnoredDuringExecution"];
+    let terms = object::list_at(pod, &TERMS).iter().filter(|_| attempt.is_of("", "pods"));
+    let mut keys = terms.map(|term| term["topologyKey"].as_str().unwrap_or(""));
+    match keys.find(|key| *key != HOST) {
+        Some(key) => Err(attempt.forbidden(
+            pod,
+            &format!(
+                "affinity.PodAntiAffinity.RequiredDuringScheduling has TopologyKey {key} but only key {HOST} is allowed"
+            ),
+        )),
+        None => Ok(()),
+    }
+}
+
+/// The tolerations in an annotation of a namespace; none when it has no such annotation.
+fn annotated(namespace: &Object, name: &str) -> Result<Option<Vec<Value>>, ApiError> {
+    match object::at(namespace, &["metadata", "annotations", name]).and_then(Value::as_str) {
+        None => Ok(None),
+        Some("") => Ok(Some(Vec::new())),
+        Some(text) => match serde_json::from_str(text) {
+            Ok(Value::Array(list)) => Ok(Some(list)),
+            Ok(_) => Err(ApiError::internal(format!("annotation {name} is no list"))),
+            Err(error) => Err(ApiError::internal(error.to_string())),
+        },
+    }
+}
+
+/// PodTolerationRestriction: a namespace adds tolerations to its pods, and says which they may have.
+pub(in super::super) async fn restrict_tolerations(
+    attempt: Attempt<'_>,
+    pod: &mut Object,
+) -> Result<(), ApiError> {
+    if !attempt.is_of("", "pods") {
+        return Ok(());
+    }
+    let settings = &attempt.registry.admission.tolerations;
+    let namespace = attempt.find("", "namespaces", "", &attempt.target.namespace).await?;
+    let namespace = namespace.unwrap_or_default();
+    let mut added = Vec::new();
+    if attempt.old.is_none() {
+        let own = annotated(&namespace, DEFAULT_TOLERATIONS)?;
+        added = own.unwrap_or_else(|| settings.default.clone());
+    }
+    if quality_of_service(pod) != "BestEffort" {
+        added.push(json!({
+            "key": "node.kubernetes.io/memory-pressure", "operator": "Exists",
+            "effect": "NoSchedule",
+        }));
+    }
+    let spec = object::map_mut(pod, "spec");
+    if !added.is_empty() {
+        let merged = tolerations::merge(object::list(spec, "tolerations"), &added);
+        spec.insert("tolerations", merged.into());
+    }
+    let own = annotated(&namespace, ALLOWED_TOLERATIONS)?;
+    let scope = if own.is_some() { "namespace" } else { "cluster" };
+    let allowed = own.as_ref().unwrap_or(&settings.allowed);
+    let is_allowed = |one: &Value| allowed.iter().any(|wide| tolerations::covers(wide, one));
+    if allowed.is_empty() || object::list(spec, "tolerations").iter().all(is_allowed) {
+        return Ok(());
+    }
+    Err(ApiError::internal(format!(
+        "pod tolerations (possibly merged with namespace default tolerations) conflict with its {scope} whitelist"
+    )))
+}

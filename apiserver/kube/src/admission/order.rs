@@ -1,0 +1,104 @@
+//! Which plugin is asked about what: each in its turn, first those that change an object, and once its rules are
+//! checked, those that may refuse it.
+//!
+//! Some have nothing to do here. JobValidation waits for a feature gate that is off by default
+//! (`WorkloadWithJob`), and AlwaysAdmit does nothing anywhere. Webhooks, policies and quotas come after all
+//! others.
+
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+
+use super::attempt::Attempt;
+use super::optional::{event_rate, image_policy, node_selector, owners, refusals};
+use super::plugins::Plugin;
+use super::{
+    certificates, classes, limit_ranger, namespace_lifecycle, node_restriction, nodes, optional,
+    pod_groups, pod_security, pods, priority, resize, runtime_class, service_account, volumes,
+};
+
+/// Asks the plugins that may change an object.
+pub(super) async fn change(attempt: Attempt<'_>, object: &mut Object) -> Result<(), ApiError> {
+    for plugin in attempt.registry.admission.enabled.in_order() {
+        change_by(plugin, attempt, object).await?;
+    }
+    Ok(())
+}
+
+async fn change_by(
+    plugin: Plugin,
+    attempt: Attempt<'_>,
+    object: &mut Object,
+) -> Result<(), ApiError> {
+    let Attempt { registry, target, old, context } = attempt;
+    let is_pod = attempt.is_of("", "pods");
+    let (is_new, is_new_pod) = (old.is_none(), old.is_none() && is_pod);
+    match plugin {
+        Plugin::NamespaceAutoProvision if is_new => refusals::make_namespace(attempt).await?,
+        Plugin::NamespaceLifecycle if is_new => {
+            namespace_lifecycle::create(registry, target, object).await?;
+        }
+        Plugin::LimitRanger if limit_ranger::is_sized(attempt) => {
+            limit_ranger::set_pod_defaults(registry, target, object).await?;
+        }
+        Plugin::ServiceAccount if is_new_pod => {
+            service_account::create(registry, target, object).await?;
+        }
+        Plugin::NodeRestriction => node_restriction::write(target, &context.user, object, old)?,
+        Plugin::TaintNodesByCondition if is_new => nodes::taint(attempt, object),
+        Plugin::AlwaysPullImages => optional::pods::pull_always(attempt, object),
+        Plugin::PodNodeSelector => node_selector::select(attempt, object).await?,
+        Plugin::Priority if is_pod => priority::of_pod(attempt, object).await?,
+        Plugin::DefaultTolerationSeconds if is_pod => {
+            pods::tolerate_for_a_while(object, &registry.admission);
+        }
+        Plugin::PodTolerationRestriction => {
+            optional::pods::restrict_tolerations(attempt, object).await?;
+        }
+        Plugin::ExtendedResourceToleration => optional::pods::tolerate_devices(attempt, object),
+        Plugin::DefaultStorageClass if is_new => classes::of_claim(attempt, object).await?,
+        Plugin::StorageObjectInUseProtection if is_new => volumes::protect(attempt, object),
+        Plugin::PodGroupProtection if is_new => pod_groups::protect(attempt, object),
+        Plugin::RuntimeClass if is_new => runtime_class::complete(attempt, object).await?,
+        Plugin::DefaultIngressClass if is_new => classes::of_ingress(attempt, object).await?,
+        Plugin::PodTopologyLabels if is_new => nodes::label(attempt, object).await?,
+        Plugin::AlwaysDeny => refusals::everything(attempt, object)?,
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Asks the plugins that may refuse an object, which is as it would be stored.
+pub(super) async fn check(attempt: Attempt<'_>, object: &Object) -> Result<(), ApiError> {
+    for plugin in attempt.registry.admission.enabled.in_order() {
+        check_by(plugin, attempt, object).await?;
+    }
+    Ok(())
+}
+
+async fn check_by(plugin: Plugin, attempt: Attempt<'_>, object: &Object) -> Result<(), ApiError> {
+    let Attempt { registry, target, old, context } = attempt;
+    let is_new = old.is_none();
+    match plugin {
+        Plugin::NamespaceExists => refusals::absent_namespace(attempt).await,
+        Plugin::LimitPodHardAntiAffinityTopology => optional::pods::check_affinity(attempt, object),
+        Plugin::Priority => priority::check_class(attempt, object).await,
+        Plugin::LimitRanger => limit_ranger::check(attempt, object).await,
+        Plugin::ImagePolicyWebhook => image_policy::check(attempt, object).await,
+        Plugin::PodSecurity => pod_security::check(registry, target, object, old, context).await,
+        Plugin::EventRateLimit => event_rate::check(attempt, object),
+        Plugin::OwnerReferencesPermissionEnforcement => owners::check(attempt, object).await,
+        Plugin::PersistentVolumeClaimResize => volumes::check_size(attempt, object).await,
+        Plugin::RuntimeClass if is_new => runtime_class::check(attempt, object).await,
+        Plugin::CertificateApproval => certificates::check_approval(attempt, object).await,
+        Plugin::CertificateSigning => certificates::check_signing(attempt, object).await,
+        Plugin::ClusterTrustBundleAttest => certificates::check_bundle(attempt, object).await,
+        Plugin::CertificateSubjectRestriction => certificates::check_subject(attempt, object),
+        Plugin::DenyServiceExternalIPs => refusals::external_addresses(attempt, object),
+        Plugin::PodGroupWorkloadExists if is_new => {
+            pod_groups::check_workload(attempt, object).await
+        }
+        Plugin::NodeDeclaredFeatureValidator => resize::check_features(attempt, object).await,
+        Plugin::PodResizeValidator => resize::check_room(attempt, object).await,
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,51 @@
+//! PodGroupProtection and PodGroupWorkloadExists: groups of pods stay while pods are in them, and belong to a
+//! workload that there is.
+
+use mainstay_json::json;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+
+use super::attempt::Attempt;
+use crate::registry::Target;
+
+const GROUP: &str = "scheduling.k8s.io";
+/// kube-controller-manager takes it away when no pod is left.
+const FINALIZER: &str = "scheduling.k8s.io/podgroup-protection";
+
+pub(super) fn protect(attempt: Attempt<'_>, group: &mut Object) {
+    let mut finalizers = object::finalizers(group);
+    if attempt.is_of(GROUP, "podgroups") && !finalizers.iter().any(|one| one == FINALIZER) {
+        finalizers.push(FINALIZER.to_owned());
+        object::metadata_mut(group).insert("finalizers", json!(finalizers));
+    }
+}
+
+pub(super) async fn check_workload(attempt: Attempt<'_>, group: &Object) -> Result<(), ApiError> {
+    let path = ["spec", "podGroupTemplateRef", "workload", "workloadName"];
+    let name = object::text_at(group, &path);
+    if name.is_empty() || !attempt.is_of(GROUP, "podgroups") {
+        return Ok(());
+    }
+    let Target { entry, namespace, .. } = attempt.target;
+    let workloads = attempt.registry.catalog.entry(GROUP, &entry.resource.version, "workloads");
+    let found = match workloads {
+        Some(workloads) => {
+            let workload = Target {
+                entry: workloads.clone(),
+                namespace: namespace.clone(),
+                name: name.into(),
+                subresource: "".into(),
+            };
+            attempt.registry.find(&workload).await?
+        }
+        None => None,
+    };
+    match found {
+        Some(_) => Ok(()),
+        None => {
+            let why = format!("PodGroup rejected: Workload \"{name}\" not found");
+            Err(attempt.forbidden(group, &why))
+        }
+    }
+}

@@ -1,0 +1,49 @@
+//! DefaultTolerationSeconds: how long a pod stays on a node that has gone silent.
+
+use mainstay_json::{Value, json};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+
+use super::Settings;
+
+pub(super) fn tolerate_for_a_while(pod: &mut Object, settings: &Settings) {
+    let spec = object::map_mut(pod, "spec");
+    let mut tolerations = object::list(spec, "tolerations").to_vec();
+    for (key, seconds) in [
+        ("node.kubernetes.io/not-ready", settings.not_ready_seconds),
+        ("node.kubernetes.io/unreachable", settings.unreachable_seconds),
+    ] {
+        let covered = tolerations.iter().filter_map(Value::as_object).any(|one| {
+            matches!(object::text(one, "key"), own if own == key || own.is_empty())
+                && matches!(object::text(one, "effect"), "NoExecute" | "")
+        });
+        if !covered {
+            tolerations.push(json!({
+                "key": key, "operator": "Exists", "effect": "NoExecute",
+                "tolerationSeconds": seconds,
+            }));
+        }
+    }
+    spec.insert("tolerations", tolerations.into());
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn tolerations_are_added_once() {
+        for (own, expected) in [
+            (json!([]), 2),
+            (json!([{"operator": "Exists"}]), 1),
+            (json!([{"key": "node.kubernetes.io/not-ready", "effect": "NoExecute"}]), 2),
+            (json!([{"key": "node.kubernetes.io/not-ready", "effect": "NoSchedule"}]), 3),
+        ] {
+            let mut pod = into_object(json!({"spec": {"tolerations": own}}));
+            tolerate_for_a_while(&mut pod, &Settings::default());
+            assert_eq!(object::list_at(&pod, &["spec", "tolerations"]).len(), expected);
+        }
+    }
+}

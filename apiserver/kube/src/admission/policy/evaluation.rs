@@ -1,0 +1,132 @@
+//! What a policy makes of one object.
+
+use mainstay_cel::{Budget, Value, limits};
+use mainstay_resources::expressions::Problem;
+
+use super::definition::{Policy, Validation};
+use crate::admission::extension::scene::{Facts, Scene};
+
+/// What the message of an expression may be long, bytes.
+const MESSAGE_BYTES: usize = 5 * 1024;
+
+/// What became of one rule.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Decision {
+    Allowed,
+    /// `reason` is empty when the rule could not be evaluated.
+    Denied {
+        message: String,
+        reason: String,
+    },
+}
+
+/// What became of one annotation for the audit log.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Annotation {
+    Nothing,
+    Value(String),
+    Failed(String),
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Results {
+    pub decisions: Vec<Decision>,
+    pub annotations: Vec<(String, Annotation)>,
+}
+
+impl Results {
+    /// All that is known is that something went wrong.
+    fn failed(policy: &Policy, why: String) -> Results {
+        Results { decisions: vec![broken(policy, why)], annotations: Vec::new() }
+    }
+}
+
+/// A rule that can't be evaluated.
+fn broken(policy: &Policy, why: String) -> Decision {
+    match policy.fails_open {
+        true => Decision::Allowed,
+        false => Decision::Denied { message: why, reason: String::new() },
+    }
+}
+
+/// Evaluates a validating policy.
+pub(super) fn evaluate(policy: &Policy, facts: &Facts<'_>) -> Results {
+    match policy.conditions.hold(facts, &policy.variables) {
+        Ok(true) => {}
+        Ok(false) => return Results::default(),
+        Err(why) => return Results::failed(policy, why),
+    }
+    let scene = Scene::new(facts, &policy.variables);
+    let mut budget = Budget::new(limits::COST_PER_OBJECT);
+    let mut outcomes = Vec::with_capacity(policy.validations.len());
+    for validation in &policy.validations {
+        match scene.evaluate(&validation.rule, &mut budget) {
+            Err(Problem::OutOfBudget) => {
+                return Results::failed(policy, Problem::OutOfBudget.to_string());
+            }
+            outcome => outcomes.push(outcome),
+        }
+    }
+    // Messages are worked out for all rules, and count: as in kube-apiserver, one that costs too much
+    // fails the rules that it belongs to.
+    let mut messages = Vec::new();
+    let mut is_out_of_budget = false;
+    for validation in &policy.validations {
+        let message = validation.message_expression.as_ref();
+        let made = message.filter(|_| !is_out_of_budget);
+        let made = made.map(|message| scene.evaluate(message, &mut budget));
+        is_out_of_budget |= matches!(made, Some(Err(Problem::OutOfBudget)));
+        messages.push(made.and_then(Result::ok));
+    }
+    let decide =
+        |((validation, outcome), message): ((&Validation, Result<Value<'_>, Problem>), _)| {
+            match outcome {
+                Err(problem) => broken(policy, problem.to_string()),
+                Ok(_) if is_out_of_budget => {
+                    broken(policy, format!("failed messageExpression: {}", Problem::OutOfBudget))
+                }
+                Ok(value) if value.as_bool() == Some(true) => Decision::Allowed,
+                Ok(_) => Decision::Denied {
+                    message: message_of(validation, message),
+                    reason: match validation.reason.as_str() {
+                        "" => "Invalid".to_owned(),
+                        reason => reason.to_owned(),
+                    },
+                },
+            }
+        };
+    let decisions = policy.validations.iter().zip(outcomes).zip(messages).map(decide).collect();
+    annotate(policy, &scene, decisions)
+}
+
+fn annotate<'a>(policy: &'a Policy, scene: &Scene<'a>, decisions: Vec<Decision>) -> Results {
+    let mut budget = Budget::new(limits::COST_PER_OBJECT);
+    let mut annotations = Vec::with_capacity(policy.annotations.len());
+    for (key, expression) in &policy.annotations {
+        let annotation = match scene.evaluate(expression, &mut budget) {
+            Err(Problem::OutOfBudget) => {
+                return Results::failed(policy, Problem::OutOfBudget.to_string());
+            }
+            Err(_) if policy.fails_open => Annotation::Nothing,
+            Err(problem) => Annotation::Failed(problem.to_string()),
+            Ok(value) => match value.as_str().map(str::trim) {
+                None | Some("") => Annotation::Nothing,
+                Some(text) => Annotation::Value(text.to_owned()),
+            },
+        };
+        annotations.push((key.clone(), annotation));
+    }
+    Results { decisions, annotations }
+}
+
+/// What is said of a broken rule: what its expression makes, its message, or the rule itself.
+fn message_of(validation: &Validation, made: Option<Value<'_>>) -> String {
+    let made = made.as_ref().and_then(Value::as_str).map(str::trim).unwrap_or_default();
+    if !made.is_empty() && made.len() <= MESSAGE_BYTES && !made.contains('\n') {
+        return made.to_owned();
+    }
+    match validation.message.as_str() {
+        "" => format!("failed expression: {}", validation.rule.text().trim()),
+        message => message.to_owned(),
+    }
+}

@@ -1,0 +1,182 @@
+//! Policies that change objects. Each sees what those before it did.
+
+use std::rc::Rc;
+
+use mainstay_json::json;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::{ApiError, quoted};
+
+use super::change::{Refusal, change};
+use super::definition::{Binding, Bound, Policy};
+use super::params::{self, Concern};
+use crate::admission::extension::attributes::{Attributes, Objects};
+use crate::admission::extension::reinvocation::Rounds;
+use crate::admission::extension::scene::Facts;
+use crate::registry::catalog::Entry;
+
+/// One policy that is to change the object, with one object of parameters.
+struct Invocation<'a> {
+    policy: &'a Policy,
+    binding: &'a Binding,
+    /// The version in which it sees the object.
+    entry: Rc<Entry>,
+    param: Option<Object>,
+}
+
+impl Invocation<'_> {
+    fn id(&self) -> String {
+        let param = self.param.as_ref();
+        let (namespace, name) =
+            (param.map_or("", object::namespace), param.map_or("", object::name));
+        format!("{}/{}/{namespace}/{name}", self.policy.name, self.binding.name)
+    }
+}
+
+/// Lets all policies change an object; gives whether it changed.
+pub async fn run(
+    policies: &[Bound],
+    request: &Attributes<'_>,
+    object: &mut Option<Object>,
+    old: Option<&Object>,
+    rounds: &mut Rounds,
+) -> Result<bool, ApiError> {
+    // There is nothing to change in a deletion.
+    if policies.is_empty() || object.is_none() {
+        return Ok(false);
+    }
+    let mut failures = Vec::new();
+    let objects = Objects { new: object.as_ref(), old };
+    let invocations = invocations(policies, request, objects, &mut failures).await;
+    let mut has_changed = false;
+    if !invocations.is_empty() {
+        if rounds.is_second {
+            rounds.policies.begin_second(object.as_ref());
+        }
+        for invocation in &invocations {
+            has_changed |= one(invocation, request, object, old, rounds, &mut failures).await?;
+        }
+        rounds.policies.end(object.as_ref());
+    }
+    match failures.is_empty() {
+        true => Ok(has_changed),
+        false => Err(refusal(request, object.as_ref(), &failures)),
+    }
+}
+
+/// Why a policy could not do its work.
+struct Failure {
+    message: String,
+    /// `Forbidden` unless something else is known.
+    reason: &'static str,
+}
+
+fn failed(
+    policy: &Policy,
+    binding: Option<&Binding>,
+    why: &str,
+    reason: &'static str,
+    failures: &mut Vec<Failure>,
+) {
+    if policy.fails_open {
+        return;
+    }
+    let name = &policy.name;
+    let message = match binding {
+        Some(binding) => {
+            format!("policy '{name}' with binding '{}' denied request: {why}", binding.name)
+        }
+        None => format!("policy {} denied request: {why}", quoted(name)),
+    };
+    failures.push(Failure { message, reason });
+}
+
+async fn invocations<'a>(
+    policies: &'a [Bound],
+    request: &Attributes<'_>,
+    objects: Objects<'_>,
+    failures: &mut Vec<Failure>,
+) -> Vec<Invocation<'a>> {
+    let mut found = Vec::new();
+    for Bound { policy, bindings } in policies {
+        let Some(entry) = policy.matching.entry(request) else { continue };
+        let source = match params::concern(policy, request, objects).await {
+            Ok(Concern::Business(source)) => source,
+            Ok(Concern::Nothing) => continue,
+            Err(why) => {
+                failed(policy, None, &why, "Forbidden", failures);
+                continue;
+            }
+        };
+        for binding in bindings.iter() {
+            match params::of_binding(binding, request, objects, source.as_ref()).await {
+                Ok(params) => found.extend(params.into_iter().map(|param| Invocation {
+                    policy,
+                    binding,
+                    entry: entry.clone(),
+                    param,
+                })),
+                Err(why) => failed(policy, Some(binding), &why, "Forbidden", failures),
+            }
+        }
+    }
+    found
+}
+
+async fn one(
+    invocation: &Invocation<'_>,
+    request: &Attributes<'_>,
+    object: &mut Option<Object>,
+    old: Option<&Object>,
+    rounds: &mut Rounds,
+    failures: &mut Vec<Failure>,
+) -> Result<bool, ApiError> {
+    let Invocation { policy, binding, entry, param } = invocation;
+    let mut shown = request.show(entry, Objects { new: object.as_ref(), old }).await?;
+    let namespace = request.namespace_object().await?;
+    let facts = Facts::new(request, &shown, namespace.as_deref(), param.as_ref());
+    match facts.settle(|| policy.conditions.hold(&facts, &policy.variables)).await {
+        Ok(true) => {}
+        Ok(false) => return Ok(false),
+        Err(why) => {
+            failed(policy, Some(binding), &why, "Invalid", failures);
+            return Ok(false);
+        }
+    }
+    if rounds.is_second && !rounds.policies.is_due(&invocation.id()) {
+        return Ok(false);
+    }
+    let mut has_changed = false;
+    for mutation in &policy.mutations {
+        let facts = Facts::new(request, &shown, namespace.as_deref(), param.as_ref());
+        match facts.settle(|| change(policy, mutation, &facts, request, entry)).await {
+            Ok(Some(changed)) => {
+                shown.new = Some(changed);
+                has_changed = true;
+            }
+            Ok(None) => {}
+            Err(Refusal::Failed(why)) => failed(policy, Some(binding), &why, "Invalid", failures),
+            Err(Refusal::Rejected(error)) => return Err(error),
+        }
+    }
+    if has_changed && let Some(changed) = shown.new {
+        *object = Some(request.convert(entry, &request.target.entry, changed).await?);
+        rounds.policies.changed();
+        rounds.wants_second = true;
+    }
+    if policy.is_reinvoked {
+        rounds.policies.called(invocation.id());
+    }
+    Ok(has_changed)
+}
+
+fn refusal(request: &Attributes<'_>, object: Option<&Object>, failures: &[Failure]) -> ApiError {
+    let name = request.shown_name(object);
+    let error = ApiError::forbidden(request.target.resource(), &name, "");
+    let mut details = error.status().details.clone().unwrap_or_default();
+    let causes: Vec<_> =
+        failures.iter().map(|failure| json!({"message": failure.message})).collect();
+    details.insert("causes", causes.into());
+    let (message, reason) = (failures[0].message.clone(), failures[0].reason.to_owned());
+    ApiError::with_reason(403, reason, message).with_details(details)
+}

@@ -1,0 +1,154 @@
+//! The objects that a policy takes its parameters from. They are read anew for each request, so that
+//! none is ever out of date.
+
+use std::rc::Rc;
+
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_resources::selector_matches;
+
+use super::definition::{Binding, ParamKind, ParamRef, Policy};
+use crate::admission::extension::attributes::{Attributes, Objects};
+use crate::registry::catalog::Entry;
+use crate::registry::{Registry, Target, storage_error};
+
+/// Objects that one binding may select as parameters: each is one more evaluation.
+const MOST_PARAMS: usize = 1000;
+/// Objects that are read at a time.
+const CHUNK: usize = 500;
+
+/// What a policy is to a request.
+pub(super) enum Concern {
+    Nothing,
+    /// Its business, with the resource that its parameters are of, if it takes any.
+    Business(Option<Rc<Entry>>),
+}
+
+/// Whether a policy whose rules fit selects a request.
+///
+/// # Errors
+/// Something is wrong with the policy; the text says what.
+pub(super) async fn concern(
+    policy: &Policy,
+    request: &Attributes<'_>,
+    objects: Objects<'_>,
+) -> Result<Concern, String> {
+    let configured = |why: String| format!("failed to configure policy: {why}");
+    let selected = policy.matching.selects(request, objects).await;
+    if !selected.map_err(|error| configured(error.to_string()))? {
+        return Ok(Concern::Nothing);
+    }
+    let source = policy.params.as_ref().map(|kind| resource(request.registry, kind));
+    Ok(Concern::Business(source.transpose().map_err(configured)?))
+}
+
+/// The resource of a kind of parameters.
+fn resource(registry: &Registry, kind: &ParamKind) -> Result<Rc<Entry>, String> {
+    let all = registry.catalog.all();
+    let is_it = |entry: &&Rc<Entry>| {
+        entry.api_version == kind.api_version
+            && entry.resource.kind == kind.kind
+            && entry.resource.stored
+    };
+    all.iter().find(is_it).cloned().ok_or_else(|| {
+        let (group, version) =
+            kind.api_version.rsplit_once('/').unwrap_or(("", kind.api_version.as_str()));
+        let kind = &kind.kind;
+        format!("failed to find resource referenced by paramKind: '{group}/{version}, Kind={kind}'")
+    })
+}
+
+/// The parameters that a binding gives its policy for a request; none when it is not about it.
+///
+/// # Errors
+/// Something is wrong with the binding; the text says what.
+pub(super) async fn of_binding(
+    binding: &Binding,
+    request: &Attributes<'_>,
+    objects: Objects<'_>,
+    source: Option<&Rc<Entry>>,
+) -> Result<Vec<Option<Object>>, String> {
+    let configured = |why: String| format!("failed to configure binding: {why}");
+    if let Some(matching) = &binding.matching {
+        if matching.entry(request).is_none() {
+            return Ok(Vec::new());
+        }
+        let selected = matching.selects(request, objects).await;
+        if !selected.map_err(|error| configured(error.to_string()))? {
+            return Ok(Vec::new());
+        }
+    }
+    collect(request, source, binding.params.as_ref()).await.map_err(configured)
+}
+
+/// The parameters of a binding for a request: a policy is evaluated once for each. One that takes
+/// none is evaluated once, too.
+async fn collect(
+    request: &Attributes<'_>,
+    entry: Option<&Rc<Entry>>,
+    reference: Option<&ParamRef>,
+) -> Result<Vec<Option<Object>>, String> {
+    let (Some(entry), Some(reference)) = (entry, reference) else { return Ok(vec![None]) };
+    let mut target = Target {
+        entry: entry.clone(),
+        namespace: reference.namespace.as_str().into(),
+        name: reference.name.as_str().into(),
+        subresource: "".into(),
+    };
+    if !entry.resource.namespaced && !target.namespace.is_empty() {
+        let why = "paramRef.namespace must not be provided for a cluster-scoped `paramKind`";
+        return Err(why.to_owned());
+    }
+    if entry.resource.namespaced && target.namespace.is_empty() {
+        target.namespace = request.namespace().into();
+        if target.namespace.is_empty() {
+            let why = "cannot use namespaced paramRef in policy binding that matches cluster-scoped resources";
+            return Err(why.to_owned());
+        }
+    }
+    let registry = request.registry;
+    let found = match &reference.selector {
+        None => {
+            let found = registry.find(&target).await.map_err(|error| error.to_string())?;
+            found.into_iter().map(|(object, _)| Some(object)).collect()
+        }
+        Some(selector) => select(registry, &target, selector).await?,
+    };
+    if found.is_empty() && reference.denies_without {
+        let why = "no params found for policy binding with `Deny` parameterNotFoundAction";
+        return Err(why.to_owned());
+    }
+    Ok(found)
+}
+
+async fn select(
+    registry: &Registry,
+    target: &Target,
+    selector: &Object,
+) -> Result<Vec<Option<Object>>, String> {
+    let empty = Object::new();
+    let directory = target.entry.directory(&target.namespace);
+    let mut start = directory.clone().into_bytes();
+    let mut found = Vec::new();
+    loop {
+        let page = registry.storage.range(directory.as_bytes(), &start, CHUNK, 0).await;
+        let mut page = page.map_err(|error| storage_error(error).to_string())?;
+        let values = page.items.iter_mut().map(|stored| &mut stored.value).collect();
+        let converted = registry.bring_to_version(&target.entry, values).await;
+        converted.map_err(|error| error.to_string())?;
+        for stored in &page.items {
+            let object = registry.decode(&target.entry, stored);
+            let object = object.map_err(|error| error.to_string())?;
+            if selector_matches(selector, object::labels(&object).unwrap_or(&empty)) {
+                found.push(Some(object));
+            }
+        }
+        if found.len() > MOST_PARAMS {
+            return Err(format!("the paramRef selects more than {MOST_PARAMS} objects"));
+        }
+        let Some(last) = page.items.last().filter(|_| page.remaining > 0) else { break };
+        start = last.key.to_vec();
+        start.push(0);
+    }
+    Ok(found)
+}

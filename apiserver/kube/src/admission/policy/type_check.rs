@@ -1,0 +1,189 @@
+//! Whether the expressions of a validating policy fit the objects that its rules are about. What does not
+//! is told in the policy's status and changes nothing else.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use mainstay_cel::Declared;
+use mainstay_json::{Value, json};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::schema::{FieldKind, Schema, TypeId};
+use mainstay_resources::expressions::{Language, Wanted};
+
+use crate::registry::catalog::{Catalog, Entry};
+
+/// Kinds that one policy is checked for.
+const MOST_KINDS: usize = 10;
+const OBJECT_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
+
+/// `status.typeChecking.expressionWarnings`.
+pub fn warnings(catalog: &Catalog, policy: &Object) -> Vec<Value> {
+    let empty = Object::new();
+    let spec = object::map(policy, "spec").unwrap_or(&empty);
+    let params = object::map(spec, "paramKind").map(|kind| {
+        let text = |field: &str| object::text(kind, field);
+        let is_it = |entry: &&Rc<Entry>| {
+            entry.api_version == text("apiVersion") && entry.resource.kind == text("kind")
+        };
+        catalog.all().iter().find(is_it).and_then(|entry| declared(entry))
+    });
+    let kinds: Vec<(String, Language)> = kinds(catalog, spec)
+        .iter()
+        .filter_map(|entry| {
+            let row = &entry.resource;
+            let group = if row.group.is_empty() { "" } else { row.group.as_str() };
+            let name = format!("{group}/{}, Kind={}", row.version, row.kind);
+            let language = Language::typed(declared(entry)?, params.clone());
+            Some((name, with_variables(language, spec)))
+        })
+        .collect();
+    let mut warnings = Vec::new();
+    for (index, validation) in object::list(spec, "validations").iter().enumerate() {
+        for field in ["expression", "messageExpression"] {
+            let text = validation.get(field).and_then(Value::as_str).unwrap_or_default();
+            let problems = problems(&kinds, text);
+            if !text.is_empty() && !problems.is_empty() {
+                let place = format!("spec.validations[{index}].{field}");
+                warnings.push(json!({"fieldRef": place, "warning": problems.join("\n")}));
+            }
+        }
+    }
+    warnings
+}
+
+fn problems(kinds: &[(String, Language)], text: &str) -> Vec<String> {
+    let problem = |(name, language): &(String, Language)| {
+        let expression = language.compile(text, Wanted::Anything);
+        let why = expression.problem()?;
+        let why = why.strip_prefix("compilation failed: ").unwrap_or(why);
+        // The core group has no name.
+        Some(format!("{}: {why}\n", name.trim_start_matches('/')))
+    };
+    kinds.iter().filter_map(problem).collect()
+}
+
+fn with_variables(mut language: Language, spec: &Object) -> Language {
+    for variable in object::list(spec, "variables").iter().filter_map(Value::as_object) {
+        let text = object::text(variable, "expression");
+        let expression = language.compile(text, Wanted::Anything);
+        language.add_variable(object::text(variable, "name"), &expression);
+    }
+    language
+}
+
+/// The resources that the rules name: none for a rule with a `*`, which says nothing of types.
+fn kinds(catalog: &Catalog, spec: &Object) -> Vec<Rc<Entry>> {
+    let rules = object::at(spec, &["matchConstraints", "resourceRules"]);
+    let mut found: BTreeMap<(String, String, String), Rc<Entry>> = BTreeMap::new();
+    for rule in rules.and_then(Value::as_array).into_iter().flatten() {
+        let texts = |field: &str| -> BTreeSet<&str> {
+            rule[field].as_array().into_iter().flatten().filter_map(Value::as_str).collect()
+        };
+        let (groups, versions) = (texts("apiGroups"), texts("apiVersions"));
+        if groups.iter().chain(&versions).any(|text| text.contains('*')) {
+            continue;
+        }
+        let resources = texts("resources");
+        let plain = resources.iter().filter(|resource| !resource.contains(['*', '/']));
+        for resource in plain {
+            for (group, version) in
+                groups.iter().flat_map(|group| versions.iter().map(move |version| (group, version)))
+            {
+                if let Some(entry) = catalog.find(group, version, resource) {
+                    let row = &entry.resource;
+                    let key = (row.group.clone(), row.version.clone(), row.kind.clone());
+                    found.insert(key, entry.clone());
+                }
+            }
+        }
+    }
+    found.into_values().take(MOST_KINDS).collect()
+}
+
+/// The type of a resource's objects.
+fn declared(entry: &Entry) -> Option<Arc<Declared>> {
+    let builtin = Schema::builtin();
+    let schema = match &entry.custom {
+        None => of_type(builtin, entry.resource.type_id, &mut Vec::new()),
+        Some(custom) => {
+            let mut schema = custom.schema.value().clone();
+            let metadata = builtin.type_named(OBJECT_META)?;
+            schema["properties"]["metadata"] = of_type(builtin, metadata, &mut Vec::new());
+            schema["properties"]["apiVersion"] = json!({"type": "string"});
+            schema["properties"]["kind"] = json!({"type": "string"});
+            schema
+        }
+    };
+    Declared::from_schema(&schema, &entry.resource.kind, false).map(Arc::new)
+}
+
+/// Something that can be anything.
+fn anything() -> Value {
+    json!({"x-kubernetes-int-or-string": true})
+}
+
+/// A type of the table as an OpenAPI schema. `above` are the types that it is part of: one that holds
+/// itself is anything there.
+fn of_type(schema: &Schema, id: TypeId, above: &mut Vec<TypeId>) -> Value {
+    if above.contains(&id) {
+        return anything();
+    }
+    above.push(id);
+    let fields = schema.type_def(id).fields.iter();
+    let properties: Object = fields
+        .map(|field| (field.json_name.clone(), of_kind(schema, &field.kind, above)))
+        .collect();
+    above.pop();
+    json!({"type": "object", "properties": properties})
+}
+
+fn of_kind(schema: &Schema, kind: &FieldKind, above: &mut Vec<TypeId>) -> Value {
+    match kind {
+        FieldKind::Boolean => json!({"type": "boolean"}),
+        FieldKind::Int32 | FieldKind::Int64 => json!({"type": "integer"}),
+        FieldKind::Double => json!({"type": "number"}),
+        FieldKind::String | FieldKind::Quantity => json!({"type": "string"}),
+        FieldKind::Bytes => json!({"type": "string", "format": "byte"}),
+        FieldKind::Time | FieldKind::MicroTime => json!({"type": "string", "format": "date-time"}),
+        FieldKind::IntOrString | FieldKind::Any | FieldKind::SchemaOr(..) => anything(),
+        FieldKind::Struct(id) => of_type(schema, *id, above),
+        FieldKind::List(_, element) => {
+            json!({"type": "array", "items": of_kind(schema, element, above)})
+        }
+        FieldKind::Map { value, .. } => {
+            json!({"type": "object", "additionalProperties": of_kind(schema, value, above)})
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn fields_that_are_not_there_are_told() {
+        let catalog = Catalog::new(Schema::builtin());
+        let rule = json!({
+            "apiGroups": ["apps"], "apiVersions": ["v1"], "operations": ["*"],
+            "resources": ["deployments", "deployments/scale"],
+        });
+        let policy = into_object(json!({"spec": {
+            "matchConstraints": {"resourceRules": [rule]},
+            "variables": [{"name": "n", "expression": "object.spec.replicas"}],
+            "validations": [
+                {"expression": "object.metadata.labels['a'] == 'b' && variables.n > 1"},
+                {"expression": "object.spec.replica > 1", "messageExpression": "object.kind"},
+            ],
+        }}));
+        let warnings = warnings(&catalog, &policy);
+        assert_eq!(warnings.len(), 1, "{warnings:?}");
+        assert_eq!(warnings[0]["fieldRef"], "spec.validations[1].expression");
+        let text = warnings[0]["warning"].as_str().unwrap();
+        let expected = "apps/v1, Kind=Deployment: ERROR: <input>:1:12: undefined field 'replica'";
+        assert!(text.starts_with(expected), "{text}");
+    }
+}

@@ -1,0 +1,184 @@
+//! Policies that say yes or no.
+
+use std::collections::BTreeMap;
+
+use mainstay_json::json;
+use mainstay_machinery::status::ApiError;
+
+use super::definition::{Action, Binding, Bound, Policy};
+use super::evaluation::{Annotation, Decision, evaluate};
+use super::params::{self, Concern};
+use crate::admission::extension::attributes::{Attributes, Objects};
+use crate::admission::extension::scene::Facts;
+
+/// What an audit annotation may hold, bytes.
+const ANNOTATION_BYTES: usize = 10 * 1024;
+
+/// A reason to refuse the request.
+struct Denial {
+    /// Starts with who denies it.
+    message: String,
+    reason: String,
+}
+
+/// Asks all policies about a request.
+pub async fn run(
+    policies: &[Bound],
+    request: &Attributes<'_>,
+    objects: Objects<'_>,
+) -> Result<(), ApiError> {
+    let mut denials = Vec::new();
+    for bound in policies {
+        one(bound, request, objects, &mut denials).await?;
+    }
+    match denials.into_iter().next() {
+        Some(denial) => Err(refusal(request, objects, &denial)),
+        None => Ok(()),
+    }
+}
+
+async fn one(
+    bound: &Bound,
+    request: &Attributes<'_>,
+    objects: Objects<'_>,
+    denials: &mut Vec<Denial>,
+) -> Result<(), ApiError> {
+    let policy = &*bound.policy;
+    let Some(entry) = policy.matching.entry(request) else { return Ok(()) };
+    let source = match params::concern(policy, request, objects).await {
+        Ok(Concern::Business(source)) => source,
+        Ok(Concern::Nothing) => return Ok(()),
+        Err(why) => {
+            misconfigured(policy, None, &why, denials);
+            return Ok(());
+        }
+    };
+    let mut shown = None;
+    let mut annotations: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for binding in bound.bindings.iter() {
+        let params = match params::of_binding(binding, request, objects, source.as_ref()).await {
+            Ok(params) if params.is_empty() => continue,
+            Ok(params) => params,
+            Err(why) => {
+                misconfigured(policy, Some(binding), &why, denials);
+                continue;
+            }
+        };
+        if shown.is_none() {
+            match request.show(&entry, objects).await {
+                Ok(converted) => shown = Some(converted),
+                Err(error) => {
+                    let why = format!(
+                        "failed to configure binding: failed to convert object version: {error}"
+                    );
+                    misconfigured(policy, Some(binding), &why, denials);
+                }
+            }
+        }
+        let Some(shown) = &shown else { continue };
+        let namespace = request.namespace_object().await?;
+        for param in &params {
+            let facts = Facts::new(request, shown, namespace.as_deref(), param.as_ref());
+            let results = facts.settle(|| evaluate(policy, &facts)).await;
+            for (index, decision) in results.decisions.into_iter().enumerate() {
+                if let Decision::Denied { message, reason } = decision {
+                    act(policy, binding, request, index, message, reason, denials);
+                }
+            }
+            for (key, annotation) in results.annotations {
+                match annotation {
+                    Annotation::Nothing => {}
+                    Annotation::Value(value) => {
+                        let known = annotations.entry(key).or_default();
+                        let value = cut(value);
+                        if !known.contains(&value) {
+                            known.push(value);
+                        }
+                    }
+                    Annotation::Failed(why) => misconfigured(policy, Some(binding), &why, denials),
+                }
+            }
+        }
+    }
+    for (key, values) in annotations {
+        request.notes.annotate(format!("{}/{key}", policy.name), values.join(", "));
+    }
+    Ok(())
+}
+
+/// Something is wrong with the policy itself: what that means is the failure policy's to say.
+fn misconfigured(policy: &Policy, binding: Option<&Binding>, why: &str, denials: &mut Vec<Denial>) {
+    if !policy.fails_open {
+        let message = denied_by(policy, binding, why);
+        denials.push(Denial { message, reason: String::new() });
+    }
+}
+
+fn denied_by(policy: &Policy, binding: Option<&Binding>, why: &str) -> String {
+    let name = &policy.name;
+    match binding {
+        Some(binding) => format!(
+            "ValidatingAdmissionPolicy '{name}' with binding '{}' denied request: {why}",
+            binding.name
+        ),
+        None => format!("ValidatingAdmissionPolicy '{name}' denied request: {why}"),
+    }
+}
+
+/// Does what a binding wants to be done about a broken rule.
+fn act(
+    policy: &Policy,
+    binding: &Binding,
+    request: &Attributes<'_>,
+    index: usize,
+    why: String,
+    reason: String,
+    denials: &mut Vec<Denial>,
+) {
+    for action in &binding.actions {
+        match action {
+            Action::Deny => denials.push(Denial {
+                message: denied_by(policy, Some(binding), &why),
+                reason: reason.clone(),
+            }),
+            Action::Warn => request.notes.add(format!(
+                "Validation failed for ValidatingAdmissionPolicy '{}' with binding '{}': {why}",
+                policy.name, binding.name
+            )),
+            Action::Audit => {
+                let actions: Vec<&str> = binding.actions.iter().map(|one| one.name()).collect();
+                let failure = json!([{
+                    "message": why, "policy": policy.name, "binding": binding.name,
+                    "expressionIndex": index, "validationActions": actions,
+                }]);
+                let key = "validation.policy.admission.k8s.io/validation_failure";
+                request.notes.annotate(key, failure.to_string());
+            }
+        }
+    }
+}
+
+fn cut(mut value: String) -> String {
+    let mut end = value.len().min(ANNOTATION_BYTES);
+    while !value.is_char_boundary(end) {
+        end -= 1;
+    }
+    value.truncate(end);
+    value
+}
+
+fn refusal(request: &Attributes<'_>, objects: Objects<'_>, denial: &Denial) -> ApiError {
+    let name = request.shown_name(objects.new);
+    let reason = if denial.reason.is_empty() { "Invalid" } else { denial.reason.as_str() };
+    let code = match reason {
+        "Forbidden" => 403,
+        "Unauthorized" => 401,
+        "RequestEntityTooLarge" => 413,
+        _ => 422,
+    };
+    let error = ApiError::forbidden(request.target.resource(), &name, &denial.message);
+    let mut details = error.status().details.clone().unwrap_or_default();
+    details.insert("causes", json!([{"message": denial.message}]));
+    let message = error.status().message.clone();
+    ApiError::with_reason(code, reason.to_owned(), message).with_details(details)
+}

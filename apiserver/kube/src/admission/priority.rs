@@ -1,0 +1,199 @@
+//! Priority: how important a pod is, which is the number behind the name of its class.
+
+use std::rc::Rc;
+
+use mainstay_json::Value;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+
+use super::attempt::Attempt;
+use crate::registry::Target;
+
+const GROUP: &str = "scheduling.k8s.io";
+/// The two classes that every cluster has.
+const OF_THE_SYSTEM: [(&str, i64); 2] =
+    [("system-cluster-critical", 2_000_000_000), ("system-node-critical", 2_000_001_000)];
+const PREEMPTS: &str = "PreemptLowerPriority";
+/// What a pod has of its class.
+const TAKEN: [&str; 2] = ["priority", "preemptionPolicy"];
+
+/// What a class gives to its pods.
+#[derive(Debug, PartialEq)]
+struct Given {
+    class: String,
+    priority: i64,
+    policy: String,
+}
+
+impl Given {
+    fn by(class: &Object) -> Self {
+        let policy = match object::text(class, "preemptionPolicy") {
+            "" => PREEMPTS,
+            policy => policy,
+        };
+        Self {
+            class: object::name(class).to_owned(),
+            priority: object::integer_at(class, &["value"]),
+            policy: policy.to_owned(),
+        }
+    }
+
+    fn by_none() -> Self {
+        Self { class: String::new(), priority: 0, policy: PREEMPTS.to_owned() }
+    }
+}
+
+/// A new pod gets what its class gives; one that is written again keeps what it has.
+pub(super) async fn of_pod(attempt: Attempt<'_>, pod: &mut Object) -> Result<(), ApiError> {
+    if let Some(old) = attempt.old {
+        keep(pod, old);
+        return Ok(());
+    }
+    let name = object::text_at(pod, &["spec", "priorityClassName"]).to_owned();
+    let given = match name.as_str() {
+        "" => default_of(&attempt.list(GROUP, "priorityclasses").await?)
+            .map_or_else(Given::by_none, Given::by),
+        name => match class(attempt, name).await? {
+            Some(given) => given,
+            None => {
+                let why = format!("no PriorityClass with name {name} was found");
+                return Err(attempt.forbidden(pod, &why));
+            }
+        },
+    };
+    give(pod, given).map_err(|why| attempt.forbidden(pod, &why))
+}
+
+fn keep(pod: &mut Object, old: &Object) {
+    for field in TAKEN {
+        if let Some(own) = object::at(old, &["spec", field]).filter(|own| !own.is_null()) {
+            object::default(object::map_mut(pod, "spec"), field, own.clone());
+        }
+    }
+}
+
+async fn class(attempt: Attempt<'_>, name: &str) -> Result<Option<Given>, ApiError> {
+    if let Some(class) = attempt.find(GROUP, "priorityclasses", "", name).await? {
+        return Ok(Some(Given::by(&class)));
+    }
+    let system = OF_THE_SYSTEM.iter().find(|(own, _)| *own == name);
+    Ok(system.map(|(name, priority)| Given {
+        class: (*name).to_owned(),
+        priority: *priority,
+        policy: PREEMPTS.to_owned(),
+    }))
+}
+
+/// The class of pods that name none. There should be one; of several it is the least important.
+fn default_of(classes: &[Rc<Object>]) -> Option<&Object> {
+    let is_default = |class: &&Object| class.get("globalDefault") == Some(&Value::Bool(true));
+    classes
+        .iter()
+        .map(Rc::as_ref)
+        .filter(is_default)
+        .min_by_key(|class| object::integer_at(class, &["value"]))
+}
+
+/// A pod may say itself what it is given, but nothing else.
+fn give(pod: &mut Object, given: Given) -> Result<(), String> {
+    const COMPUTED: &str =
+        "must not be provided in pod spec; priority admission controller computed";
+    const BY: &str = "from the given PriorityClass name";
+    let spec = object::map_mut(pod, "spec");
+    let Given { class, priority, policy } = given;
+    if let Some(own) = spec.get("priority").and_then(Value::as_i64)
+        && own != priority
+    {
+        return Err(format!("the integer value of priority ({own}) {COMPUTED} {priority} {BY}"));
+    }
+    if let Some(own) = spec.get("preemptionPolicy").and_then(Value::as_str)
+        && own != policy
+    {
+        return Err(format!(
+            "the string value of PreemptionPolicy ({own}) {COMPUTED} {policy} {BY}"
+        ));
+    }
+    if !class.is_empty() {
+        spec.insert("priorityClassName", class.into());
+    }
+    spec.insert("priority", priority.into());
+    spec.insert("preemptionPolicy", policy.into());
+    Ok(())
+}
+
+/// There is one default at most.
+pub(super) async fn check_class(attempt: Attempt<'_>, class: &Object) -> Result<(), ApiError> {
+    let is_default = class.get("globalDefault") == Some(&Value::Bool(true));
+    if !is_default || !attempt.is_of(GROUP, "priorityclasses") {
+        return Ok(());
+    }
+    let classes = attempt.list(GROUP, "priorityclasses").await?;
+    match default_of(&classes).map(object::name) {
+        Some(other) if attempt.old.is_none() || other != object::name(class) => {
+            let why = format!(
+                "PriorityClass {other} is already marked as default. Only one default can exist"
+            );
+            Err(attempt.forbidden(class, &why))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// The classes of the system's own pods stay.
+pub(super) fn delete(target: &Target) -> Result<(), ApiError> {
+    let row = &target.entry.resource;
+    let is_class = row.group == GROUP && row.plural == "priorityclasses";
+    if is_class && OF_THE_SYSTEM.iter().any(|(name, _)| *name == target.name) {
+        let why = "this is a system priority class and cannot be deleted";
+        return Err(ApiError::forbidden(target.resource(), &target.name, why));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn the_least_important_default_counts() {
+        let class = |name: &str, value: i64, is_default: bool| {
+            Rc::new(into_object(json!({"metadata": {"name": name}, "value": value,
+                "globalDefault": is_default})))
+        };
+        let mut classes = vec![class("a", 1, false)];
+        assert_eq!(default_of(&classes), None);
+        classes.extend([class("b", 7, true), class("c", 5, true)]);
+        assert_eq!(default_of(&classes).map(object::name), Some("c"));
+    }
+
+    #[test]
+    fn a_pod_says_nothing_else_than_its_class() {
+        for (own, fits) in [
+            (json!({}), true),
+            (json!({"priority": 7, "preemptionPolicy": "Never"}), true),
+            (json!({"priority": 8}), false),
+            (json!({"preemptionPolicy": ""}), false),
+        ] {
+            let class = json!({"metadata": {"name": "c"}, "value": 7, "preemptionPolicy": "Never"});
+            let mut pod = into_object(json!({"spec": own}));
+            assert_eq!(give(&mut pod, Given::by(&into_object(class))).is_ok(), fits);
+            if fits {
+                let expected = json!({"priorityClassName": "c", "priority": 7,
+                    "preemptionPolicy": "Never"});
+                assert_eq!(pod["spec"], expected);
+            }
+        }
+    }
+
+    #[test]
+    fn a_pod_keeps_what_it_was_given() {
+        let old = into_object(json!({"spec": {"priority": 7, "preemptionPolicy": "Never"}}));
+        let mut pod = into_object(json!({"spec": {"priority": 8}}));
+        keep(&mut pod, &old);
+        assert_eq!(pod["spec"], json!({"priority": 8, "preemptionPolicy": "Never"}));
+    }
+}

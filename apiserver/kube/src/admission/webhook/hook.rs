@@ -1,0 +1,86 @@
+//! One webhook as its configuration describes it.
+
+use std::time::Duration;
+
+use mainstay_json::Value;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_resources::expressions::Language;
+
+use crate::admission::extension::conditions::Conditions;
+use crate::admission::extension::matching::Matching;
+use crate::callout::Callee;
+
+/// Whether a webhook changes objects or only refuses them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    Mutating,
+    Validating,
+}
+
+/// The versions of `AdmissionReview` that a webhook may be asked in.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ReviewVersion {
+    V1,
+    V1Beta1,
+}
+
+/// A webhook.
+#[derive(Debug)]
+pub struct Hook {
+    pub configuration: String,
+    pub name: String,
+    /// Tells it from all others, those of the same name included.
+    pub id: String,
+    pub callee: Callee,
+    pub matching: Matching,
+    pub conditions: Conditions,
+    /// A webhook that can't be asked refuses the request, unless this is set.
+    pub fails_open: bool,
+    /// It may be asked about dry runs.
+    pub takes_dry_runs: bool,
+    pub timeout: Duration,
+    /// The first one that it takes and that this server knows.
+    pub version: Option<ReviewVersion>,
+    /// It wants to see an object again that changed after it was asked.
+    pub is_reinvoked: bool,
+}
+
+impl Hook {
+    /// The webhooks of a configuration, in its order.
+    pub fn read_all(configuration: &Object) -> Vec<Hook> {
+        let hooks = object::list(configuration, "webhooks").iter().filter_map(Value::as_object);
+        hooks.enumerate().map(|(index, hook)| Hook::read(configuration, index, hook)).collect()
+    }
+
+    fn read(configuration: &Object, index: usize, hook: &Object) -> Hook {
+        let text = |field: &str| object::text(hook, field);
+        let config = object::map(hook, "clientConfig").cloned().unwrap_or_default();
+        let versions = object::list(hook, "admissionReviewVersions").iter();
+        let version = versions.filter_map(Value::as_str).find_map(|version| match version {
+            "v1" => Some(ReviewVersion::V1),
+            "v1beta1" => Some(ReviewVersion::V1Beta1),
+            _ => None,
+        });
+        let seconds = hook.get("timeoutSeconds").and_then(Value::as_u64).unwrap_or(10);
+        let fails_open = text("failurePolicy") == "Ignore";
+        let configuration = object::name(configuration);
+        Hook {
+            configuration: configuration.to_owned(),
+            name: text("name").to_owned(),
+            id: format!("{configuration}/{}/{index}", text("name")),
+            callee: Callee::read(&config),
+            matching: Matching::of_webhook(hook),
+            conditions: Conditions::read(
+                &Language::of_webhook(),
+                object::list(hook, "matchConditions"),
+                !fails_open,
+            ),
+            fails_open,
+            takes_dry_runs: matches!(text("sideEffects"), "None" | "NoneOnDryRun"),
+            timeout: Duration::from_secs(seconds),
+            version,
+            is_reinvoked: text("reinvocationPolicy") == "IfNeeded",
+        }
+    }
+}

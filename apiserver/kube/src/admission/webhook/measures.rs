@@ -1,0 +1,177 @@
+//! How often webhooks were asked, what they said and how long they took, in kube-apiserver's words.
+//! A question takes a connection: all cores can share one table.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+
+use super::hook::{Hook, Kind};
+
+/// The ends of the histogram's buckets.
+const BUCKETS_MS: [u32; 8] = [5, 25, 100, 500, 1000, 2500, 10_000, 25_000];
+/// Webhooks that are measured apart. What comes when so many are known is not counted.
+const SERIES: usize = 1024;
+/// The code of a question that had no answer.
+const NO_ANSWER: u16 = 503;
+
+/// How a question ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum End {
+    Allowed,
+    Rejected(u16),
+    Failed,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Series {
+    name: String,
+    kind: &'static str,
+    operation: &'static str,
+    rejected: bool,
+}
+
+#[derive(Debug, Default)]
+struct Counts {
+    buckets: [u64; BUCKETS_MS.len()],
+    count: u64,
+    sum_us: u64,
+    /// By status code.
+    codes: BTreeMap<u16, u64>,
+    /// Of those that were rejected, how many had no answer.
+    failed: u64,
+    failed_open: u64,
+}
+
+static TABLE: Mutex<BTreeMap<Series, Counts>> = Mutex::new(BTreeMap::new());
+
+pub(super) fn asked(hook: &Hook, kind: Kind, operation: &'static str, end: End, took_us: u64) {
+    let fails_open = end == End::Failed && hook.fails_open;
+    let series = Series {
+        name: hook.name.clone(),
+        kind: if kind == Kind::Mutating { "admit" } else { "validating" },
+        operation,
+        rejected: end != End::Allowed && !fails_open,
+    };
+    let mut table = TABLE.lock().unwrap_or_else(PoisonError::into_inner);
+    if table.len() >= SERIES && !table.contains_key(&series) {
+        return;
+    }
+    let counts = table.entry(series).or_default();
+    if let Some(bucket) = BUCKETS_MS.iter().position(|end| took_us <= u64::from(*end) * 1000) {
+        counts.buckets[bucket] += 1;
+    }
+    counts.count += 1;
+    counts.sum_us += took_us;
+    let code = match end {
+        End::Allowed => 200,
+        End::Rejected(code) => code.min(600),
+        End::Failed => NO_ANSWER,
+    };
+    *counts.codes.entry(code).or_default() += 1;
+    counts.failed += u64::from(end == End::Failed && !fails_open);
+    counts.failed_open += u64::from(fails_open);
+}
+
+/// This part of the metrics page.
+pub fn render(page: &mut String) {
+    let table = TABLE.lock().unwrap_or_else(PoisonError::into_inner);
+    if !table.is_empty() {
+        render_table(&table, page);
+    }
+}
+
+fn render_table(table: &BTreeMap<Series, Counts>, page: &mut String) {
+    const PREFIX: &str = "apiserver_admission_webhook";
+    let mut line = |text: String| {
+        page.push_str(&text);
+        page.push('\n');
+    };
+    let about = |name: &str, kind: &str, help: &str| {
+        format!("# HELP {PREFIX}_{name} {help}\n# TYPE {PREFIX}_{name} {kind}")
+    };
+    let of = |series: &Series| {
+        let Series { name, kind, operation, .. } = series;
+        format!("name=\"{name}\",operation=\"{operation}\",type=\"{kind}\"")
+    };
+    line(about("admission_duration_seconds", "histogram", "Seconds that webhooks took."));
+    for (series, counts) in table {
+        let labels = format!("{},rejected=\"{}\"", of(series), series.rejected);
+        let name = format!("{PREFIX}_admission_duration_seconds");
+        let mut below = 0;
+        for (end_ms, count) in BUCKETS_MS.iter().zip(counts.buckets) {
+            below += count;
+            let end = f64::from(*end_ms) / 1000.0;
+            line(format!("{name}_bucket{{{labels},le=\"{end}\"}} {below}"));
+        }
+        let (count, sum) = (counts.count, counts.sum_us as f64 / 1e6);
+        line(format!("{name}_bucket{{{labels},le=\"+Inf\"}} {count}"));
+        line(format!("{name}_sum{{{labels}}} {sum}\n{name}_count{{{labels}}} {count}"));
+    }
+    line(about("request_total", "counter", "Questions to webhooks, by how they ended."));
+    for (series, counts) in table {
+        for (code, count) in &counts.codes {
+            let (labels, rejected) = (of(series), series.rejected);
+            line(format!(
+                "{PREFIX}_request_total{{code=\"{code}\",{labels},rejected=\"{rejected}\"}} {count}"
+            ));
+        }
+    }
+    line(about(
+        "rejection_count",
+        "counter",
+        "Requests that webhooks refused, or that failed with them.",
+    ));
+    for (series, counts) in table.iter().filter(|(series, _)| series.rejected) {
+        for (code, count) in &counts.codes {
+            // An answer with the code of no answer is told with those: they are rare.
+            let has_failed = *code == NO_ANSWER && counts.failed > 0;
+            let error = if has_failed { "calling_webhook_error" } else { "no_error" };
+            let labels = of(series);
+            line(format!(
+                "{PREFIX}_rejection_count{{error_type=\"{error}\",{labels},rejection_code=\"{code}\"}} {count}"
+            ));
+        }
+    }
+    line(about(
+        "fail_open_count",
+        "counter",
+        "Requests that went on without a webhook that failed.",
+    ));
+    for (series, counts) in table.iter().filter(|(_, counts)| counts.failed_open > 0) {
+        let (name, kind, count) = (&series.name, series.kind, counts.failed_open);
+        line(format!("{PREFIX}_fail_open_count{{name=\"{name}\",type=\"{kind}\"}} {count}"));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn questions_are_counted() {
+        let hook = json!({"name": "counted.example.com", "failurePolicy": "Ignore"});
+        let configuration = into_object(json!({"metadata": {"name": "c"}, "webhooks": [hook]}));
+        let hook = &Hook::read_all(&configuration)[0];
+        asked(hook, Kind::Mutating, "CREATE", End::Allowed, 7000);
+        asked(hook, Kind::Mutating, "CREATE", End::Rejected(403), 1);
+        asked(hook, Kind::Mutating, "CREATE", End::Failed, 1);
+        let mut page = String::new();
+        render(&mut page);
+        let labels = "name=\"counted.example.com\",operation=\"CREATE\",type=\"admit\"";
+        for expected in [
+            format!(
+                "admission_duration_seconds_bucket{{{labels},rejected=\"false\",le=\"0.005\"}} 1"
+            ),
+            format!(
+                "admission_duration_seconds_bucket{{{labels},rejected=\"false\",le=\"0.025\"}} 2"
+            ),
+            format!("request_total{{code=\"403\",{labels},rejected=\"true\"}} 1"),
+            format!("rejection_count{{error_type=\"no_error\",{labels},rejection_code=\"403\"}} 1"),
+            "fail_open_count{name=\"counted.example.com\",type=\"admit\"} 1".to_owned(),
+        ] {
+            assert!(page.contains(&format!("apiserver_admission_webhook_{expected}\n")), "{page}");
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! Webhooks that change objects. They are asked one after the other, by the names of their
+//! configurations, and each sees what those before it did.
+
+use mainstay_json::{Value, json};
+use mainstay_machinery::object::Object;
+use mainstay_machinery::patch::json as json_patch;
+use mainstay_machinery::status::{ApiError, quoted};
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+
+use super::call::{Refusal, ask, shown_to};
+use super::hook::{Hook, Kind};
+use super::review::Patch;
+use crate::admission::extension::attributes::{Attributes, Objects, Shown};
+use crate::admission::extension::reinvocation::Rounds;
+
+/// Asks every webhook that the request is a matter of; gives whether the object changed. `object` is
+/// none when one is deleted.
+pub async fn run(
+    hooks: &[Hook],
+    request: &Attributes<'_>,
+    object: &mut Option<Object>,
+    old: Option<&Object>,
+    rounds: &mut Rounds,
+) -> Result<bool, ApiError> {
+    if rounds.is_second {
+        rounds.webhooks.begin_second(object.as_ref());
+    }
+    let mut has_changed = false;
+    for (index, hook) in hooks.iter().enumerate() {
+        let objects = Objects { new: object.as_ref(), old };
+        let Some(shown) = shown_to(hook, request, objects).await? else { continue };
+        if rounds.is_second && !rounds.webhooks.is_due(&hook.id) {
+            continue;
+        }
+        let place = format!("round_{}_index_{index}", u8::from(rounds.is_second));
+        let changed = one(hook, request, &shown, &place).await?;
+        let note = json!({
+            "configuration": hook.configuration, "webhook": hook.name,
+            "mutated": changed.is_some(),
+        });
+        let key = format!("mutation.webhook.admission.k8s.io/{place}");
+        request.notes.annotate(key, note.to_string());
+        if let Some(changed) = changed {
+            let own = &request.target.entry;
+            *object = Some(request.convert(&shown.entry, own, changed).await?);
+            rounds.webhooks.changed();
+            rounds.wants_second = true;
+            has_changed = true;
+        }
+        if hook.is_reinvoked {
+            rounds.webhooks.called(hook.id.clone());
+        }
+    }
+    rounds.webhooks.end(object.as_ref());
+    Ok(has_changed)
+}
+
+/// Asks one webhook; gives the object that it makes, if that is another one.
+async fn one(
+    hook: &Hook,
+    request: &Attributes<'_>,
+    shown: &Shown,
+    place: &str,
+) -> Result<Option<Object>, ApiError> {
+    // Boxed: a question holds a lot while it waits.
+    let answer = Box::pin(ask(hook, Kind::Mutating, request, shown)).await;
+    let patched = answer.and_then(|verdict| match verdict.patch {
+        Some(patch) => patched(hook, request, shown, &patch, place),
+        None => Ok(None),
+    });
+    match patched {
+        Ok(changed) => Ok(changed),
+        Err(Refusal::Rejected(error)) => Err(error),
+        Err(Refusal::Failed(why)) if hook.fails_open => {
+            log::write(LogLevel::Warn, format_args!("{why}; the request goes on without it"));
+            let key = format!("failed-open.mutation.webhook.admission.k8s.io/{place}");
+            request.notes.annotate(key, hook.name.as_str());
+            Ok(None)
+        }
+        Err(Refusal::Failed(why)) => Err(ApiError::internal_error(&why)),
+    }
+}
+
+fn patched(
+    hook: &Hook,
+    request: &Attributes<'_>,
+    shown: &Shown,
+    patch: &Patch,
+    place: &str,
+) -> Result<Option<Object>, Refusal> {
+    let undecodable = |why: String| {
+        Refusal::failed(hook, format!("received undecodable patch in webhook response: {why}"))
+    };
+    let operations = mainstay_json::parser::parse(&patch.bytes)
+        .map_err(|error| undecodable(error.to_string()))?;
+    let operations = operations.into_value();
+    if operations.as_array().is_some_and(Vec::is_empty) || operations.is_null() {
+        return Ok(None);
+    }
+    if !operations.is_array() {
+        let word = mainstay_json::node::Node::from_value(&operations).word();
+        let why = format!("json: cannot unmarshal {word} into Go value of type jsonpatch.Patch");
+        return Err(undecodable(why));
+    }
+    let internal = |why: &str| Refusal::Rejected(ApiError::internal_error(why));
+    let Some(object) = &shown.new else {
+        let why = format!(
+            "admission webhook {} attempted to modify the object, which is not supported for this operation",
+            quoted(&hook.name)
+        );
+        return Err(internal(&why));
+    };
+    if patch.kind != "JSONPatch" {
+        return Err(Refusal::failed(
+            hook,
+            format!("unsupported patch type {}", quoted(&patch.kind)),
+        ));
+    }
+    let document = Value::Object(object.clone());
+    let changed = json_patch::apply(&document, &operations).map_err(|error| match error {
+        json_patch::JsonPatchError::Decode(why) => undecodable(why),
+        other => internal(&other.to_string()),
+    })?;
+    let changed =
+        request.read_changed(&shown.entry, object, changed).map_err(|why| internal(&why))?;
+    let note = json!({
+        "configuration": hook.configuration, "webhook": hook.name, "patch": operations,
+        "patchType": patch.kind,
+    });
+    // Only where whole requests are logged: a patch may hold what is secret.
+    request
+        .notes
+        .annotate_request(format!("patch.webhook.admission.k8s.io/{place}"), note.to_string());
+    Ok((changed != *object).then_some(changed))
+}

@@ -1,0 +1,126 @@
+//! Whether the servers behind `APIService` objects answer, in kube-apiserver's words.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use http::Request;
+use mainstay_machinery::object;
+use mainstay_net::client::{Bounds, Failure, Route};
+
+use super::Remote;
+use super::objects::Condition;
+use super::resolve::{self, port_name};
+use crate::server::Kube;
+
+/// An answer comes quickly or not at all.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+/// One failure in so many tries is none: one of several endpoints may just be restarting.
+const TRIES: usize = 3;
+
+/// Who asks, for the other server.
+const ASKS_AS: (&str, &str) = ("system:kube-aggregator", "system:masters");
+
+/// What is served here is there.
+pub(super) fn local() -> Condition {
+    Condition {
+        is_available: true,
+        reason: "Local",
+        message: "Local APIServices are always available".to_owned(),
+    }
+}
+
+fn unavailable(reason: &'static str, message: String) -> Condition {
+    Condition { is_available: false, reason, message }
+}
+
+/// Looks at a server's service, its endpoints, and whether it answers.
+pub(super) async fn check(kube: &Kube, remote: &Remote) -> Condition {
+    match find_problem(kube, remote).await {
+        Some(problem) => problem,
+        None => Condition {
+            is_available: true,
+            reason: "Passed",
+            message: "all checks passed".to_owned(),
+        },
+    }
+}
+
+async fn find_problem(kube: &Kube, remote: &Remote) -> Option<Condition> {
+    let (namespace, name) = (&remote.namespace, &remote.service);
+    let place = format!("service/{name} in \"{namespace}\"");
+    let service = match resolve::service(&kube.registry, namespace, name).await {
+        Ok(Some(service)) => service,
+        Ok(None) => return Some(unavailable("ServiceNotFound", format!("{place} is not present"))),
+        Err(error) => {
+            let message = format!("{place} cannot be checked due to: {error}");
+            return Some(unavailable("ServiceAccessError", message));
+        }
+    };
+    if object::text_at(&service, &["spec", "type"]) == "ClusterIP" {
+        let Some(port_name) = port_name(&service, remote.port) else {
+            let message = format!("{place} is not listening on port {}", remote.port);
+            return Some(unavailable("ServicePortError", message));
+        };
+        let slices = match resolve::slices(&kube.registry, namespace, name).await {
+            Ok(slices) => slices,
+            Err(error) => {
+                let message = format!("{place} cannot be checked due to: {error}");
+                return Some(unavailable("EndpointsAccessError", message));
+            }
+        };
+        if slices.is_empty() {
+            let message = format!("cannot find endpointslices for {place}");
+            return Some(unavailable("EndpointsNotFound", message));
+        }
+        if resolve::endpoints(&slices, port_name).is_empty() {
+            let message = format!(
+                "endpointslices for {place} have no addresses with port name \"{port_name}\""
+            );
+            return Some(unavailable("MissingEndpoints", message));
+        }
+    }
+    let mut problem = None;
+    for _ in 0..TRIES {
+        match ask(kube, remote).await {
+            Ok(()) => return None,
+            Err(why) => problem = Some(unavailable("FailedDiscoveryCheck", why)),
+        }
+    }
+    problem
+}
+
+/// Asks for what every API server has to serve.
+async fn ask(kube: &Kube, remote: &Remote) -> Result<(), String> {
+    let to_endpoints = kube.options.aggregation.to_endpoints;
+    let (registry, port) = (&kube.registry, remote.port);
+    let address =
+        resolve::address(registry, &remote.namespace, &remote.service, port, to_endpoints).await?;
+    let url = format!("https://{address}/apis/{}/{}", remote.group, remote.version);
+    let request = request(&url)?;
+    let route = Route { address: Some(address), tls: remote.tls.clone() };
+    let bounds = Bounds { timeout: PATIENCE, ..Bounds::default() };
+    let answer = registry.client.fetch(request, &route, bounds).await.map_err(|error| {
+        let more = match error.failure {
+            Failure::Deadline => " (Client.Timeout exceeded while awaiting headers)",
+            _ => "",
+        };
+        format!("failing or missing response from {url}: {error}{more}")
+    })?;
+    match answer.status().as_u16() {
+        200..=299 => Ok(()),
+        code => {
+            Err(format!("failing or missing response from {url}: bad status from {url}: {code}"))
+        }
+    }
+}
+
+/// A question of this server's own.
+pub(super) fn request(url: &str) -> Result<Request<Bytes>, String> {
+    Request::get(url)
+        .header("x-remote-user", ASKS_AS.0)
+        .header("x-remote-group", ASKS_AS.1)
+        .header("accept", "application/json")
+        .body(Bytes::new())
+        .map_err(|error| format!("{url}: {error}"))
+}

@@ -1,0 +1,123 @@
+//! What one member does for all: objects for what is served here, and conditions for all.
+
+use std::collections::HashMap;
+use std::pin::pin;
+use std::rc::Rc;
+use std::time::Duration;
+
+use futures_util::StreamExt as _;
+use futures_util::future::{Either, select};
+use mainstay_engine::runtime::timer;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::client::TlsFiles;
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+
+use super::register::{self, Registered, Step};
+use super::{GROUP, PLURAL, availability, follow, objects};
+use crate::registry::storage_error;
+use crate::server::Kube;
+
+/// How often a server that answers is asked again: kube-apiserver's interval.
+const CHECK_INTERVAL_MS: u64 = 30_000;
+
+/// ... and one that does not: its service may come at any moment.
+const RECHECK_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Servers that are asked at the same time.
+const AT_ONCE: usize = 16;
+
+/// Runs until it is dropped, or shutdown.
+pub async fn run(kube: &Rc<Kube>) {
+    let files = TlsFiles::new(kube.options.aggregation.tls.clone());
+    let mut registered = Registered::default();
+    while !kube.shutdown.is_requested() {
+        if let Err(error) = work(kube, &files, &mut registered).await {
+            log::write(LogLevel::Warn, format_args!("APIServices, will retry: {error}"));
+        }
+        if timer::timeout(RECHECK_INTERVAL, kube.shutdown.requested()).await.is_some() {
+            return;
+        }
+    }
+}
+
+async fn work(
+    kube: &Rc<Kube>,
+    files: &TlsFiles,
+    registered: &mut Registered,
+) -> Result<(), ApiError> {
+    let registry = &kube.registry;
+    let directory = objects::entry(registry, GROUP, PLURAL)?.directory("");
+    let start = registry.storage.revision(directory.as_bytes()) + 1;
+    let changes = registry.storage.watch(directory.as_bytes(), false, start).await;
+    let mut changes = changes.map_err(storage_error)?;
+    // When each server answered last.
+    let mut answered_ms: HashMap<String, u64> = HashMap::new();
+    while !kube.shutdown.is_requested() {
+        let generation = registry.catalog.generation();
+        let services = objects::all(registry, GROUP, PLURAL, "").await?;
+        let wanted = register::wanted(&registry.catalog);
+        for step in registered.steps(&wanted, &services) {
+            match step {
+                Step::Create(service) => objects::create(registry, service).await?,
+                Step::Update(service) => objects::update(registry, service).await?,
+                Step::Delete(service) => objects::delete(registry, &service).await?,
+            }
+        }
+        let services = objects::all(registry, GROUP, PLURAL, "").await?;
+        check_all(kube, files, &services, &mut answered_ms).await?;
+        // Custom resources come and go without a change of these objects, and so do services.
+        let asks_others = services.iter().any(follow::is_remote);
+        let is_idle = || !asks_others && registry.catalog.generation() == generation;
+        let mut stopped = pin!(kube.shutdown.requested());
+        loop {
+            let woken = select(changes.next(), &mut stopped);
+            match timer::timeout(RECHECK_INTERVAL, woken).await {
+                Some(Either::Left((Err(error), _))) => return Err(storage_error(error)),
+                None if is_idle() => {}
+                _ => break,
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Brings the conditions of all objects up to date.
+async fn check_all(
+    kube: &Kube,
+    files: &TlsFiles,
+    services: &[Object],
+    answered_ms: &mut HashMap<String, u64>,
+) -> Result<(), ApiError> {
+    let now_ms = timer::monotonic_ms();
+    answered_ms.retain(|_, at_ms| *at_ms + CHECK_INTERVAL_MS > now_ms);
+    let own = files.options();
+    let mut remotes = Vec::new();
+    for service in services {
+        match follow::remote(service, &own) {
+            None => objects::set_condition(&kube.registry, service, &availability::local()).await?,
+            // A change of what it says is looked at at once.
+            Some(remote) if remote.is_available && answered_ms.contains_key(&key(service)) => {}
+            Some(remote) => remotes.push((service, remote)),
+        }
+    }
+    let checks = remotes
+        .into_iter()
+        .map(async |(service, remote)| (service, availability::check(kube, &remote).await));
+    let mut checks = futures_util::stream::iter(checks).buffer_unordered(AT_ONCE);
+    while let Some((service, condition)) = checks.next().await {
+        if condition.is_available {
+            answered_ms.insert(key(service), timer::monotonic_ms());
+        }
+        objects::set_condition(&kube.registry, service, &condition).await?;
+    }
+    Ok(())
+}
+
+/// An object as its author left it.
+fn key(service: &Object) -> String {
+    let spec = service.get("spec").map(ToString::to_string).unwrap_or_default();
+    format!("{} {spec}", object::uid(service))
+}

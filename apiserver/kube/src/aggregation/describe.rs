@@ -1,0 +1,54 @@
+//! What another API server serves: asked for once a minute, for discovery and OpenAPI here.
+
+use std::time::Duration;
+
+use mainstay_json::Value;
+use mainstay_net::client::{Bounds, Route};
+
+use super::{Described, Remote, availability, resolve};
+use crate::server::Kube;
+
+const PATIENCE: Duration = Duration::from_secs(5);
+
+/// Bytes of one of its documents: the largest of kube-apiserver's own have 3 MB.
+const DOCUMENT_BYTES: usize = 16 << 20;
+
+/// Asks for its resources and its OpenAPI document; the latter may be missing.
+pub(super) async fn ask(kube: &Kube, remote: &Remote) -> Result<Described, String> {
+    let path = format!("apis/{}/{}", remote.group, remote.version);
+    let mut list = get(kube, remote, &format!("/{path}")).await?;
+    let resources = match list["resources"].take() {
+        Value::Array(resources) => resources,
+        _ => return Err(format!("/{path} is no APIResourceList")),
+    };
+    Ok(Described { resources, open_api: open_api(kube, remote, &path).await.ok() })
+}
+
+async fn open_api(kube: &Kube, remote: &Remote, path: &str) -> Result<(String, Value), String> {
+    let index = get(kube, remote, "/openapi/v3").await?;
+    let url = index["paths"][path]["serverRelativeURL"].as_str();
+    let url = url.ok_or_else(|| format!("no document for {path}"))?;
+    // The hash changes with the document, and nothing else does.
+    let hash = url.split_once("hash=").map_or("", |(_, hash)| hash).to_owned();
+    let known = remote.described.as_ref().and_then(|described| described.open_api.as_ref());
+    if let Some(known) = known.filter(|(known, _)| !hash.is_empty() && *known == hash) {
+        return Ok(known.clone());
+    }
+    Ok((hash, get(kube, remote, url).await?))
+}
+
+async fn get(kube: &Kube, remote: &Remote, path: &str) -> Result<Value, String> {
+    let to_endpoints = kube.options.aggregation.to_endpoints;
+    let (registry, port) = (&kube.registry, remote.port);
+    let address =
+        resolve::address(registry, &remote.namespace, &remote.service, port, to_endpoints).await?;
+    let request = availability::request(&format!("https://{address}{path}"))?;
+    let route = Route { address: Some(address), tls: remote.tls.clone() };
+    let bounds = Bounds { timeout: PATIENCE, answer_bytes: DOCUMENT_BYTES, redirects: 0 };
+    let answer = registry.client.fetch(request, &route, bounds).await;
+    let answer = answer.map_err(|error| error.to_string())?;
+    match answer.status().as_u16() {
+        200 => serde_json::from_slice(answer.body()).map_err(|error| format!("{path}: {error}")),
+        code => Err(format!("{path}: status {code}")),
+    }
+}

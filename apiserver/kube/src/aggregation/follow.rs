@@ -1,0 +1,132 @@
+//! `APIService` objects as they change: one core of each process tells all cores of it.
+
+use std::pin::pin;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use futures_util::future::{Either, select};
+use mainstay_engine::runtime::timer;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::client::{TlsFiles, TlsOptions};
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+
+use super::{GROUP, PLURAL, Remote, describe, objects};
+use crate::registry::storage_error;
+use crate::server::Kube;
+
+/// How often other servers are asked what they serve.
+const DESCRIBE_INTERVAL: Duration = Duration::from_secs(60);
+
+/// The pause after a failure.
+const RETRY_AFTER: Duration = Duration::from_secs(1);
+
+/// Follows them until shutdown.
+pub async fn run(kube: &Rc<Kube>) {
+    let files = TlsFiles::new(kube.options.aggregation.tls.clone());
+    while !kube.shutdown.is_requested() {
+        if let Err(error) = follow(kube, &files).await {
+            log::write(LogLevel::Warn, format_args!("APIServices are read anew: {error}"));
+        }
+        if timer::timeout(RETRY_AFTER, kube.shutdown.requested()).await.is_some() {
+            return;
+        }
+    }
+}
+
+async fn follow(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiError> {
+    let registry = &kube.registry;
+    let directory = objects::entry(registry, GROUP, PLURAL)?.directory("");
+    let start = registry.storage.revision(directory.as_bytes()) + 1;
+    let changes = registry.storage.watch(directory.as_bytes(), false, start).await;
+    let mut changes = changes.map_err(storage_error)?;
+    let mut described_at_ms = 0;
+    while !kube.shutdown.is_requested() {
+        let mut remotes = read(kube, files).await?;
+        // Known at once; what it serves may take a moment.
+        kube.options.aggregated.publish(remotes.iter().cloned().map(Arc::new).collect());
+        let now_ms = timer::monotonic_ms();
+        let is_time = now_ms >= described_at_ms + DESCRIBE_INTERVAL.as_millis() as u64;
+        if is_time {
+            described_at_ms = now_ms;
+        }
+        for remote in &mut remotes {
+            if remote.is_available && (is_time || remote.described.is_none()) {
+                match describe::ask(kube, remote).await {
+                    Ok(described) => remote.described = Some(Arc::new(described)),
+                    Err(error) => log::write(
+                        LogLevel::Warn,
+                        format_args!("what {} serves can't be told: {error}", remote.name),
+                    ),
+                }
+            }
+        }
+        kube.options.aggregated.publish(remotes.into_iter().map(Arc::new).collect());
+        let mut stopped = pin!(kube.shutdown.requested());
+        let woken = select(changes.next(), &mut stopped);
+        if let Some(Either::Left((Err(error), _))) = timer::timeout(DESCRIBE_INTERVAL, woken).await
+        {
+            return Err(storage_error(error));
+        }
+    }
+    Ok(())
+}
+
+/// Those that services serve, with what is known of them.
+async fn read(kube: &Kube, files: &TlsFiles) -> Result<Vec<Remote>, ApiError> {
+    let known = kube.options.aggregated.remotes();
+    let own = files.options();
+    let services = objects::all(&kube.registry, GROUP, PLURAL, "").await?;
+    let remotes = services.iter().filter_map(|service| {
+        let mut remote = remote(service, &own)?;
+        let before = known.iter().find(|one| one.name == remote.name);
+        remote.described = before.and_then(|before| before.described.clone());
+        Some(remote)
+    });
+    Ok(remotes.collect())
+}
+
+/// Whether another server is meant.
+pub(super) fn is_remote(service: &Object) -> bool {
+    object::at(service, &["spec", "service"]).is_some_and(|service| service.is_object())
+}
+
+/// What an object says; `None` for what is served here. `own` is what this server shows.
+pub(super) fn remote(service: &Object, own: &TlsOptions) -> Option<Remote> {
+    let at = |path: &[&str]| object::text_at(service, path).to_owned();
+    if !is_remote(service) {
+        return None;
+    }
+    let name = at(&["spec", "service", "name"]);
+    let namespace = at(&["spec", "service", "namespace"]);
+    let bundle = STANDARD.decode(at(&["spec", "caBundle"])).unwrap_or_default();
+    let unverified = object::at(service, &["spec", "insecureSkipTLSVerify"]);
+    let port = object::integer_at(service, &["spec", "service", "port"]);
+    let conditions = object::list_at(service, &["status", "conditions"]).iter();
+    let mut available = conditions.filter(|one| one["type"] == "Available");
+    Some(Remote {
+        name: object::name(service).to_owned(),
+        group: at(&["spec", "group"]),
+        version: at(&["spec", "version"]),
+        group_priority: object::integer_at(service, &["spec", "groupPriorityMinimum"]),
+        version_priority: object::integer_at(service, &["spec", "versionPriority"]),
+        port: u16::try_from(port).ok().filter(|port| *port > 0).unwrap_or(443),
+        tls: Arc::new(TlsOptions {
+            authorities: (!bundle.is_empty()).then_some(bundle),
+            server_name: Some(format!("{name}.{namespace}.svc")),
+            unverified: unverified.is_some_and(|value| value == true),
+            certificate: own.certificate.clone(),
+            key: own.key.clone(),
+            http2: false,
+        }),
+        namespace,
+        service: name,
+        is_available: available.any(|one| one["status"] == "True"),
+        described: None,
+    })
+}

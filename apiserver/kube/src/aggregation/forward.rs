@@ -1,0 +1,140 @@
+//! Takes a request to the API server that it is for, with word of who asks.
+
+use std::time::Duration;
+
+use http::StatusCode;
+use http::header::{HeaderMap, HeaderName, HeaderValue, LOCATION};
+use mainstay_net::client::Route;
+use mainstay_net::{BoxedBody, ConnectionInfo};
+
+use super::{Remote, resolve};
+use crate::answer::Answer;
+use crate::authn::User;
+use crate::chain::Call;
+use crate::proxy::Upstream;
+use crate::server::Kube;
+use crate::{answer, proxy};
+
+/// Clients ask all servers what they serve before they do anything: none may hold them up.
+const DISCOVERY_PATIENCE: Duration = Duration::from_secs(5);
+
+/// What kube-apiserver says instead of a redirect.
+const REDIRECTED: &str = "the backend attempted to redirect this request, which is not permitted";
+
+/// Answers with what the other server says.
+pub async fn serve(
+    kube: &Kube,
+    call: &Call,
+    connection: &ConnectionInfo,
+    user: &User,
+    remote: &Remote,
+    body: BoxedBody,
+) -> Answer {
+    let unavailable = || answer::text(StatusCode::SERVICE_UNAVAILABLE, "service unavailable\n");
+    if !remote.is_available {
+        return unavailable();
+    }
+    let to_endpoints = kube.options.aggregation.to_endpoints;
+    let (registry, port) = (&kube.registry, remote.port);
+    let address =
+        resolve::address(registry, &remote.namespace, &remote.service, port, to_endpoints).await;
+    let Ok(address) = address else { return unavailable() };
+    let upstream = Upstream {
+        scheme: "https",
+        authority: address.to_string(),
+        route: Route { address: Some(address), tls: remote.tls.clone() },
+        path: call.head.uri.path().to_owned(),
+        query: call.head.uri.query().map(str::to_owned),
+        identity: Some(identity(user)),
+        patience: match call.info.verb {
+            "watch" => proxy::PATIENCE,
+            _ if call.info.is_resource => kube.options.terms.longest_request,
+            _ => DISCOVERY_PATIENCE,
+        },
+        ..Upstream::default()
+    };
+    match proxy::forward(kube, call, connection, upstream, body).await {
+        Ok(answer) if is_redirect(&answer) && !kube.options.aggregation.tells_redirects => {
+            answer::text(StatusCode::BAD_GATEWAY, REDIRECTED)
+        }
+        Ok(answer) => answer,
+        Err(error) => answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n")),
+    }
+}
+
+/// A client that follows takes its credentials to wherever the other server says.
+fn is_redirect(answer: &Answer) -> bool {
+    answer.status().is_redirection() && answer.headers().contains_key(LOCATION)
+}
+
+/// Who asks, as servers believe it of one with the right certificate.
+fn identity(user: &User) -> HeaderMap {
+    let mut headers = HeaderMap::new();
+    let mut add = |name: HeaderName, text: &str| {
+        if let Ok(value) = HeaderValue::from_bytes(text.as_bytes()) {
+            headers.append(name, value);
+        }
+    };
+    add(HeaderName::from_static("x-remote-user"), &user.name);
+    if !user.uid.is_empty() {
+        add(HeaderName::from_static("x-remote-uid"), &user.uid);
+    }
+    for group in &user.groups {
+        add(HeaderName::from_static("x-remote-group"), group);
+    }
+    for (key, values) in &user.extra {
+        let name = format!("x-remote-extra-{}", escape(key));
+        if let Ok(name) = HeaderName::from_bytes(name.as_bytes()) {
+            values.iter().for_each(|value| add(name.clone(), value));
+        }
+    }
+    headers
+}
+
+/// What may not stand in the name of a header is written as in a URL.
+fn escape(key: &str) -> String {
+    let mut escaped = String::new();
+    for byte in key.bytes() {
+        match byte.is_ascii_alphanumeric() || b"!#$&'*+-.^_`|~".contains(&byte) {
+            true => escaped.push(byte.into()),
+            false => escaped += &format!("%{byte:02X}"),
+        }
+    }
+    escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_what_leads_elsewhere_is_a_redirect() {
+        for (status, location, expected) in
+            [(302, Some("https://x"), true), (304, None, false), (201, Some("/made"), false)]
+        {
+            let mut answer = answer::text(StatusCode::from_u16(status).unwrap(), "");
+            if let Some(location) = location {
+                answer.headers_mut().insert(LOCATION, HeaderValue::from_static(location));
+            }
+            assert_eq!(is_redirect(&answer), expected, "{status}");
+        }
+    }
+
+    #[test]
+    fn other_servers_are_told_who_asks() {
+        let user = User {
+            name: "alice".to_owned(),
+            uid: "7".to_owned(),
+            groups: vec!["dev".to_owned(), "ops".to_owned()],
+            extra: [("example.org/a%".to_owned(), vec!["1".to_owned(), "2".to_owned()])].into(),
+        };
+        let headers = identity(&user);
+        let all = |name: &str| -> Vec<&str> {
+            headers.get_all(name).iter().map(|value| value.to_str().unwrap()).collect()
+        };
+        assert_eq!(all("x-remote-user"), ["alice"]);
+        assert_eq!(all("x-remote-uid"), ["7"]);
+        assert_eq!(all("x-remote-group"), ["dev", "ops"]);
+        assert_eq!(all("x-remote-extra-example.org%2fa%25"), ["1", "2"]);
+    }
+}

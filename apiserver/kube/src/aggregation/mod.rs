@@ -1,0 +1,187 @@
+//! Other API servers behind this one (`APIService` objects): a group and version that a service serves
+//! is reached, and found in discovery, as if it were served here.
+//!
+//! One core of each process follows the objects (`follow`) and publishes a [`Table`] for all cores.
+//! `forward` takes requests there. The member that leads keeps objects for what is served here
+//! (`register`) and says which servers answer (`availability`).
+
+mod availability;
+mod controller;
+mod describe;
+mod follow;
+mod forward;
+mod objects;
+mod priorities;
+mod register;
+mod resolve;
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+
+pub use controller::run as run_controller;
+pub use follow::run as follow;
+pub use forward::serve;
+use mainstay_json::Value;
+use mainstay_machinery::request::path::RequestInfo;
+use mainstay_net::client::{TlsOptions, TlsPaths};
+pub use priorities::of_group as group_priority;
+
+/// The group of `APIService` objects, and their plural.
+pub const GROUP: &str = "apiregistration.k8s.io";
+pub const PLURAL: &str = "apiservices";
+
+/// What the flags say.
+#[derive(Debug, Clone, Default)]
+pub struct AggregationOptions {
+    /// The certificate by which other API servers know this one; without it they don't believe who its
+    /// users are.
+    pub tls: TlsPaths,
+    /// Connect to a service's endpoints and not to its own address.
+    pub to_endpoints: bool,
+    /// Clients are told of redirects; without it a server that answers with one has failed.
+    pub tells_redirects: bool,
+}
+
+/// A group and version that a service serves.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Remote {
+    /// Of the object: `v1beta1.metrics.k8s.io`.
+    pub name: String,
+    pub group: String,
+    pub version: String,
+    pub group_priority: i64,
+    pub version_priority: i64,
+    pub namespace: String,
+    pub service: String,
+    pub port: u16,
+    pub tls: Arc<TlsOptions>,
+    /// What the object's condition says.
+    pub is_available: bool,
+    /// What it serves; `None` until it has said so once.
+    pub described: Option<Arc<Described>>,
+}
+
+/// What another API server says of itself.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub struct Described {
+    /// `resources` of its `APIResourceList`.
+    pub resources: Vec<Value>,
+    /// Its OpenAPI v3 document, and what changes with it.
+    pub open_api: Option<(String, Value)>,
+}
+
+/// All of them, as every core sees them.
+pub type Remotes = Arc<Vec<Arc<Remote>>>;
+
+/// What one core publishes and all others read.
+#[derive(Debug, Default)]
+pub struct Table {
+    generation: AtomicU64,
+    remotes: Mutex<Remotes>,
+}
+
+impl Table {
+    /// Changes with the table.
+    pub fn generation(&self) -> u64 {
+        self.generation.load(Ordering::Acquire)
+    }
+
+    pub fn remotes(&self) -> Remotes {
+        self.remotes.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    fn publish(&self, remotes: Vec<Arc<Remote>>) {
+        let mut published = self.remotes.lock().unwrap_or_else(PoisonError::into_inner);
+        if **published != remotes {
+            *published = Arc::new(remotes);
+            self.generation.fetch_add(1, Ordering::Release);
+        }
+    }
+}
+
+/// Who serves what a request is about, if it is another server.
+pub fn find<'a>(remotes: &'a [Arc<Remote>], info: &RequestInfo) -> Option<&'a Arc<Remote>> {
+    if remotes.is_empty() {
+        return None;
+    }
+    let mut parts = info.path.trim_start_matches('/').split('/');
+    let (Some("apis"), Some(group), Some(version)) = (parts.next(), parts.next(), parts.next())
+    else {
+        return None;
+    };
+    remotes.iter().find(|remote| remote.group == group && remote.version == version)
+}
+
+/// For Prometheus, in kube-apiserver's words: which of them don't answer.
+pub fn measures(remotes: &[Arc<Remote>]) -> String {
+    const NAME: &str = "aggregator_unavailable_apiservice";
+    if remotes.is_empty() {
+        return String::new();
+    }
+    let mut page = format!(
+        "# HELP {NAME} Whether an API server behind this one does not answer (1).\n# TYPE {NAME} gauge\n"
+    );
+    for remote in remotes {
+        let value = u8::from(!remote.is_available);
+        page += &format!("{NAME}{{name=\"{}\"}} {value}\n", remote.name);
+    }
+    page
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_machinery::request::path;
+
+    use super::*;
+
+    pub(super) fn remote(group: &str, version: &str) -> Remote {
+        Remote {
+            name: format!("{version}.{group}"),
+            group: group.to_owned(),
+            version: version.to_owned(),
+            group_priority: 100,
+            version_priority: 100,
+            namespace: "ns".to_owned(),
+            service: "s".to_owned(),
+            port: 443,
+            tls: Arc::default(),
+            is_available: true,
+            described: None,
+        }
+    }
+
+    #[test]
+    fn whatever_is_below_a_version_goes_there() {
+        let remotes = [Arc::new(remote("a.test", "v1"))];
+        for (path, expected) in [
+            ("/apis/a.test/v1", true),
+            ("/apis/a.test/v1/", true),
+            ("/apis/a.test/v1/namespaces/n/things/t/status", true),
+            ("/apis/a.test/v2/things", false),
+            ("/apis/a.test", false),
+            ("/api/v1/pods", false),
+            ("/a.test/v1", false),
+        ] {
+            let info = path::parse(&http::Method::GET, path, false, None);
+            assert_eq!(find(&remotes, &info).is_some(), expected, "{path}");
+        }
+    }
+
+    #[test]
+    fn who_does_not_answer_is_counted() {
+        let silent = Remote { is_available: false, ..remote("b.test", "v1") };
+        let page = measures(&[Arc::new(remote("a.test", "v1")), Arc::new(silent)]);
+        assert!(page.contains("{name=\"v1.a.test\"} 0\n"), "{page}");
+        assert!(page.ends_with("{name=\"v1.b.test\"} 1\n"), "{page}");
+    }
+
+    #[test]
+    fn a_table_changes_only_when_something_does() {
+        let table = Table::default();
+        for (remotes, generation) in [(vec![], 0), (vec!["a"], 1), (vec!["a"], 1), (vec!["b"], 2)] {
+            let remotes = remotes.into_iter().map(|group| Arc::new(remote(group, "v1")));
+            table.publish(remotes.collect());
+            assert_eq!(table.generation(), generation);
+        }
+    }
+}

@@ -1,0 +1,159 @@
+//! `APIService` objects and what they speak of, read and written.
+
+use std::rc::Rc;
+
+use mainstay_engine::runtime::timer;
+use mainstay_json::Value;
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::options::{DeleteOptions, WriteOptions};
+use mainstay_machinery::status::ApiError;
+
+use super::{GROUP, PLURAL};
+use crate::authn::User;
+use crate::registry::catalog::Entry;
+use crate::registry::context::WriteContext;
+use crate::registry::{Registry, Target, storage_error};
+
+const MANAGER: &str = "kube-apiserver";
+
+pub(super) fn entry(registry: &Registry, group: &str, plural: &str) -> Result<Rc<Entry>, ApiError> {
+    registry.catalog.entry(group, "v1", plural).cloned().ok_or_else(ApiError::no_such_path)
+}
+
+/// All objects of a resource in a namespace (in all of them when it is empty); what can't be read is
+/// left out.
+pub(super) async fn all(
+    registry: &Registry,
+    group: &str,
+    plural: &str,
+    namespace: &str,
+) -> Result<Vec<Object>, ApiError> {
+    let entry = entry(registry, group, plural)?;
+    let directory = entry.directory(namespace);
+    let directory = directory.as_bytes();
+    let page = registry.storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
+    Ok(page.items.iter().filter_map(|stored| registry.decode(&entry, stored).ok()).collect())
+}
+
+fn target(registry: &Registry, name: &str, subresource: &str) -> Result<Target, ApiError> {
+    Ok(Target {
+        entry: entry(registry, GROUP, PLURAL)?,
+        namespace: "".into(),
+        name: name.into(),
+        subresource: subresource.into(),
+    })
+}
+
+fn context() -> WriteContext {
+    WriteContext {
+        options: WriteOptions::default(),
+        field_manager: MANAGER.to_owned(),
+        now: Now::new(timer::wall_clock()),
+        warnings: Default::default(),
+        user: User::server().into(),
+    }
+}
+
+/// Somebody was faster: it is looked at again.
+fn unless_changed<T>(result: Result<T, ApiError>) -> Result<(), ApiError> {
+    match result {
+        Err(error) if [404, 409].contains(&error.code().as_u16()) => Ok(()),
+        result => result.map(drop),
+    }
+}
+
+pub(super) async fn create(registry: &Registry, service: Object) -> Result<(), ApiError> {
+    let target = target(registry, object::name(&service), "")?;
+    unless_changed(registry.create(&target, service, &context()).await)
+}
+
+pub(super) async fn update(registry: &Registry, service: Object) -> Result<(), ApiError> {
+    let target = target(registry, object::name(&service), "")?;
+    unless_changed(registry.update(&target, service, &context()).await)
+}
+
+pub(super) async fn delete(registry: &Registry, service: &Object) -> Result<(), ApiError> {
+    let target = target(registry, object::name(service), "")?;
+    let options = mainstay_json::json!({"preconditions": {"uid": object::uid(service)}});
+    let options = DeleteOptions::from_body(&options)?;
+    unless_changed(registry.delete(&target, &options, Now::new(timer::wall_clock())).await)
+}
+
+/// Puts a condition on an object, unless it has it.
+pub(super) async fn set_condition(
+    registry: &Registry,
+    service: &Object,
+    condition: &Condition,
+) -> Result<(), ApiError> {
+    let now = Now::new(timer::wall_clock()).seconds();
+    let Some(status) = condition.status_of(service, &now) else { return Ok(()) };
+    let mut service = service.clone();
+    service.insert("status", status);
+    let target = target(registry, object::name(&service), "status")?;
+    unless_changed(registry.update(&target, service, &context()).await)
+}
+
+/// Whether a service can be asked, and why.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Condition {
+    pub(super) is_available: bool,
+    pub(super) reason: &'static str,
+    pub(super) message: String,
+}
+
+impl Condition {
+    /// The status with this condition; `None` when the object has it.
+    fn status_of(&self, service: &Object, now: &str) -> Option<Value> {
+        let conditions = object::list_at(service, &["status", "conditions"]);
+        let known = conditions.iter().find(|one| one["type"] == "Available");
+        let status = if self.is_available { "True" } else { "False" };
+        let same = |name: &str, text: &str| known.is_some_and(|known| known[name] == text);
+        if same("status", status) && same("reason", self.reason) && same("message", &self.message) {
+            return None;
+        }
+        let since = match same("status", status) {
+            true => known.map(|known| known["lastTransitionTime"].clone()).unwrap_or_default(),
+            false => now.into(),
+        };
+        let others = conditions.iter().filter(|one| one["type"] != "Available").cloned();
+        let own = mainstay_json::json!({
+            "type": "Available", "status": status, "lastTransitionTime": since,
+            "reason": self.reason, "message": self.message,
+        });
+        Some(mainstay_json::json!({"conditions": others.chain([own]).collect::<Vec<_>>()}))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn a_condition_remembers_since_when() {
+        let condition = |is_available, message: &str| Condition {
+            is_available,
+            reason: "Why",
+            message: message.to_owned(),
+        };
+        let mut service = into_object(json!({}));
+        let mut set = |condition: Condition, now: &str| {
+            let status = condition.status_of(&service, now)?;
+            let since = status["conditions"][0]["lastTransitionTime"].as_str().unwrap().to_owned();
+            service.insert("status", status);
+            Some(since)
+        };
+        for (is_available, message, now, expected) in [
+            (false, "a", "1", Some("1")),
+            (false, "a", "2", None),
+            (false, "b", "3", Some("1")),
+            (true, "b", "4", Some("4")),
+        ] {
+            assert_eq!(set(condition(is_available, message), now).as_deref(), expected);
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! `APIService` objects for what is served here: one for each built-in group and version, made at the
+//! start, and one for each of custom resources, kept as long as those are there.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use mainstay_json::json;
+use mainstay_machinery::object;
+use mainstay_machinery::object::{Object, into_object};
+
+use super::priorities;
+use crate::registry::catalog::Catalog;
+
+const LABEL: &str = "kube-aggregator.kubernetes.io/automanaged";
+/// The label's values: looked after at the start only, or always.
+const AT_START: &str = "onstart";
+const ALWAYS: &str = "true";
+
+/// What has to be done to an object.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) enum Step {
+    Create(Object),
+    Update(Object),
+    Delete(Object),
+}
+
+/// What was done since this member leads.
+#[derive(Debug, Default)]
+pub(super) struct Registered {
+    /// Objects that were there when it began.
+    at_start: Option<BTreeSet<String>>,
+    /// Objects that were right once.
+    settled: BTreeSet<String>,
+}
+
+/// The objects that there should be, by name.
+pub(super) fn wanted(catalog: &Catalog) -> BTreeMap<String, Object> {
+    let mut wanted = BTreeMap::new();
+    for entry in catalog.all() {
+        let row = &entry.resource;
+        let is_custom = entry.custom.is_some();
+        let priorities = match is_custom {
+            true => Some(priorities::custom()),
+            false => priorities::builtin(&row.group, &row.version),
+        };
+        let Some((group, version)) = priorities else { continue };
+        let name = format!("{}.{}", row.version, row.group);
+        wanted.entry(name.clone()).or_insert_with(|| {
+            let managed = if is_custom { ALWAYS } else { AT_START };
+            let mut spec = json!({
+                "version": row.version, "groupPriorityMinimum": group, "versionPriority": version,
+            });
+            if !row.group.is_empty() {
+                spec["group"] = row.group.as_str().into();
+            }
+            into_object(json!({
+                "apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService",
+                "metadata": {"name": name, "labels": {LABEL: managed}},
+                "spec": spec,
+            }))
+        });
+    }
+    wanted
+}
+
+fn managed(service: &Object) -> &str {
+    object::labels(service).and_then(|labels| labels.get(LABEL)?.as_str()).unwrap_or("")
+}
+
+impl Registered {
+    /// What has to be done now, of the objects that there are.
+    pub(super) fn steps(
+        &mut self,
+        wanted: &BTreeMap<String, Object>,
+        found: &[Object],
+    ) -> Vec<Step> {
+        let names = || found.iter().map(|one| object::name(one).to_owned()).collect();
+        let at_start = self.at_start.get_or_insert_with(names);
+        let by_name: BTreeMap<&str, &Object> =
+            found.iter().map(|one| (object::name(one), one)).collect();
+        let mut steps = Vec::new();
+        for (name, object) in wanted {
+            // What an administrator took away stays away until the next start.
+            let is_done = managed(object) == AT_START && self.settled.contains(name);
+            self.settled.insert(name.clone());
+            match by_name.get(name.as_str()) {
+                _ if is_done => {}
+                None => steps.push(Step::Create(object.clone())),
+                // Somebody put another server in its place.
+                Some(found) if managed(found).is_empty() => {}
+                Some(found) if managed(found) == AT_START && !at_start.contains(name) => {}
+                Some(found) if found.get("spec") == object.get("spec") => {}
+                Some(found) => {
+                    let mut changed = (*found).clone();
+                    changed.insert("spec", object["spec"].clone());
+                    steps.push(Step::Update(changed));
+                }
+            }
+        }
+        for object in found {
+            let name = object::name(object);
+            let is_old = match managed(object) {
+                ALWAYS => true,
+                AT_START => at_start.contains(name) && !self.settled.contains(name),
+                _ => false,
+            };
+            if is_old && !wanted.contains_key(name) {
+                steps.push(Step::Delete(object.clone()));
+            }
+        }
+        steps
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn service(name: &str, managed: &str, priority: i64) -> Object {
+        let mut object = into_object(json!({
+            "metadata": {"name": name}, "spec": {"groupPriorityMinimum": priority},
+        }));
+        if !managed.is_empty() {
+            object["metadata"]["labels"] = json!({ LABEL: managed });
+        }
+        object
+    }
+
+    fn names(steps: &[Step]) -> Vec<String> {
+        let name = |step: &Step| match step {
+            Step::Create(one) => format!("+{}", object::name(one)),
+            Step::Update(one) => format!("={}", object::name(one)),
+            Step::Delete(one) => format!("-{}", object::name(one)),
+        };
+        steps.iter().map(name).collect()
+    }
+
+    #[test]
+    fn built_in_objects_are_made_once_and_custom_ones_kept() {
+        let all = [("v1.apps", AT_START), ("v1.a", ALWAYS), ("v2.apps", AT_START)];
+        let wanted: BTreeMap<String, Object> =
+            all.map(|(name, managed)| (name.to_owned(), service(name, managed, 1))).into();
+        let mut registered = Registered::default();
+        let found = [
+            service("v1.apps", AT_START, 2),
+            service("v1.old", AT_START, 1),
+            service("v1.gone", ALWAYS, 1),
+            service("v1.other", "", 1),
+        ];
+        let steps = registered.steps(&wanted, &found);
+        assert_eq!(names(&steps), ["+v1.a", "=v1.apps", "+v2.apps", "-v1.old", "-v1.gone"]);
+        assert_eq!(names(&registered.steps(&wanted, &[])), ["+v1.a"], "the others were there once");
+        let replaced = [service("v1.a", "", 7)];
+        assert!(registered.steps(&wanted, &replaced).is_empty(), "another server has its place");
+    }
+
+    #[test]
+    fn there_is_one_for_each_group_and_version() {
+        let catalog = Catalog::new(mainstay_machinery::schema::Schema::builtin());
+        let wanted = wanted(&catalog);
+        let core = &wanted["v1."];
+        assert_eq!(
+            core["spec"],
+            json!({
+                "version": "v1", "groupPriorityMinimum": 18000, "versionPriority": 1,
+            })
+        );
+        assert!(wanted.contains_key("v1.apps") && wanted.contains_key("v2.autoscaling"));
+        assert!(!wanted.contains_key("v1.apiregistration.k8s.io"), "nobody may take its place");
+    }
+}

@@ -1,0 +1,443 @@
+//! Node ports of services: which are taken is one bitmap in storage, kept as kube-apiserver keeps
+//! it (a `RangeAllocation` whose data is a big number, bit for bit).
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::str::FromStr;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use mainstay_json::{Value, json};
+use mainstay_machinery::limits::UPDATE_TRIES;
+use mainstay_machinery::object::{Object, into_object};
+use mainstay_machinery::status::{ApiError, FieldError};
+use mainstay_machinery::{object, value};
+
+use crate::registry::{Registry, storage_error};
+use crate::storage::{Write, Written};
+
+const KEY: &str = "/registry/ranges/servicenodeports";
+
+/// Ports from one to another.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct PortRange {
+    first: u16,
+    last: u16,
+}
+
+impl PortRange {
+    /// Where `--service-node-port-range` says nothing.
+    pub const USUAL: PortRange = PortRange { first: 30_000, last: 32_767 };
+
+    fn len(self) -> usize {
+        usize::from(self.last - self.first) + 1
+    }
+
+    fn place(self, port: i64) -> Option<usize> {
+        let range = i64::from(self.first)..=i64::from(self.last);
+        range.contains(&port).then(|| (port - i64::from(self.first)) as usize)
+    }
+
+    fn port(self, place: usize) -> i64 {
+        i64::from(self.first) + place as i64
+    }
+}
+
+impl fmt::Display for PortRange {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}-{}", self.first, self.last)
+    }
+}
+
+impl FromStr for PortRange {
+    type Err = String;
+
+    /// `30000-32767`, `30000+2767` or one port.
+    fn from_str(text: &str) -> Result<PortRange, String> {
+        let refuse = || "must be FIRST-LAST or FIRST+COUNT, as in 30000-32767".to_owned();
+        let port = |text: &str| text.trim().parse::<u16>().map_err(|_| refuse());
+        let (first, last) = match (text.split_once('-'), text.split_once('+')) {
+            (Some((first, last)), _) => (port(first)?, port(last)?),
+            (_, Some((first, count))) => {
+                let first = port(first)?;
+                (first, first.checked_add(port(count)?).ok_or_else(refuse)?)
+            }
+            _ => (port(text)?, port(text)?),
+        };
+        match first > 0 && first <= last {
+            true => Ok(PortRange { first, last }),
+            false => Err(refuse()),
+        }
+    }
+}
+
+/// Which ports of a range are taken.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Bitmap {
+    range: PortRange,
+    taken: Vec<bool>,
+}
+
+impl Bitmap {
+    fn new(range: PortRange) -> Bitmap {
+        Bitmap { range, taken: vec![false; range.len()] }
+    }
+
+    /// What was stored for the range `of`, as far as it is in `range`.
+    fn decode(text: &str, of: PortRange, range: PortRange) -> Bitmap {
+        let bytes = STANDARD.decode(text).unwrap_or_default();
+        let bit = |index: usize| {
+            let byte = bytes.len().checked_sub(1 + index / 8).and_then(|at| bytes.get(at));
+            byte.is_some_and(|byte| byte & (1 << (index % 8)) != 0)
+        };
+        let mut bitmap = Bitmap::new(range);
+        for place in (0..of.len()).filter(|place| bit(*place)) {
+            bitmap.set(of.port(place), true);
+        }
+        bitmap
+    }
+
+    fn set(&mut self, port: i64, taken: bool) {
+        if let Some(place) = self.range.place(port) {
+            self.taken[place] = taken;
+        }
+    }
+
+    /// A big-endian number without leading zeros.
+    fn encode(&self) -> String {
+        let mut bytes = vec![0u8; self.taken.len().div_ceil(8)];
+        let length = bytes.len();
+        for (index, _) in self.taken.iter().enumerate().filter(|(_, taken)| **taken) {
+            bytes[length - 1 - index / 8] |= 1 << (index % 8);
+        }
+        let first = bytes.iter().position(|byte| *byte != 0).unwrap_or(length);
+        STANDARD.encode(&bytes[first..])
+    }
+}
+
+fn has_node_ports(service: &Object) -> bool {
+    matches!(object::text_at(service, &["spec", "type"]), "NodePort" | "LoadBalancer")
+}
+
+/// Whether ports get a number that nobody asked for.
+fn gives_node_ports(service: &Object) -> bool {
+    let wish = object::at(service, &["spec", "allocateLoadBalancerNodePorts"]);
+    object::text_at(service, &["spec", "type"]) == "NodePort" || wish != Some(&Value::Bool(false))
+}
+
+/// Whether the nodes' answers to a balancer's health checks need a port.
+fn needs_health_port(service: &Object) -> bool {
+    let spec = |name: &str| object::text_at(service, &["spec", name]);
+    spec("type") == "LoadBalancer" && spec("externalTrafficPolicy") == "Local"
+}
+
+const HEALTH_PORT: [&str; 2] = ["spec", "healthCheckNodePort"];
+
+/// The node ports that a service has.
+fn ports_of(service: &Object) -> Vec<i64> {
+    let ports = object::list_at(service, &["spec", "ports"]).iter();
+    let numbers = ports.filter_map(|port| port.get("nodePort").and_then(Value::as_i64));
+    let health = object::integer_at(service, &HEALTH_PORT);
+    let mut numbers: Vec<i64> = numbers.chain([health]).filter(|port| *port != 0).collect();
+    numbers.sort_unstable();
+    numbers.dedup();
+    numbers
+}
+
+/// Gives `service` the node ports that it wants and has not; `old` is what is stored of it. With
+/// `dry_run` nothing is taken. Gives the ports that were taken: they are the caller's to free when
+/// the service is not stored.
+pub(super) async fn give(
+    registry: &Registry,
+    service: &mut Object,
+    old: Option<&Object>,
+    dry_run: bool,
+) -> Result<Vec<i64>, ApiError> {
+    if !has_node_ports(service) {
+        drop_ports(service);
+    }
+    if !has_node_ports(service) && !needs_health_port(service) {
+        return Ok(Vec::new());
+    }
+    let had = old.map(ports_of).unwrap_or_default();
+    for _ in 0..UPDATE_TRIES {
+        let (mut bitmap, revision) = load(registry).await?;
+        let mut attempt = service.clone();
+        let start = match dry_run {
+            true => Start::Guess,
+            false => Start::At(registry.random.below(bitmap.taken.len() as u64) as usize),
+        };
+        let taken = take(&mut bitmap, &mut attempt, &had, old.is_none(), start)?;
+        if taken.is_empty() || dry_run || store(registry, &bitmap, revision).await? {
+            *service = attempt;
+            return Ok(if dry_run { Vec::new() } else { taken });
+        }
+    }
+    Err(ApiError::too_many_requests("too many services want node ports at once", 1))
+}
+
+/// Where ports that nobody asked for come from.
+#[derive(Clone, Copy)]
+enum Start {
+    /// The next free one from this place on.
+    At(usize),
+    /// Numbers beyond all ranges: in a dry run nobody knows which it would be.
+    Guess,
+}
+
+/// What a dry run guesses begins behind this number.
+const GUESSED_AFTER: i64 = 32_768;
+
+impl Bitmap {
+    /// Takes a port that is free, or none.
+    fn take_free(&mut self, start: Start, taken: &[i64]) -> Option<i64> {
+        let Start::At(start) = start else {
+            return Some(taken.iter().copied().max().unwrap_or(GUESSED_AFTER) + 1);
+        };
+        let count = self.taken.len();
+        let place = (0..count).map(|step| (start + step) % count).find(|at| !self.taken[*at])?;
+        self.taken[place] = true;
+        Some(self.range.port(place))
+    }
+
+    /// Takes this port, or tells why not.
+    fn take(&mut self, port: i64) -> Result<(), String> {
+        let Some(place) = self.range.place(port) else {
+            return Err(format!(
+                "provided port is not in the valid range. The range of valid ports is {}",
+                self.range
+            ));
+        };
+        if self.taken[place] {
+            return Err("provided port is already allocated".to_owned());
+        }
+        self.taken[place] = true;
+        Ok(())
+    }
+}
+
+/// The first node port that somebody asked for, by port.
+fn asked_by_port(spec: &Object) -> BTreeMap<i64, i64> {
+    let mut asked = BTreeMap::new();
+    for port in object::list(spec, "ports").iter().filter_map(Value::as_object) {
+        let number = object::integer_at(port, &["nodePort"]);
+        if number != 0 {
+            asked.entry(object::integer_at(port, &["port"])).or_insert(number);
+        }
+    }
+    asked
+}
+
+/// Marks the ports in the bitmap and writes them into the service; gives those that are new.
+fn take(
+    bitmap: &mut Bitmap,
+    service: &mut Object,
+    had: &[i64],
+    is_new: bool,
+    start: Start,
+) -> Result<Vec<i64>, ApiError> {
+    let name = object::name(service).to_owned();
+    let refused = |field: String, port: i64, why: String| {
+        let kind = mainstay_machinery::status::Named { group: "", kind: "Service" };
+        ApiError::invalid(kind, &name, &[FieldError::invalid(field, port, why)])
+    };
+    let full = || ApiError::internal("failed to allocate a nodePort: range is full");
+    let (wants_ports, gives_ports) = (has_node_ports(service), gives_node_ports(service));
+    let wants_health_port = needs_health_port(service);
+    let mut taken = Vec::new();
+    let spec = object::map_mut(service, "spec");
+    let asked_for = asked_by_port(spec);
+    if wants_ports && let Some(Value::Array(ports)) = spec.get_mut("ports") {
+        // Protocols of one port share a number, unless they ask for several.
+        let mut by_port: BTreeMap<i64, i64> = BTreeMap::new();
+        for (index, port) in ports.iter_mut().filter_map(Value::as_object_mut).enumerate() {
+            let own_port = object::integer_at(port, &["port"]);
+            let asked = match object::integer_at(port, &["nodePort"]) {
+                0 if !gives_ports => continue,
+                0 if is_new => {
+                    let shared = by_port.get(&own_port).or(asked_for.get(&own_port));
+                    shared.copied().unwrap_or(0)
+                }
+                asked => asked,
+            };
+            let number = if asked == 0 {
+                let number = bitmap.take_free(start, &taken).ok_or_else(full)?;
+                taken.push(number);
+                number
+            } else {
+                if !had.contains(&asked) && !taken.contains(&asked) {
+                    let field = format!("spec.ports[{index}].nodePort");
+                    // In a dry run the range is not looked at.
+                    if matches!(start, Start::At(_)) || bitmap.range.place(asked).is_some() {
+                        bitmap.take(asked).map_err(|why| refused(field, asked, why))?;
+                    }
+                    taken.push(asked);
+                }
+                asked
+            };
+            port.insert("nodePort", number.into());
+            by_port.entry(own_port).or_insert(number);
+        }
+    }
+    if wants_health_port {
+        let asked = object::integer_at(spec, &HEALTH_PORT[1..]);
+        if asked == 0 {
+            let number = bitmap.take_free(start, &taken).ok_or_else(full)?;
+            spec.insert(HEALTH_PORT[1].to_owned(), number.into());
+            taken.push(number);
+        } else if !had.contains(&asked) {
+            bitmap.take(asked).map_err(|why| {
+                ApiError::internal(format!(
+                    "failed to allocate requested HealthCheck NodePort {asked}: {why}"
+                ))
+            })?;
+            taken.push(asked);
+        }
+    }
+    Ok(taken)
+}
+
+/// A service of another type has no node ports.
+fn drop_ports(service: &mut Object) {
+    if object::text_at(service, &["spec", "type"]) == "LoadBalancer" {
+        return;
+    }
+    let spec = object::map_mut(service, "spec");
+    if let Some(Value::Array(ports)) = spec.get_mut("ports") {
+        for port in ports.iter_mut().filter_map(Value::as_object_mut) {
+            port.remove("nodePort");
+        }
+    }
+}
+
+/// Frees the ports that `before` had and `after` has not.
+pub(super) async fn free(registry: &Registry, before: &Object, after: Option<&Object>) {
+    let kept = after.map(ports_of).unwrap_or_default();
+    let gone: Vec<i64> = ports_of(before).into_iter().filter(|port| !kept.contains(port)).collect();
+    free_ports(registry, &gone).await;
+}
+
+/// Frees ports. What can't be freed stays taken: its service is gone, so there is nobody to tell.
+pub(super) async fn free_ports(registry: &Registry, gone: &[i64]) {
+    if gone.is_empty() {
+        return;
+    }
+    for _ in 0..UPDATE_TRIES {
+        let Ok((mut bitmap, revision)) = load(registry).await else { return };
+        gone.iter().for_each(|port| bitmap.set(*port, false));
+        match store(registry, &bitmap, revision).await {
+            Ok(false) => {}
+            Ok(true) | Err(_) => return,
+        }
+    }
+}
+
+async fn load(registry: &Registry) -> Result<(Bitmap, i64), ApiError> {
+    let (stored, _) = registry.storage.get(KEY.as_bytes()).await.map_err(storage_error)?;
+    let range = registry.choices.node_ports;
+    let Some(stored) = stored else { return Ok((Bitmap::new(range), 0)) };
+    let allocation = value::decode(&stored.key, &stored.value, stored.revision)
+        .map_err(|error| ApiError::internal(error.to_string()))?;
+    let of = object::text(&allocation, "range").parse().unwrap_or(range);
+    Ok((Bitmap::decode(object::text(&allocation, "data"), of, range), stored.revision))
+}
+
+async fn store(registry: &Registry, bitmap: &Bitmap, revision: i64) -> Result<bool, ApiError> {
+    let allocation = into_object(json!({
+        "kind": "RangeAllocation", "apiVersion": "v1", "metadata": {},
+        "range": bitmap.range.to_string(), "data": bitmap.encode(),
+    }));
+    let write = Write {
+        key: Bytes::from_static(KEY.as_bytes()),
+        expected_revision: revision,
+        value: Some(value::encode(&allocation)),
+        ttl_seconds: 0,
+    };
+    let written = registry.storage.write(write).await.map_err(storage_error)?;
+    Ok(matches!(written, Written::Done(_)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bitmaps_come_back() {
+        let usual = PortRange::USUAL;
+        let mut bitmap = Bitmap::new(usual);
+        assert_eq!(bitmap.encode(), "");
+        for port in [30_000, 30_007, 30_008, 30_100, 32_767] {
+            bitmap.set(port, true);
+            assert_eq!(Bitmap::decode(&bitmap.encode(), usual, usual), bitmap);
+        }
+        let mut first = Bitmap::new(usual);
+        first.set(30_000, true);
+        first.set(30_009, true);
+        assert_eq!(STANDARD.decode(first.encode()).unwrap(), [0b10, 0b1]);
+        // The operator has chosen another range since.
+        let other = Bitmap::decode(&first.encode(), usual, "30008-30010".parse().unwrap());
+        assert_eq!(other.taken, [false, true, false]);
+    }
+
+    #[test]
+    fn ports_are_given() {
+        let ports = |service: &Object| ports_of(service);
+        for (spec, dry_run, expected) in [
+            (
+                json!({"type": "NodePort", "ports": [{"port": 1}, {"port": 2}]}),
+                false,
+                vec![30_005, 30_006],
+            ),
+            (
+                json!({"type": "NodePort", "ports": [{"port": 1}, {"port": 2}]}),
+                true,
+                vec![32_769, 32_770],
+            ),
+            (
+                json!({"type": "NodePort", "ports": [
+                    {"port": 53, "protocol": "TCP"}, {"port": 53, "protocol": "UDP"},
+                ]}),
+                false,
+                vec![30_005],
+            ),
+            (
+                json!({"type": "LoadBalancer", "allocateLoadBalancerNodePorts": false,
+                    "externalTrafficPolicy": "Local", "ports": [{"port": 1}]}),
+                false,
+                vec![30_005],
+            ),
+        ] {
+            let mut service = into_object(json!({"spec": spec}));
+            let mut bitmap = Bitmap::new(PortRange::USUAL);
+            let start = if dry_run { Start::Guess } else { Start::At(5) };
+            let taken = take(&mut bitmap, &mut service, &[], true, start).unwrap();
+            assert_eq!((ports(&service), taken), (expected.clone(), expected), "{spec}");
+        }
+    }
+
+    #[test]
+    fn ports_have_places() {
+        for (port, expected) in
+            [(29_999, None), (30_000, Some(0)), (32_767, Some(2767)), (32_768, None)]
+        {
+            assert_eq!(PortRange::USUAL.place(port), expected);
+        }
+    }
+
+    #[test]
+    fn ranges_are_read() {
+        for (text, expected) in [
+            ("30000-32767", Some((30_000, 32_767))),
+            ("30000+100", Some((30_000, 30_100))),
+            ("80", Some((80, 80))),
+            ("0-100", None),
+            ("9-8", None),
+            ("60000+60000", None),
+            ("a-b", None),
+        ] {
+            let found = text.parse().ok().map(|range: PortRange| (range.first, range.last));
+            assert_eq!(found, expected, "{text}");
+        }
+    }
+}

@@ -1,0 +1,239 @@
+//! One thing that is written down: an `Event` of `audit.k8s.io/v1`.
+
+use std::collections::BTreeMap;
+use std::time::SystemTime;
+
+use mainstay_json::{Value, json};
+use serde::Serialize;
+use time::OffsetDateTime;
+use time::macros::format_description;
+
+use super::policy::Stage;
+use crate::authn::User;
+
+/// The fields are in the order in which kube-apiserver writes them.
+#[derive(Debug, Clone, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Event {
+    pub kind: &'static str,
+    pub api_version: &'static str,
+    pub level: &'static str,
+    #[serde(rename = "auditID")]
+    pub audit_id: String,
+    pub stage: &'static str,
+    #[serde(rename = "requestURI")]
+    pub request_uri: String,
+    pub verb: String,
+    pub user: Person,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub impersonated_user: Option<Person>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub authentication_metadata: Option<Constraint>,
+    #[serde(rename = "sourceIPs", skip_serializing_if = "Vec::is_empty")]
+    pub source_addresses: Vec<String>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub user_agent: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub object_ref: Option<Reference>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub response_status: Option<Status>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub request_object: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub response_object: Option<Value>,
+    pub request_received_timestamp: String,
+    pub stage_timestamp: String,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub annotations: BTreeMap<&'static str, String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
+pub struct Person {
+    #[serde(skip_serializing_if = "String::is_empty")]
+    username: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    uid: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    groups: Vec<String>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    extra: BTreeMap<String, Vec<String>>,
+}
+
+impl Person {
+    pub fn of(user: &User) -> Person {
+        let User { name, uid, groups, extra } = user.clone();
+        Person { username: name, uid, groups, extra }
+    }
+}
+
+/// How somebody was allowed to act as somebody else.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Constraint {
+    pub impersonation_constraint: String,
+}
+
+/// What a request is about.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Reference {
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub resource: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub namespace: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub name: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub uid: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub api_group: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub api_version: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub resource_version: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub subresource: String,
+}
+
+/// How a request ended; the details of a `Status`, when that was the answer.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct Status {
+    metadata: Value,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    status: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    message: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    details: Option<Value>,
+    code: u16,
+}
+
+impl Status {
+    pub fn code(code: u16) -> Status {
+        let nothing = None;
+        Status {
+            metadata: json!({}),
+            status: nothing.clone(),
+            message: nothing.clone(),
+            reason: nothing.clone(),
+            details: nothing,
+            code,
+        }
+    }
+
+    /// Takes over what an answer says, if it is a `Status`.
+    pub fn of(code: u16, answer: &Value) -> Status {
+        if answer["kind"] != "Status" || answer["apiVersion"] != "v1" {
+            return Status::code(code);
+        }
+        let field = |name: &str| answer.get(name).cloned();
+        Status {
+            status: field("status"),
+            message: field("message"),
+            reason: field("reason"),
+            details: field("details"),
+            ..Status::code(code)
+        }
+    }
+}
+
+/// Microseconds, as Kubernetes writes them.
+pub fn timestamp(time: SystemTime) -> String {
+    let format =
+        format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:6]Z");
+    OffsetDateTime::from(time).format(&format).unwrap_or_default()
+}
+
+/// What larger events than these lose, and are marked with.
+const TRUNCATED: &str = "audit.k8s.io/truncated";
+
+impl Event {
+    /// The event as it is at a stage: one line.
+    pub fn line(&mut self, stage: Stage, now: SystemTime) -> String {
+        self.stage = stage.text();
+        self.stage_timestamp = match stage {
+            Stage::RequestReceived => self.request_received_timestamp.clone(),
+            _ => timestamp(now),
+        };
+        escaped(&serde_json::to_string(self).expect("an event is JSON")) + "\n"
+    }
+
+    /// The same, no longer than `most` bytes; `None` when that is not to be had.
+    pub fn short_line(&mut self, stage: Stage, now: SystemTime, most: usize) -> Option<String> {
+        let line = self.line(stage, now);
+        if line.len() <= most {
+            return Some(line);
+        }
+        let mut short = Event { request_object: None, response_object: None, ..self.clone() };
+        short.annotations.insert(TRUNCATED, "true".to_owned());
+        Some(short.line(stage, now)).filter(|line| line.len() <= most)
+    }
+}
+
+/// JSON as Go writes it: what a browser might take for markup is escaped.
+fn escaped(json: &str) -> String {
+    if !json.contains(['&', '<', '>', '\u{2028}', '\u{2029}']) {
+        return json.to_owned();
+    }
+    let mut text = String::with_capacity(json.len() + 64);
+    for character in json.chars() {
+        match character {
+            '&' | '<' | '>' | '\u{2028}' | '\u{2029}' => {
+                text.push_str(&format!("\\u{:04x}", u32::from(character)));
+            }
+            other => text.push(other),
+        }
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn lines_are_those_of_kube_apiserver() {
+        let received = SystemTime::UNIX_EPOCH + Duration::from_micros(1_797_632_256_604_646);
+        let mut event = Event {
+            kind: "Event",
+            api_version: "audit.k8s.io/v1",
+            level: "Metadata",
+            audit_id: "a".to_owned(),
+            request_uri: "/api/v1/pods?watch=1&b=2".to_owned(),
+            verb: "watch".to_owned(),
+            object_ref: Some(Reference {
+                resource: "pods".to_owned(),
+                api_version: "v1".to_owned(),
+                ..Reference::default()
+            }),
+            response_status: Some(Status::code(200)),
+            request_received_timestamp: timestamp(received),
+            ..Event::default()
+        };
+        event.annotations.insert("authorization.k8s.io/decision", "allow".to_owned());
+        let line = event.line(Stage::ResponseStarted, received + Duration::from_micros(920));
+        assert_eq!(
+            line,
+            "{\"kind\":\"Event\",\"apiVersion\":\"audit.k8s.io/v1\",\"level\":\"Metadata\",\"auditID\":\"a\",\
+             \"stage\":\"ResponseStarted\",\"requestURI\":\"/api/v1/pods?watch=1\\u0026b=2\",\"verb\":\"watch\",\
+             \"user\":{},\"objectRef\":{\"resource\":\"pods\",\"apiVersion\":\"v1\"},\
+             \"responseStatus\":{\"metadata\":{},\"code\":200},\
+             \"requestReceivedTimestamp\":\"2026-12-18T22:17:36.604646Z\",\
+             \"stageTimestamp\":\"2026-12-18T22:17:36.605566Z\",\
+             \"annotations\":{\"authorization.k8s.io/decision\":\"allow\"}}\n"
+        );
+    }
+
+    #[test]
+    fn large_events_lose_their_objects() {
+        let object = Some(json!({"data": "x".repeat(1000)}));
+        let mut event = Event { request_object: object, ..Event::default() };
+        let short = event.short_line(Stage::ResponseComplete, SystemTime::UNIX_EPOCH, 500).unwrap();
+        assert!(short.contains(TRUNCATED) && !short.contains("xxx"));
+        assert_eq!(event.short_line(Stage::ResponseComplete, SystemTime::UNIX_EPOCH, 50), None);
+    }
+}

@@ -1,0 +1,93 @@
+//! Audit: who asked for what, when, and how it ended, written down as the operator's policy says.
+
+pub mod event;
+pub mod log;
+pub mod policy;
+pub mod trail;
+pub mod waiting;
+pub mod webhook;
+pub mod written;
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use mainstay_engine::runtime::timer;
+pub use trail::Trail;
+
+use self::event::Event;
+use self::log::Log;
+use self::policy::{Policy, Stage};
+use self::webhook::Webhook;
+use self::written::Mode;
+
+/// Where events go. Shared by all cores.
+#[derive(Debug)]
+pub struct Auditor {
+    pub policy: Policy,
+    pub log: Option<Log>,
+    pub webhook: Option<Arc<Webhook>>,
+    /// Bytes of the largest event in the log, and of the largest that is sent; 0 for no limit.
+    pub logged_bytes: usize,
+    pub sent_bytes: usize,
+}
+
+/// What becomes of an event; `None` for what goes nowhere.
+struct Lines {
+    logged: Option<String>,
+    sent: Option<String>,
+}
+
+impl Auditor {
+    fn lines(&self, event: &mut Event, stage: Stage) -> Lines {
+        let now = timer::wall_clock();
+        let mut line = |most| match most {
+            0 => Some(event.line(stage, now)),
+            most => event.short_line(stage, now, most),
+        };
+        let logged = self.log.as_ref().and_then(|_| line(self.logged_bytes));
+        let sent = match &self.webhook {
+            Some(_) if logged.is_some() && self.sent_bytes == self.logged_bytes => logged.clone(),
+            Some(_) => line(self.sent_bytes),
+            None => None,
+        };
+        Lines { logged, sent }
+    }
+
+    /// Writes an event down; gives whether the request may go on.
+    async fn write(&self, event: &mut Event, stage: Stage) -> bool {
+        let lines = self.lines(event, stage);
+        let mut may_go_on = true;
+        if let (Some(line), Some(log)) = (lines.logged, &self.log) {
+            may_go_on &= log.write(line).await || log.mode != Mode::BlockingStrict;
+        }
+        if let (Some(line), Some(webhook)) = (lines.sent, &self.webhook) {
+            may_go_on &= webhook.write(line).await || webhook.mode != Mode::BlockingStrict;
+        }
+        may_go_on
+    }
+
+    /// The same, where nobody can wait.
+    fn send(&self, event: &mut Event, stage: Stage) {
+        let lines = self.lines(event, stage);
+        if let (Some(line), Some(log)) = (lines.logged, &self.log) {
+            log.send(line);
+        }
+        if let (Some(line), Some(webhook)) = (lines.sent, &self.webhook) {
+            webhook.send(line);
+        }
+    }
+
+    /// Events that were lost, by back end, for the metrics page.
+    pub fn render(&self) -> String {
+        let mut page = "# HELP apiserver_audit_error_total Audit events that were lost.\n\
+                        # TYPE apiserver_audit_error_total counter\n"
+            .to_owned();
+        let log = self.log.as_ref().map(|log| ("log", log.lost.load(Ordering::Relaxed)));
+        let webhook = self.webhook.as_ref();
+        let webhook = webhook.map(|one| ("webhook", one.lost.load(Ordering::Relaxed)));
+        for (plugin, lost) in [log, webhook].into_iter().flatten() {
+            page += &format!("apiserver_audit_error_total{{plugin=\"{plugin}\"}} {lost}\n");
+        }
+        page
+    }
+}

@@ -1,0 +1,268 @@
+//! What is written down of which requests: the file of `--audit-policy-file`.
+
+use std::path::Path;
+
+use mainstay_machinery::request::path::RequestInfo;
+use serde::Deserialize;
+
+use crate::authn::User;
+
+/// How much is written down.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Deserialize)]
+pub enum Level {
+    #[default]
+    None,
+    /// Who, what and how it ended.
+    Metadata,
+    /// And what was sent.
+    Request,
+    /// And what was answered.
+    RequestResponse,
+}
+
+impl Level {
+    pub fn text(self) -> &'static str {
+        match self {
+            Level::None => "None",
+            Level::Metadata => "Metadata",
+            Level::Request => "Request",
+            Level::RequestResponse => "RequestResponse",
+        }
+    }
+}
+
+/// When it is written down.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+pub enum Stage {
+    RequestReceived,
+    ResponseStarted,
+    ResponseComplete,
+    Panic,
+}
+
+impl Stage {
+    pub fn text(self) -> &'static str {
+        match self {
+            Stage::RequestReceived => "RequestReceived",
+            Stage::ResponseStarted => "ResponseStarted",
+            Stage::ResponseComplete => "ResponseComplete",
+            Stage::Panic => "Panic",
+        }
+    }
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Policy {
+    api_version: String,
+    kind: String,
+    rules: Vec<Rule>,
+    omit_stages: Vec<Stage>,
+    omit_managed_fields: bool,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct Rule {
+    level: Level,
+    users: Vec<String>,
+    user_groups: Vec<String>,
+    verbs: Vec<String>,
+    resources: Vec<Resources>,
+    namespaces: Vec<String>,
+    #[serde(rename = "nonResourceURLs")]
+    paths: Vec<String>,
+    omit_stages: Vec<Stage>,
+    omit_managed_fields: Option<bool>,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct Resources {
+    group: String,
+    resources: Vec<String>,
+    resource_names: Vec<String>,
+}
+
+/// What a policy says about one request.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Ruling {
+    pub level: Level,
+    pub omitted: Vec<Stage>,
+    pub omit_managed_fields: bool,
+}
+
+impl Policy {
+    /// # Errors
+    /// What is wrong with the file.
+    pub fn read(path: &Path) -> Result<Policy, String> {
+        let text = std::fs::read_to_string(path).map_err(|error| error.to_string());
+        text.and_then(|text| Policy::parse(&text))
+            .map_err(|why| format!("--audit-policy-file: {}: {why}", path.display()))
+    }
+
+    fn parse(text: &str) -> Result<Policy, String> {
+        let policy: Policy = serde_saphyr::from_str(text).map_err(|error| error.to_string())?;
+        if policy.api_version != "audit.k8s.io/v1" || policy.kind != "Policy" {
+            let (version, kind) = (&policy.api_version, &policy.kind);
+            return Err(format!(
+                "it is a {version:?} {kind:?}, not an \"audit.k8s.io/v1\" \"Policy\""
+            ));
+        }
+        if policy.rules.is_empty() {
+            return Err("loaded illegal policy with 0 rules".to_owned());
+        }
+        for (index, rule) in policy.rules.iter().enumerate() {
+            let of_resources = !rule.resources.is_empty() || !rule.namespaces.is_empty();
+            if of_resources && !rule.paths.is_empty() {
+                return Err(format!(
+                    "rules[{index}].nonResourceURLs: Invalid value: rules cannot apply to both \
+                     regular resources and non-resource URLs"
+                ));
+            }
+        }
+        Ok(policy)
+    }
+
+    /// The first rule that is about a request decides.
+    pub fn ruling(&self, user: &User, info: &RequestInfo) -> Ruling {
+        let rule = self.rules.iter().find(|rule| rule.matches(user, info));
+        let mut omitted = self.omit_stages.clone();
+        omitted.extend(rule.iter().flat_map(|rule| &rule.omit_stages));
+        let omits = rule.and_then(|rule| rule.omit_managed_fields);
+        Ruling {
+            level: rule.map_or(Level::None, |rule| rule.level),
+            omitted,
+            omit_managed_fields: omits.unwrap_or(self.omit_managed_fields),
+        }
+    }
+}
+
+fn fits(list: &[String], value: &str) -> bool {
+    list.is_empty() || list.iter().any(|one| one == value)
+}
+
+impl Rule {
+    fn matches(&self, user: &User, info: &RequestInfo) -> bool {
+        let groups = &self.user_groups;
+        if !fits(&self.users, &user.name)
+            || !(groups.is_empty() || groups.iter().any(|group| user.is_in(group)))
+            || !fits(&self.verbs, info.verb)
+        {
+            return false;
+        }
+        if !self.resources.is_empty() || !self.namespaces.is_empty() {
+            return info.is_resource
+                && fits(&self.namespaces, &info.namespace)
+                && (self.resources.is_empty()
+                    || self.resources.iter().any(|one| one.matches(info)));
+        }
+        let is_it = |wanted: &String| match wanted.strip_suffix('*') {
+            Some(start) => info.path.starts_with(start.trim_end_matches('*')),
+            None => info.path == *wanted,
+        };
+        self.paths.is_empty() || (!info.is_resource && self.paths.iter().any(is_it))
+    }
+}
+
+impl Resources {
+    fn matches(&self, info: &RequestInfo) -> bool {
+        if self.group != "*" && self.group != info.group {
+            return false;
+        }
+        let (resource, sub) = (info.resource.as_str(), info.subresource.as_str());
+        let is_it = |wanted: &String| match wanted.split_once('/') {
+            _ if wanted == "*" => true,
+            None => sub.is_empty() && wanted == resource,
+            Some(("*", wanted)) => !sub.is_empty() && wanted == sub,
+            Some((wanted, "*")) => wanted == resource,
+            Some(wanted) => wanted == (resource, sub),
+        };
+        self.resources.is_empty()
+            || (fits(&self.resource_names, &info.name) && self.resources.iter().any(is_it))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use http::Method;
+    use mainstay_machinery::request::path;
+
+    use super::*;
+
+    const POLICY: &str = "
+apiVersion: audit.k8s.io/v1
+kind: Policy
+omitStages: [RequestReceived]
+omitManagedFields: true
+rules:
+- level: None
+  nonResourceURLs: ['/healthz*', '/version']
+- level: None
+  users: ['system:kube-proxy']
+  verbs: [watch]
+- level: Metadata
+  resources:
+  - {group: '', resources: [secrets, pods/log, '*/status']}
+  - {group: apps, resources: ['deployments/*'], resourceNames: [d]}
+- level: RequestResponse
+  omitManagedFields: false
+  omitStages: [ResponseStarted]
+  userGroups: [ops]
+- level: Request
+  namespaces: [n]
+";
+
+    #[test]
+    fn the_first_rule_counts() {
+        let policy = Policy::parse(POLICY).unwrap();
+        for (user, group, method, path, expected) in [
+            ("a", "", Method::GET, "/healthz/ping", Level::None),
+            ("a", "", Method::GET, "/version", Level::None),
+            ("a", "ops", Method::GET, "/metrics", Level::RequestResponse),
+            ("system:kube-proxy", "ops", Method::GET, "/api/v1/watch/services", Level::None),
+            ("a", "ops", Method::GET, "/api/v1/namespaces/n/secrets/s", Level::Metadata),
+            ("a", "", Method::GET, "/api/v1/namespaces/n/pods/p/log", Level::Metadata),
+            ("a", "", Method::GET, "/api/v1/namespaces/n/pods/p", Level::Request),
+            ("a", "", Method::PUT, "/api/v1/nodes/n/status", Level::Metadata),
+            (
+                "a",
+                "",
+                Method::PUT,
+                "/apis/apps/v1/namespaces/m/deployments/d/scale",
+                Level::Metadata,
+            ),
+            ("a", "", Method::PUT, "/apis/apps/v1/namespaces/m/deployments/e/scale", Level::None),
+            ("a", "", Method::GET, "/api/v1/nodes", Level::None),
+        ] {
+            let user =
+                User { name: user.to_owned(), groups: vec![group.to_owned()], ..User::default() };
+            let info = path::parse(&method, path, false, None);
+            let ruling = policy.ruling(&user, &info);
+            assert_eq!(ruling.level, expected, "{method} {path}");
+            let by_rule = expected == Level::RequestResponse;
+            assert_eq!(ruling.omit_managed_fields, !by_rule);
+            assert_eq!(ruling.omitted.len(), 1 + usize::from(by_rule));
+        }
+    }
+
+    #[test]
+    fn mistakes_are_told() {
+        for (text, expected) in [
+            ("{kind: Policy}", "not an"),
+            ("{apiVersion: audit.k8s.io/v1, kind: Policy}", "0 rules"),
+            (
+                "{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Some}]}",
+                "RequestResponse",
+            ),
+            (
+                "{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None, namespaces: [a], \
+                 nonResourceURLs: [/b]}]}",
+                "rules[0].nonResourceURLs",
+            ),
+        ] {
+            let error = Policy::parse(text).expect_err("a mistake");
+            assert!(error.contains(expected), "{error}, not {expected}");
+        }
+    }
+}

@@ -1,0 +1,291 @@
+//! Service accounts as users: what a token says is held against what there is.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, HashMap};
+
+use aws_lc_rs::constant_time::verify_slices_are_equal;
+use mainstay_gate::issuer::Claims;
+use mainstay_gate::jwt::{LEEWAY_SECONDS, Untimely, check_times};
+use mainstay_gate::{account_of, names};
+use mainstay_json::Value;
+use mainstay_machinery::clock::{Now, parse_time};
+use mainstay_machinery::object;
+
+use super::bearer::{Answer, Known, secret_text};
+use super::{Authentication, User};
+use crate::registry::{Registry, Target};
+
+/// Since when a Secret's token is not accepted any more.
+const INVALID_SINCE: &str = "kubernetes.io/legacy-token-invalid-since";
+
+/// What a token can be bound to: the claim and the resource.
+pub(super) const KINDS: [(&str, &str); 3] =
+    [("pod", "pods"), ("secret", "secrets"), ("node", "nodes")];
+
+/// A token of ours with a good signature.
+pub(super) struct Verified {
+    claims: Claims,
+    /// Whom it stands for as long as it is good.
+    user: User,
+    /// Objects that it depends on, as they were when they were last looked at, by key.
+    seen: RefCell<HashMap<String, Seen>>,
+}
+
+#[derive(Clone)]
+struct Seen {
+    revision: i64,
+    uid: String,
+    deleted_at: Option<i64>,
+}
+
+/// The user of a token that is meant for one of these audiences.
+pub(super) async fn user_of_token(
+    authentication: &Authentication,
+    registry: &Registry,
+    token: &str,
+    audiences: &[String],
+    now: Now,
+) -> Answer {
+    let known = authentication.verified.borrow_mut().get(token);
+    let verified = match known {
+        Some(known) => known,
+        None => match authentication.settings.issuer.read(token)? {
+            None => return Ok(None),
+            Some(claims) => authentication.remember(token, Verified::new(claims)),
+        },
+    };
+    let own = &verified.claims.audiences;
+    let fitting: Vec<String> = own.iter().filter(|own| audiences.contains(own)).cloned().collect();
+    if fitting.is_empty() {
+        let list = |texts: &[String]| {
+            texts.iter().map(|text| format!("{text:?}")).collect::<Vec<_>>().join(" ")
+        };
+        return Err(format!(
+            "token audiences [{}] is invalid for the target audiences [{}]",
+            list(own),
+            list(audiences)
+        ));
+    }
+    match verified.claims.is_legacy {
+        true => verified.check_secret(registry, token).await?,
+        false => verified.check_bound(registry, now).await?,
+    }
+    Ok(Some(Known { user: verified.user.clone(), audiences: fitting }))
+}
+
+impl Verified {
+    fn new(claims: Claims) -> Verified {
+        let user =
+            if claims.is_legacy { legacy_user(&claims) } else { bound_user(&claims.content) };
+        Verified { claims, user, seen: RefCell::default() }
+    }
+
+    fn text(&self, path: &str) -> &str {
+        self.claims.content.pointer(path).and_then(Value::as_str).unwrap_or("")
+    }
+
+    /// A token that was asked for: it ends with its time, its account, and what it is bound to.
+    async fn check_bound(&self, registry: &Registry, now: Now) -> Result<(), String> {
+        let now = now.unix_seconds();
+        check_times(&self.claims.content, now).map_err(|why| {
+            match why {
+                Untimely::Expired => "service account token has expired",
+                Untimely::NotYet => "service account token is not valid yet",
+                Untimely::FromTheFuture => "service account token is issued in the future",
+            }
+            .to_owned()
+        })?;
+        let namespace = self.text("/kubernetes.io/namespace");
+        let name = self.text("/kubernetes.io/serviceaccount/name");
+        let uid = self.text("/kubernetes.io/serviceaccount/uid");
+        let account = self.look(registry, "serviceaccounts", namespace, name).await;
+        let account = account.ok_or_else(|| format!("serviceaccounts {name:?} not found"))?;
+        if account.uid != uid {
+            return Err(format!(
+                "service account UID ({}) does not match claim ({uid})",
+                account.uid
+            ));
+        }
+        // Clocks may differ by this much.
+        let is_gone = |seen: &Seen| seen.deleted_at.is_some_and(|at| at < now - LEEWAY_SECONDS);
+        if is_gone(&account) {
+            return Err(format!("service account {namespace}/{name} has been deleted"));
+        }
+        for (claim, plural) in KINDS {
+            let name = self.text(&format!("/kubernetes.io/{claim}/name"));
+            // The node of a pod is told along, and may go before the pod does.
+            let is_told_along = claim == "node" && !self.text("/kubernetes.io/pod/name").is_empty();
+            if name.is_empty() || is_told_along {
+                continue;
+            }
+            let place = if claim == "node" { "" } else { namespace };
+            let uid = self.text(&format!("/kubernetes.io/{claim}/uid"));
+            let bound = self.look(registry, plural, place, name).await;
+            let bound = bound.filter(|bound| !is_gone(bound));
+            let bound = bound.ok_or("service account token has been invalidated")?;
+            if bound.uid != uid {
+                return Err(format!(
+                    "{claim} UID ({}) does not match service account {claim} ref claim ({uid})",
+                    bound.uid
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// An object that the token depends on, as it is now.
+    async fn look(
+        &self,
+        registry: &Registry,
+        plural: &str,
+        namespace: &str,
+        name: &str,
+    ) -> Option<Seen> {
+        let target = target(registry, plural, namespace, name)?;
+        let key = target.key();
+        let (stored, _) = registry.storage.get(key.as_bytes()).await.ok()?;
+        let stored = stored?;
+        let known = self.seen.borrow().get(&key).cloned();
+        if let Some(known) = known.filter(|known| known.revision == stored.revision) {
+            return Some(known);
+        }
+        let object = registry.decode(&target.entry, &stored).ok()?;
+        let seen = Seen {
+            revision: stored.revision,
+            uid: object::uid(&object).to_owned(),
+            deleted_at: parse_time(object::meta_text(&object, "deletionTimestamp")),
+        };
+        self.seen.borrow_mut().insert(key, seen.clone());
+        Some(seen)
+    }
+
+    /// A token that is the content of a Secret: it ends with it.
+    async fn check_secret(&self, registry: &Registry, token: &str) -> Result<(), String> {
+        let claim = |name: &str| {
+            let value = self.claims.content.get(format!("kubernetes.io/serviceaccount/{name}"));
+            value.and_then(Value::as_str).unwrap_or("")
+        };
+        let (namespace, secret_name) = (claim("namespace"), claim("secret.name"));
+        let (name, uid) = (claim("service-account.name"), claim("service-account.uid"));
+        for (value, what) in [
+            (self.text("/sub"), "sub"),
+            (namespace, "namespace"),
+            (secret_name, "secretName"),
+            (name, "serviceAccountName"),
+            (uid, "serviceAccountUID"),
+        ] {
+            if value.is_empty() {
+                return Err(format!("{what} claim is missing"));
+            }
+        }
+        if account_of(self.text("/sub")) != Some((namespace, name)) {
+            return Err("sub claim is invalid".to_owned());
+        }
+        let target = target(registry, "secrets", namespace, secret_name);
+        let found = match &target {
+            Some(target) => registry.find(target).await.ok().flatten(),
+            None => None,
+        };
+        let secret = found.map(|(secret, _)| secret);
+        let secret = secret.filter(|secret| !object::is_being_deleted(secret));
+        let secret = secret.ok_or("Token has been invalidated")?;
+        let copy = secret_text(&secret, "token");
+        if verify_slices_are_equal(copy.as_bytes(), token.as_bytes()).is_err() {
+            return Err("Token does not match server's copy".to_owned());
+        }
+        let account = self.look(registry, "serviceaccounts", namespace, name).await;
+        let account = account.ok_or_else(|| format!("serviceaccounts {name:?} not found"))?;
+        if account.deleted_at.is_some() {
+            return Err(format!("ServiceAccount {namespace}/{name} has been deleted"));
+        }
+        if account.uid != uid {
+            return Err(format!(
+                "ServiceAccount UID ({}) does not match claim ({uid})",
+                account.uid
+            ));
+        }
+        let labels = object::labels(&secret);
+        if labels.is_some_and(|labels| !object::text(labels, INVALID_SINCE).is_empty()) {
+            return Err(format!(
+                "the token in secret {namespace}/{secret_name} for service account {namespace}/{name} has been marked invalid. Use tokens from the TokenRequest API or manually created secret-based tokens, or remove the '{INVALID_SINCE}' label from the secret to temporarily allow use of this token"
+            ));
+        }
+        Ok(())
+    }
+}
+
+fn account_user(namespace: &str, name: &str, uid: &str) -> User {
+    User {
+        name: format!("{}{namespace}:{name}", names::SERVICE_ACCOUNT_PREFIX),
+        uid: uid.to_owned(),
+        groups: User::account_groups(namespace),
+        ..User::default()
+    }
+    .known()
+}
+
+fn legacy_user(claims: &Claims) -> User {
+    let claim = |name: &str| {
+        let value = claims.content.get(format!("kubernetes.io/serviceaccount/{name}"));
+        value.and_then(Value::as_str).unwrap_or("")
+    };
+    account_user(claim("namespace"), claim("service-account.name"), claim("service-account.uid"))
+}
+
+fn bound_user(claims: &Value) -> User {
+    let text = |path: &str| claims.pointer(path).and_then(Value::as_str).unwrap_or("");
+    let key = |name: &str| format!("authentication.kubernetes.io/{name}");
+    let mut extra = BTreeMap::new();
+    if !text("/jti").is_empty() {
+        extra.insert(names::CREDENTIAL_ID.to_owned(), vec![format!("JTI={}", text("/jti"))]);
+    }
+    for kind in ["pod", "node"] {
+        for field in ["name", "uid"] {
+            let value = text(&format!("/kubernetes.io/{kind}/{field}"));
+            if !value.is_empty() {
+                extra.insert(key(&format!("{kind}-{field}")), vec![value.to_owned()]);
+            }
+        }
+    }
+    let account = account_user(
+        text("/kubernetes.io/namespace"),
+        text("/kubernetes.io/serviceaccount/name"),
+        text("/kubernetes.io/serviceaccount/uid"),
+    );
+    User { extra, ..account }
+}
+
+/// An object of the core group.
+pub(super) fn target(
+    registry: &Registry,
+    plural: &str,
+    namespace: &str,
+    name: &str,
+) -> Option<Target> {
+    Some(Target {
+        entry: registry.catalog.entry("", "v1", plural)?.clone(),
+        namespace: namespace.into(),
+        name: name.into(),
+        subresource: "".into(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+
+    use super::*;
+
+    #[test]
+    fn tokens_name_users() {
+        let user = bound_user(&json!({"jti": "j", "kubernetes.io": {
+            "namespace": "n", "serviceaccount": {"name": "s", "uid": "u"},
+            "pod": {"name": "p", "uid": "q"}, "node": {"name": "m"},
+        }}));
+        assert_eq!((user.name.as_str(), user.uid.as_str()), ("system:serviceaccount:n:s", "u"));
+        let groups = ["system:serviceaccounts", "system:serviceaccounts:n", "system:authenticated"];
+        assert_eq!(user.groups, groups);
+        let extra: Vec<&str> = user.extra.values().flatten().map(String::as_str).collect();
+        assert_eq!(extra, ["JTI=j", "m", "p", "q"]);
+    }
+}

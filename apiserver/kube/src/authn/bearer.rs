@@ -1,0 +1,244 @@
+//! Bearer tokens (RFC 6750): where a request has them, and who knows whose they are.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use http::HeaderMap;
+use http::header::{AUTHORIZATION, SEC_WEBSOCKET_PROTOCOL, UPGRADE};
+use mainstay_engine::runtime::timer;
+use mainstay_gate::bootstrap_token;
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_net::client::Client;
+
+use super::accounts::Verified;
+use super::{Authentication, User, accounts};
+use crate::registry::Registry;
+
+/// Browsers can't send the header with a WebSocket: they name the token as a protocol.
+const PROTOCOL_PREFIX: &str = "base64url.bearer.authorization.k8s.io.";
+
+/// Whose token it is, and for which of the wanted audiences it is good.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Known {
+    pub user: User,
+    pub audiences: Vec<String>,
+}
+
+/// How long a user of an identity provider is known: kube-apiserver's time.
+const PROVIDER_COUNTS_FOR: Duration = Duration::from_secs(10);
+
+/// What another server said, and until when it counts.
+#[derive(Clone)]
+pub(super) struct Told {
+    known: Option<Known>,
+    until_ms: u64,
+}
+
+/// What one kind of token says: somebody, not mine, or why it is no good.
+pub(super) type Answer = Result<Option<Known>, String>;
+
+/// The token of a request, if it has one; an error if it has one that can't be read.
+pub(super) fn token(headers: &HeaderMap) -> Result<Option<String>, ()> {
+    let header = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()).unwrap_or("");
+    let mut words = header.trim().split(' ');
+    if words.next().is_some_and(|scheme| scheme.eq_ignore_ascii_case("bearer"))
+        && let Some(token) = words.next().filter(|token| !token.is_empty())
+    {
+        return Ok(Some(token.to_owned()));
+    }
+    let is_web_socket = headers
+        .get(UPGRADE)
+        .is_some_and(|value| value.as_bytes().eq_ignore_ascii_case(b"websocket"));
+    if is_web_socket { token_in_protocols(headers) } else { Ok(None) }
+}
+
+fn token_in_protocols(headers: &HeaderMap) -> Result<Option<String>, ()> {
+    let texts = headers.get_all(SEC_WEBSOCKET_PROTOCOL).iter().filter_map(|one| one.to_str().ok());
+    let (tokens, others): (Vec<&str>, Vec<&str>) = texts
+        .flat_map(|text| text.split(','))
+        .map(str::trim)
+        .partition(|protocol| protocol.starts_with(PROTOCOL_PREFIX));
+    match tokens.as_slice() {
+        [] => Ok(None),
+        // There must be another protocol to agree on.
+        [one] if !others.is_empty() => {
+            let bytes = URL_SAFE_NO_PAD.decode(&one[PROTOCOL_PREFIX.len()..]).map_err(drop)?;
+            String::from_utf8(bytes).map(Some).map_err(drop)
+        }
+        _ => Err(()),
+    }
+}
+
+impl Authentication {
+    /// Asks all who know tokens, those first that need nobody else. Nobody knowing it is an error
+    /// without reasons.
+    pub async fn user_of_token(
+        &self,
+        registry: &Registry,
+        token: &str,
+        audiences: &[String],
+        now: Now,
+    ) -> Result<Known, Vec<String>> {
+        let mut reasons = Vec::new();
+        if let Some(user) = self.settings.token_file.user(token)
+            && let Some(known) = self.of_anybody(user.clone(), audiences)
+        {
+            return Ok(known);
+        }
+        match accounts::user_of_token(self, registry, token, audiences, now).await {
+            Ok(Some(known)) => return Ok(known),
+            Ok(None) => {}
+            Err(why) => reasons.push(why),
+        }
+        if self.settings.bootstrap_tokens
+            && let Some(user) = bootstrapper(registry, token, now).await
+            && let Some(known) = self.of_anybody(user, audiences)
+        {
+            return Ok(known);
+        }
+        match Box::pin(self.ask_others(&registry.client, token, audiences)).await {
+            Ok(Some(known)) => return Ok(known),
+            Ok(None) => {}
+            Err(why) => reasons.push(why),
+        }
+        Err(reasons)
+    }
+
+    /// A user whose token names no audience: it is for this server.
+    fn of_anybody(&self, user: User, audiences: &[String]) -> Option<Known> {
+        let own = self.settings.issuer.audiences().iter();
+        let fitting: Vec<String> = own.filter(|own| audiences.contains(own)).cloned().collect();
+        (!fitting.is_empty()).then(|| Known { user: user.known(), audiences: fitting })
+    }
+
+    /// Takes note of a token whose signature is good.
+    pub(super) fn remember(&self, token: &str, verified: Verified) -> Rc<Verified> {
+        let verified = Rc::new(verified);
+        self.verified.borrow_mut().put(token, verified.clone());
+        verified
+    }
+
+    /// Asks those who have to be reached over the network, unless they have answered a moment ago.
+    async fn ask_others(&self, client: &Client, token: &str, audiences: &[String]) -> Answer {
+        let key = format!("{token} {audiences:?}");
+        let known = self.reviewed.borrow_mut().get(&key);
+        if let Some(told) = known.filter(|told| timer::monotonic_ms() < told.until_ms) {
+            return Ok(told.known);
+        }
+        let (known, counts_for) = self.ask_others_now(client, token, audiences).await?;
+        let milliseconds = u64::try_from(counts_for.as_millis()).unwrap_or(u64::MAX);
+        if milliseconds > 0 {
+            let until_ms = timer::monotonic_ms().saturating_add(milliseconds);
+            let told = Told { known: known.clone(), until_ms };
+            self.reviewed.borrow_mut().put(&key, told);
+        }
+        Ok(known)
+    }
+
+    /// The answer, and how long it counts. An error counts for this request alone.
+    async fn ask_others_now(
+        &self,
+        client: &Client,
+        token: &str,
+        audiences: &[String],
+    ) -> Result<(Option<Known>, Duration), String> {
+        let now = Now::new(timer::wall_clock());
+        let mut refused = None;
+        let providers = self.providers.borrow().clone();
+        for provider in providers.iter() {
+            match provider.user(client, token, now).await {
+                Ok(Some(user)) => {
+                    let known = self.of_anybody(user, audiences);
+                    return Ok((known, PROVIDER_COUNTS_FOR));
+                }
+                Ok(None) => {}
+                Err(why) => refused = Some(why),
+            }
+        }
+        let Some(webhook) = &self.settings.webhook else {
+            return refused.map_or(Ok((None, Duration::ZERO)), Err);
+        };
+        let own = self.settings.issuer.audiences();
+        let known = webhook.ask(client, token, audiences, own).await?;
+        Ok((known, webhook.kept_for))
+    }
+}
+
+/// The new node that a token in a Secret stands for.
+async fn bootstrapper(registry: &Registry, token: &str, now: Now) -> Option<User> {
+    let (id, secret) = bootstrap_token::parse(token)?;
+    let name = format!("{}{id}", bootstrap_token::SECRET_PREFIX);
+    let target = accounts::target(registry, "secrets", "kube-system", &name)?;
+    let (object, _) = registry.find(&target).await.ok()??;
+    if object::text(&object, "type") != bootstrap_token::SECRET_TYPE
+        || object::is_being_deleted(&object)
+    {
+        return None;
+    }
+    bootstrap_token::user((id, secret), |key| secret_text(&object, key), now.unix_seconds())
+}
+
+/// A value of a Secret as text; empty if there is none.
+pub(super) fn secret_text(secret: &Object, key: &str) -> String {
+    let encoded = object::text_at(secret, &["data", key]);
+    let bytes = STANDARD.decode(encoded).unwrap_or_default();
+    String::from_utf8(bytes).unwrap_or_default()
+}
+
+/// What a review says of a token that is no good: Go's way to show several errors, each once.
+pub fn refusal(reasons: &[String]) -> String {
+    let mut all = vec!["invalid bearer token".to_owned()];
+    for reason in reasons {
+        if !all.contains(reason) {
+            all.push(reason.clone());
+        }
+    }
+    crate::authz::authorizers::all_of(&all)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn headers(pairs: &[(&'static str, &str)]) -> HeaderMap {
+        let mut headers = HeaderMap::new();
+        for (name, value) in pairs {
+            headers.append(*name, value.parse().unwrap());
+        }
+        headers
+    }
+
+    #[test]
+    fn where_tokens_are() {
+        let protocol = format!("{PROTOCOL_PREFIX}{}", URL_SAFE_NO_PAD.encode("t"));
+        let protocols = format!("v5.channel.k8s.io, {protocol}");
+        let twice = format!("{protocols},{protocol}");
+        for (pairs, expected) in [
+            (&[][..], Ok(None)),
+            (&[("authorization", "Bearer t")], Ok(Some("t"))),
+            (&[("authorization", "bearer t u")], Ok(Some("t"))),
+            (&[("authorization", "Basic t")], Ok(None)),
+            (&[("authorization", "Bearer")], Ok(None)),
+            (&[("authorization", "Bearer  t")], Ok(None)),
+            (&[("sec-websocket-protocol", &protocols)], Ok(None)),
+            (&[("upgrade", "websocket"), ("sec-websocket-protocol", &protocols)], Ok(Some("t"))),
+            (&[("upgrade", "websocket"), ("sec-websocket-protocol", &protocol)], Err(())),
+            (&[("upgrade", "websocket"), ("sec-websocket-protocol", &twice)], Err(())),
+        ] {
+            let expected = expected.map(|token| token.map(str::to_owned));
+            assert_eq!(token(&headers(pairs)), expected, "{pairs:?}");
+        }
+    }
+
+    #[test]
+    fn refusals_are_told_once() {
+        let texts = |texts: &[&str]| texts.iter().map(|&text| text.to_owned()).collect::<Vec<_>>();
+        assert_eq!(refusal(&[]), "invalid bearer token");
+        assert_eq!(refusal(&texts(&["invalid bearer token"])), "invalid bearer token");
+        assert_eq!(refusal(&texts(&["x"])), "[invalid bearer token, x]");
+    }
+}

@@ -1,0 +1,146 @@
+//! The user in a client certificate: the common name is the name, organizations are groups. The
+//! TLS layer has verified it against all authorities; where some of them vouch for a proxy alone, it is
+//! found out here which it was.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use http::HeaderMap;
+use mainstay_gate::names::CREDENTIAL_ID;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::ConnectionInfo;
+use mainstay_net::tls::{Material, Rules, TlsError, authorities, common_name};
+use rustls::pki_types::{CertificateDer, UnixTime};
+use rustls::server::WebPkiClientVerifier;
+use rustls::server::danger::ClientCertVerifier;
+use x509_parser::prelude::{FromDer, X509Certificate};
+
+use super::User;
+use super::settings::FrontProxy;
+
+/// Certificate authorities that may have signed a certificate.
+#[derive(Debug)]
+pub struct Vouchers(Arc<dyn ClientCertVerifier>);
+
+impl Vouchers {
+    /// Made of the client authorities of the material; the rest of it means nothing here.
+    pub fn make(material: &Material, rules: &Rules) -> Result<Arc<Vouchers>, TlsError> {
+        let provider = Arc::new(rules.policy.provider());
+        let roots = Arc::new(authorities(material)?);
+        let verifier = WebPkiClientVerifier::builder_with_provider(roots, provider).build()?;
+        Ok(Arc::new(Vouchers(verifier)))
+    }
+
+    fn vouch_for(&self, chain: &[CertificateDer<'static>], now_unix_seconds: u64) -> bool {
+        let Some((own, others)) = chain.split_first() else { return false };
+        let now = UnixTime::since_unix_epoch(std::time::Duration::from_secs(now_unix_seconds));
+        self.0.verify_client_cert(own, others, now).is_ok()
+    }
+}
+
+/// What a certificate says, read once for a connection.
+struct Peer {
+    user: Option<Rc<User>>,
+    /// Seconds since 1970.
+    ends_at: i64,
+    /// Whether it is the proxy's, and whether it is one of a user.
+    is_proxy: bool,
+    is_user: bool,
+}
+
+/// The user that the connection's certificate proves, or whom a proxy with such a certificate speaks
+/// for; `None` without any.
+pub(super) fn user(
+    connection: &ConnectionInfo,
+    headers: &HeaderMap,
+    proxy: Option<&FrontProxy>,
+    now_unix_seconds: i64,
+) -> Result<Option<Rc<User>>, ApiError> {
+    if connection.peer_certificates.is_empty() {
+        return Ok(None);
+    }
+    let peer = connection.remembered(|| Peer::read(connection, proxy, now_unix_seconds));
+    // The connection may have outlived its certificate.
+    if now_unix_seconds > peer.ends_at {
+        return Err(ApiError::unauthorized());
+    }
+    if let Some(proxy) = proxy.filter(|_| peer.is_proxy) {
+        let told = proxy.headers.user(headers).map_err(|_| ApiError::unauthorized())?;
+        if let Some(told) = told {
+            return Ok(Some(Rc::new(told.known())));
+        }
+    }
+    match (&peer.user, peer.is_user) {
+        (Some(user), true) => Ok(Some(user.clone())),
+        _ => Err(ApiError::unauthorized()),
+    }
+}
+
+impl Peer {
+    fn read(connection: &ConnectionInfo, proxy: Option<&FrontProxy>, now: i64) -> Peer {
+        let chain = connection.peer_certificates.as_slice();
+        let parsed = chain.first().and_then(|own| X509Certificate::from_der(own).ok());
+        let ends_at = parsed.map_or(0, |(_, own)| own.validity().not_after.timestamp());
+        let now = now.unsigned_abs();
+        let is_proxy = proxy.is_some_and(|proxy| {
+            let name = chain.first().and_then(common_name).unwrap_or_default();
+            (proxy.allowed_names.is_empty() || proxy.allowed_names.contains(&name))
+                && proxy.authorities.current().vouch_for(chain, now)
+        });
+        let is_user =
+            proxy.is_none_or(|proxy| proxy.client_authorities.current().vouch_for(chain, now));
+        let user = chain.first().and_then(user_in).map(|user| Rc::new(user.known()));
+        Peer { user, ends_at, is_proxy, is_user }
+    }
+}
+
+fn user_in(certificate: &CertificateDer<'static>) -> Option<User> {
+    let (_, parsed) = X509Certificate::from_der(certificate).ok()?;
+    let name = common_name(certificate).filter(|name| !name.is_empty())?;
+    let groups = parsed.subject().iter_organization().filter_map(|group| group.as_str().ok());
+    let groups = groups.map(str::to_owned).collect();
+    let id = format!("X509SHA256={}", sha256_hex(certificate));
+    let extra = BTreeMap::from([(CREDENTIAL_ID.to_owned(), vec![id])]);
+    Some(User { name, groups, extra, ..User::default() })
+}
+
+fn sha256_hex(bytes: &[u8]) -> String {
+    let digest = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, bytes);
+    digest.as_ref().iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use rcgen::{CertificateParams, DnType, KeyPair};
+
+    use super::*;
+
+    fn connection(certificate: CertificateDer<'static>) -> ConnectionInfo {
+        ConnectionInfo { peer_certificates: vec![certificate], ..ConnectionInfo::default() }
+    }
+
+    #[test]
+    fn the_subject_is_the_user() {
+        let mut params = CertificateParams::default();
+        params.distinguished_name.push(DnType::CommonName, "alice");
+        params.distinguished_name.push(DnType::OrganizationName, "system:masters");
+        params.not_after = rcgen::date_time_ymd(2000, 1, 1);
+        let key = KeyPair::generate().unwrap();
+        let certificate = params.self_signed(&key).unwrap();
+        let connection = connection(certificate.der().clone());
+        let headers = HeaderMap::new();
+        let user = user(&connection, &headers, None, 0).unwrap().unwrap();
+        assert_eq!(user.name, "alice");
+        assert_eq!(user.groups, ["system:masters", "system:authenticated"]);
+        let late = super::user(&connection, &headers, None, 1_000_000_000);
+        assert_eq!(late.unwrap_err().code().as_u16(), 401, "it has ended since");
+    }
+
+    #[test]
+    fn garbage_is_nobody() {
+        let connection = connection(CertificateDer::from(vec![1, 2, 3]));
+        let error = user(&connection, &HeaderMap::new(), None, 0).unwrap_err();
+        assert_eq!(error.code().as_u16(), 401);
+    }
+}

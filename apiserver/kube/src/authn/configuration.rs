@@ -1,0 +1,32 @@
+//! Identity providers as a file names them.
+
+use std::sync::Arc;
+
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_gate::configuration::authentication::{self, Configuration};
+use mainstay_machinery::codec::yaml;
+
+use super::Authentication;
+use crate::outside::follow_file;
+
+/// Reads an `AuthenticationConfiguration`. `issuers` are those of service accounts.
+pub fn read(content: &[u8], issuers: &[String]) -> Result<Configuration, String> {
+    let document = yaml::parse(content).map_err(|error| error.to_string())?;
+    if let Some(error) = document.strict_error() {
+        return Err(format!("strict decoding error: {error}"));
+    }
+    authentication::read(&document.node.into_value(), issuers)
+}
+
+/// Takes the providers of the file anew whenever it changes. Who may stay unknown is said at the start.
+pub async fn follow(authentication: &Authentication, shutdown: &Shutdown, tells: bool) {
+    let settings = &authentication.settings;
+    let Some(path) = &settings.configuration else { return };
+    follow_file::run(path, shutdown, tells, |content| {
+        let read = read(content, settings.issuer.names())?;
+        let providers: Vec<_> = read.authenticators.into_iter().map(Arc::new).collect();
+        authentication.believe(&providers);
+        Ok(())
+    })
+    .await;
+}

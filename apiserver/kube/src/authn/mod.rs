@@ -1,0 +1,88 @@
+//! Who sends a request. A proxy in front of this server is asked first, then the client's certificate,
+//! then its token; who has none of them is nobody in particular.
+
+pub mod accounts;
+pub mod bearer;
+mod certificate;
+pub mod configuration;
+mod impersonated;
+mod oidc;
+pub mod settings;
+pub mod token_request;
+pub mod token_review;
+pub mod webhook;
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use http::HeaderMap;
+use mainstay_engine::runtime::timer;
+pub use mainstay_gate::User;
+pub use mainstay_gate::names::{MASTERS_GROUP, SERVICE_ACCOUNT_PREFIX};
+use mainstay_gate::oidc::Authenticator;
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::limits::{REVIEWED_TOKENS, VERIFIED_TOKENS};
+use mainstay_machinery::status::ApiError;
+use mainstay_net::ConnectionInfo;
+
+pub use self::certificate::Vouchers;
+pub use self::impersonated::impersonated;
+pub use self::settings::Settings;
+use crate::outside::Remembered;
+use crate::registry::Registry;
+
+/// Finds out who sends requests, on one core.
+pub struct Authentication {
+    pub settings: Arc<Settings>,
+    /// Tokens of service accounts whose signatures were checked: that is the dear part, and its result
+    /// never changes. All else is asked anew for every request.
+    verified: RefCell<Remembered<Rc<accounts::Verified>>>,
+    /// What other servers have said of tokens.
+    reviewed: RefCell<Remembered<bearer::Told>>,
+    providers: RefCell<Rc<[oidc::Provider]>>,
+}
+
+impl Authentication {
+    pub fn new(settings: Arc<Settings>) -> Authentication {
+        let authentication = Authentication {
+            verified: RefCell::new(Remembered::new(VERIFIED_TOKENS)),
+            reviewed: RefCell::new(Remembered::new(REVIEWED_TOKENS)),
+            providers: RefCell::new(Rc::from([])),
+            settings,
+        };
+        authentication.believe(&authentication.settings.providers);
+        authentication
+    }
+
+    /// Believes these identity providers from now on, and no others.
+    pub fn believe(&self, providers: &[Arc<Authenticator>]) {
+        self.providers.replace(providers.iter().map(oidc::Provider::new).collect());
+        self.reviewed.replace(Remembered::new(REVIEWED_TOKENS));
+    }
+
+    /// The user who sends a request for a path.
+    pub async fn user(
+        &self,
+        registry: &Registry,
+        connection: &ConnectionInfo,
+        headers: &HeaderMap,
+        path: &str,
+    ) -> Result<Rc<User>, ApiError> {
+        let now = Now::new(timer::wall_clock());
+        let proxy = self.settings.front_proxy.as_ref();
+        if let Some(user) = certificate::user(connection, headers, proxy, now.unix_seconds())? {
+            return Ok(user);
+        }
+        if let Some(token) = bearer::token(headers).map_err(|()| ApiError::unauthorized())? {
+            let audiences = self.settings.issuer.audiences();
+            // Boxed, so that requests without a token have no room for it.
+            let known = Box::pin(self.user_of_token(registry, &token, audiences, now)).await;
+            return known.map(|known| Rc::new(known.user)).map_err(|_| ApiError::unauthorized());
+        }
+        match self.settings.anonymous.allows(path) {
+            true => Ok(Rc::new(User::anonymous())),
+            false => Err(ApiError::unauthorized()),
+        }
+    }
+}

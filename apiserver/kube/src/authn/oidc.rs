@@ -1,0 +1,189 @@
+//! Tokens of OpenID Connect providers: their keys are fetched when they are first needed, and again when
+//! a token names one that is not known.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::lock::Mutex;
+use http::Request;
+use http::header::{ACCEPT, AUTHORIZATION};
+use mainstay_engine::runtime::timer;
+use mainstay_gate::User;
+use mainstay_gate::distributed::{self, Place};
+use mainstay_gate::jwt::Unverified;
+use mainstay_gate::key::{PublicKey, from_jwks};
+use mainstay_gate::oidc::Authenticator;
+use mainstay_json::Value;
+use mainstay_machinery::clock::Now;
+use mainstay_net::client::{Bounds, Client, Route, TlsOptions};
+
+/// The shortest time between two looks at a provider's keys: anybody can name a key that there is not.
+const FETCH_INTERVAL_MS: u64 = 10_000;
+const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
+const DOCUMENT_BYTES: usize = 1 << 20;
+/// Issuers that one refers to: mostly there is one.
+const OTHER_ISSUERS: usize = 16;
+
+/// One provider, as one core knows it.
+pub(super) struct Provider {
+    authenticator: Arc<Authenticator>,
+    route: Route,
+    keys: RefCell<Rc<[PublicKey]>>,
+    /// One fetches at a time, and the others wait for what it finds.
+    fetching: Mutex<()>,
+    /// `None` before the first time.
+    fetched_at_ms: Cell<Option<u64>>,
+    /// Issuers of claims that tokens of this one leave elsewhere.
+    others: RefCell<BTreeMap<String, Rc<Provider>>>,
+}
+
+impl Provider {
+    pub(super) fn new(authenticator: &Arc<Authenticator>) -> Provider {
+        let authorities = authenticator.authorities.as_ref().map(|pem| pem.as_bytes().to_vec());
+        let tls = TlsOptions { authorities, ..TlsOptions::default() };
+        Provider {
+            authenticator: authenticator.clone(),
+            route: Route { address: None, tls: Arc::new(tls) },
+            keys: RefCell::new(Rc::from([])),
+            fetching: Mutex::new(()),
+            fetched_at_ms: Cell::new(None),
+            others: RefCell::default(),
+        }
+    }
+
+    /// The user of a token; `None` if it is not this provider's.
+    pub(super) async fn user(
+        &self,
+        client: &Client,
+        token: &str,
+        now: Now,
+    ) -> Result<Option<User>, String> {
+        let Some(token) = Unverified::read(token) else { return Ok(None) };
+        if !self.authenticator.is_for(&token) {
+            return Ok(None);
+        }
+        let mut claims = self.claims(client, &token, now).await?;
+        if let Some(name) = self.authenticator.groups_claim()
+            && let Some(place) = distributed::place(&claims, name)?
+        {
+            let found = Box::pin(self.find_claim(client, name, &place, now)).await;
+            claims[name] =
+                found.map_err(|why| format!("oidc: could not expand distributed claims: {why}"))?;
+        }
+        self.authenticator.user(&claims).map(Some)
+    }
+
+    /// The claims of a token that is good.
+    async fn claims(
+        &self,
+        client: &Client,
+        token: &Unverified<'_>,
+        now: Now,
+    ) -> Result<Value, String> {
+        let keys = self.keys_for(client, token.key_id()).await?;
+        self.authenticator.verify(token, &keys, now.unix_seconds()).cloned()
+    }
+
+    /// A claim that is elsewhere: in a token, of this issuer or of one that it refers to.
+    async fn find_claim(
+        &self,
+        client: &Client,
+        name: &str,
+        place: &Place,
+        now: Now,
+    ) -> Result<Value, String> {
+        let answer = self.get(client, &place.url, &place.access_token).await;
+        let answer =
+            answer.map_err(|why| format!("while getting distributed claim {name:?}: {why}"))?;
+        let text = std::str::from_utf8(&answer).unwrap_or("").trim();
+        let token = Unverified::read(text)
+            .ok_or_else(|| format!("{} answered something that is no token", place.url))?;
+        let claims = match self.authenticator.is_for(&token) {
+            true => self.claims(client, &token, now).await?,
+            false => self.other(token.claimed_issuer()).claims(client, &token, now).await?,
+        };
+        claims.get(name).cloned().ok_or_else(|| {
+            format!(
+                "jwt returned by distributed claim endpoint {:?} did not contain claim: {name}",
+                place.url
+            )
+        })
+    }
+
+    fn other(&self, issuer: &str) -> Rc<Provider> {
+        let mut others = self.others.borrow_mut();
+        if others.len() >= OTHER_ISSUERS && !others.contains_key(issuer) {
+            others.clear();
+        }
+        let make = || Rc::new(Provider::new(&Arc::new(self.authenticator.of_issuer(issuer))));
+        others.entry(issuer.to_owned()).or_insert_with(make).clone()
+    }
+
+    async fn keys_for(&self, client: &Client, key_id: &str) -> Result<Rc<[PublicKey]>, String> {
+        let known = || {
+            let keys = self.keys.borrow().clone();
+            keys.iter().any(|key| key_id.is_empty() || key.id == key_id).then_some(keys)
+        };
+        if let Some(keys) = known() {
+            return Ok(keys);
+        }
+        let _turn = self.fetching.lock().await;
+        if let Some(keys) = known() {
+            return Ok(keys);
+        }
+        let now_ms = timer::monotonic_ms();
+        let is_early = |at: u64| now_ms.saturating_sub(at) < FETCH_INTERVAL_MS;
+        if !self.fetched_at_ms.get().is_some_and(is_early) {
+            self.fetched_at_ms.set(Some(now_ms));
+            let keys = self.fetch(client).await?;
+            self.keys.replace(keys.into());
+        }
+        Ok(self.keys.borrow().clone())
+    }
+
+    async fn fetch(&self, client: &Client) -> Result<Vec<PublicKey>, String> {
+        let issuer = &self.authenticator.issuer;
+        let configuration = self.read(client, &self.authenticator.configuration_url()).await?;
+        let told = configuration["issuer"].as_str().unwrap_or("");
+        if told != issuer {
+            return Err(format!(
+                "oidc: issuer did not match the issuer returned by provider, expected {issuer:?} got {told:?}"
+            ));
+        }
+        let url = configuration["jwks_uri"].as_str().unwrap_or("");
+        let keys = from_jwks(&self.read(client, url).await?);
+        match keys.is_empty() {
+            true => Err(format!("oidc: {url} has no key that can be used")),
+            false => Ok(keys),
+        }
+    }
+
+    /// A document of the provider.
+    async fn read(&self, client: &Client, url: &str) -> Result<Value, String> {
+        let refuse = |why: String| format!("oidc: authenticator not initialized: {why}");
+        let document = self.get(client, url, "").await.map_err(refuse)?;
+        serde_json::from_slice(&document).map_err(|error| refuse(format!("{url}: {error}")))
+    }
+
+    async fn get(&self, client: &Client, url: &str, token: &str) -> Result<Bytes, String> {
+        if !url.starts_with("https://") {
+            return Err(format!("{url:?} is no https:// URL"));
+        }
+        let mut request = Request::get(url).header(ACCEPT, "application/json");
+        if !token.is_empty() {
+            request = request.header(AUTHORIZATION, format!("Bearer {token}"));
+        }
+        let request = request.body(Bytes::new()).map_err(|error| error.to_string())?;
+        let bounds = Bounds { timeout: FETCH_TIMEOUT, answer_bytes: DOCUMENT_BYTES, redirects: 5 };
+        let answer = client.fetch(request, &self.route, bounds).await;
+        let answer = answer.map_err(|error| error.to_string())?;
+        match answer.status().is_success() {
+            true => Ok(answer.into_body()),
+            false => Err(format!("{url} answered {}", answer.status())),
+        }
+    }
+}

@@ -1,0 +1,221 @@
+//! Makes tokens for service accounts: the subresource `token`.
+
+use mainstay_gate::names::SERVICE_ACCOUNT_PREFIX;
+use mainstay_json::json;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::schema::Schema;
+use mainstay_machinery::status::{ApiError, FieldError, Named};
+
+use super::accounts::{self, KINDS};
+use super::{Settings, User};
+use crate::authz::node::node_of;
+use crate::registry::context::WriteContext;
+use crate::registry::{Registry, Target, managed};
+
+const REQUEST: Named<'_> = Named { group: "authentication.k8s.io", kind: "TokenRequest" };
+const REQUEST_TYPE: &str = "io.k8s.api.authentication.v1.TokenRequest";
+const EXPIRATION_SECONDS: i64 = 3600;
+const EXPIRATION_MIN_SECONDS: i64 = 600;
+const EXPIRATION_MAX_SECONDS: i64 = 1 << 32;
+/// By this wish kubelets tell tokens that admission has put into pods.
+const INJECTED_SECONDS: i64 = 3607;
+/// How long those are good in truth.
+const EXTENDED_SECONDS: i64 = 365 * 24 * 3600;
+
+/// Answers a `TokenRequest` for the service account of the target.
+pub async fn request_token(
+    registry: &Registry,
+    settings: &Settings,
+    account: &Target,
+    mut request: Object,
+    context: &WriteContext,
+) -> Result<Object, ApiError> {
+    let issuer = &settings.issuer;
+    let (owner, _) = registry.load(account).await?;
+    check_names(account, &request, &owner)?;
+    complete(&mut request)?;
+    check_node(account, &request, &context.user)?;
+    let bound = bound_object(registry, account, &request).await?;
+    let metadata = object::metadata_mut(&mut request);
+    metadata.insert("name", account.name.as_str().into());
+    metadata.insert("namespace", account.namespace.as_str().into());
+    let schema = Schema::builtin();
+    if let Some(type_id) = schema.type_named(REQUEST_TYPE) {
+        managed::track_request(schema, type_id, "token", &mut request, context);
+    }
+    let spec = object::map_mut(&mut request, "spec");
+    if object::list(spec, "audiences").is_empty() {
+        spec.insert("audiences", json!(issuer.audiences()));
+    }
+    shorten(spec, settings.token_seconds_max, context);
+    let seconds = object::integer_at(&request, &["spec", "expirationSeconds"]);
+    let now = context.now.unix_seconds();
+    let mut private = json!({
+        "namespace": account.namespace,
+        "serviceaccount": {"name": account.name, "uid": object::uid(&owner)},
+    });
+    if let (Some(node), Some((_, pod))) = (node_of(&context.user), bound.first())
+        && object::text_at(pod, &["spec", "nodeName"]) != node
+    {
+        let why = "node requested token bound to a pod scheduled on a different node";
+        return Err(ApiError::forbidden(account.resource(), &account.name, why));
+    }
+    let is_for_us = object::list_at(&request, &["spec", "audiences"])
+        .iter()
+        .all(|audience| issuer.audiences().iter().any(|own| audience == own.as_str()));
+    let is_extended = settings.extends_tokens
+        && seconds == INJECTED_SECONDS
+        && is_for_us
+        && bound.first().is_some_and(|(claim, _)| *claim == "pod");
+    if is_extended {
+        private["warnafter"] = (now + seconds).into();
+    }
+    for (field, object) in bound {
+        private[field] = json!({"name": object::name(&object), "uid": object::uid(&object)});
+        if object::uid(&object).is_empty() {
+            private[field] = json!({"name": object::name(&object)});
+        }
+    }
+    let end = now + if is_extended { EXTENDED_SECONDS } else { seconds };
+    let claims = json!({
+        "aud": request["spec"]["audiences"], "exp": end, "iat": now, "nbf": now,
+        "iss": issuer.name(), "jti": registry.random.uuid(), "kubernetes.io": private,
+        "sub": format!("{SERVICE_ACCOUNT_PREFIX}{}:{}", account.namespace, account.name),
+    });
+    let token = issuer.sign(&claims).ok_or_else(|| ApiError::internal("no random bytes"))?;
+    let metadata = object::metadata_mut(&mut request);
+    metadata.insert("uid", object::uid(&owner).into());
+    metadata.insert("creationTimestamp", context.now.seconds().into());
+    let end = context.now.seconds_after(seconds);
+    request.insert("status", json!({"token": token, "expirationTimestamp": end}));
+    Ok(request)
+}
+
+/// Cuts a wish for a longer life than there is.
+fn shorten(spec: &mut Object, longest: i64, context: &WriteContext) {
+    let seconds = object::integer_at(spec, &["expirationSeconds"]);
+    if longest > 0 && seconds > longest {
+        context.warnings.add(format!(
+            "requested expiration of {seconds} seconds shortened to {longest} seconds"
+        ));
+        spec.insert("expirationSeconds", longest.into());
+    }
+}
+
+fn check_names(account: &Target, request: &Object, owner: &Object) -> Result<(), ApiError> {
+    let own = [
+        ("name", account.name.as_str(), "must match the service account name if specified"),
+        (
+            "namespace",
+            account.namespace.as_str(),
+            "must match the service account namespace if specified",
+        ),
+    ];
+    let errors: Vec<FieldError> = own
+        .into_iter()
+        .filter(|(field, wanted, _)| {
+            let given = object::meta_text(request, field);
+            !given.is_empty() && given != *wanted
+        })
+        .map(|(field, _, why)| {
+            let given = object::meta_text(request, field);
+            FieldError::invalid(format!("metadata.{field}"), given, why)
+        })
+        .collect();
+    if !errors.is_empty() {
+        return Err(ApiError::invalid(REQUEST, &account.name, &errors));
+    }
+    let (wanted, own) = (object::uid(request), object::uid(owner));
+    if !wanted.is_empty() && wanted != own {
+        let why = format!(
+            "the UID in the token request ({wanted}) does not match the UID of the service account ({own})"
+        );
+        return Err(ApiError::conflict(REQUEST, &account.name, &why));
+    }
+    Ok(())
+}
+
+/// A kubelet gets tokens for its pods and for nothing else.
+fn check_node(account: &Target, request: &Object, user: &User) -> Result<(), ApiError> {
+    let text = |name: &str| object::text_at(request, &["spec", "boundObjectRef", name]);
+    let why = match node_of(user) {
+        None => return Ok(()),
+        Some(_) if text("kind") != "Pod" => "node requested token not bound to a pod",
+        Some(_) if text("uid").is_empty() => {
+            "node requested token with a pod binding without a uid"
+        }
+        Some(_) => return Ok(()),
+    };
+    Err(ApiError::forbidden(account.resource(), &account.name, why))
+}
+
+/// Sets and checks what a client may leave out.
+fn complete(request: &mut Object) -> Result<(), ApiError> {
+    let spec = object::map_mut(request, "spec");
+    if object::integer_at(spec, &["expirationSeconds"]) == 0 {
+        spec.insert("expirationSeconds", EXPIRATION_SECONDS.into());
+    }
+    let seconds = object::integer_at(spec, &["expirationSeconds"]);
+    let why = match seconds {
+        ..EXPIRATION_MIN_SECONDS => "may not specify a duration less than 10 minutes",
+        seconds if seconds > EXPIRATION_MAX_SECONDS => {
+            "may not specify a duration larger than 2^32 seconds"
+        }
+        _ => return Ok(()),
+    };
+    let errors = [FieldError::invalid("spec.expirationSeconds", seconds, why)];
+    Err(ApiError::invalid(REQUEST, "", &errors))
+}
+
+/// What a token is bound to, by claim: with it, the token ends. A pod's node is told along.
+async fn bound_object(
+    registry: &Registry,
+    account: &Target,
+    request: &Object,
+) -> Result<Vec<(&'static str, Object)>, ApiError> {
+    let text = |name: &str| object::text_at(request, &["spec", "boundObjectRef", name]);
+    let (kind, version) = (text("kind"), text("apiVersion"));
+    if kind.is_empty() {
+        return Ok(Vec::new());
+    }
+    let claim = match (kind, version) {
+        ("Pod", "v1") => "pod",
+        ("Secret", "v1") => "secret",
+        ("Node", "v1") => "node",
+        _ => {
+            let why = format!("cannot bind token to object of type {version}, Kind={kind}");
+            return Err(ApiError::bad_request(why));
+        }
+    };
+    let plural = KINDS.iter().find(|(own, _)| *own == claim).map_or("", |(_, plural)| plural);
+    let namespace = if claim == "node" { "" } else { account.namespace.as_str() };
+    let target = accounts::target(registry, plural, namespace, text("name"));
+    let target = target.ok_or_else(ApiError::no_such_path)?;
+    let (found, _) = registry.load(&target).await?;
+    if claim == "pod" && object::text_at(&found, &["spec", "serviceAccountName"]) != account.name {
+        return Err(ApiError::bad_request(format!(
+            "cannot bind token for serviceaccount {:?} to pod running with different serviceaccount name.",
+            account.name
+        )));
+    }
+    let uid = text("uid");
+    if !uid.is_empty() && uid != object::uid(&found) {
+        let why = format!(
+            "the UID in the bound object reference ({uid}) does not match the UID in record. The object might have been deleted and then recreated"
+        );
+        return Err(ApiError::conflict(target.resource(), &target.name, &why));
+    }
+    let node = object::text_at(&found, &["spec", "nodeName"]).to_owned();
+    let mut bound = vec![(claim, found)];
+    if claim == "pod"
+        && !node.is_empty()
+        && let Some(target) = accounts::target(registry, "nodes", "", &node)
+    {
+        // Its name is known even when there is no such node, yet.
+        let found = registry.find(&target).await?.map(|(node, _)| node);
+        let named = || mainstay_machinery::object::into_object(json!({"metadata": {"name": node}}));
+        bound.push(("node", found.unwrap_or_else(named)));
+    }
+    Ok(bound)
+}

@@ -1,0 +1,42 @@
+//! Answers a `TokenReview`: whose token is it?
+
+use mainstay_json::{Value, json};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+
+use super::{Authentication, bearer};
+use crate::authz::reviews::user_info;
+use crate::registry::context::WriteContext;
+use crate::registry::{Registry, Target, managed};
+
+pub async fn review_token(
+    registry: &Registry,
+    authentication: &Authentication,
+    target: &Target,
+    mut review: Object,
+    context: &WriteContext,
+) -> Result<Object, ApiError> {
+    crate::registry::new_object::wipe_new(&mut review);
+    let token = object::text_at(&review, &["spec", "token"]).to_owned();
+    if token.is_empty() {
+        let why = "token is required for TokenReview in authentication";
+        return Err(ApiError::bad_request(why));
+    }
+    let wanted = object::list_at(&review, &["spec", "audiences"]).iter();
+    let mut audiences: Vec<String> = wanted.filter_map(Value::as_str).map(str::to_owned).collect();
+    if audiences.is_empty() {
+        audiences = authentication.settings.issuer.audiences().to_vec();
+    }
+    let answer = authentication.user_of_token(registry, &token, &audiences, context.now).await;
+    let status = match answer {
+        Ok(known) => json!({
+            "authenticated": true, "audiences": known.audiences, "user": user_info(&known.user),
+        }),
+        Err(reasons) => json!({"user": {}, "error": bearer::refusal(&reasons)}),
+    };
+    review.remove("status");
+    managed::track_update(target.entry.schema(), target, None, &mut review, context);
+    review.insert("status", status);
+    Ok(review)
+}

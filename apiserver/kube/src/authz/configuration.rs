@@ -1,0 +1,76 @@
+//! Authorizers as flags and files name them.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use mainstay_duration as duration;
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_gate::abac::Policies;
+use mainstay_gate::configuration::authorization::{self, Kind};
+use mainstay_gate::kubeconfig;
+use mainstay_machinery::codec::yaml;
+
+use super::Settings;
+use super::authorizers::{Authorizer, Verdict};
+use super::webhook::Webhook;
+use crate::outside::{Reviewer, follow_file};
+use crate::registry::Registry;
+
+/// The authorizers of an `AuthorizationConfiguration`. `policies` are those of the mode ABAC, if there
+/// is a file with them.
+pub fn read(content: &[u8], policies: Option<&Arc<Policies>>) -> Result<Vec<Authorizer>, String> {
+    let document = yaml::parse(content).map_err(|error| error.to_string())?;
+    if let Some(error) = document.strict_error() {
+        return Err(format!("strict decoding error: {error}"));
+    }
+    let configured = authorization::read(&document.node.into_value(), duration::parse)?;
+    let authorizer = |one: authorization::Authorizer| {
+        Ok(match one.kind {
+            Kind::Node => Authorizer::Node,
+            Kind::Rbac => Authorizer::Rbac,
+            Kind::AlwaysAllow => Authorizer::AlwaysAllow,
+            Kind::AlwaysDeny => Authorizer::AlwaysDeny,
+            Kind::Abac => Authorizer::Abac(policies.cloned().ok_or(
+                "authorizer type ABAC is not allowed if it was not enabled at initial server startup",
+            )?),
+            Kind::Webhook(webhook) => Authorizer::Webhook(Arc::new(Webhook {
+                name: one.name,
+                reviewer: reviewer(&webhook.kubeconfig, webhook.timeout)?,
+                version: webhook.version,
+                allowed_for: webhook.allowed_for,
+                refused_for: webhook.refused_for,
+                on_failure: match webhook.refuses_on_failure {
+                    true => Verdict::Deny,
+                    false => Verdict::NoOpinion,
+                },
+                conditions: webhook.conditions,
+            })),
+        })
+    };
+    configured.into_iter().map(authorizer).collect()
+}
+
+/// Takes the authorizers of the file anew whenever it changes.
+pub async fn follow(settings: &Settings, registry: &Registry, shutdown: &Shutdown, tells: bool) {
+    let Some(path) = &settings.file else { return };
+    follow_file::run(path, shutdown, tells, |content| {
+        let authorizers = read(content, settings.policies.as_ref())?;
+        registry.authorizers.replace(authorizers);
+        Ok(())
+    })
+    .await;
+}
+
+/// The server that a kubeconfig names; other files that it names are beside it.
+pub fn reviewer(path: &Path, timeout: Duration) -> Result<Reviewer, String> {
+    let read = |path: &Path| {
+        std::fs::read(path).map_err(|error| format!("{path}: {error}", path = path.display()))
+    };
+    let at = |why: String| format!("{path}: {why}", path = path.display());
+    let document = yaml::parse(&read(path)?).map_err(|error| at(error.to_string()))?;
+    let directory = path.parent().unwrap_or(Path::new(""));
+    let beside = |name: &str| read(&directory.join(name));
+    let endpoint = kubeconfig::read(&document.node.into_value(), &beside).map_err(at)?;
+    Reviewer::new(endpoint, timeout).map_err(at)
+}

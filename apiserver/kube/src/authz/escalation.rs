@@ -1,0 +1,179 @@
+//! Nobody gives away more than they have: who writes a role must hold its rules, who writes a
+//! binding those of its role, unless they may `escalate` or `bind`.
+
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+
+use super::follow::GROUP;
+use super::rule::Rule;
+use super::{Attributes, decide};
+use crate::authn::{MASTERS_GROUP, User};
+use crate::registry::{Registry, Target};
+
+/// Refuses a new or changed role or binding that gives more than the user has.
+pub async fn check(
+    registry: &Registry,
+    target: &Target,
+    user: &User,
+    new: &Object,
+    old: Option<&Object>,
+) -> Result<(), ApiError> {
+    let row = &target.entry.resource;
+    let only_cleans_up = || old.is_some_and(|old| without_owners(old) == without_owners(new));
+    if row.group != GROUP || user.is_in(MASTERS_GROUP) || only_cleans_up() {
+        return Ok(());
+    }
+    match row.kind.as_str() {
+        "Role" | "ClusterRole" => check_role(registry, target, user, new, old).await,
+        _ => check_binding(registry, target, user, new).await,
+    }
+}
+
+/// What of an object counts here. Its labels do: by them a role becomes a part of others. Who makes
+/// an object go, and after what, gives nothing away.
+fn without_owners(object: &Object) -> Object {
+    let mut object = object.clone();
+    let metadata = object::metadata_mut(&mut object);
+    for field in ["ownerReferences", "finalizers", "managedFields", "resourceVersion", "generation"]
+    {
+        metadata.remove(field);
+    }
+    object
+}
+
+async fn may(registry: &Registry, user: &User, target: &Target, what: (&str, &str, &str)) -> bool {
+    let (verb, resource, name) = what;
+    let namespace = target.namespace.as_str();
+    let asked = Attributes {
+        verb,
+        group: GROUP,
+        version: "*",
+        resource,
+        name,
+        namespace,
+        ..Attributes::default()
+    };
+    decide(registry, user, &asked).await.is_allowed()
+}
+
+async fn check_role(
+    registry: &Registry,
+    target: &Target,
+    user: &User,
+    new: &Object,
+    old: Option<&Object>,
+) -> Result<(), ApiError> {
+    let plural = target.entry.resource.plural.as_str();
+    if may(registry, user, target, ("escalate", plural, &target.name)).await {
+        return Ok(());
+    }
+    let given = Rule::read_all(object::list(new, "rules"));
+    confirm(registry, target, user, object::name(new), &given)?;
+    let selects = |role: &Object| {
+        !object::list_at(role, &["aggregationRule", "clusterRoleSelectors"]).is_empty()
+    };
+    // What is selected may come later: nobody can tell now what it will be.
+    if (selects(new) || old.is_some_and(selects))
+        && !missing(registry, target, user, &Rule::everything()).is_empty()
+    {
+        let why = "must have cluster-admin privileges to use the aggregationRule";
+        return Err(ApiError::forbidden(target.resource(), object::name(new), why));
+    }
+    Ok(())
+}
+
+async fn check_binding(
+    registry: &Registry,
+    target: &Target,
+    user: &User,
+    new: &Object,
+) -> Result<(), ApiError> {
+    let reference = |field: &str| object::text_at(new, &["roleRef", field]);
+    let (kind, role) = (reference("kind"), reference("name"));
+    let plural = if kind == "ClusterRole" { "clusterroles" } else { "roles" };
+    if may(registry, user, target, ("bind", plural, role)).await {
+        return Ok(());
+    }
+    let given = registry.policy.rules_of_role(kind, &target.namespace, role).ok_or_else(|| {
+        let resource = mainstay_machinery::status::Named { group: GROUP, kind: plural };
+        ApiError::not_found(resource, role)
+    })?;
+    confirm(registry, target, user, object::name(new), &given)
+}
+
+/// Refuses rules that the user does not have where the target is.
+fn confirm(
+    registry: &Registry,
+    target: &Target,
+    user: &User,
+    name: &str,
+    given: &[Rule],
+) -> Result<(), ApiError> {
+    let missing = missing(registry, target, user, given);
+    match missing.is_empty() {
+        true => Ok(()),
+        false => Err(ApiError::forbidden(target.resource(), name, &refusal(user, missing))),
+    }
+}
+
+fn missing(registry: &Registry, target: &Target, user: &User, given: &[Rule]) -> Vec<Rule> {
+    let own = registry.policy.rules_of(user, &target.namespace);
+    let parts = given.iter().flat_map(Rule::parts);
+    parts.filter(|part| !own.iter().any(|rule| rule.covers(part))).collect()
+}
+
+fn refusal(user: &User, missing: Vec<Rule>) -> String {
+    let mut texts: Vec<String> = compact(missing).iter().map(Rule::shown).collect();
+    texts.sort();
+    texts.dedup();
+    let groups: Vec<String> = user.groups.iter().map(|group| format!("{group:?}")).collect();
+    format!(
+        "user {:?} (groups=[{}]) is attempting to grant RBAC permissions not currently held:\n{}",
+        user.name,
+        groups.join(" "),
+        texts.join("\n")
+    )
+}
+
+/// Rules that differ in their verbs alone, as one.
+fn compact(rules: Vec<Rule>) -> Vec<Rule> {
+    let mut compact: Vec<Rule> = Vec::new();
+    for rule in rules {
+        let is_like = |other: &&mut Rule| {
+            other.groups == rule.groups
+                && other.resources == rule.resources
+                && other.names == rule.names
+                && other.urls == rule.urls
+        };
+        match compact.iter_mut().find(is_like).filter(|_| rule.urls.is_empty()) {
+            Some(other) => other.verbs.extend(rule.verbs),
+            None => compact.push(rule),
+        }
+    }
+    compact
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+
+    use super::*;
+
+    #[test]
+    fn refusals_tell_what_is_missing() {
+        let rules = Rule::read_all(&[
+            json!({"verbs": ["get", "list"], "apiGroups": [""], "resources": ["pods"]}),
+        ]);
+        let user = User {
+            name: "alice".to_owned(),
+            groups: vec!["dev".to_owned(), "system:authenticated".to_owned()],
+            ..User::default()
+        };
+        let parts = rules.iter().flat_map(Rule::parts).collect();
+        assert_eq!(
+            refusal(&user, parts),
+            "user \"alice\" (groups=[\"dev\" \"system:authenticated\"]) is attempting to grant RBAC permissions not currently held:\n{APIGroups:[\"\"], Resources:[\"pods\"], Verbs:[\"get\" \"list\"]}"
+        );
+    }
+}

@@ -1,0 +1,192 @@
+//! Who may do what: members of `system:masters` everything, everybody else what an authorizer allows.
+
+pub mod authorizers;
+mod bootstrap;
+pub mod configuration;
+pub mod escalation;
+pub mod follow;
+pub mod impersonation;
+pub mod node;
+mod precedent;
+pub mod rbac;
+pub mod reconcile;
+mod review_rules;
+pub mod reviews;
+mod rule;
+pub mod webhook;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+pub use authorizers::{Decision, decide, decide_on};
+pub use bootstrap::objects as bootstrap_objects;
+use mainstay_gate::abac::Policies;
+use mainstay_machinery::request::path::RequestInfo;
+use mainstay_machinery::request::query::Query;
+use mainstay_machinery::status::{ApiError, Named, quoted};
+
+use self::authorizers::Authorizer;
+use crate::authn::User;
+use crate::registry::Registry;
+
+/// Who is asked whether somebody may do something, and the file that says so, if one does.
+#[derive(Debug, Clone, Default)]
+pub struct Settings {
+    pub authorizers: Vec<Authorizer>,
+    pub file: Option<PathBuf>,
+    /// For the mode ABAC; they don't change while the server runs.
+    pub policies: Option<Arc<Policies>>,
+}
+
+/// What somebody wants to do: a verb on a resource, or on a path that is none.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Attributes<'a> {
+    pub verb: &'a str,
+    pub group: &'a str,
+    pub version: &'a str,
+    pub resource: &'a str,
+    pub subresource: &'a str,
+    pub name: &'a str,
+    /// Empty for the whole cluster.
+    pub namespace: &'a str,
+    /// Empty for a resource.
+    pub path: &'a str,
+    /// Selectors of a list or a watch, as text.
+    pub fields: &'a str,
+    pub labels: &'a str,
+}
+
+impl<'a> Attributes<'a> {
+    pub fn of(info: &'a RequestInfo, query: &'a Query) -> Attributes<'a> {
+        if !info.is_resource {
+            return Attributes { verb: info.verb, path: &info.path, ..Attributes::default() };
+        }
+        let selects = matches!(info.verb, "list" | "watch" | "deletecollection");
+        let selector = |name| if selects { query.text(name) } else { "" };
+        Attributes {
+            verb: info.verb,
+            group: &info.group,
+            version: &info.version,
+            resource: &info.resource,
+            subresource: &info.subresource,
+            name: &info.name,
+            namespace: &info.namespace,
+            path: "",
+            fields: selector("fieldSelector"),
+            labels: selector("labelSelector"),
+        }
+    }
+}
+
+/// Refuses what the user may not do, in kube-apiserver's words.
+pub async fn authorize(
+    registry: &Registry,
+    user: &User,
+    asked: &Attributes<'_>,
+) -> Result<(), ApiError> {
+    judge(user, asked, &decide(registry, user, asked).await)
+}
+
+/// What a decision means for who asks.
+pub fn judge(user: &User, asked: &Attributes<'_>, decision: &Decision) -> Result<(), ApiError> {
+    if decision.is_allowed() {
+        return Ok(());
+    }
+    if !decision.error.is_empty() {
+        return Err(ApiError::internal(decision.error.clone()));
+    }
+    Err(refusal(user, asked, &decision.reason))
+}
+
+fn refusal(user: &User, asked: &Attributes<'_>, reason: &str) -> ApiError {
+    let reason = if reason.is_empty() { String::new() } else { format!(": {reason}") };
+    let Attributes { verb, group, resource, .. } = *asked;
+    let user = quoted(&user.name);
+    if !asked.path.is_empty() {
+        let path = quoted(asked.path);
+        let what = harmless(&format!("User {user} cannot {verb} path {path}"));
+        return ApiError::forbidden_path(format!("forbidden: {what}{reason}"));
+    }
+    let whole = match asked.subresource {
+        "" => resource.to_owned(),
+        subresource => format!("{resource}/{subresource}"),
+    };
+    let place = match asked.namespace {
+        "" => "at the cluster scope".to_owned(),
+        namespace => format!("in the namespace {}", quoted(namespace)),
+    };
+    let (whole, group_shown) = (quoted(&whole), quoted(group));
+    let what = harmless(&format!(
+        "User {user} cannot {verb} resource {whole} in API group {group_shown} {place}"
+    ));
+    ApiError::forbidden(Named { group, kind: resource }, asked.name, &format!("{what}{reason}"))
+}
+
+/// Text that came from a client and may be shown by a browser.
+fn harmless(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
+}
+
+#[cfg(test)]
+mod tests {
+    use http::Method;
+    use mainstay_machinery::request::path::parse;
+
+    use super::*;
+
+    /// What every cluster begins with.
+    fn policy() -> rbac::Policy {
+        let policy = rbac::Policy::default();
+        for object in bootstrap_objects() {
+            policy.put(&mainstay_machinery::object::into_object(object));
+        }
+        policy
+    }
+
+    fn user(name: &str, group: &str) -> User {
+        User { name: name.to_owned(), groups: vec![group.to_owned()], ..User::default() }
+    }
+
+    #[test]
+    fn who_may_what() {
+        let admin = user("admin", "system:masters");
+        let alice = user("alice", "system:authenticated");
+        let nobody = User::anonymous();
+        for (user, path, allowed) in [
+            (&admin, "/api/v1/secrets", true),
+            (&alice, "/api/v1/secrets", false),
+            (&alice, "/apis/apps/v1", true),
+            (&alice, "/version", true),
+            (&alice, "/metrics", false),
+            (&nobody, "/livez", true),
+            (&nobody, "/livez/ping", false),
+            (&nobody, "/apis", false),
+        ] {
+            let info = parse(&Method::GET, path, false, None);
+            let query = Query::parse("");
+            let may = policy().allows(user, &Attributes::of(&info, &query)).is_ok();
+            assert_eq!(may, allowed, "{} {path}", user.name);
+        }
+    }
+
+    #[test]
+    fn refusals_have_the_recorded_texts() {
+        let alice = user("alice", "dev");
+        for (path, expected) in [
+            ("/", "forbidden: User \"alice\" cannot get path \"/\""),
+            (
+                "/api/v1/namespaces",
+                "namespaces is forbidden: User \"alice\" cannot list resource \"namespaces\" in API group \"\" at the cluster scope",
+            ),
+            (
+                "/apis/apps/v1/namespaces/n/deployments/d/scale",
+                "deployments.apps \"d\" is forbidden: User \"alice\" cannot get resource \"deployments/scale\" in API group \"apps\" in the namespace \"n\"",
+            ),
+        ] {
+            let info = parse(&Method::GET, path, false, None);
+            let query = Query::parse("");
+            let error = refusal(&alice, &Attributes::of(&info, &query), "");
+            assert_eq!(error.status().message, expected);
+        }
+    }
+}

@@ -1,0 +1,473 @@
+//! Role-based access control: roles and bindings as they are now, and what they allow.
+
+use std::cell::{OnceCell, RefCell, RefMut};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::rc::Rc;
+
+use mainstay_json::Value;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_resources::selector_matches;
+
+use super::Attributes;
+use super::rule::Rule;
+use crate::authn::{SERVICE_ACCOUNT_PREFIX, User};
+
+/// What roles and bindings say, on one core; [`super::follow`] keeps it up to date.
+#[derive(Debug, Default)]
+pub struct Policy(RefCell<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    /// Another one after each change.
+    generation: u64,
+    /// By [`key`].
+    roles: HashMap<String, Role>,
+    /// The keys of the cluster roles that are made of others.
+    aggregated: BTreeSet<String>,
+    /// By [`key`].
+    bindings: HashMap<String, Rc<Binding>>,
+    /// By namespace, the empty one for bindings in the whole cluster.
+    grants: HashMap<String, Grants>,
+}
+
+#[derive(Debug)]
+struct Role {
+    /// What the object says.
+    rules: Rc<[Rule]>,
+    labels: Object,
+    /// The role is made of the cluster roles that one of these selectors selects.
+    aggregates: Vec<Object>,
+    /// What it allows, all in all; found out when first asked, and anew when cluster roles change.
+    effective: OnceCell<Rc<[Rule]>>,
+}
+
+/// The bindings of one namespace by whom they mean, in the order of their names.
+#[derive(Debug, Default)]
+struct Grants {
+    users: HashMap<String, Bound>,
+    groups: HashMap<String, Bound>,
+}
+
+type Bound = BTreeMap<String, Rc<Binding>>;
+
+#[derive(Debug)]
+struct Binding {
+    kind: &'static str,
+    /// With the namespace, if it has one.
+    name: String,
+    namespace: String,
+    role_kind: String,
+    role_name: String,
+    /// As [`key`] makes it.
+    role_key: String,
+    subjects: Vec<Subject>,
+}
+
+#[derive(Debug)]
+struct Subject {
+    is_group: bool,
+    /// The user's, or the group's.
+    name: String,
+    /// `User "alice"`
+    shown: String,
+}
+
+/// A rule that applies to a user, and why.
+pub struct Grant<'a> {
+    pub rule: &'a Rule,
+    /// All of its role.
+    rules: &'a Rc<[Rule]>,
+    binding: &'a Binding,
+    subject: &'a Subject,
+}
+
+impl Grant<'_> {
+    /// As a reason of an access review.
+    pub fn reason(&self) -> String {
+        let Binding { kind, name, role_kind, role_name, .. } = self.binding;
+        let subject = &self.subject.shown;
+        format!("RBAC: allowed by {kind} \"{name}\" of {role_kind} \"{role_name}\" to {subject}")
+    }
+}
+
+/// What one binding has given to a user at some time.
+pub(super) struct Allowance {
+    generation: u64,
+    /// Empty for the whole cluster.
+    namespace: String,
+    rules: Rc<[Rule]>,
+    pub(super) reason: String,
+}
+
+fn key(kind: &str, namespace: &str, name: &str) -> String {
+    format!("{kind}/{namespace}/{name}")
+}
+
+impl Policy {
+    /// The one way to change anything: no [`Allowance`] outlives it.
+    fn change(&self) -> RefMut<'_, State> {
+        let mut state = self.0.borrow_mut();
+        state.generation += 1;
+        state
+    }
+
+    /// Takes note of a role or a binding as it is now.
+    pub fn put(&self, object: &Object) {
+        let mut state = self.change();
+        let (namespace, name) = (object::namespace(object), object::name(object));
+        match object::text(object, "kind") {
+            kind @ ("Role" | "ClusterRole") => {
+                state.put_role(key(kind, namespace, name), Role::read(object));
+            }
+            "RoleBinding" => state.bind("RoleBinding", namespace, name, object),
+            "ClusterRoleBinding" => state.bind("ClusterRoleBinding", "", name, object),
+            _ => {}
+        }
+    }
+
+    /// Forgets a role or a binding.
+    pub fn remove(&self, kind: &str, namespace: &str, name: &str) {
+        self.change().remove(&key(kind, namespace, name));
+    }
+
+    /// Forgets all of one kind but these, by namespace and name.
+    pub fn retain(&self, kind: &str, known: &BTreeSet<(String, String)>) {
+        let mut state = self.change();
+        let known: BTreeSet<String> =
+            known.iter().map(|(namespace, name)| key(kind, namespace, name)).collect();
+        let of_kind = format!("{kind}/");
+        let gone: Vec<String> = (state.roles.keys().chain(state.bindings.keys()))
+            .filter(|key| key.starts_with(&of_kind) && !known.contains(*key))
+            .cloned()
+            .collect();
+        for key in gone {
+            state.remove(&key);
+        }
+    }
+
+    /// Shows every rule that applies to a user in a namespace (none: the whole cluster only), until
+    /// `see` says that it has seen enough. Gives the roles that bindings name and that are not there.
+    pub fn visit(
+        &self,
+        user: &User,
+        namespace: &str,
+        see: &mut dyn FnMut(Grant<'_>) -> bool,
+    ) -> Vec<String> {
+        let state = self.0.borrow();
+        let mut missing = Vec::new();
+        let places = std::iter::once("").chain(Some(namespace).filter(|place| !place.is_empty()));
+        for grants in places.filter_map(|place| state.grants.get(place)) {
+            let of_groups = user.groups.iter().map(|group| (true, group, grants.groups.get(group)));
+            let of_user = (false, &user.name, grants.users.get(&user.name));
+            for (is_group, name, bound) in std::iter::once(of_user).chain(of_groups) {
+                for binding in bound.into_iter().flat_map(BTreeMap::values) {
+                    let is_it = |own: &&Subject| own.is_group == is_group && own.name == *name;
+                    let Some(subject) = binding.subjects.iter().find(is_it) else { continue };
+                    let Some(rules) = state.rules_of_role(&binding.role_key) else {
+                        missing.push(binding.missing_role());
+                        continue;
+                    };
+                    if rules.iter().any(|rule| see(Grant { rule, rules, binding, subject })) {
+                        return missing;
+                    }
+                }
+            }
+        }
+        missing
+    }
+
+    /// Why a request is allowed; otherwise the roles that were looked for in vain.
+    pub fn allows(&self, user: &User, asked: &Attributes<'_>) -> Result<String, Vec<String>> {
+        self.allowance(user, asked).map(|allowance| allowance.reason)
+    }
+
+    /// The same, with all else that the binding allows.
+    pub(super) fn allowance(
+        &self,
+        user: &User,
+        asked: &Attributes<'_>,
+    ) -> Result<Allowance, Vec<String>> {
+        let (generation, mut found) = (self.0.borrow().generation, None);
+        let missing = self.visit(user, asked.namespace, &mut |grant| {
+            if grant.rule.allows(asked) {
+                let (namespace, rules) = (grant.binding.namespace.clone(), grant.rules.clone());
+                found = Some(Allowance { generation, namespace, rules, reason: grant.reason() });
+            }
+            found.is_some()
+        });
+        found.ok_or(missing)
+    }
+
+    /// Whether an allowance still holds, and covers another request of its user.
+    pub(super) fn allows_by(&self, allowance: &Allowance, asked: &Attributes<'_>) -> bool {
+        allowance.generation == self.0.borrow().generation
+            && (allowance.namespace.is_empty() || allowance.namespace == asked.namespace)
+            && allowance.rules.iter().any(|rule| rule.allows(asked))
+    }
+
+    /// The rules of a user in a namespace.
+    pub fn rules_of(&self, user: &User, namespace: &str) -> Vec<Rule> {
+        let mut rules = Vec::new();
+        self.visit(user, namespace, &mut |grant| {
+            rules.push(grant.rule.clone());
+            false
+        });
+        rules
+    }
+
+    /// The rules of a role; `None` when there is none of that name.
+    pub fn rules_of_role(&self, kind: &str, namespace: &str, name: &str) -> Option<Rc<[Rule]>> {
+        let namespace = if kind == "ClusterRole" { "" } else { namespace };
+        self.0.borrow().rules_of_role(&key(kind, namespace, name)).cloned()
+    }
+
+    /// What a cluster role would allow that is made of what these selectors select.
+    pub fn rules_selected(&self, selectors: &[Value]) -> Vec<Rule> {
+        let selectors: Vec<Object> =
+            selectors.iter().filter_map(|selector| selector.as_object().cloned()).collect();
+        let mut rules = Vec::new();
+        self.0.borrow().add_selected(&selectors, &mut BTreeSet::new(), &mut rules);
+        rules
+    }
+}
+
+impl Role {
+    fn read(object: &Object) -> Role {
+        let selectors = object::list_at(object, &["aggregationRule", "clusterRoleSelectors"]);
+        Role {
+            rules: Rule::read_all(object::list(object, "rules")).into(),
+            labels: object::labels(object).cloned().unwrap_or_default(),
+            aggregates: selectors.iter().filter_map(|one| one.as_object().cloned()).collect(),
+            effective: OnceCell::new(),
+        }
+    }
+}
+
+impl Binding {
+    fn missing_role(&self) -> String {
+        let name = &self.role_name;
+        format!("{}.rbac.authorization.k8s.io \"{name}\" not found", self.role_kind.to_lowercase())
+    }
+}
+
+impl Grants {
+    fn of(&mut self, subject: &Subject) -> &mut HashMap<String, Bound> {
+        if subject.is_group { &mut self.groups } else { &mut self.users }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.users.is_empty() && self.groups.is_empty()
+    }
+}
+
+impl State {
+    fn put_role(&mut self, key: String, role: Role) {
+        self.forget_aggregated(&key);
+        match role.aggregates.is_empty() {
+            true => self.aggregated.remove(&key),
+            false => self.aggregated.insert(key.clone()),
+        };
+        self.roles.insert(key, role);
+    }
+
+    /// A changed cluster role may be a part of others.
+    fn forget_aggregated(&mut self, changed: &str) {
+        if !changed.starts_with("ClusterRole/") {
+            return;
+        }
+        for key in &self.aggregated {
+            if let Some(role) = self.roles.get_mut(key) {
+                role.effective.take();
+            }
+        }
+    }
+
+    fn remove(&mut self, key: &str) {
+        if self.roles.remove(key).is_some() {
+            self.aggregated.remove(key);
+            self.forget_aggregated(key);
+        }
+        self.unbind(key);
+    }
+
+    fn bind(&mut self, kind: &'static str, namespace: &str, name: &str, object: &Object) {
+        let own_key = key(kind, namespace, name);
+        self.unbind(&own_key);
+        let subjects = object::list(object, "subjects").iter();
+        let shown =
+            if namespace.is_empty() { name.to_owned() } else { format!("{name}/{namespace}") };
+        let role = |field: &str| object::text_at(object, &["roleRef", field]).to_owned();
+        let (role_kind, role_name) = (role("kind"), role("name"));
+        let role_namespace = if role_kind == "ClusterRole" { "" } else { namespace };
+        let binding = Rc::new(Binding {
+            kind,
+            name: shown,
+            namespace: namespace.to_owned(),
+            role_key: key(&role_kind, role_namespace, &role_name),
+            role_kind,
+            role_name,
+            subjects: subjects.map(|own| Subject::read(own, namespace)).collect(),
+        });
+        let grants = self.grants.entry(namespace.to_owned()).or_default();
+        for subject in &binding.subjects {
+            let bound = grants.of(subject).entry(subject.name.clone()).or_default();
+            bound.insert(own_key.clone(), binding.clone());
+        }
+        if grants.is_empty() {
+            self.grants.remove(namespace);
+        }
+        self.bindings.insert(own_key, binding);
+    }
+
+    fn unbind(&mut self, key: &str) {
+        let Some(binding) = self.bindings.remove(key) else { return };
+        let Some(grants) = self.grants.get_mut(&binding.namespace) else { return };
+        for subject in &binding.subjects {
+            let subjects = grants.of(subject);
+            if let Some(bound) = subjects.get_mut(&subject.name) {
+                bound.remove(key);
+                if bound.is_empty() {
+                    subjects.remove(&subject.name);
+                }
+            }
+        }
+        if grants.is_empty() {
+            self.grants.remove(&binding.namespace);
+        }
+    }
+
+    fn rules_of_role(&self, key: &str) -> Option<&Rc<[Rule]>> {
+        let role = self.roles.get(key)?;
+        if role.aggregates.is_empty() {
+            return Some(&role.rules);
+        }
+        Some(role.effective.get_or_init(|| {
+            let mut rules = role.rules.to_vec();
+            let mut seen = BTreeSet::from([key.to_owned()]);
+            self.add_selected(&role.aggregates, &mut seen, &mut rules);
+            rules.into()
+        }))
+    }
+
+    /// Adds the rules of the cluster roles that are selected, and of those that they are made of. A
+    /// controller may have written the same rules into the object already.
+    fn add_selected(
+        &self,
+        selectors: &[Object],
+        seen: &mut BTreeSet<String>,
+        rules: &mut Vec<Rule>,
+    ) {
+        let is_selected =
+            |role: &Role| selectors.iter().any(|one| selector_matches(one, &role.labels));
+        let mut parts: Vec<(&String, &Role)> = (self.roles.iter())
+            .filter(|(key, role)| key.starts_with("ClusterRole/") && is_selected(role))
+            .collect();
+        parts.sort_by_key(|(key, _)| *key);
+        for (key, part) in parts {
+            if seen.insert(key.clone()) {
+                for rule in part.rules.iter() {
+                    if !rules.contains(rule) {
+                        rules.push(rule.clone());
+                    }
+                }
+                self.add_selected(&part.aggregates, seen, rules);
+            }
+        }
+    }
+}
+
+impl Subject {
+    fn read(subject: &Value, namespace: &str) -> Subject {
+        let text = |name: &str| subject.get(name).and_then(Value::as_str).unwrap_or("");
+        let (kind, name) = (text("kind"), text("name"));
+        if kind != "ServiceAccount" {
+            let shown = format!("{kind} \"{name}\"");
+            return Subject { is_group: kind == "Group", name: name.to_owned(), shown };
+        }
+        let namespace = if text("namespace").is_empty() { namespace } else { text("namespace") };
+        Subject {
+            is_group: false,
+            name: format!("{SERVICE_ACCOUNT_PREFIX}{namespace}:{name}"),
+            shown: format!("ServiceAccount \"{name}/{namespace}\""),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    fn policy() -> Policy {
+        let policy = Policy::default();
+        for object in [
+            json!({"kind": "ClusterRole", "metadata": {"name": "view"}, "aggregationRule":
+                {"clusterRoleSelectors": [{"matchLabels": {"to": "view"}}]}}),
+            json!({"kind": "ClusterRole", "metadata": {"name": "pods", "labels": {"to": "view"}},
+                "rules": [{"verbs": ["get"], "apiGroups": [""], "resources": ["pods"]}]}),
+            json!({"kind": "RoleBinding", "metadata": {"name": "b", "namespace": "n"},
+                "roleRef": {"kind": "ClusterRole", "name": "view"},
+                "subjects": [{"kind": "User", "name": "alice"}, {"kind": "ServiceAccount", "name": "s"}]}),
+            json!({"kind": "RoleBinding", "metadata": {"name": "lost", "namespace": "m"},
+                "roleRef": {"kind": "Role", "name": "none"},
+                "subjects": [{"kind": "User", "name": "alice"}]}),
+        ] {
+            policy.put(&into_object(object));
+        }
+        policy
+    }
+
+    fn user(name: &str) -> User {
+        User { name: name.to_owned(), ..User::default() }
+    }
+
+    fn get_pods(namespace: &str) -> Attributes<'_> {
+        Attributes { verb: "get", resource: "pods", namespace, ..Attributes::default() }
+    }
+
+    #[test]
+    fn bindings_grant_in_their_namespace() {
+        let policy = policy();
+        let reason = policy.allows(&user("alice"), &get_pods("n")).expect("is allowed");
+        assert_eq!(
+            reason,
+            "RBAC: allowed by RoleBinding \"b/n\" of ClusterRole \"view\" to User \"alice\""
+        );
+        assert!(policy.allows(&user("system:serviceaccount:n:s"), &get_pods("n")).is_ok());
+        assert!(policy.allows(&user("bob"), &get_pods("n")).is_err());
+        assert!(policy.allows(&user("alice"), &get_pods("")).is_err());
+        let missing = policy.allows(&user("alice"), &get_pods("m")).expect_err("no such role");
+        assert_eq!(missing, ["role.rbac.authorization.k8s.io \"none\" not found"]);
+    }
+
+    #[test]
+    fn what_is_gone_grants_nothing() {
+        let policy = policy();
+        policy.remove("RoleBinding", "n", "b");
+        assert!(policy.allows(&user("alice"), &get_pods("n")).is_err());
+        policy.retain("RoleBinding", &BTreeSet::new());
+        assert!(policy.0.borrow().grants.is_empty());
+    }
+
+    #[test]
+    fn aggregated_roles_follow_their_parts() {
+        let policy = policy();
+        let (alice, pods) = (user("alice"), get_pods("n"));
+        assert!(policy.allows(&alice, &pods).is_ok());
+        policy.remove("ClusterRole", "", "pods");
+        assert!(policy.allows(&alice, &pods).is_err());
+        let part = json!({"kind": "ClusterRole", "metadata": {"name": "x", "labels": {"to": "view"}},
+            "rules": [{"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]}]});
+        policy.put(&into_object(part.clone()));
+        assert!(policy.allows(&alice, &pods).is_ok());
+        let selector = json!({"matchLabels": {"to": "view"}});
+        assert_eq!(policy.rules_selected(&[selector]).len(), 1);
+        let mut part = part;
+        part["metadata"]["labels"] = json!({});
+        policy.put(&into_object(part));
+        assert!(policy.allows(&alice, &pods).is_err());
+    }
+}

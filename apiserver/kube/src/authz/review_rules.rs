@@ -1,0 +1,106 @@
+//! Rules of reviews of access, in kube-apiserver's words.
+
+use mainstay_json::Value;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::{ApiError, FieldError, Named};
+use mainstay_resources::rules::place::{Errors, Place};
+use mainstay_resources::rules::selectors::requirement_of_any_operator;
+
+use crate::registry::Target;
+
+const NEEDS_VALUES: &str = "must be specified when `operator` is 'In' or 'NotIn'";
+const HAS_VALUES: &str = "may not be specified when `operator` is 'Exists' or 'DoesNotExist'";
+
+/// Whether a review asks something that can be answered.
+pub(super) fn check(kind: &str, target: &Target, review: &Object) -> Result<(), ApiError> {
+    let mut errors = Errors::new();
+    let spec = Place::of(review, "spec");
+    let (asked, other) = (spec.child("resourceAttributes"), spec.child("nonResourceAttributes"));
+    let refuse_other = |why: &str, errors: &mut Errors| {
+        let text = |name: &str| Value::from(other.child(name).text());
+        let shown = format!("{{\"Path\":{},\"Verb\":{}}}", text("path"), text("verb"));
+        errors.push(FieldError::invalid_raw(other.path(), &shown, why));
+    };
+    if asked.is_set() && other.is_set() {
+        refuse_other("cannot be specified in combination with resourceAttributes", &mut errors);
+    }
+    if !asked.is_set() && !other.is_set() {
+        let why = "exactly one of nonResourceAttributes or resourceAttributes must be specified";
+        errors.push(asked.invalid(why));
+    }
+    let user = spec.child("user");
+    let is_nobody = user.is_empty() && spec.child("groups").is_empty();
+    if kind != "SelfSubjectAccessReview" && is_nobody {
+        errors.push(user.invalid_text("at least one of user or group must be specified"));
+    }
+    field_selector(&asked.child("fieldSelector"), &mut errors);
+    label_selector(&asked.child("labelSelector"), &mut errors);
+    let is_local = kind == "LocalSubjectAccessReview";
+    metadata(&Place::of(review, "metadata"), is_local, &mut errors);
+    if is_local {
+        let namespace = asked.child("namespace");
+        if asked.is_set() && namespace.text() != target.namespace {
+            errors.push(namespace.invalid_text("must match metadata.namespace"));
+        }
+        if other.is_set() {
+            refuse_other("disallowed on this kind of request", &mut errors);
+        }
+    }
+    if errors.is_empty() {
+        return Ok(());
+    }
+    let group = &target.entry.resource.group;
+    Err(ApiError::invalid(Named { group, kind: "" }, "", &errors))
+}
+
+/// A review has no name, no labels and nothing else of an object.
+fn metadata(place: &Place<'_>, is_local: bool, errors: &mut Errors) {
+    let may_be = |name: &str| name == "managedFields" || is_local && name == "namespace";
+    if place.map().is_some_and(|own| own.keys().any(|name| !may_be(name))) {
+        let except = if is_local { " except for namespace" } else { "" };
+        errors.push(place.invalid(format!("must be empty{except}")));
+    }
+}
+
+/// What every selector of a review must have: a text or requirements, not both.
+fn one_form(place: &Place<'_>, errors: &mut Errors) {
+    let (raw, requirements) = (place.child("rawSelector"), place.child("requirements"));
+    if !raw.is_empty() && !requirements.is_empty() {
+        errors.push(raw.invalid_text("may not specified at the same time as requirements"));
+    }
+    if raw.is_empty() && requirements.is_empty() {
+        let path = place.path();
+        let why = format!("when {path} is specified, requirements or rawSelector is required");
+        errors.push(requirements.required(&why));
+    }
+}
+
+fn field_selector(place: &Place<'_>, errors: &mut Errors) {
+    if !place.is_set() {
+        return;
+    }
+    one_form(place, errors);
+    for requirement in place.child("requirements").items() {
+        let (key, values) = (requirement.child("key"), requirement.child("values"));
+        if key.is_empty() {
+            errors.push(key.required("must be specified"));
+        }
+        match requirement.child("operator").text() {
+            "In" | "NotIn" if values.is_empty() => errors.push(values.required(NEEDS_VALUES)),
+            "Exists" | "DoesNotExist" if !values.is_empty() => {
+                errors.push(values.forbidden(HAS_VALUES));
+            }
+            _ => {}
+        }
+    }
+}
+
+fn label_selector(place: &Place<'_>, errors: &mut Errors) {
+    if !place.is_set() {
+        return;
+    }
+    one_form(place, errors);
+    for requirement in place.child("requirements").items() {
+        requirement_of_any_operator(&requirement, errors);
+    }
+}

@@ -1,0 +1,204 @@
+//! Reviews: may somebody do something, what may I do, and who am I. Nothing of them is stored.
+
+use mainstay_json::{Value, json};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::field_selector::FieldSelector;
+use mainstay_machinery::request::label_selector::LabelSelector;
+use mainstay_machinery::status::ApiError;
+
+use super::authorizers::{self, Verdict, all_of};
+use super::rule::Rule;
+use super::{Attributes, decide, review_rules};
+use crate::authn::User;
+use crate::registry::context::WriteContext;
+use crate::registry::{Registry, Target, create, managed};
+
+/// Answers a review of the target's kind; its spec says what is asked.
+pub async fn review(
+    registry: &Registry,
+    target: &Target,
+    user: &User,
+    mut review: Object,
+    context: &WriteContext,
+) -> Result<Object, ApiError> {
+    let kind = target.entry.resource.kind.as_str();
+    crate::registry::new_object::wipe_new(&mut review);
+    review.remove("status");
+    create::check_namespace(target, &mut review)?;
+    match kind {
+        "SelfSubjectReview" => {
+            let time = context.now.seconds();
+            review.insert("metadata", json!({"creationTimestamp": time}));
+            review.insert("status", json!({"userInfo": user_info(user)}));
+            return Ok(review);
+        }
+        "SelfSubjectRulesReview" => {
+            let status = rules_status(registry, user, &review)?;
+            review.insert("metadata", json!({}));
+            review.insert("spec", json!({}));
+            review.insert("status", status);
+            return Ok(review);
+        }
+        _ => {}
+    }
+    managed::track_update(target.entry.schema(), target, None, &mut review, context);
+    review_rules::check(kind, target, &review)?;
+    let asked_of = match kind {
+        "SelfSubjectAccessReview" => user.clone(),
+        _ => user_of(&review),
+    };
+    let spec = object::map(&review, "spec").cloned().unwrap_or_default();
+    let fields = Selector::read(&spec, "fieldSelector", field_requirement);
+    let labels = Selector::read(&spec, "labelSelector", label_requirement);
+    let asked = Attributes { fields: &fields.text, labels: &labels.text, ..attributes(&spec) };
+    let decision = decide(registry, &asked_of, &asked).await;
+    let mut status = json!({"allowed": decision.is_allowed()});
+    if decision.verdict == Verdict::Deny {
+        status["denied"] = true.into();
+    }
+    let mut problems: Vec<String> = Some(decision.error).into_iter().collect();
+    problems.extend(
+        [fields.error("fieldSelector"), labels.error("labelSelector")].into_iter().flatten(),
+    );
+    problems.retain(|problem| !problem.is_empty());
+    for (field, text) in [("reason", decision.reason), ("evaluationError", problems.join("; "))] {
+        if !text.is_empty() {
+            status[field] = text.into();
+        }
+    }
+    review.insert("status", status);
+    Ok(review)
+}
+
+/// A user as objects tell one.
+pub fn user_info(user: &User) -> Value {
+    let mut info = json!({"username": user.name, "groups": user.groups});
+    if !user.uid.is_empty() {
+        info["uid"] = user.uid.as_str().into();
+    }
+    if !user.extra.is_empty() {
+        info["extra"] = json!(user.extra);
+    }
+    info
+}
+
+fn user_of(review: &Object) -> User {
+    let texts = |list: &[Value]| -> Vec<String> {
+        list.iter().filter_map(Value::as_str).map(str::to_owned).collect()
+    };
+    let extra = object::at(review, &["spec", "extra"]).and_then(Value::as_object);
+    let extra = extra.into_iter().flatten().map(|(key, values)| {
+        // Keys are lower case wherever they come from.
+        (key.to_lowercase(), texts(values.as_array().map_or(&[], Vec::as_slice)))
+    });
+    User {
+        name: object::text_at(review, &["spec", "user"]).to_owned(),
+        uid: object::text_at(review, &["spec", "uid"]).to_owned(),
+        groups: texts(object::list_at(review, &["spec", "groups"])),
+        extra: extra.collect(),
+    }
+}
+
+/// What a selector of a review asks for, as the text that a request would have.
+#[derive(Default)]
+struct Selector {
+    text: String,
+    /// Requirements that can't be understood do not count: the question is a wider one then.
+    problem: Option<&'static str>,
+}
+
+impl Selector {
+    fn read(spec: &Object, name: &str, understand: fn(&Object) -> Option<String>) -> Selector {
+        let Some(selector) = object::at(spec, &["resourceAttributes", name]) else {
+            return Selector::default();
+        };
+        let selector = selector.as_object().cloned().unwrap_or_default();
+        let raw = object::text(&selector, "rawSelector");
+        if !raw.is_empty() {
+            let is_good = match name {
+                "fieldSelector" => FieldSelector::parse(raw).is_ok(),
+                _ => LabelSelector::parse(raw).is_ok(),
+            };
+            return match is_good {
+                true => Selector { text: raw.to_owned(), problem: None },
+                false => Selector { text: String::new(), problem: Some("ignored") },
+            };
+        }
+        let all = object::list(&selector, "requirements");
+        let understood: Vec<String> =
+            all.iter().filter_map(Value::as_object).filter_map(understand).collect();
+        let problem = match understood.len() {
+            count if count == all.len() => None,
+            0 => Some("ignored"),
+            _ => Some("partially ignored"),
+        };
+        Selector { text: understood.join(","), problem }
+    }
+
+    fn error(&self, name: &str) -> Option<String> {
+        let problem = self.problem?;
+        Some(format!("spec.resourceAttributes.{name} {problem} due to parse error"))
+    }
+}
+
+fn values(requirement: &Object) -> Vec<&str> {
+    object::list(requirement, "values").iter().filter_map(Value::as_str).collect()
+}
+
+fn field_requirement(one: &Object) -> Option<String> {
+    let key = object::text(one, "key");
+    match (object::text(one, "operator"), values(one).as_slice()) {
+        ("In", [value]) => Some(format!("{key}={value}")),
+        ("NotIn", [value]) => Some(format!("{key}!={value}")),
+        _ => None,
+    }
+}
+
+fn label_requirement(one: &Object) -> Option<String> {
+    let (key, values) = (object::text(one, "key"), values(one).join(","));
+    match object::text(one, "operator") {
+        "In" => Some(format!("{key} in ({values})")),
+        "NotIn" => Some(format!("{key} notin ({values})")),
+        "Exists" => Some(key.to_owned()),
+        "DoesNotExist" => Some(format!("!{key}")),
+        _ => None,
+    }
+}
+
+fn attributes(spec: &Object) -> Attributes<'_> {
+    if let Some(asked) = object::map(spec, "nonResourceAttributes") {
+        let (verb, path) = (object::text(asked, "verb"), object::text(asked, "path"));
+        return Attributes { verb, path, ..Attributes::default() };
+    }
+    let text = |name: &str| object::text_at(spec, &["resourceAttributes", name]);
+    Attributes {
+        verb: text("verb"),
+        group: text("group"),
+        version: text("version"),
+        resource: text("resource"),
+        subresource: text("subresource"),
+        name: text("name"),
+        namespace: text("namespace"),
+        ..Attributes::default()
+    }
+}
+
+fn rules_status(registry: &Registry, user: &User, review: &Object) -> Result<Value, ApiError> {
+    let namespace = object::text_at(review, &["spec", "namespace"]);
+    if namespace.is_empty() {
+        return Err(ApiError::bad_request("no namespace on request"));
+    }
+    let listing = authorizers::list(registry, user, namespace);
+    let (paths, resources): (Vec<Rule>, Vec<Rule>) =
+        listing.rules.into_iter().partition(|rule| !rule.urls.is_empty());
+    let values = |rules: Vec<Rule>| rules.iter().map(Rule::to_value).collect::<Vec<Value>>();
+    let mut status = json!({
+        "resourceRules": values(resources), "nonResourceRules": values(paths),
+        "incomplete": listing.incomplete,
+    });
+    if !listing.errors.is_empty() {
+        status["evaluationError"] = all_of(&listing.errors).into();
+    }
+    Ok(status)
+}

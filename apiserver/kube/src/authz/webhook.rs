@@ -1,0 +1,199 @@
+//! Another server that is asked whether somebody may do something, by a `SubjectAccessReview`.
+
+use std::time::Duration;
+
+use mainstay_engine::runtime::timer;
+use mainstay_gate::expression::{Condition, all_hold};
+use mainstay_json::{Value, json};
+use mainstay_machinery::request::field_selector::FieldSelector;
+use mainstay_machinery::request::label_selector::LabelSelector;
+
+use super::authorizers::{Decision, Verdict};
+use super::{Attributes, reviews};
+use crate::authn::User;
+use crate::outside::{Remembered, Reviewer};
+use crate::registry::Registry;
+
+/// Questions longer than this are asked every time: who makes them up fills no memory.
+const REMEMBERED_BYTES: usize = 10_000;
+
+/// The server, and what its answers are worth.
+#[derive(Debug)]
+pub struct Webhook {
+    pub name: String,
+    pub reviewer: Reviewer,
+    /// Of the reviews: `v1` or `v1beta1`.
+    pub version: String,
+    /// How long its answers are believed; zero: they are not kept.
+    pub allowed_for: Duration,
+    pub refused_for: Duration,
+    /// What is said when it can't be asked.
+    pub on_failure: Verdict,
+    /// It is asked only when all of them hold.
+    pub conditions: Vec<Condition>,
+}
+
+/// An answer, and until when it counts.
+#[derive(Debug, Clone)]
+pub(super) struct Told {
+    decision: Decision,
+    until_ms: u64,
+}
+
+pub(super) type Answers = Remembered<Told>;
+
+impl Webhook {
+    pub(super) async fn decide(
+        &self,
+        registry: &Registry,
+        user: &User,
+        asked: &Attributes<'_>,
+    ) -> Decision {
+        let failed =
+            |error: String| Decision { verdict: self.on_failure, reason: String::new(), error };
+        let spec = spec(user, asked);
+        match all_hold(&self.conditions, &spec) {
+            Ok(true) => {}
+            Ok(false) => return Decision::no_opinion(""),
+            Err(error) => return failed(error),
+        }
+        let key = format!("{} {spec}", self.name);
+        let answers = &registry.authorizers.answers;
+        let known = answers.borrow_mut().get(&key);
+        if let Some(told) = known.filter(|told| timer::monotonic_ms() < told.until_ms) {
+            return told.decision;
+        }
+        let review = json!({
+            "apiVersion": format!("authorization.k8s.io/{}", self.version),
+            "kind": "SubjectAccessReview", "metadata": {}, "spec": in_version(spec, &self.version),
+        });
+        let answer = match self.reviewer.ask(&registry.client, &review).await {
+            Ok(answer) => answer,
+            Err(error) => return failed(error),
+        };
+        let decision = read(&answer["status"]);
+        let counts_for = if decision.is_allowed() { self.allowed_for } else { self.refused_for };
+        if !counts_for.is_zero() && key.len() < REMEMBERED_BYTES {
+            let milliseconds = u64::try_from(counts_for.as_millis()).unwrap_or(u64::MAX);
+            let until_ms = timer::monotonic_ms().saturating_add(milliseconds);
+            answers.borrow_mut().put(&key, Told { decision: decision.clone(), until_ms });
+        }
+        decision
+    }
+}
+
+fn read(status: &Value) -> Decision {
+    let reason = status["reason"].as_str().unwrap_or("").to_owned();
+    let (verdict, error) = match (status["allowed"] == true, status["denied"] == true) {
+        (true, true) => {
+            (Verdict::Deny, "webhook subject access review returned both allow and deny response")
+        }
+        (_, true) => (Verdict::Deny, ""),
+        (true, _) => (Verdict::Allow, ""),
+        _ => (Verdict::NoOpinion, ""),
+    };
+    Decision { verdict, reason, error: error.to_owned() }
+}
+
+/// The spec of a review, as version `v1` has it.
+fn spec(user: &User, asked: &Attributes<'_>) -> Value {
+    let mut spec = reviews::user_info(user);
+    let name = spec["username"].take();
+    if let Some(fields) = spec.as_object_mut() {
+        fields.remove("username");
+    }
+    spec["user"] = name;
+    if !asked.path.is_empty() {
+        spec["nonResourceAttributes"] = json!({"path": asked.path, "verb": asked.verb});
+        return spec;
+    }
+    let labels = LabelSelector::parse(asked.labels).unwrap_or_default().to_requirements();
+    let mut attributes = json!({});
+    for (name, value) in [
+        ("namespace", asked.namespace),
+        ("verb", asked.verb),
+        ("group", asked.group),
+        ("version", asked.version),
+        ("resource", asked.resource),
+        ("subresource", asked.subresource),
+        ("name", asked.name),
+    ] {
+        if !value.is_empty() {
+            attributes[name] = value.into();
+        }
+    }
+    for (name, requirements) in [("fieldSelector", fields(asked.fields)), ("labelSelector", labels)]
+    {
+        if !requirements.is_empty() {
+            attributes[name] = json!({"requirements": requirements});
+        }
+    }
+    spec["resourceAttributes"] = attributes;
+    spec
+}
+
+fn fields(selector: &str) -> Vec<Value> {
+    let selector = FieldSelector::parse(selector).unwrap_or_default();
+    let requirements = selector.requirements().iter();
+    requirements
+        .map(|one| {
+            let operator = if one.equal { "In" } else { "NotIn" };
+            json!({"key": one.field, "operator": operator, "values": [one.value]})
+        })
+        .collect()
+}
+
+/// Older servers call the groups by another name.
+fn in_version(mut spec: Value, version: &str) -> Value {
+    if version == "v1beta1"
+        && let Some(fields) = spec.as_object_mut()
+        && let Some(groups) = fields.remove("groups")
+    {
+        fields.insert("group", groups);
+    }
+    spec
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_asked() {
+        let user =
+            User { name: "alice".to_owned(), groups: vec!["dev".to_owned()], ..User::default() };
+        let asked = Attributes {
+            verb: "list",
+            version: "v1",
+            resource: "pods",
+            namespace: "n",
+            fields: "spec.nodeName=a",
+            ..Attributes::default()
+        };
+        let expected = json!({
+            "user": "alice", "groups": ["dev"], "resourceAttributes": {
+                "namespace": "n", "verb": "list", "version": "v1", "resource": "pods",
+                "fieldSelector": {"requirements": [
+                    {"key": "spec.nodeName", "operator": "In", "values": ["a"]}]},
+            },
+        });
+        let made = spec(&user, &asked);
+        assert_eq!(made, expected);
+        assert_eq!(in_version(made, "v1beta1")["group"], json!(["dev"]));
+        let path = Attributes { verb: "get", path: "/logs", ..Attributes::default() };
+        assert_eq!(spec(&user, &path)["nonResourceAttributes"]["path"], "/logs");
+    }
+
+    #[test]
+    fn what_answers_mean() {
+        for (status, expected) in [
+            (json!({"allowed": true}), Verdict::Allow),
+            (json!({"allowed": false}), Verdict::NoOpinion),
+            (json!({"allowed": false, "denied": true}), Verdict::Deny),
+            (json!({"allowed": true, "denied": true}), Verdict::Deny),
+            (Value::Null, Verdict::NoOpinion),
+        ] {
+            assert_eq!(read(&status).verdict, expected, "{status}");
+        }
+    }
+}

@@ -1,0 +1,265 @@
+//! Objects that a cluster has from its first second on: the system's namespaces, and the service
+//! by which pods reach this server.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use futures_util::{StreamExt as _, TryStreamExt as _, join, stream};
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::timer;
+use mainstay_json::{Value, json};
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::object;
+use mainstay_machinery::object::into_object;
+use mainstay_machinery::request::options::{DeleteOptions, WriteOptions};
+use mainstay_machinery::status::ApiError;
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+
+use super::authn::User;
+use super::authz::reconcile::Step;
+use super::registry::context::WriteContext;
+use super::registry::{Registry, Target};
+use super::server::KubeOptions;
+use super::{authz, fairness, live_servers};
+
+const NAMESPACES: [&str; 4] = ["kube-system", "kube-public", "kube-node-lease", "default"];
+/// Where servers beside this one look up by which certificates clients are to be checked.
+const AUTHENTICATION: &str = "extension-apiserver-authentication";
+const MANAGER: &str = "kube-apiserver";
+/// The priorities of what a cluster and its nodes can't do without.
+const PRIORITIES: [(&str, i64, &str); 2] = [
+    (
+        "system-cluster-critical",
+        2_000_000_000,
+        "Used for system critical pods that must run in the cluster, but can be moved to another node if necessary.",
+    ),
+    (
+        "system-node-critical",
+        2_000_001_000,
+        "Used for system critical pods that must not be moved from their current node.",
+    ),
+];
+const RETRY_AFTER: Duration = Duration::from_secs(1);
+/// Roles and bindings that are written at the same time: they share commits.
+const ACCESS_AT_ONCE: usize = 32;
+
+/// Creates what is missing, again and again until it is there (or shutdown).
+pub async fn run(registry: &Registry, options: &KubeOptions, shutdown: &Shutdown) {
+    loop {
+        match create_all(registry, options).await {
+            Ok(()) => {
+                options.bootstrapped.store(true, Ordering::Release);
+                return;
+            }
+            Err(error) => log::write(
+                LogLevel::Warn,
+                format_args!("the system's own objects can't be created yet: {error}"),
+            ),
+        }
+        if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
+            return;
+        }
+    }
+}
+
+async fn create_all(registry: &Registry, options: &KubeOptions) -> Result<(), ApiError> {
+    // Everything else is in one of them, or in none.
+    try_join_all(NAMESPACES.map(|name| {
+        let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
+        create(registry, "namespaces", "", name, object)
+    }))
+    .await?;
+    let access = authz::bootstrap_objects().into_iter().map(|object| reconcile(registry, object));
+    let access = stream::iter(access).buffer_unordered(ACCESS_AT_ONCE).try_collect::<()>();
+    let priorities = try_join_all(PRIORITIES.map(|(name, value, text)| {
+        let class = json!({
+            "apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass",
+            "metadata": {"name": name}, "value": value, "description": text,
+        });
+        create_in(registry, "scheduling.k8s.io", "priorityclasses", "", name, class)
+    }));
+    // Each waits for the disk most of the time. All come to their end, whatever becomes of the others: a
+    // service that is given up half-way would keep its address, and could never be created again.
+    let (access, priorities, flows, told, service, range) = join!(
+        access,
+        priorities,
+        fairness::bootstrap::ensure(registry),
+        tell_others(registry, &options.told_to_others),
+        create_service(registry, options),
+        create_range(registry, options),
+    );
+    priorities.and(access).and(flows).and(told).and(service).and(range)
+}
+
+/// The service `kubernetes`, and where it leads.
+async fn create_service(registry: &Registry, options: &KubeOptions) -> Result<(), ApiError> {
+    let address = options.service_addresses.first.address(0).to_string();
+    let mut service = json!({
+        "apiVersion": "v1", "kind": "Service",
+        "metadata": {
+            "name": "kubernetes", "namespace": "default",
+            "labels": {"component": "apiserver", "provider": "kubernetes"},
+        },
+        "spec": {
+            "type": "ClusterIP", "clusterIP": address, "ipFamilyPolicy": "SingleStack",
+            "ports": [{
+                "name": "https", "port": 443, "protocol": "TCP",
+                "targetPort": options.advertise_address.port(),
+            }],
+        },
+    });
+    if let Some(port) = registry.choices.own_node_port {
+        service["spec"]["type"] = "NodePort".into();
+        service["spec"]["ports"][0]["nodePort"] = port.into();
+    }
+    create(registry, "services", "default", "kubernetes", service).await?;
+    let mut watch = live_servers::Watch::default();
+    live_servers::announce(registry, options.advertise_address, &mut watch).await
+}
+
+async fn create_range(registry: &Registry, options: &KubeOptions) -> Result<(), ApiError> {
+    let ranges = options.service_addresses.iter().map(|range| range.to_string());
+    let ranges: Vec<String> = ranges.collect();
+    let range = json!({
+        "apiVersion": "networking.k8s.io/v1", "kind": "ServiceCIDR",
+        "metadata": {"name": "kubernetes"},
+        "spec": {"cidrs": ranges},
+    });
+    create_in(registry, "networking.k8s.io", "servicecidrs", "", "kubernetes", range).await?;
+    tell_range_is_ready(registry).await
+}
+
+/// Writes down by which certificates clients are to be checked, anew at every start: they may change.
+async fn tell_others(registry: &Registry, told: &[(&'static str, String)]) -> Result<(), ApiError> {
+    let entry =
+        registry.catalog.entry("", "v1", "configmaps").ok_or_else(ApiError::no_such_path)?;
+    let target = Target {
+        entry: entry.clone(),
+        namespace: "kube-system".into(),
+        name: AUTHENTICATION.into(),
+        subresource: "".into(),
+    };
+    let data: object::Object =
+        told.iter().map(|(key, text)| ((*key).to_owned(), text.as_str().into())).collect();
+    if let Some((mut existing, _)) = registry.find(&target).await? {
+        if object::map(&existing, "data") == Some(&data) {
+            return Ok(());
+        }
+        existing.insert("data", data.into());
+        return registry.update(&target, existing, &server_context()).await.map(drop);
+    }
+    let object = json!({
+        "apiVersion": "v1", "kind": "ConfigMap",
+        "metadata": {"name": AUTHENTICATION, "namespace": "kube-system"}, "data": data,
+    });
+    create(registry, "configmaps", "kube-system", AUTHENTICATION, object).await
+}
+
+/// The range of services is ready from the start; its controller would say so.
+async fn tell_range_is_ready(registry: &Registry) -> Result<(), ApiError> {
+    let entry = registry.catalog.entry("networking.k8s.io", "v1", "servicecidrs");
+    let target = Target {
+        entry: entry.ok_or_else(ApiError::no_such_path)?.clone(),
+        namespace: "".into(),
+        name: "kubernetes".into(),
+        subresource: "status".into(),
+    };
+    if let Some((range, _)) = registry.find(&target).await?
+        && !object::list_at(&range, &["status", "conditions"]).is_empty()
+    {
+        return Ok(());
+    }
+    let now = Now::new(timer::wall_clock());
+    let context = WriteContext {
+        options: WriteOptions { force: true, ..WriteOptions::default() },
+        field_manager: "kubernetes-service-cidr-controller".to_owned(),
+        now,
+        warnings: Default::default(),
+        user: User::server().into(),
+    };
+    let status = json!({
+        "apiVersion": "networking.k8s.io/v1", "kind": "ServiceCIDR",
+        "metadata": {"name": "kubernetes"},
+        "status": {"conditions": [{
+            "type": "Ready", "status": "True", "lastTransitionTime": now.seconds(),
+            "message": "Kubernetes default Service CIDR is ready",
+        }]},
+    });
+    let body = status.to_string();
+    registry.apply(&target, body.as_bytes(), &context).await.map(drop)
+}
+
+/// Creates a role or a binding, or adds what it lacks.
+async fn reconcile(registry: &Registry, expected: Value) -> Result<(), ApiError> {
+    let expected = into_object(expected);
+    let plural = format!("{}s", object::text(&expected, "kind").to_lowercase());
+    let entry = registry.catalog.entry(authz::follow::GROUP, "v1", &plural);
+    let target = Target {
+        entry: entry.ok_or_else(ApiError::no_such_path)?.clone(),
+        namespace: object::namespace(&expected).into(),
+        name: object::name(&expected).into(),
+        subresource: "".into(),
+    };
+    if let Some((existing, _)) = registry.find(&target).await? {
+        match authz::reconcile::step(&existing, &expected) {
+            Step::Nothing => return Ok(()),
+            Step::Update(new) => {
+                return registry.update(&target, new, &server_context()).await.map(drop);
+            }
+            Step::Replace => {
+                let now = Now::new(timer::wall_clock());
+                registry.delete(&target, &DeleteOptions::default(), now).await?;
+            }
+        }
+    }
+    match registry.create(&target, expected, &server_context()).await {
+        Err(error) if error.status().reason == "AlreadyExists" => Ok(()),
+        result => result.map(drop),
+    }
+}
+
+pub(super) fn server_context() -> WriteContext {
+    WriteContext {
+        options: WriteOptions::default(),
+        field_manager: MANAGER.to_owned(),
+        now: Now::new(timer::wall_clock()),
+        warnings: Default::default(),
+        user: User::server().into(),
+    }
+}
+
+async fn create(
+    registry: &Registry,
+    plural: &str,
+    namespace: &str,
+    name: &str,
+    object: Value,
+) -> Result<(), ApiError> {
+    create_in(registry, "", plural, namespace, name, object).await
+}
+
+pub(super) async fn create_in(
+    registry: &Registry,
+    group: &str,
+    plural: &str,
+    namespace: &str,
+    name: &str,
+    object: Value,
+) -> Result<(), ApiError> {
+    let entry = registry.catalog.entry(group, "v1", plural).ok_or_else(ApiError::no_such_path)?;
+    let target = Target {
+        entry: entry.clone(),
+        namespace: namespace.into(),
+        name: name.into(),
+        subresource: "".into(),
+    };
+    if registry.find(&target).await?.is_some() {
+        return Ok(());
+    }
+    match registry.create(&target, into_object(object), &server_context()).await {
+        Err(error) if error.status().reason == "AlreadyExists" => Ok(()),
+        result => result.map(drop),
+    }
+}

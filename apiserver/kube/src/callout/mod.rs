@@ -1,0 +1,157 @@
+//! Asking webhooks: where one is, and what it answers. Errors read as those of kube-apiserver.
+
+mod answer;
+mod service;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use http::Request;
+use http::header::{ACCEPT, CONTENT_TYPE, USER_AGENT};
+use mainstay_json::Value;
+use mainstay_machinery::limits::{WEBHOOK_ANSWER_BYTES, WEBHOOK_REDIRECTS};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_net::client::{Bounds, Route, TlsOptions};
+
+pub use self::service::{Place, resolve};
+use super::registry::Registry;
+
+const AGENT: &str = concat!("mainstay/", env!("CARGO_PKG_VERSION"));
+
+/// A webhook's `clientConfig`: where it is and whose certificate it shows.
+#[derive(Debug, Clone)]
+pub struct Callee {
+    place: CalleePlace,
+    tls: Arc<TlsOptions>,
+}
+
+#[derive(Debug, Clone)]
+enum CalleePlace {
+    /// Without its path.
+    Url {
+        host: String,
+        path: String,
+    },
+    Service {
+        namespace: String,
+        name: String,
+        port: u16,
+        path: String,
+    },
+}
+
+impl Callee {
+    pub fn read(config: &Object) -> Callee {
+        let bundle = STANDARD.decode(object::text(config, "caBundle")).unwrap_or_default();
+        let is_blank = bundle.iter().all(u8::is_ascii_whitespace);
+        let mut tls =
+            TlsOptions { authorities: (!is_blank).then_some(bundle), ..TlsOptions::default() };
+        let place = match object::map(config, "service") {
+            Some(service) => {
+                let text = |field: &str| object::text(service, field).to_owned();
+                let port = service.get("port").and_then(Value::as_u64).unwrap_or(443);
+                let (namespace, name) = (text("namespace"), text("name"));
+                tls.server_name = Some(format!("{name}.{namespace}.svc"));
+                let port = u16::try_from(port).unwrap_or(443);
+                CalleePlace::Service { namespace, name, port, path: clean_path(&text("path")) }
+            }
+            None => {
+                let url = object::text(config, "url");
+                let start = url.find("://").map_or(0, |at| at + 3);
+                let end = url[start..].find('/').map_or(url.len(), |at| start + at);
+                CalleePlace::Url { host: url[..end].to_owned(), path: clean_path(&url[end..]) }
+            }
+        };
+        Callee { place, tls: Arc::new(tls) }
+    }
+
+    /// The URL as people are told it.
+    fn url(&self, query: &str) -> String {
+        match &self.place {
+            CalleePlace::Url { host, path } => format!("{host}{path}{query}"),
+            CalleePlace::Service { namespace, name, port, path } => {
+                format!("https://{name}.{namespace}.svc:{port}{path}{query}")
+            }
+        }
+    }
+
+    /// Sends a review and waits for its answer. `timeout` is told to the webhook, too, if it is the
+    /// configuration's own.
+    ///
+    /// # Errors
+    /// There is none, or it is no JSON: the text says why.
+    pub async fn ask(
+        &self,
+        registry: &Registry,
+        review: &Value,
+        timeout: Duration,
+        tells_timeout: bool,
+    ) -> Result<Value, String> {
+        let query = match tells_timeout {
+            true => format!("?timeout={}s", timeout.as_secs()),
+            false => String::new(),
+        };
+        let shown = self.url(&query);
+        let failed = |why: &str| format!("Post \"{shown}\": {why}");
+        let (url, address) = match &self.place {
+            CalleePlace::Url { .. } => (shown.clone(), None),
+            CalleePlace::Service { namespace, name, port, path } => {
+                match resolve(registry, namespace, name, *port).await.map_err(|why| failed(&why))? {
+                    Place::Address(address) => (shown.clone(), Some(address)),
+                    Place::Host(host) => (format!("https://{host}{path}{query}"), None),
+                }
+            }
+        };
+        let body = Bytes::from(review.to_string());
+        let request = Request::post(&url)
+            .header(CONTENT_TYPE, "application/json")
+            .header(ACCEPT, "application/json, */*")
+            .header(USER_AGENT, AGENT)
+            .body(body)
+            .map_err(|error| failed(&error.to_string()))?;
+        let route = Route { address, tls: self.tls.clone() };
+        let bounds =
+            Bounds { timeout, answer_bytes: WEBHOOK_ANSWER_BYTES, redirects: WEBHOOK_REDIRECTS };
+        let answer = registry.client.fetch(request, &route, bounds).await;
+        let answer = answer.map_err(|error| failed(&error.failure.to_string()))?;
+        answer::read(&answer)
+    }
+}
+
+/// A path as kube-apiserver asks for it: without empty parts and without a slash at its end.
+fn clean_path(path: &str) -> String {
+    let parts = path.split('/').filter(|part| !part.is_empty() && *part != ".");
+    let joined = parts.fold(String::new(), |joined, part| joined + "/" + part);
+    if joined.is_empty() { "/".to_owned() } else { joined }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn urls_are_told_as_kube_apiserver_does() {
+        for (config, expected) in [
+            (json!({"url": "https://127.0.0.1:9/x"}), "https://127.0.0.1:9/x?timeout=2s"),
+            (json!({"url": "https://a.test/x//y/"}), "https://a.test/x/y?timeout=2s"),
+            (json!({"url": "https://a.test"}), "https://a.test/?timeout=2s"),
+            (
+                json!({"service": {"namespace": "n", "name": "s", "port": 443}}),
+                "https://s.n.svc:443/?timeout=2s",
+            ),
+            (
+                json!({"service": {"namespace": "n", "name": "s", "port": 8443, "path": "/v"}}),
+                "https://s.n.svc:8443/v?timeout=2s",
+            ),
+        ] {
+            assert_eq!(Callee::read(&into_object(config)).url("?timeout=2s"), expected);
+        }
+    }
+}

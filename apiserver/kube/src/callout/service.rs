@@ -1,0 +1,57 @@
+//! From a service to an address that can be connected to.
+
+use std::net::{IpAddr, SocketAddr};
+
+use mainstay_json::Value;
+use mainstay_machinery::object;
+
+use crate::registry::{Registry, Target};
+
+/// Where a service answers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Place {
+    /// Its own address.
+    Address(SocketAddr),
+    /// Another name with a port, which has to be looked up.
+    Host(String),
+}
+
+/// Where a port of a service answers: at its cluster IP, as kube-apiserver assumes by default.
+///
+/// # Errors
+/// The service can't be connected to; the text says why.
+pub async fn resolve(
+    registry: &Registry,
+    namespace: &str,
+    name: &str,
+    port: u16,
+) -> Result<Place, String> {
+    let Some(entry) = registry.catalog.entry("", "v1", "services") else {
+        return Err("there are no services".to_owned());
+    };
+    let target = Target {
+        entry: entry.clone(),
+        namespace: namespace.into(),
+        name: name.into(),
+        subresource: "".into(),
+    };
+    let found = registry.find(&target).await.map_err(|error| error.to_string())?;
+    let Some((service, _)) = found else {
+        return Err(format!("service \"{name}\" not found"));
+    };
+    let spec = |field: &str| object::text_at(&service, &["spec", field]);
+    if spec("type") == "ExternalName" {
+        return Ok(Place::Host(format!("{}:{port}", spec("externalName"))));
+    }
+    if spec("clusterIP") == "None" {
+        return Err("cannot route to service with ClusterIP \"None\"".to_owned());
+    }
+    let ports = object::list_at(&service, &["spec", "ports"]);
+    if !ports.iter().any(|one| one.get("port").and_then(Value::as_u64) == Some(port.into())) {
+        return Err(format!("no service port {port} found for service \"{name}\""));
+    }
+    match spec("clusterIP").parse::<IpAddr>() {
+        Ok(address) => Ok(Place::Address(SocketAddr::new(address, port))),
+        Err(_) => Err(format!("service \"{name}\" has no address yet")),
+    }
+}

@@ -1,0 +1,366 @@
+//! The order of everything that happens to a request.
+//!
+//! The panic guard stands around all of it, in `net::http`: a request that panics is answered with
+//! 500 and costs nobody else anything.
+
+use std::pin::pin;
+use std::rc::Rc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::FutureExt as _;
+use futures_util::future::LocalBoxFuture;
+use http::request::Parts;
+use http::{HeaderValue, Request};
+use http_body::Body;
+use http_body_util::BodyExt as _;
+use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_machinery::limits::{BODY_BYTES, DRAINED_BYTES, WRITES_IN_FLIGHT};
+use mainstay_machinery::request::field_selector::FieldSelector;
+use mainstay_machinery::request::negotiation::{Offer, Representation};
+use mainstay_machinery::request::path::RequestInfo;
+use mainstay_machinery::request::query::Query;
+use mainstay_machinery::request::{negotiation, path};
+use mainstay_machinery::status::ApiError;
+use mainstay_net::body::{CollectError, collect};
+use mainstay_net::{BoxError, BoxedBody, ConnectAnew, ConnectionInfo, in_a_box};
+
+use super::answer::{self, AUDIT_ID, Answer};
+use super::audit::Trail;
+use super::authn::User;
+use super::authz::impersonation;
+use super::browsers::Asked;
+use super::fairness::Turn;
+use super::measures::{self, Labels, Running};
+use super::registry::context::Warnings;
+use super::server::Kube;
+use super::{aggregation, authn, authz, deadline, detached, dispatch, leaving, proxy};
+
+/// A request, read but not yet understood.
+pub struct Call {
+    pub head: Parts,
+    pub info: RequestInfo,
+    pub query: Query,
+    pub warnings: Warnings,
+    /// Its place among all that is done at once.
+    pub turn: Turn,
+    /// What is written down of it.
+    pub trail: Trail,
+    /// A number of its connection: what happens to all streams now and then may happen to those of a
+    /// connection together.
+    pub phase: u64,
+}
+
+/// What has become of a request that went through the chain.
+enum Reply {
+    Now(Answer),
+    /// A write. Many wait for the disk at once, so the large future that prepared it is let go of first.
+    Later(LocalBoxFuture<'static, Result<Answer, ApiError>>),
+}
+
+/// Answers a request, whatever it is.
+pub async fn serve<B>(kube: Rc<Kube>, request: Request<B>, connection: Rc<ConnectionInfo>) -> Answer
+where
+    B: Body<Data = Bytes> + 'static,
+    B::Error: Into<BoxError>,
+{
+    let (head, body) = request.into_parts();
+    let call = Rc::new(Call::read(head, &connection));
+    let audit_id = call.audit_id(&kube);
+    let begun_us = timer::monotonic_us();
+    let is_long = proxy::is_connection(&call.info) || call.info.verb == "watch";
+    let running = (!is_long).then(|| Running::short(is_write(&call.info)));
+    let Some(work) = leaving::begin(&kube.shutdown, &call, is_long) else {
+        return leaving::refusal(&call);
+    };
+    let terms = &kube.options.terms;
+    let (asked, for_browsers) = terms.browsers.tell(&call.head.method, &call.head.headers);
+    let answered = match asked {
+        Asked::Beforehand => Ok(answer::nothing()),
+        Asked::Really => answer_in_time(&kube, &call, &audit_id, &connection, body).await,
+    };
+    let mut answer =
+        answered.unwrap_or_else(|error| answer::error(&error, call.error_representation()));
+    drop(running);
+    let labels = Labels::of(&call, &kube.registry.catalog);
+    let took_us = timer::monotonic_us().saturating_sub(begun_us);
+    measures::answered(&labels, answer.status().as_u16(), took_us);
+    answer.headers_mut().insert(AUDIT_ID, audit_id.clone());
+    answer::add_warnings(answer.headers_mut(), &call.warnings.take());
+    call.turn.add_headers(answer.headers_mut());
+    if !for_browsers.is_empty() {
+        answer.headers_mut().extend(for_browsers);
+    }
+    if terms.asks_to_connect_anew(&kube.registry.random) {
+        answer.extensions_mut().insert(ConnectAnew);
+    }
+    let answer = match kube.options.audit.as_ref() {
+        None => answer,
+        auditor => {
+            Box::pin(call.trail.finish(auditor, &call, &audit_id, &connection, answer)).await
+        }
+    };
+    match work {
+        None => answer,
+        Some(work) => answer.map(|body| body.keeping(work)),
+    }
+}
+
+/// Answers before the request's time is over, if it has an end.
+async fn answer_in_time<B>(
+    kube: &Rc<Kube>,
+    call: &Rc<Call>,
+    audit_id: &HeaderValue,
+    connection: &ConnectionInfo,
+    body: B,
+) -> Result<Answer, ApiError>
+where
+    B: Body<Data = Bytes> + 'static,
+    B::Error: Into<BoxError>,
+{
+    let longest = kube.options.terms.longest_request;
+    let limit = deadline::of(call, longest)?;
+    // Boxed, so that its memory is the next request's while this one waits.
+    let replying =
+        in_a_box(|| reply_to(kube, call, audit_id, connection, body, limit.unwrap_or(longest)));
+    let answering = pin!(async {
+        let written = match replying.await? {
+            Reply::Now(answer) => return Ok(answer),
+            Reply::Later(written) => written,
+        };
+        written.await
+    });
+    let answer = match limit {
+        None => answering.await,
+        // What goes on nevertheless keeps its seats.
+        Some(limit) => timer::timeout(limit, answering).await.ok_or_else(deadline_passed)?,
+    };
+    // A list takes seats until it has been sent.
+    let held = call.turn.take();
+    answer.map(|answer| answer.map(|body| body.keeping(held)))
+}
+
+/// Who, whether, what; then the work. Admission and storage are the registry's.
+async fn reply_to<B>(
+    kube: &Rc<Kube>,
+    call: &Rc<Call>,
+    audit_id: &HeaderValue,
+    connection: &ConnectionInfo,
+    body: B,
+    limit: Duration,
+) -> Result<Reply, ApiError>
+where
+    B: Body<Data = Bytes> + 'static,
+    B::Error: Into<BoxError>,
+{
+    let registry = &kube.registry;
+    let (headers, path) = (&call.head.headers, call.info.path.as_str());
+    let mut user = kube.authentication.user(registry, connection, headers, path).await?;
+    let auditor = kube.options.audit.as_ref();
+    if let Err(refusal) = call.trail.begin(auditor, call, audit_id, &user, connection).await {
+        return Ok(Reply::Now(refusal));
+    }
+    let asked = authz::Attributes::of(&call.info, &call.query);
+    if let Some(wanted) = authn::impersonated(headers)? {
+        let becoming = impersonation::become_user(registry, &user, &wanted, &asked);
+        let (other, by_right) = Box::pin(becoming).await?;
+        call.trail.impersonated(&other, by_right);
+        user = Rc::new(other);
+    }
+    if let Err(refusal) = kube.fairness.admit(registry, call, &user, limit).await {
+        return Ok(Reply::Now(refusal));
+    }
+    let decision = authz::decide_on(Some(connection), registry, &user, &asked).await;
+    call.trail.decided(&decision);
+    authz::judge(&user, &asked, &decision)?;
+    if proxy::is_connection(&call.info) {
+        if proxy::needs_create(&call.info) {
+            let create = authz::Attributes { verb: "create", ..asked };
+            authz::authorize(registry, &user, &create).await?;
+        }
+        let body = BoxedBody::new(body.map_err(Into::into));
+        return Box::pin(proxy::serve(kube, call, connection, &user, body)).await.map(Reply::Now);
+    }
+    if let Some(remote) = kube.remote(&call.info) {
+        let body = BoxedBody::new(body.map_err(Into::into));
+        let asking = aggregation::serve(kube, call, connection, &user, &remote, body);
+        return Ok(Reply::Now(Box::pin(asking).await));
+    }
+    if !is_write(&call.info) {
+        return dispatch::dispatch(kube, call, user, Bytes::new()).await.map(Reply::Now);
+    }
+    let body = read_body(body).await?;
+    let write = WriteInFlight::begin(kube.clone())?;
+    // A heartbeat is one step, which is done or not done: it needs no task that outlives its client.
+    Ok(Reply::Later(match dispatch::heartbeat(kube, call, &user, &body).await? {
+        Some(storing) => Box::pin(storing.inspect(|_| drop(write))),
+        None => Box::pin(write_to_the_end(write, call.clone(), user, body)),
+    }))
+}
+
+/// One of the writes that are counted.
+struct WriteInFlight(Rc<Kube>);
+
+impl WriteInFlight {
+    fn begin(kube: Rc<Kube>) -> Result<WriteInFlight, ApiError> {
+        let count = kube.writes_in_flight.get();
+        if count >= WRITES_IN_FLIGHT {
+            return Err(ApiError::too_many_requests(
+                "too many requests, please try again later",
+                1,
+            ));
+        }
+        kube.writes_in_flight.set(count + 1);
+        Ok(WriteInFlight(kube))
+    }
+}
+
+impl Drop for WriteInFlight {
+    fn drop(&mut self) {
+        self.0.writes_in_flight.set(self.0.writes_in_flight.get() - 1);
+    }
+}
+
+/// Does a write, all of it, even when the client hangs up in the middle.
+fn write_to_the_end(
+    write: WriteInFlight,
+    call: Rc<Call>,
+    user: Rc<User>,
+    body: Bytes,
+) -> impl Future<Output = Result<Answer, ApiError>> {
+    let (working, waiting) =
+        detached::part(async move { dispatch::dispatch(&write.0, &call, user, body).await });
+    spawn_local(working);
+    waiting
+}
+
+/// Whether something may change. Of other requests the body means nothing: nobody waits for it.
+fn is_write(info: &RequestInfo) -> bool {
+    let verbs = ["create", "update", "patch", "delete", "deletecollection"];
+    info.is_resource && verbs.contains(&info.verb)
+}
+
+async fn read_body<B>(body: B) -> Result<Bytes, ApiError>
+where
+    B: Body<Data = Bytes>,
+    B::Error: Into<BoxError>,
+{
+    if body.size_hint().lower() > BODY_BYTES as u64 {
+        drain(body).await;
+        return Err(ApiError::too_large(BODY_BYTES));
+    }
+    collect(body, BODY_BYTES).await.map_err(|error| match error {
+        CollectError::TooLarge { limit } => ApiError::too_large(limit),
+        CollectError::Busy => ApiError::too_many_requests(error.to_string(), 1),
+        CollectError::Slow => ApiError::bad_request(error.to_string()),
+        CollectError::Broken(why) => ApiError::bad_request(why.to_string()),
+    })
+}
+
+/// Reads a body that is too large and forgets it, so that its sender reads the answer rather than
+/// meets a closed connection; not if it is far too large.
+async fn drain<B>(body: B)
+where
+    B: Body<Data = Bytes>,
+{
+    let mut body = pin!(body);
+    let mut left = DRAINED_BYTES;
+    while let Some(Ok(frame)) = std::future::poll_fn(|cx| body.as_mut().poll_frame(cx)).await {
+        let length = frame.data_ref().map_or(0, Bytes::len);
+        match left.checked_sub(length) {
+            Some(rest) => left = rest,
+            None => return,
+        }
+    }
+}
+
+fn deadline_passed() -> ApiError {
+    ApiError::timeout("request did not complete within the allotted timeout", 0)
+}
+
+impl Call {
+    fn read(head: Parts, connection: &ConnectionInfo) -> Call {
+        let query = Query::parse(head.uri.query().unwrap_or(""));
+        let watch = query.boolean("watch").unwrap_or(false);
+        let fields = query.get("fieldSelector").and_then(|text| FieldSelector::parse(text).ok());
+        let name = fields.as_ref().and_then(|fields| fields.exact("metadata.name"));
+        let info = path::parse(&head.method, head.uri.path(), watch, name);
+        Call {
+            head,
+            info,
+            query,
+            warnings: Warnings::default(),
+            turn: Turn::default(),
+            trail: Trail::default(),
+            // A prime, so that neighbours are far from each other.
+            phase: 7919 * connection.peer_address.map_or(0, |peer| u64::from(peer.port())),
+        }
+    }
+
+    fn audit_id(&self, kube: &Kube) -> HeaderValue {
+        let given = self.head.headers.get(&AUDIT_ID).filter(|id| id.len() <= 64);
+        given.cloned().unwrap_or_else(|| {
+            HeaderValue::from_bytes(&kube.registry.random.uuid_letters()).expect("a UUID is ASCII")
+        })
+    }
+
+    /// A text header; empty when it is absent or no text.
+    pub fn header(&self, name: http::HeaderName) -> &str {
+        self.head.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or("")
+    }
+
+    pub fn accept(&self) -> &str {
+        self.header(http::header::ACCEPT)
+    }
+
+    /// What the client wants of what is offered.
+    pub fn representation(&self, offer: Offer) -> Result<Representation, ApiError> {
+        let mut representation = negotiation::negotiate(self.accept(), offer)?;
+        representation.pretty = self.wants_pretty();
+        Ok(representation)
+    }
+
+    fn error_representation(&self) -> Representation {
+        let chosen = negotiation::negotiate(self.accept(), Offer::Resource).unwrap_or_default();
+        Representation {
+            encoding: chosen.encoding,
+            pretty: self.wants_pretty(),
+            ..Default::default()
+        }
+    }
+
+    /// People with a browser or a command line get indented JSON.
+    fn wants_pretty(&self) -> bool {
+        let agent =
+            self.head.headers.get(http::header::USER_AGENT).map_or(&[][..], HeaderValue::as_bytes);
+        let person =
+            ["curl", "Wget", "Mozilla/5.0"].iter().any(|name| agent.starts_with(name.as_bytes()));
+        self.query.boolean("pretty").unwrap_or(person)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use http::Method;
+
+    use super::*;
+
+    #[test]
+    fn bodies_are_read_only_for_who_uses_them() {
+        for (method, path, expected) in [
+            (Method::GET, "/version", false),
+            (Method::POST, "/healthz", false),
+            (Method::PUT, "/apis/apps/v1", false),
+            (Method::GET, "/api/v1/namespaces/a/pods", false),
+            (Method::GET, "/api/v1/namespaces/a/pods/b", false),
+            (Method::POST, "/api/v1/namespaces/a/pods", true),
+            (Method::PUT, "/api/v1/namespaces/a/pods/b", true),
+            (Method::PATCH, "/api/v1/namespaces/a/pods/b/status", true),
+            (Method::DELETE, "/api/v1/namespaces/a/pods/b", true),
+            (Method::DELETE, "/api/v1/namespaces/a/pods", true),
+        ] {
+            let info = path::parse(&method, path, false, None);
+            assert_eq!(is_write(&info), expected, "{method} {path}");
+        }
+    }
+}

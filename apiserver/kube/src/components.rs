@@ -1,0 +1,102 @@
+//! Component statuses, which are not stored but found out when somebody asks: of this server's store, and
+//! of a scheduler and a controller manager on the same machine, at the ports that are theirs.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join3;
+use http::{Request, StatusCode};
+use mainstay_json::{Value, json};
+use mainstay_machinery::object::{Object, into_object};
+use mainstay_net::client::{Bounds, Route, TlsOptions};
+
+use super::health;
+use super::registry::Registry;
+
+/// The name under which clients look for the store.
+const STORE: &str = "etcd-0";
+
+const CONTROLLER_MANAGER: (&str, &str) = ("controller-manager", "https://127.0.0.1:10257/healthz");
+const SCHEDULER: (&str, &str) = ("scheduler", "https://127.0.0.1:10259/healthz");
+
+const PATIENCE: Duration = Duration::from_secs(5);
+/// Of an answer, which is "ok" mostly.
+const ANSWER_BYTES: usize = 64 << 10;
+
+/// What is found out of one component.
+#[derive(Debug)]
+struct Health {
+    works: bool,
+    message: String,
+    error: String,
+}
+
+/// The statuses of all components.
+pub(super) async fn statuses(registry: &Registry) -> Vec<Object> {
+    let store = health::storage_works(registry);
+    let (manager, scheduler) = (CONTROLLER_MANAGER, SCHEDULER);
+    let (store, managing, scheduling) =
+        join3(store, ask(registry, manager.1), ask(registry, scheduler.1)).await;
+    vec![
+        status(manager.0, &managing),
+        status(scheduler.0, &scheduling),
+        status(STORE, &of_store(store)),
+    ]
+}
+
+/// Asks a component on this machine; its certificate is its own, so that nobody can vouch for it.
+async fn ask(registry: &Registry, url: &str) -> Health {
+    let request = Request::get(url).body(bytes::Bytes::new()).expect("a good request");
+    let tls = TlsOptions { unverified: true, ..TlsOptions::default() };
+    let route = Route { address: None, tls: Arc::new(tls) };
+    let bounds = Bounds { timeout: PATIENCE, answer_bytes: ANSWER_BYTES, redirects: 0 };
+    let (works, message) = match registry.client.fetch(request, &route, bounds).await {
+        Ok(answer) => {
+            let text = String::from_utf8_lossy(answer.body()).into_owned();
+            (answer.status() == StatusCode::OK, text)
+        }
+        Err(error) => (false, error.to_string()),
+    };
+    Health { works, message, error: String::new() }
+}
+
+fn of_store(works: bool) -> Health {
+    let (message, error) = match works {
+        true => ("ok", ""),
+        false => ("the store does not answer", "storage is unavailable"),
+    };
+    Health { works, message: message.to_owned(), error: error.to_owned() }
+}
+
+fn status(name: &str, health: &Health) -> Object {
+    let is_healthy = if health.works { "True" } else { "False" };
+    let mut condition = json!({"type": "Healthy", "status": is_healthy});
+    for (field, text) in [("message", &health.message), ("error", &health.error)] {
+        if !text.is_empty() {
+            condition[field] = Value::from(text.as_str());
+        }
+    }
+    into_object(json!({
+        "kind": "ComponentStatus", "apiVersion": "v1",
+        "metadata": {"name": name}, "conditions": [condition],
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_resources::table;
+
+    use super::*;
+
+    #[test]
+    fn what_people_see() {
+        for (works, shown) in [
+            (true, ["Healthy", "ok", ""]),
+            (false, ["Unhealthy", "the store does not answer", "storage is unavailable"]),
+        ] {
+            let cells = table::cells("", "componentstatuses", &status(STORE, &of_store(works)), 0);
+            assert_eq!(cells[0], STORE);
+            assert_eq!(cells[1..], shown);
+        }
+    }
+}

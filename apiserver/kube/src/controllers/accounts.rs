@@ -1,0 +1,87 @@
+//! What every namespace has: a service account `default`, and the certificate by which pods know this server.
+
+use mainstay_json::json;
+use mainstay_machinery::object;
+use mainstay_machinery::status::ApiError;
+
+use super::desk::{Desk, Next};
+use super::names::Controller;
+use super::queue::Task;
+use super::seen::Seen;
+use super::write;
+use crate::registry::{Registry, Target};
+
+const ACCOUNT: &str = "default";
+const CERTIFICATE: &str = "kube-root-ca.crt";
+const DESCRIPTION: &str = "Contains a CA bundle that can be used to verify the kube-apiserver when using internal endpoints such as the internal service IP or kubernetes.default.svc. No other usage is guaranteed across distributions of Kubernetes clusters.";
+
+pub(super) fn notice_account(seen: &Seen<'_>) -> Option<Task> {
+    notice(seen, Controller::ServiceAccount, "serviceaccounts", ACCOUNT)
+}
+
+pub(super) fn notice_certificate(seen: &Seen<'_>) -> Option<Task> {
+    notice(seen, Controller::RootCertificate, "configmaps", CERTIFICATE)
+}
+
+/// Looks at a namespace that is new, or whose object of this name has changed.
+fn notice(seen: &Seen<'_>, controller: Controller, resource: &str, name: &str) -> Option<Task> {
+    let namespace = match seen.resource {
+        "namespaces" if !seen.is_gone() && seen.old.is_none() => seen.about,
+        own if own == resource => {
+            seen.about.split_once('/').filter(|(_, own)| *own == name && seen.old.is_some())?.0
+        }
+        _ => return None,
+    };
+    Some(Task::new(controller, namespace))
+}
+
+/// The object of this name in a namespace that is not being deleted; `None` when there is no such namespace.
+async fn place(
+    registry: &Registry,
+    plural: &str,
+    namespace: &str,
+    name: &str,
+) -> Result<Option<Target>, ApiError> {
+    let found = registry.find(&write::target(registry, "", "namespaces", namespace)?).await?;
+    match found.is_some_and(|(namespace, _)| !object::is_being_deleted(&namespace)) {
+        true => write::target(registry, "", plural, &format!("{namespace}/{name}")).map(Some),
+        false => Ok(None),
+    }
+}
+
+pub(super) async fn make_account(desk: &Desk, namespace: &str) -> Result<Next, ApiError> {
+    let registry = &desk.registry;
+    if let Some(target) = place(registry, "serviceaccounts", namespace, ACCOUNT).await?
+        && registry.find(&target).await?.is_none()
+    {
+        let account =
+            json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": ACCOUNT}});
+        write::create(registry, &target, account).await?;
+    }
+    Ok(Next::Done)
+}
+
+pub(super) async fn publish_certificate(desk: &Desk, namespace: &str) -> Result<Next, ApiError> {
+    let registry = &desk.registry;
+    let Some(target) = place(registry, "configmaps", namespace, CERTIFICATE).await? else {
+        return Ok(Next::Done);
+    };
+    let data = json!({"ca.crt": &*desk.options.root_certificate});
+    match registry.find(&target).await? {
+        None => {
+            let map = json!({
+                "apiVersion": "v1", "kind": "ConfigMap", "data": data,
+                "metadata": {
+                    "name": CERTIFICATE, "annotations": {"kubernetes.io/description": DESCRIPTION},
+                },
+            });
+            write::create(registry, &target, map).await?;
+        }
+        Some((map, _)) if map.get("data") == Some(&data) => {}
+        Some((mut map, _)) => {
+            map.insert("data", data);
+            write::update(registry, &target, map).await?;
+        }
+    }
+    Ok(Next::Done)
+}

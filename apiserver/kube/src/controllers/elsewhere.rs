@@ -1,0 +1,80 @@
+//! Where a kube-controller-manager runs, it does all this: as long as it holds its lease, the controllers here
+//! only take note of what happens.
+
+use mainstay_engine::runtime::timer;
+use mainstay_machinery::clock::parse_time;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+
+use super::desk::Desk;
+use super::seen::Seen;
+use super::write;
+
+const LEASE: &str = "kube-system/kube-controller-manager";
+
+/// Looks whether there is one already.
+pub(super) async fn look(desk: &Desk) -> Result<(), ApiError> {
+    let target = write::target(&desk.registry, "coordination.k8s.io", "leases", LEASE)?;
+    if let Some((lease, _)) = desk.registry.find(&target).await? {
+        observe(desk, &lease);
+    }
+    Ok(())
+}
+
+/// Takes note of a lease that was renewed.
+pub(super) fn notice(desk: &Desk, seen: &Seen<'_>) {
+    if seen.resource == "leases"
+        && seen.about == LEASE
+        && let Some(lease) = seen.new_object()
+    {
+        observe(desk, &lease);
+    }
+}
+
+fn observe(desk: &Desk, lease: &Object) {
+    let now_ms = timer::monotonic_ms();
+    let left_ms = held_for_seconds(lease, write::now().unix_seconds()) * 1000;
+    if left_ms > 0 && desk.elsewhere_until_ms.get() <= now_ms {
+        let holder = object::text_at(lease, &["spec", "holderIdentity"]);
+        log::write(
+            LogLevel::Info,
+            format_args!("controllers rest: the kube-controller-manager {holder} works"),
+        );
+    }
+    desk.elsewhere_until_ms.set(now_ms + left_ms);
+}
+
+/// For how many seconds more somebody holds a lease.
+fn held_for_seconds(lease: &Object, now: i64) -> u64 {
+    let holder = object::text_at(lease, &["spec", "holderIdentity"]);
+    let seconds = object::integer_at(lease, &["spec", "leaseDurationSeconds"]);
+    let renewed = parse_time(object::text_at(lease, &["spec", "renewTime"]));
+    match renewed {
+        Some(renewed) if !holder.is_empty() => {
+            u64::try_from(renewed.saturating_add(seconds) - now).unwrap_or(0).min(3600)
+        }
+        _ => 0,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn a_lease_ends() {
+        let lease = |holder: &str| {
+            into_object(json!({"spec": {"holderIdentity": holder, "leaseDurationSeconds": 15,
+                "renewTime": "1970-01-01T00:01:40.000000Z"}}))
+        };
+        assert_eq!(held_for_seconds(&lease("a"), 101), 14);
+        assert_eq!(held_for_seconds(&lease("a"), 115), 0);
+        assert_eq!(held_for_seconds(&lease(""), 101), 0);
+    }
+}

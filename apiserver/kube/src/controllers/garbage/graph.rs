@@ -1,0 +1,238 @@
+//! Who belongs to whom, as far as garbage collection needs to know: only objects that name an owner are in
+//! here, and those owners.
+
+use std::collections::{BTreeMap, HashMap};
+use std::rc::Rc;
+
+use mainstay_machinery::metadata::{FOREGROUND_FINALIZER, ORPHAN_FINALIZER};
+
+use super::super::seen::{Metadata, OwnerReference};
+
+/// What has to be looked at after a change.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Look {
+    /// Whether the owner with this uid exists.
+    Owner(String),
+    /// Whether the object with this key still belongs to somebody.
+    Dependent(String),
+    /// The object with this key is being deleted, and its dependents come first.
+    Leaving(String),
+}
+
+/// An owner as its dependents speak of it.
+#[derive(Debug)]
+struct Owner {
+    reference: OwnerReference,
+    /// Where a dependent is, and so the owner, if it is in a namespace at all.
+    namespace: String,
+    /// By key; whether the owner has to wait for it.
+    dependents: BTreeMap<Rc<str>, bool>,
+}
+
+/// All owners and dependents.
+#[derive(Debug, Default)]
+pub struct Graph {
+    owners: HashMap<Rc<str>, Owner>,
+    /// The uids of an object's owners, by its key.
+    dependents: HashMap<Rc<str>, Vec<Rc<str>>>,
+    /// The keys of owners that wait until their dependents are gone, by uid.
+    waiting: HashMap<Rc<str>, Rc<str>>,
+}
+
+impl Graph {
+    /// Whether a change of an object without owners can matter.
+    pub fn knows(&self, key: &str) -> bool {
+        self.dependents.contains_key(key)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.owners.is_empty() && self.waiting.is_empty()
+    }
+
+    /// An object is there, or has changed.
+    pub fn put(&mut self, key: &str, namespace: &str, metadata: &Metadata) -> Vec<Look> {
+        let mut looks = Vec::new();
+        let key: Rc<str> = key.into();
+        let known = self.dependents.remove(&key).unwrap_or_default();
+        let owners = metadata.owners();
+        for uid in known.iter().filter(|uid| !owners.iter().any(|one| *one.uid == ***uid)) {
+            self.part(uid, &key, &mut looks);
+        }
+        for reference in owners {
+            let uid = self.owner_uid(&reference.uid);
+            let owner = self.owners.entry(uid.clone()).or_insert_with(|| Owner {
+                reference: reference.clone(),
+                namespace: namespace.to_owned(),
+                dependents: BTreeMap::new(),
+            });
+            let blocks = reference.block_owner_deletion == Some(true);
+            let before = owner.dependents.insert(key.clone(), blocks);
+            let is_alike = owner.namespace == namespace
+                && owner.reference.name == reference.name
+                && owner.reference.kind == reference.kind
+                && owner.reference.api_version == reference.api_version;
+            match before {
+                None if is_alike => looks.push(Look::Owner(uid.to_string())),
+                None => looks.push(Look::Dependent(key.to_string())),
+                Some(true) if !blocks => self.tell_waiting(&uid, &mut looks),
+                Some(_) => {}
+            }
+        }
+        if !owners.is_empty() {
+            let uids = owners.iter().map(|one| self.owner_uid(&one.uid)).collect();
+            self.dependents.insert(key.clone(), uids);
+        }
+        if metadata.is_leaving() {
+            self.put_leaving(&key, metadata, &mut looks);
+        }
+        looks
+    }
+
+    fn put_leaving(&mut self, key: &Rc<str>, metadata: &Metadata, looks: &mut Vec<Look>) {
+        let uid = metadata.uid.as_deref().unwrap_or("");
+        if metadata.has_finalizer(ORPHAN_FINALIZER) {
+            looks.push(Look::Leaving(key.to_string()));
+        } else if metadata.has_finalizer(FOREGROUND_FINALIZER)
+            && self.waiting.insert(self.owner_uid(uid), key.clone()).is_none()
+        {
+            looks.push(Look::Leaving(key.to_string()));
+            looks.extend(self.dependents_of(uid).into_iter().map(Look::Dependent));
+        }
+    }
+
+    /// An object is gone.
+    pub fn remove(&mut self, key: &str, uid: &str) -> Vec<Look> {
+        let mut looks = Vec::new();
+        for owner in self.dependents.remove(key).unwrap_or_default() {
+            self.part(&owner, key, &mut looks);
+        }
+        self.waiting.remove(uid);
+        looks.extend(self.dependents_of(uid).into_iter().map(Look::Dependent));
+        looks
+    }
+
+    /// An object does not belong to an owner any more.
+    fn part(&mut self, uid: &str, key: &str, looks: &mut Vec<Look>) {
+        let Some(owner) = self.owners.get_mut(uid) else { return };
+        owner.dependents.remove(key);
+        if owner.dependents.is_empty() {
+            self.owners.remove(uid);
+        }
+        self.tell_waiting(uid, looks);
+    }
+
+    fn tell_waiting(&self, uid: &str, looks: &mut Vec<Look>) {
+        looks.extend(self.waiting.get(uid).map(|key| Look::Leaving(key.to_string())));
+    }
+
+    /// The uid as it is known, so that each is in memory once.
+    fn owner_uid(&self, uid: &str) -> Rc<str> {
+        self.owners.get_key_value(uid).map_or_else(|| uid.into(), |(known, _)| known.clone())
+    }
+
+    /// An owner as its dependents speak of it, and the namespace that they do so in.
+    pub fn owner(&self, uid: &str) -> Option<(OwnerReference, String)> {
+        self.owners.get(uid).map(|owner| (owner.reference.clone(), owner.namespace.clone()))
+    }
+
+    /// The keys of what belongs to an owner.
+    pub fn dependents_of(&self, uid: &str) -> Vec<String> {
+        let owner = self.owners.get(uid);
+        owner.map_or_else(Vec::new, |owner| {
+            owner.dependents.keys().map(|key| key.to_string()).collect()
+        })
+    }
+
+    /// Whether one of these objects waits for dependents of its own.
+    pub fn any_waits(&self, keys: &[String]) -> bool {
+        self.waiting.values().any(|waiting| keys.iter().any(|key| **key == **waiting))
+    }
+
+    /// The keys of those dependents that an owner waits for.
+    pub fn blocking(&self, uid: &str) -> Vec<String> {
+        let dependents = self.owners.get(uid).map(|owner| owner.dependents.iter());
+        let blocking = dependents.into_iter().flatten().filter(|(_, blocks)| **blocks);
+        blocking.map(|(key, _)| key.to_string()).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::{Value, json};
+
+    use super::*;
+
+    fn put(graph: &mut Graph, key: &str, metadata: Value) -> Vec<Look> {
+        let metadata = mainstay_json::from_value(metadata).expect("metadata");
+        let mut looks = graph.put(key, "ns", &metadata);
+        looks.sort();
+        looks
+    }
+
+    fn owned_by(uid: &str, blocks: bool) -> Value {
+        json!({"uid": "d", "ownerReferences": [
+            {"apiVersion": "v1", "kind": "Pod", "name": uid, "uid": uid, "blockOwnerDeletion": blocks}]})
+    }
+
+    #[test]
+    fn an_owner_is_looked_up_once_and_then_watched() {
+        let mut graph = Graph::default();
+        assert!(put(&mut graph, "o", json!({"uid": "o"})).is_empty());
+        assert!(graph.is_empty());
+        assert_eq!(put(&mut graph, "a", owned_by("o", false)), [Look::Owner("o".into())]);
+        assert!(put(&mut graph, "a", owned_by("o", false)).is_empty(), "nothing new");
+        put(&mut graph, "b", owned_by("o", false));
+        assert_eq!(
+            graph.remove("o", "o"),
+            [Look::Dependent("a".into()), Look::Dependent("b".into())]
+        );
+        assert!(graph.remove("a", "d").is_empty());
+        assert!(put(&mut graph, "b", json!({"uid": "d"})).is_empty());
+        assert!(graph.is_empty() && !graph.knows("b"));
+    }
+
+    #[test]
+    fn who_speaks_otherwise_of_an_owner_is_looked_at() {
+        let mut graph = Graph::default();
+        put(&mut graph, "a", owned_by("o", false));
+        let mut other = owned_by("o", false);
+        other["ownerReferences"][0]["name"] = "x".into();
+        assert_eq!(put(&mut graph, "b", other), [Look::Dependent("b".into())]);
+    }
+
+    #[test]
+    fn an_owner_waits_for_those_that_block() {
+        let mut graph = Graph::default();
+        put(&mut graph, "a", owned_by("o", true));
+        put(&mut graph, "b", owned_by("o", false));
+        let leaving =
+            json!({"uid": "o", "deletionTimestamp": "t", "finalizers": ["foregroundDeletion"]});
+        let looks = put(&mut graph, "o", leaving.clone());
+        let dependents = [Look::Dependent("a".into()), Look::Dependent("b".into())];
+        assert_eq!(looks, [&dependents[..], &[Look::Leaving("o".into())]].concat());
+        assert!(put(&mut graph, "o", leaving).is_empty(), "known");
+        assert_eq!(graph.blocking("o"), ["a"]);
+        assert_eq!(graph.remove("a", "d"), [Look::Leaving("o".into())]);
+        assert!(graph.blocking("o").is_empty());
+    }
+
+    #[test]
+    fn what_does_not_block_any_more_frees_its_owner() {
+        let mut graph = Graph::default();
+        put(&mut graph, "a", owned_by("o", true));
+        let leaving =
+            json!({"uid": "o", "deletionTimestamp": "t", "finalizers": ["foregroundDeletion"]});
+        put(&mut graph, "o", leaving);
+        assert_eq!(put(&mut graph, "a", owned_by("o", false)), [Look::Leaving("o".into())]);
+        assert_eq!(put(&mut graph, "a", json!({"uid": "d"})), [Look::Leaving("o".into())]);
+    }
+
+    #[test]
+    fn orphans_are_made_before_their_owner_goes() {
+        let mut graph = Graph::default();
+        put(&mut graph, "a", owned_by("o", true));
+        let leaving = json!({"uid": "o", "deletionTimestamp": "t", "finalizers": ["orphan"]});
+        assert_eq!(put(&mut graph, "o", leaving), [Look::Leaving("o".into())]);
+        assert_eq!(graph.dependents_of("o"), ["a"]);
+    }
+}

@@ -1,0 +1,269 @@
+//! Garbage collection: objects name their owners (`ownerReferences`), and go when the last of these is gone.
+//! An owner may go first (background), last (foreground), or leave its dependents behind (orphan).
+
+pub mod graph;
+
+use mainstay_json::Value;
+use mainstay_machinery::metadata::{FOREGROUND_FINALIZER, ORPHAN_FINALIZER};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::options::{DeleteOptions, Propagation};
+use mainstay_machinery::status::ApiError;
+
+use self::graph::Look;
+use super::desk::{Desk, Next};
+use super::names::Controller;
+use super::queue::Task;
+use super::seen::{Metadata, OwnerReference, Seen, may_have};
+use super::write;
+use crate::registry::{Registry, Target};
+
+/// Takes note of a change; gives what has to be looked at because of it.
+pub(super) fn notice(desk: &Desk, seen: &Seen<'_>) -> Vec<Task> {
+    let mut graph = desk.graph.borrow_mut();
+    let looks = match seen.new {
+        Some(bytes) => {
+            let matters = graph.knows(seen.key)
+                || may_have(bytes, "ownerReferences")
+                || may_have(bytes, "deletionTimestamp");
+            let metadata = matters.then(|| Metadata::read(seen.key, bytes)).flatten();
+            metadata.map(|metadata| graph.put(seen.key, namespace_of(seen), &metadata))
+        }
+        None if graph.is_empty() => None,
+        None => {
+            let metadata = seen.old.and_then(|bytes| Metadata::read(seen.key, bytes));
+            metadata.map(|one| graph.remove(seen.key, one.uid.as_deref().unwrap_or("")))
+        }
+    };
+    looks.unwrap_or_default().into_iter().map(task).collect()
+}
+
+/// The namespace in a key. Those of custom resources have the resource's name before it.
+fn namespace_of<'a>(seen: &Seen<'a>) -> &'a str {
+    let is_custom = seen.resource.contains('.') || matches!(seen.resource, "services");
+    let about = if is_custom {
+        seen.about.split_once('/').map_or("", |(_, rest)| rest)
+    } else {
+        seen.about
+    };
+    about.split_once('/').map_or("", |(namespace, _)| namespace)
+}
+
+fn task(look: Look) -> Task {
+    let about = match look {
+        Look::Owner(uid) => format!("owner {uid}"),
+        Look::Dependent(key) => format!("dependent {key}"),
+        Look::Leaving(key) => format!("leaving {key}"),
+    };
+    Task::new(Controller::GarbageCollector, about)
+}
+
+pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
+    match about.split_once(' ') {
+        Some(("owner", uid)) => look_for_owner(desk, uid).await,
+        Some(("dependent", key)) => look_at_dependent(desk, key).await,
+        Some(("leaving", key)) => look_at_leaving(desk, key).await,
+        _ => Ok(Next::Done),
+    }
+}
+
+/// What has become of somebody's owner.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Owner {
+    There,
+    /// It is being deleted, and waits for its dependents to go first.
+    Waiting,
+    Absent,
+}
+
+/// Finds an owner where its dependents say that it is: in their namespace, or in none.
+async fn find_owner(
+    registry: &Registry,
+    reference: &OwnerReference,
+    namespace: &str,
+) -> Result<Owner, ApiError> {
+    let all = registry.catalog.all();
+    let is_it = |entry: &&std::rc::Rc<crate::registry::catalog::Entry>| {
+        entry.resource.kind == reference.kind
+            && entry.api_version == reference.api_version
+            && entry.resource.stored
+    };
+    let Some(entry) = all.iter().find(is_it) else {
+        // Perhaps its definition comes later. What nobody knows is not deleted.
+        return Err(ApiError::internal(format!(
+            "there is no kind {} in {}, of which an owner is said to be",
+            reference.kind, reference.api_version
+        )));
+    };
+    if entry.resource.namespaced && namespace.is_empty() {
+        // An object of the whole cluster can't belong to one of a namespace. It is left alone.
+        return Ok(Owner::There);
+    }
+    let target = Target {
+        entry: entry.clone(),
+        namespace: if entry.resource.namespaced { namespace.into() } else { "".into() },
+        name: reference.name.as_str().into(),
+        subresource: "".into(),
+    };
+    let Some((owner, _)) = registry.find(&target).await? else { return Ok(Owner::Absent) };
+    if object::uid(&owner) != reference.uid {
+        return Ok(Owner::Absent);
+    }
+    let waits = object::is_being_deleted(&owner)
+        && object::finalizers(&owner).iter().any(|one| one == FOREGROUND_FINALIZER);
+    Ok(if waits { Owner::Waiting } else { Owner::There })
+}
+
+/// Looks at all dependents of an owner that is gone, or about to go.
+async fn look_for_owner(desk: &Desk, uid: &str) -> Result<Next, ApiError> {
+    let known = desk.graph.borrow().owner(uid);
+    let Some((reference, namespace)) = known else { return Ok(Next::Done) };
+    if find_owner(&desk.registry, &reference, &namespace).await? != Owner::There {
+        let dependents = desk.graph.borrow().dependents_of(uid);
+        desk.add(dependents.into_iter().map(|key| task(Look::Dependent(key))));
+    }
+    Ok(Next::Done)
+}
+
+/// Deletes an object all of whose owners are gone, and has others forget owners that are.
+async fn look_at_dependent(desk: &Desk, key: &str) -> Result<Next, ApiError> {
+    let registry = &desk.registry;
+    let Some((target, object)) = load(registry, key).await? else { return Ok(Next::Done) };
+    let metadata = Metadata::of(&object).unwrap_or_default();
+    if metadata.is_leaving() || metadata.owners().is_empty() {
+        return Ok(Next::Done);
+    }
+    let (mut solid, mut gone, mut waiting) = (0, Vec::new(), 0);
+    for reference in metadata.owners() {
+        match find_owner(registry, reference, &target.namespace).await? {
+            Owner::There => solid += 1,
+            Owner::Waiting => {
+                waiting += 1;
+                gone.push(reference.uid.as_str());
+            }
+            Owner::Absent => gone.push(reference.uid.as_str()),
+        }
+    }
+    if solid > 0 {
+        return match gone.is_empty() {
+            true => Ok(Next::Done),
+            false => save_owners(registry, &target, object, |owner| !names(owner, &gone)).await,
+        };
+    }
+    let own = desk.graph.borrow().dependents_of(object::uid(&object));
+    let has_waiting_dependents = waiting > 0 && !own.is_empty();
+    if has_waiting_dependents && desk.graph.borrow().any_waits(&own) && blocks(&object) {
+        // Each would wait for the other for ever.
+        return release_owners(registry, &target, object).await;
+    }
+    let propagation = match () {
+        () if has_waiting_dependents => Propagation::Foreground,
+        () if metadata.has_finalizer(ORPHAN_FINALIZER) => Propagation::Orphan,
+        () if metadata.has_finalizer(FOREGROUND_FINALIZER) => Propagation::Foreground,
+        () => Propagation::Background,
+    };
+    let options = DeleteOptions {
+        uid: Some(object::uid(&object).to_owned()),
+        resource_version: Some(object::meta_text(&object, "resourceVersion").to_owned()),
+        propagation: Some(propagation),
+        ..DeleteOptions::default()
+    };
+    write::delete(registry, &target, &options).await?;
+    Ok(Next::Done)
+}
+
+/// Works on the dependents of an object that is being deleted, then takes away what holds it.
+async fn look_at_leaving(desk: &Desk, key: &str) -> Result<Next, ApiError> {
+    let registry = &desk.registry;
+    let Some((target, object)) = load(registry, key).await? else { return Ok(Next::Done) };
+    let metadata = Metadata::of(&object).unwrap_or_default();
+    if !metadata.is_leaving() {
+        return Ok(Next::Done);
+    }
+    let uid = object::uid(&object).to_owned();
+    if metadata.has_finalizer(ORPHAN_FINALIZER) {
+        let dependents = desk.graph.borrow().dependents_of(&uid);
+        for key in dependents {
+            if let Some((target, dependent)) = load(registry, &key).await? {
+                save_owners(registry, &target, dependent, |owner| !names(owner, &[&uid])).await?;
+            }
+        }
+        return remove_finalizer(registry, &target, object, ORPHAN_FINALIZER).await;
+    }
+    if !metadata.has_finalizer(FOREGROUND_FINALIZER) {
+        return Ok(Next::Done);
+    }
+    let blocking = desk.graph.borrow().blocking(&uid);
+    if blocking.is_empty() {
+        return remove_finalizer(registry, &target, object, FOREGROUND_FINALIZER).await;
+    }
+    desk.add(blocking.into_iter().map(|key| task(Look::Dependent(key))));
+    Ok(Next::Done)
+}
+
+async fn load(registry: &Registry, key: &str) -> Result<Option<(Target, Object)>, ApiError> {
+    let Some(target) = write::target_of_key(registry, key) else { return Ok(None) };
+    let found = registry.find(&target).await?;
+    Ok(found.map(|(object, _)| (target, object)))
+}
+
+fn names(owner: &Value, uids: &[&str]) -> bool {
+    owner["uid"].as_str().is_some_and(|uid| uids.contains(&uid))
+}
+
+fn blocks(object: &Object) -> bool {
+    let owners = object::list_at(object, &["metadata", "ownerReferences"]);
+    owners.iter().any(|owner| owner["blockOwnerDeletion"] == true)
+}
+
+/// Writes an object with those of its owners that are to stay.
+async fn save_owners(
+    registry: &Registry,
+    target: &Target,
+    mut object: Object,
+    stays: impl Fn(&Value) -> bool,
+) -> Result<Next, ApiError> {
+    let mut owners = object::list_at(&object, &["metadata", "ownerReferences"]).to_vec();
+    let count = owners.len();
+    owners.retain(stays);
+    if owners.len() == count {
+        return Ok(Next::Done);
+    }
+    let metadata = object::metadata_mut(&mut object);
+    match owners.is_empty() {
+        true => drop(metadata.remove("ownerReferences")),
+        false => drop(metadata.insert("ownerReferences", owners.into())),
+    }
+    write::update(registry, target, object).await?;
+    Ok(Next::Done)
+}
+
+/// No owner has to wait for this object any more.
+async fn release_owners(
+    registry: &Registry,
+    target: &Target,
+    mut object: Object,
+) -> Result<Next, ApiError> {
+    let metadata = object::metadata_mut(&mut object);
+    if let Some(Value::Array(owners)) = metadata.get_mut("ownerReferences") {
+        for owner in owners {
+            owner["blockOwnerDeletion"] = false.into();
+        }
+    }
+    write::update(registry, target, object).await?;
+    Ok(Next::Again { after_ms: 0 })
+}
+
+async fn remove_finalizer(
+    registry: &Registry,
+    target: &Target,
+    mut object: Object,
+    name: &str,
+) -> Result<Next, ApiError> {
+    let mut finalizers = object::finalizers(&object);
+    finalizers.retain(|one| one != name);
+    let metadata = object::metadata_mut(&mut object);
+    metadata.insert("finalizers", finalizers.into());
+    write::update(registry, target, object).await?;
+    Ok(Next::Done)
+}

@@ -1,0 +1,148 @@
+//! Empties namespaces that are being deleted, then lets them go.
+
+pub mod conditions;
+
+use std::rc::Rc;
+
+use mainstay_engine::runtime::timer;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::options::{DeleteOptions, ListOptions, Propagation};
+use mainstay_machinery::status::ApiError;
+
+use self::conditions::Remaining;
+use super::desk::{Desk, Next};
+use super::names::Controller;
+use super::queue::Task;
+use super::seen::{Metadata, Seen};
+use super::write;
+use crate::admission::Deletion;
+use crate::authn::User;
+use crate::registry::catalog::Entry;
+use crate::registry::context::Warnings;
+use crate::registry::{Registry, Target, storage_error};
+
+const FINALIZER: &str = "kubernetes";
+/// A namespace in which something is left is looked at again after this.
+const RETRY_MS: u64 = 1000;
+/// How long a namespace must have been empty before it goes: longer than a write is under way that was
+/// admitted just before the deletion.
+const EMPTY_FOR_MS: u64 = 2000;
+/// Remaining objects of one kind whose finalizers are counted.
+const LOOKED_AT: usize = 500;
+
+pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
+    let is_leaving = seen.resource == "namespaces" && seen.may_be_leaving();
+    is_leaving.then(|| Task::new(Controller::Namespace, seen.about))
+}
+
+/// Deletes a namespace's contents, then, when there were none for a while, its finalizer.
+pub(super) async fn work(desk: &Desk, name: &str) -> Result<Next, ApiError> {
+    let registry = &desk.registry;
+    let target = write::target(registry, "", "namespaces", name)?;
+    let Some((namespace, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
+    let finalizers = object::list_at(&namespace, &["spec", "finalizers"]);
+    if !object::is_being_deleted(&namespace) || !finalizers.iter().any(|one| one == FINALIZER) {
+        return Ok(Next::Done);
+    }
+    let remaining = empty(registry, name).await;
+    tell(registry, &target, &namespace, &remaining).await?;
+    let (uid, now_ms) = (object::uid(&namespace), timer::monotonic_ms());
+    if !remaining.is_nothing() {
+        desk.empty_since_ms.borrow_mut().remove(uid);
+        return Ok(Next::Again { after_ms: RETRY_MS });
+    }
+    let since_ms = *desk.empty_since_ms.borrow_mut().entry(uid.to_owned()).or_insert(now_ms);
+    if let left_ms @ 1.. = (since_ms + EMPTY_FOR_MS).saturating_sub(now_ms) {
+        return Ok(Next::Again { after_ms: left_ms.min(RETRY_MS) });
+    }
+    finalize(registry, &target).await?;
+    desk.empty_since_ms.borrow_mut().remove(uid);
+    Ok(Next::Done)
+}
+
+/// Deletes what is in a namespace and tells what is left. A kind that can't be deleted does not hold up
+/// the others.
+async fn empty(registry: &Rc<Registry>, name: &str) -> Remaining {
+    let mut remaining = Remaining::default();
+    for entry in &registry.catalog.all() {
+        let row = &entry.resource;
+        // Of a custom resource the stored version may be one that is not served.
+        let is_known = row.gvk() == row.stored_as || entry.custom.is_some();
+        if !row.namespaced || !row.stored || !is_known {
+            continue;
+        }
+        if let Err(error) = empty_of(registry, entry, name, &mut remaining).await {
+            remaining.errors.push(error.to_string());
+        }
+    }
+    remaining
+}
+
+async fn empty_of(
+    registry: &Rc<Registry>,
+    entry: &Rc<Entry>,
+    namespace: &str,
+    remaining: &mut Remaining,
+) -> Result<(), ApiError> {
+    let directory = entry.directory(namespace);
+    let range =
+        |limit| registry.storage.range(directory.as_bytes(), directory.as_bytes(), limit, 0);
+    if range(1).await.map_err(storage_error)?.items.is_empty() {
+        return Ok(());
+    }
+    let target = Target {
+        entry: entry.clone(),
+        namespace: namespace.into(),
+        name: "".into(),
+        subresource: "".into(),
+    };
+    let options =
+        DeleteOptions { propagation: Some(Propagation::Background), ..DeleteOptions::default() };
+    let (user, notes) = (User::server(), Warnings::default());
+    let deletion = Deletion { user: &user, notes: &notes, of_collection: true };
+    let (list, now) = (ListOptions::default(), write::now());
+    registry.delete_collection(&target, list, &options, deletion, now, &mut drop).await?;
+    let page = range(LOOKED_AT).await.map_err(storage_error)?;
+    let count = page.items.len() + page.remaining;
+    if count == 0 {
+        return Ok(());
+    }
+    let what = format!("{}.{}", entry.resource.plural, entry.resource.group);
+    *remaining.objects.entry(what).or_default() += count;
+    for stored in &page.items {
+        let key = String::from_utf8_lossy(&stored.key);
+        let metadata = Metadata::read(&key, &stored.value).unwrap_or_default();
+        for finalizer in metadata.finalizers.unwrap_or_default() {
+            *remaining.finalizers.entry(finalizer).or_default() += 1;
+        }
+    }
+    Ok(())
+}
+
+/// Writes into the status what is left, when that has changed.
+async fn tell(
+    registry: &Registry,
+    target: &Target,
+    namespace: &Object,
+    remaining: &Remaining,
+) -> Result<(), ApiError> {
+    let mut new = namespace.clone();
+    if !remaining.tell(&mut new, &write::now().seconds()) {
+        return Ok(());
+    }
+    object::metadata_mut(&mut new).remove("resourceVersion");
+    let status = Target { subresource: "status".into(), ..target.clone() };
+    write::update(registry, &status, new).await
+}
+
+/// Removes the finalizer `kubernetes`, as any client can by way of `finalize`.
+async fn finalize(registry: &Registry, target: &Target) -> Result<(), ApiError> {
+    let Some((mut namespace, _)) = registry.find(target).await? else { return Ok(()) };
+    let spec = object::map_mut(&mut namespace, "spec");
+    let mut finalizers = object::list(spec, "finalizers").to_vec();
+    finalizers.retain(|finalizer| finalizer != FINALIZER);
+    spec.insert("finalizers".to_owned(), finalizers.into());
+    let target = Target { subresource: "finalize".into(), ..target.clone() };
+    write::update(registry, &target, namespace).await
+}

@@ -1,0 +1,52 @@
+//! Pods that are being deleted and whose node does not exist: nobody else would ever let them go.
+
+use mainstay_machinery::clock::parse_time;
+use mainstay_machinery::object;
+use mainstay_machinery::request::options::DeleteOptions;
+use mainstay_machinery::status::ApiError;
+
+use super::desk::{Desk, Next};
+use super::names::Controller;
+use super::queue::Task;
+use super::seen::Seen;
+use super::write;
+
+/// A pod whose node exists is looked at again after this: the node may go before the pod does.
+const RETRY_MS: u64 = 20_000;
+
+pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
+    let is_leaving = seen.resource == "pods" && seen.may_be_leaving();
+    is_leaving.then(|| Task::new(Controller::PodGarbage, seen.about))
+}
+
+pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
+    let registry = &desk.registry;
+    let target = write::target(registry, "", "pods", about)?;
+    let Some((pod, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
+    let Some(end) = parse_time(object::meta_text(&pod, "deletionTimestamp")) else {
+        return Ok(Next::Done);
+    };
+    if object::integer_at(&pod, &["metadata", "deletionGracePeriodSeconds"]) == 0 {
+        // Finalizers hold it, and whoever set them.
+        return Ok(Next::Done);
+    }
+    let left = end - write::now().unix_seconds();
+    if let left @ 1.. = left {
+        return Ok(Next::Again { after_ms: left.unsigned_abs().saturating_mul(1000) });
+    }
+    let node = object::text_at(&pod, &["spec", "nodeName"]);
+    let has_node = match node {
+        "" => false,
+        name => registry.find(&write::target(registry, "", "nodes", name)?).await?.is_some(),
+    };
+    if has_node {
+        return Ok(Next::Again { after_ms: RETRY_MS });
+    }
+    let options = DeleteOptions {
+        uid: Some(object::uid(&pod).to_owned()),
+        grace_period_seconds: Some(0),
+        ..DeleteOptions::default()
+    };
+    write::delete(registry, &target, &options).await?;
+    Ok(Next::Done)
+}

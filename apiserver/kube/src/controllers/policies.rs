@@ -1,0 +1,41 @@
+//! What of a `ValidatingAdmissionPolicy` does not fit the objects that it is about is told in its status.
+
+use mainstay_json::{Value, json};
+use mainstay_machinery::object;
+use mainstay_machinery::status::ApiError;
+
+use super::desk::{Desk, Next};
+use super::names::Controller;
+use super::queue::Task;
+use super::seen::Seen;
+use super::write;
+use crate::admission::extension::GROUP;
+use crate::admission::policy::type_check;
+
+const PLURAL: &str = "validatingadmissionpolicies";
+
+pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
+    let matters = seen.resource == PLURAL && !seen.is_gone();
+    matters.then(|| Task::new(Controller::PolicyStatus, seen.about))
+}
+
+pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
+    let registry = &desk.registry;
+    let mut target = write::target(registry, GROUP, PLURAL, about)?;
+    let Some((mut policy, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
+    let generation = object::integer_at(&policy, &["metadata", "generation"]);
+    if generation <= object::integer_at(&policy, &["status", "observedGeneration"]) {
+        return Ok(Next::Done);
+    }
+    let warnings = type_check::warnings(&registry.catalog, &policy);
+    let mut checked = json!({});
+    if !warnings.is_empty() {
+        checked["expressionWarnings"] = Value::Array(warnings);
+    }
+    let status = object::map_mut(&mut policy, "status");
+    status.insert("observedGeneration", generation.into());
+    status.insert("typeChecking", checked);
+    target.subresource = "status".into();
+    write::update(registry, &target, policy).await?;
+    Ok(Next::Done)
+}

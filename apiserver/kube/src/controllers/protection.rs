@@ -1,0 +1,133 @@
+//! Claims that pods use, and volumes that claims are bound to, stay until that is over: a finalizer holds
+//! them, and is taken away here.
+
+use std::rc::Rc;
+
+use mainstay_json::Value;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::options::ListOptions;
+use mainstay_machinery::status::ApiError;
+
+use super::desk::{Desk, Next};
+use super::names::Controller;
+use super::queue::Task;
+use super::seen::Seen;
+use super::write;
+use crate::registry::list::ListReader;
+use crate::registry::{Registry, Target};
+
+const CLAIM: &str = "kubernetes.io/pvc-protection";
+const VOLUME: &str = "kubernetes.io/pv-protection";
+/// A claim that is in use is looked at again after this, in case nobody tells of the end.
+const RETRY_MS: u64 = 30_000;
+
+/// Claims that are being deleted, and those of pods that are gone.
+pub(super) fn notice_claims(seen: &Seen<'_>) -> Vec<Task> {
+    let task = |about: String| Task::new(Controller::ClaimProtection, about);
+    match seen.resource {
+        "persistentvolumeclaims" if seen.may_be_leaving() => vec![task(seen.about.to_owned())],
+        "pods" if seen.is_gone() && seen.may_have_had(&["persistentVolumeClaim", "ephemeral"]) => {
+            let pod = seen.old_object().unwrap_or_default();
+            let claims = claims_of(&pod).into_iter();
+            claims.map(|name| task(format!("{}/{name}", seen.namespace()))).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// Volumes that are being deleted, or whose claim has gone.
+pub(super) fn notice_volumes(seen: &Seen<'_>) -> Option<Task> {
+    let is_leaving = seen.resource == "persistentvolumes" && seen.may_be_leaving();
+    is_leaving.then(|| Task::new(Controller::VolumeProtection, seen.about))
+}
+
+/// The names of the claims that a pod uses, those that were made for it included.
+fn claims_of(pod: &Object) -> Vec<String> {
+    let claim = |volume: &Value| {
+        let named = volume["persistentVolumeClaim"]["claimName"].as_str().map(str::to_owned);
+        let made = volume.get("ephemeral").filter(|one| !one.is_null());
+        named.or_else(|| {
+            made.map(|_| format!("{}-{}", object::name(pod), volume["name"].as_str().unwrap_or("")))
+        })
+    };
+    object::list_at(pod, &["spec", "volumes"]).iter().filter_map(claim).collect()
+}
+
+pub(super) async fn release_claim(desk: &Desk, about: &str) -> Result<Next, ApiError> {
+    let target = write::target(&desk.registry, "", "persistentvolumeclaims", about)?;
+    let Some(claim) = held(&desk.registry, &target, CLAIM).await? else { return Ok(Next::Done) };
+    if is_used(&desk.registry, &target).await? {
+        return Ok(Next::Again { after_ms: RETRY_MS });
+    }
+    release(&desk.registry, &target, claim, CLAIM).await
+}
+
+pub(super) async fn release_volume(desk: &Desk, about: &str) -> Result<Next, ApiError> {
+    let target = write::target(&desk.registry, "", "persistentvolumes", about)?;
+    let Some(volume) = held(&desk.registry, &target, VOLUME).await? else { return Ok(Next::Done) };
+    if object::text_at(&volume, &["status", "phase"]) == "Bound" {
+        // Its next phase is a change that is noticed.
+        return Ok(Next::Done);
+    }
+    release(&desk.registry, &target, volume, VOLUME).await
+}
+
+/// The object, if it is being deleted and this finalizer holds it.
+async fn held(
+    registry: &Registry,
+    target: &Target,
+    finalizer: &str,
+) -> Result<Option<Object>, ApiError> {
+    let found = registry.find(target).await?.map(|(object, _)| object);
+    Ok(found.filter(|object| {
+        object::is_being_deleted(object)
+            && object::finalizers(object).iter().any(|one| one == finalizer)
+    }))
+}
+
+async fn release(
+    registry: &Registry,
+    target: &Target,
+    mut object: Object,
+    finalizer: &str,
+) -> Result<Next, ApiError> {
+    let mut finalizers = object::finalizers(&object);
+    finalizers.retain(|one| one != finalizer);
+    object::metadata_mut(&mut object).insert("finalizers", finalizers.into());
+    write::update(registry, target, object).await?;
+    Ok(Next::Done)
+}
+
+/// Whether a pod that has a node uses a claim. Others are not started any more.
+async fn is_used(registry: &Rc<Registry>, claim: &Target) -> Result<bool, ApiError> {
+    let pods = write::target(registry, "", "pods", &format!("{}/", claim.namespace))?;
+    let mut reader =
+        ListReader::open(registry.clone(), pods.clone(), ListOptions::default()).await?;
+    while let Some(chunk) = reader.next_chunk().await? {
+        for stored in chunk {
+            let pod = registry.decode(&pods.entry, &stored)?;
+            let has_node = !object::text_at(&pod, &["spec", "nodeName"]).is_empty();
+            if has_node && claims_of(&pod).iter().any(|name| *name == claim.name) {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn claims_have_names() {
+        let pod = into_object(json!({"metadata": {"name": "p"}, "spec": {"volumes": [
+            {"name": "a", "persistentVolumeClaim": {"claimName": "c"}},
+            {"name": "b", "ephemeral": {}}, {"name": "d", "emptyDir": {}}]}}));
+        assert_eq!(claims_of(&pod), ["c", "p-b"]);
+    }
+}

@@ -1,0 +1,116 @@
+//! Ranges of addresses for services (`ServiceCIDR`, KEP-1880): they are ready once a finalizer holds them, and
+//! stay until no service has an address that only they have.
+
+use mainstay_json::json;
+use mainstay_machinery::clock::parse_time;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+use mainstay_resources::address_range::AddressRange;
+
+use super::desk::{Desk, Next};
+use super::names::Controller;
+use super::queue::Task;
+use super::seen::Seen;
+use super::write;
+use crate::allocator;
+use crate::registry::Registry;
+
+const GROUP: &str = "networking.k8s.io";
+const PLURAL: &str = "servicecidrs";
+const FINALIZER: &str = "networking.k8s.io/service-cidr-finalizer";
+const MANAGER: &str = "service-cidr-controller";
+/// For API servers that have not heard yet that the range is leaving.
+const GRACE_SECONDS: i64 = 10;
+/// A range that is in use is looked at again after this: nobody tells when an address is free.
+const RETRY_MS: u64 = 30_000;
+
+pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
+    let matters = seen.resource == PLURAL && !seen.is_gone();
+    matters.then(|| Task::new(Controller::ServiceRange, seen.about))
+}
+
+pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
+    let registry = &desk.registry;
+    let target = write::target(registry, GROUP, PLURAL, about)?;
+    let Some((mut range, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
+    let mut finalizers = object::finalizers(&range);
+    let is_held = finalizers.iter().any(|one| one == FINALIZER);
+    if !object::is_being_deleted(&range) {
+        if !is_held {
+            finalizers.push(FINALIZER.to_owned());
+            object::metadata_mut(&mut range).insert("finalizers", finalizers.into());
+            // Its change is noticed, and the rest done then.
+            write::update(registry, &target, range).await?;
+            return Ok(Next::Done);
+        }
+        tell(registry, about, &range, "True", "", "Kubernetes Service CIDR is ready").await?;
+        return Ok(Next::Done);
+    }
+    if !is_held {
+        return Ok(Next::Done);
+    }
+    if is_needed(registry, &range).await? {
+        let why = "There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new ServiceCIDR";
+        tell(registry, about, &range, "False", "Terminating", why).await?;
+        return Ok(Next::Again { after_ms: RETRY_MS });
+    }
+    let since = parse_time(object::meta_text(&range, "deletionTimestamp")).unwrap_or(0);
+    let left = since + GRACE_SECONDS - write::now().unix_seconds();
+    if left > 0 {
+        return Ok(Next::Again { after_ms: left.unsigned_abs() * 1000 });
+    }
+    finalizers.retain(|one| one != FINALIZER);
+    object::metadata_mut(&mut range).insert("finalizers", finalizers.into());
+    write::update(registry, &target, range).await?;
+    Ok(Next::Done)
+}
+
+/// Sets the condition `Ready`, unless it says so already.
+async fn tell(
+    registry: &Registry,
+    about: &str,
+    range: &Object,
+    status: &str,
+    reason: &str,
+    message: &str,
+) -> Result<(), ApiError> {
+    let conditions = object::list_at(range, &["status", "conditions"]);
+    let is_told = conditions.iter().any(|one| {
+        one["type"] == "Ready"
+            && one["status"] == status
+            && one["reason"].as_str().unwrap_or("") == reason
+            // The default range is told to be ready in words of its own.
+            && (status == "True" || one["message"] == message)
+    });
+    if is_told {
+        return Ok(());
+    }
+    let mut target = write::target(registry, GROUP, PLURAL, about)?;
+    target.subresource = "status".into();
+    let mut context = write::context(MANAGER);
+    context.options.force = true;
+    let condition = json!({
+        "type": "Ready", "status": status, "reason": reason, "message": message,
+        "lastTransitionTime": context.now.seconds(),
+    });
+    let body = json!({
+        "apiVersion": "networking.k8s.io/v1", "kind": "ServiceCIDR",
+        "metadata": {"name": about}, "status": {"conditions": [condition]},
+    });
+    registry.apply(&target, body.to_string().as_bytes(), &context).await.map(drop)
+}
+
+/// Whether a service has an address that is in no other range.
+async fn is_needed(registry: &Registry, range: &Object) -> Result<bool, ApiError> {
+    let own: Vec<AddressRange> = allocator::ranges_of(range);
+    let others = allocator::other_ranges(registry, object::name(range)).await?;
+    if own.iter().all(|one| others.iter().any(|other| other.covers(*one))) {
+        return Ok(false);
+    }
+    let taken = allocator::taken_addresses(registry).await?;
+    Ok(taken.into_iter().any(|address| {
+        own.iter().any(|one| one.contains(address))
+            && !others.iter().any(|other| other.contains(address))
+    }))
+}

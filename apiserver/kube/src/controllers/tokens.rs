@@ -1,0 +1,133 @@
+//! Secrets with tokens: those of service accounts are filled in, and go with their account; bootstrap tokens go
+//! when they have expired.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use mainstay_json::json;
+use mainstay_machinery::clock::parse_time;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::options::DeleteOptions;
+use mainstay_machinery::status::ApiError;
+
+use super::desk::{Desk, Next};
+use super::names::Controller;
+use super::queue::Task;
+use super::seen::{Seen, may_have};
+use super::write;
+use crate::authn::SERVICE_ACCOUNT_PREFIX;
+use crate::registry::{Registry, Target, storage_error};
+
+const ACCOUNT_TYPE: &str = "kubernetes.io/service-account-token";
+const BOOTSTRAP_TYPE: &str = "bootstrap.kubernetes.io/token";
+const ACCOUNT_NAME: &str = "kubernetes.io/service-account.name";
+const ACCOUNT_UID: &str = "kubernetes.io/service-account.uid";
+
+pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
+    let has_type = |kind: &str| seen.new.is_some_and(|bytes| may_have(bytes, kind));
+    match seen.resource {
+        "secrets" if has_type(ACCOUNT_TYPE) => {
+            Some(Task::new(Controller::AccountToken, seen.about))
+        }
+        "secrets" if has_type(BOOTSTRAP_TYPE) => {
+            Some(Task::new(Controller::BootstrapToken, seen.about))
+        }
+        // Its Secrets are found by their namespace.
+        "serviceaccounts" if seen.is_gone() => {
+            Some(Task::new(Controller::AccountToken, format!("{}/", seen.namespace())))
+        }
+        _ => None,
+    }
+}
+
+async fn delete(registry: &Registry, target: &Target, secret: &Object) -> Result<Next, ApiError> {
+    let options =
+        DeleteOptions { uid: Some(object::uid(secret).to_owned()), ..DeleteOptions::default() };
+    write::delete(registry, target, &options).await?;
+    Ok(Next::Done)
+}
+
+/// Deletes a bootstrap token when it has expired.
+pub(super) async fn expire(desk: &Desk, about: &str) -> Result<Next, ApiError> {
+    let registry = &desk.registry;
+    let target = write::target(registry, "", "secrets", about)?;
+    let Some((secret, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
+    let end = BASE64.decode(object::text_at(&secret, &["data", "expiration"])).unwrap_or_default();
+    let end = std::str::from_utf8(&end).ok().and_then(parse_time);
+    let is_token = object::text(&secret, "type") == BOOTSTRAP_TYPE;
+    let Some(end) = end.filter(|_| is_token && target.namespace == "kube-system") else {
+        return Ok(Next::Done);
+    };
+    match end - write::now().unix_seconds() {
+        left @ 1.. => Ok(Next::Again { after_ms: left.unsigned_abs().saturating_mul(1000) }),
+        _ => delete(registry, &target, &secret).await,
+    }
+}
+
+/// Fills in the Secret of an account, or deletes it when there is no such account.
+pub(super) async fn fill(desk: &Desk, about: &str) -> Result<Next, ApiError> {
+    let registry = &desk.registry;
+    let target = write::target(registry, "", "secrets", about)?;
+    if target.name.is_empty() {
+        return look_at_all(desk, &target).await;
+    }
+    let Some((mut secret, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
+    if object::text(&secret, "type") != ACCOUNT_TYPE || object::is_being_deleted(&secret) {
+        return Ok(Next::Done);
+    }
+    let annotation = |name: &str| object::text_at(&secret, &["metadata", "annotations", name]);
+    let account = format!("{}/{}", target.namespace, annotation(ACCOUNT_NAME));
+    let account = registry.find(&write::target(registry, "", "serviceaccounts", &account)?).await?;
+    let wanted = annotation(ACCOUNT_UID);
+    let is_it = |account: &Object| wanted.is_empty() || wanted == object::uid(account);
+    let Some((account, _)) = account.filter(|(account, _)| is_it(account)) else {
+        return delete(registry, &target, &secret).await;
+    };
+    let before = secret.clone();
+    let uid = object::uid(&account);
+    let annotations = object::map_mut(object::metadata_mut(&mut secret), "annotations");
+    annotations.insert(ACCOUNT_UID, uid.into());
+    let data = object::map_mut(&mut secret, "data");
+    if object::text(data, "token").is_empty() {
+        let token = token(desk, &target, &account)?;
+        data.insert("token", BASE64.encode(token).into());
+    }
+    object::default_text(data, "namespace", &BASE64.encode(&target.namespace));
+    let certificate = BASE64.encode(desk.options.root_certificate.as_bytes());
+    data.insert("ca.crt", certificate.into());
+    if secret != before {
+        write::update(registry, &target, secret).await?;
+    }
+    Ok(Next::Done)
+}
+
+/// A token of an account that is good for as long as the Secret is there.
+fn token(desk: &Desk, target: &Target, account: &Object) -> Result<String, ApiError> {
+    let (namespace, name) = (&target.namespace, object::name(account));
+    let claims = json!({
+        "iss": "kubernetes/serviceaccount",
+        "sub": format!("{SERVICE_ACCOUNT_PREFIX}{namespace}:{name}"),
+        "kubernetes.io/serviceaccount/namespace": namespace,
+        "kubernetes.io/serviceaccount/secret.name": target.name,
+        "kubernetes.io/serviceaccount/service-account.name": name,
+        "kubernetes.io/serviceaccount/service-account.uid": object::uid(account),
+    });
+    let settings = desk.options.authentication.as_ref();
+    let signed = settings.and_then(|settings| settings.issuer.sign(&claims));
+    signed.ok_or_else(|| ApiError::internal("tokens can't be signed"))
+}
+
+/// Has all Secrets of accounts in a namespace looked at.
+async fn look_at_all(desk: &Desk, target: &Target) -> Result<Next, ApiError> {
+    let directory = target.entry.directory(&target.namespace);
+    let storage = &desk.registry.storage;
+    let page = storage.range(directory.as_bytes(), directory.as_bytes(), 0, 0).await;
+    let page = page.map_err(storage_error)?;
+    let concerned = page.items.iter().filter(|stored| may_have(&stored.value, ACCOUNT_TYPE));
+    let task = |key: &str| {
+        let name = key.strip_prefix(&directory)?;
+        Some(Task::new(Controller::AccountToken, format!("{}/{name}", target.namespace)))
+    };
+    desk.add(concerned.filter_map(|stored| task(std::str::from_utf8(&stored.key).ok()?)));
+    Ok(Next::Done)
+}

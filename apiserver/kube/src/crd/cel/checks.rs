@@ -1,0 +1,229 @@
+//! Rules held against their schema when a definition is written: they must be right, and an object of
+//! the largest size must not make them cost too much.
+
+use std::sync::Arc;
+
+use mainstay_cel::Declared;
+use mainstay_json::Value;
+use mainstay_machinery::status::FieldError;
+use mainstay_resources::rules::place::{Errors, Place};
+
+use super::{ROOT_TYPE, Rule, field_path};
+use crate::crd::{flag, word};
+
+/// What one rule may cost for a whole object.
+const COST_PER_RULE: u64 = 10_000_000;
+/// What all rules of a schema may cost together.
+const COST_PER_SCHEMA: u64 = 100_000_000;
+/// So many of the most expensive rules are named when all together cost too much.
+const NAMED_RULES: usize = 4;
+
+const REASONS: [&str; 4] =
+    ["FieldValueDuplicate", "FieldValueForbidden", "FieldValueInvalid", "FieldValueRequired"];
+
+/// What can be said of a rule without reading its expression.
+pub fn texts(schema: &Place<'_>, errors: &mut Errors) {
+    for rule in schema.child("x-kubernetes-validations").items() {
+        let (text, message) = (rule.child("rule"), rule.child("message"));
+        let has_lines = |place: &Place<'_>| place.text().trim().contains(['\n', '\r']);
+        if text.text().trim().is_empty() {
+            errors.push(text.required("rule is not specified"));
+        } else if !message.is_empty() && message.text().trim().is_empty() {
+            errors.push(message.invalid("must be non-empty if specified"));
+        } else if has_lines(&message) {
+            errors.push(message.invalid("must not contain line breaks"));
+        } else if has_lines(&text) && message.is_empty() {
+            let why = "message must be specified if rule contains line breaks";
+            errors.push(message.required(why));
+        }
+        let expression = rule.child("messageExpression");
+        if !expression.is_empty() && expression.text().trim().is_empty() {
+            errors.push(expression.required("messageExpression must be non-empty if specified"));
+        }
+        let reason = rule.child("reason");
+        if reason.is_set() && !REASONS.contains(&reason.text()) {
+            errors.push(reason.unsupported(&REASONS));
+        }
+        let path = rule.child("fieldPath");
+        if path.is_empty() {
+            continue;
+        }
+        if path.text().trim().is_empty() {
+            errors.push(path.invalid("must be non-empty if specified"));
+        }
+        if path.text().contains(['\n', '\r']) {
+            errors.push(path.invalid("must not contain line breaks"));
+        }
+        if field_path::normalized(path.text(), schema.value()).is_err() {
+            errors.push(path.invalid("must be a valid path"));
+        }
+    }
+}
+
+/// The expressions of a whole schema that is right otherwise.
+pub fn expressions(schema: &Place<'_>, errors: &mut Errors) {
+    if !super::has_rules(schema.value()) {
+        return;
+    }
+    let mut checks = Checks { errors, total: 0, expensive: Vec::new() };
+    let declared = Declared::from_schema(schema.value(), ROOT_TYPE, true);
+    checks.node(schema, declared.as_ref(), &Surroundings { count: Some(1), uncorrelated: None });
+    if checks.total <= COST_PER_SCHEMA {
+        return;
+    }
+    let Checks { total, mut expensive, .. } = checks;
+    expensive.sort_by_key(|(cost, _)| std::cmp::Reverse(*cost));
+    for (_, path) in expensive.iter().take(NAMED_RULES) {
+        let why = "contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema";
+        errors.push(FieldError::forbidden(path, why));
+    }
+    let what = "x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema";
+    errors.push(schema.forbidden(too_expensive(what, total, COST_PER_SCHEMA)));
+}
+
+/// What lies around a schema.
+#[derive(Clone)]
+struct Surroundings {
+    /// How many such values an object can have; `None` when only its size limits them.
+    count: Option<u64>,
+    /// The list whose elements have no keys, so that nobody knows which was which.
+    uncorrelated: Option<String>,
+}
+
+struct Checks<'e> {
+    errors: &'e mut Errors,
+    total: u64,
+    expensive: Vec<(u64, String)>,
+}
+
+impl Checks<'_> {
+    fn node(&mut self, schema: &Place<'_>, declared: Option<&Declared>, around: &Surroundings) {
+        let value = schema.value();
+        let bound = |name: &str| value[name].as_i64().map(|max| u64::try_from(max).unwrap_or(0));
+        let has_values = value["additionalProperties"].is_object();
+        let elements = match word(value, "type") {
+            "object" if has_values => bound("maxProperties"),
+            "array" => bound("maxItems"),
+            _ => Some(1),
+        };
+        let count = around.count.zip(elements).map(|(own, below)| own.saturating_mul(below));
+        let below = Surroundings { count, ..around.clone() };
+        let additional = schema.child("additionalProperties");
+        if has_values {
+            self.child(&additional, declared.and_then(Declared::elements), &below);
+        }
+        for (key, property) in schema.child("properties").entries() {
+            self.child(&property, declared.and_then(|own| own.property(key)), &below);
+        }
+        let items = schema.child("items");
+        if items.map().is_some() {
+            let has_keys = word(value, "x-kubernetes-list-type") == "map";
+            let list = (!has_keys).then(|| schema.path().to_owned());
+            let uncorrelated = around.uncorrelated.clone().or(list);
+            let below = Surroundings { uncorrelated, ..below };
+            self.child(&items, declared.and_then(Declared::elements), &below);
+        }
+        self.rules(schema, declared, around);
+    }
+
+    /// What the schema above says nothing of is looked at by itself.
+    fn child(&mut self, schema: &Place<'_>, known: Option<&Declared>, around: &Surroundings) {
+        if !super::has_rules(schema.value()) {
+            return;
+        }
+        if known.is_some() {
+            return self.node(schema, known, around);
+        }
+        let is_object = flag(schema.value(), "x-kubernetes-embedded-resource");
+        let declared = Declared::from_schema(schema.value(), ROOT_TYPE, is_object);
+        self.node(schema, declared.as_ref(), around);
+    }
+
+    fn rules(&mut self, schema: &Place<'_>, declared: Option<&Declared>, around: &Surroundings) {
+        let rules = schema.child("x-kubernetes-validations");
+        let Some(declared) = declared else {
+            if !rules.is_empty() {
+                let why = "internal error: failed to construct type information for x-kubernetes-validations rules: unable to convert structural schema to CEL declarations";
+                self.errors.push(FieldError::internal(rules.path(), why));
+            }
+            return;
+        };
+        let declared = Arc::new(declared.clone());
+        let count = around.count.unwrap_or_else(|| declared.max_count());
+        for place in rules.items() {
+            let rule = Rule::compile(place.value(), schema.value(), &declared);
+            let text = place.child("rule");
+            match &rule.program {
+                Ok(program) => {
+                    let cost = program.max_cost().saturating_mul(count);
+                    self.cost(&text, "estimated rule cost", cost);
+                }
+                Err(why) => {
+                    let shown = shown(place.value());
+                    self.errors.push(FieldError::invalid_raw(text.path(), &shown, why));
+                }
+            }
+            let message = place.child("messageExpression");
+            match &rule.message_expression {
+                Some(Ok(program)) => {
+                    self.cost(&message, "estimated messageExpression cost", program.max_cost());
+                }
+                Some(Err(why)) => {
+                    let shown = shown(place.value());
+                    self.errors.push(FieldError::invalid_raw(message.path(), &shown, why));
+                }
+                None => {}
+            }
+            let optional = place.child("optionalOldSelf");
+            if let (true, Some(list)) = (rule.uses_old, &around.uncorrelated) {
+                let why = format!(
+                    "oldSelf cannot be used on the uncorrelatable portion of the schema within {list}"
+                );
+                self.errors.push(text.invalid(why));
+            } else if !rule.uses_old && optional.is_set() {
+                let why = "may not be set if oldSelf is not used in rule";
+                self.errors.push(optional.invalid(why));
+            }
+        }
+    }
+
+    fn cost(&mut self, place: &Place<'_>, what: &str, cost: u64) {
+        if cost > COST_PER_RULE {
+            self.errors.push(place.forbidden(too_expensive(what, cost, COST_PER_RULE)));
+        }
+        self.total = self.total.saturating_add(cost);
+        // Who costs less than a hundredth of what all may cost is not to blame.
+        if cost >= COST_PER_SCHEMA / 100 {
+            self.expensive.push((cost, place.path().to_owned()));
+        }
+    }
+}
+
+fn too_expensive(what: &str, cost: u64, limit: u64) -> String {
+    let factor = cost as f64 / limit as f64;
+    let factor = match factor {
+        factor if factor > 100.0 => "more than 100x".to_owned(),
+        factor if factor < 1.5 => format!("{factor:.6}x"),
+        factor => format!("{factor:.1}x"),
+    };
+    format!(
+        "{what} exceeds budget by factor of {factor} (try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)"
+    )
+}
+
+/// A rule as messages show it: by the names that Go has for its fields.
+fn shown(rule: &Value) -> String {
+    let text = |name: &str| Value::from(word(rule, name));
+    let or_null = |name: &str| rule.get(name).unwrap_or(&Value::Null);
+    let shown = format!(
+        "{{\"Rule\":{},\"Message\":{},\"MessageExpression\":{},\"Reason\":{},\"FieldPath\":{},\"OptionalOldSelf\":{}}}",
+        text("rule"),
+        text("message"),
+        text("messageExpression"),
+        or_null("reason"),
+        text("fieldPath"),
+        or_null("optionalOldSelf"),
+    );
+    // Go's JSON can stand in a page of HTML.
+    shown.replace('<', "\\u003c").replace('>', "\\u003e").replace('&', "\\u0026")
+}

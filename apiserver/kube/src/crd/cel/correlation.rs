@@ -1,0 +1,125 @@
+//! Which old value a new one comes from, and whether something changed at all: errors about what was
+//! stored before and stays as it is are only warnings (ratcheting, KEP-4008).
+
+use std::collections::HashMap;
+
+use mainstay_json::{Text, Value};
+
+use crate::crd::word;
+
+/// A new value with the one that it comes from.
+#[derive(Debug, Clone, Copy)]
+pub struct Pair<'a> {
+    pub new: &'a Value,
+    pub old: &'a Value,
+    pub schema: &'a Value,
+}
+
+impl<'a> Pair<'a> {
+    /// The pair of a field that both have and the schema knows.
+    pub fn field(self, name: &str) -> Option<Pair<'a>> {
+        let (new, old) = (self.new.get(name)?, self.old.get(name)?);
+        let property = self.schema.get("properties").and_then(|own| own.get(name));
+        let values = || self.schema.get("additionalProperties").filter(|one| one.is_object());
+        Some(Pair { new, old, schema: property.or_else(values)? })
+    }
+
+    /// The pair of an element of a list whose elements have keys.
+    pub fn element(self, index: usize, old: &OldElements<'a>) -> Option<Pair<'a>> {
+        let new = self.new.as_array()?.get(index)?;
+        Some(Pair { new, old: old.of(new)?, schema: self.schema.get("items")? })
+    }
+
+    /// Whether nothing changed, as far as the schema tells what belongs together.
+    pub fn is_unchanged(self) -> bool {
+        match (self.new, self.old) {
+            (Value::Array(new), Value::Array(old)) => {
+                let elements = OldElements::new(old, self.schema);
+                if !elements.has_keys() {
+                    return new == old;
+                }
+                let is_same =
+                    |index| self.element(index, &elements).is_some_and(Pair::is_unchanged);
+                new.len() == old.len() && (0..new.len()).all(is_same)
+            }
+            (Value::Object(new), Value::Object(old)) => {
+                let is_same = |name: &Text| self.field(name).is_some_and(Pair::is_unchanged);
+                new.len() == old.len() && new.keys().all(is_same)
+            }
+            (new, old) => new == old,
+        }
+    }
+}
+
+/// The elements of an old list by their keys; none when its schema names no keys.
+pub struct OldElements<'a> {
+    keys: Vec<&'a str>,
+    elements: HashMap<String, &'a Value>,
+}
+
+impl<'a> OldElements<'a> {
+    pub fn new(old: &'a [Value], schema: &'a Value) -> OldElements<'a> {
+        let is_map = word(schema, "x-kubernetes-list-type") == "map";
+        let keys = schema["x-kubernetes-list-map-keys"].as_array().filter(|_| is_map);
+        let keys: Vec<&str> = keys.into_iter().flatten().filter_map(Value::as_str).collect();
+        let mut elements = HashMap::new();
+        if !keys.is_empty() {
+            for element in old {
+                if let Some(key) = key(element, &keys) {
+                    elements.entry(key).or_insert(element);
+                }
+            }
+        }
+        OldElements { keys, elements }
+    }
+
+    fn has_keys(&self) -> bool {
+        !self.keys.is_empty()
+    }
+
+    /// The one with the same keys.
+    pub fn of(&self, new: &Value) -> Option<&'a Value> {
+        self.elements.get(&key(new, &self.keys)?).copied()
+    }
+}
+
+/// The values of the keys as one text; `None` when one is missing or no simple value.
+fn key(element: &Value, keys: &[&str]) -> Option<String> {
+    let mut text = String::new();
+    for key in keys {
+        let value = element.get(*key)?;
+        if value.is_array() || value.is_object() || value.is_null() {
+            return None;
+        }
+        text.push_str(&format!("{value}\0"));
+    }
+    Some(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+
+    use super::*;
+
+    #[test]
+    fn what_belongs_together() {
+        let schema = json!({"properties": {
+            "list": {"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["n"],
+                "items": {"properties": {"n": {}, "v": {}}}},
+            "plain": {"items": {}},
+        }});
+        let (one, two) = (json!({"n": "a", "v": 1}), json!({"n": "b", "v": 2}));
+        let old = json!({"list": [one, two], "plain": [1, 2]});
+        let is_unchanged = |new: Value, field: &str| {
+            let pair = Pair { new: &new, old: &old, schema: &schema };
+            pair.field(field).map(Pair::is_unchanged)
+        };
+        // Elements with keys may change places, others may not.
+        assert_eq!(is_unchanged(json!({"list": [two, one]}), "list"), Some(true));
+        assert_eq!(is_unchanged(json!({"list": [one]}), "list"), Some(false));
+        assert_eq!(is_unchanged(json!({"plain": [1, 2]}), "plain"), Some(true));
+        assert_eq!(is_unchanged(json!({"plain": [2, 1]}), "plain"), Some(false));
+        assert_eq!(is_unchanged(json!({"other": 1}), "other"), None);
+    }
+}

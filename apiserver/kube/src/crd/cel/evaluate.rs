@@ -1,0 +1,253 @@
+//! Objects held against the rules of their schema.
+
+use mainstay_cel::{Budget, EvaluationError, Value, Variables, limits, value};
+use mainstay_json::Value as Json;
+use mainstay_machinery::status::FieldError;
+
+use super::correlation::{OldElements, Pair};
+use super::{Rule, Rules};
+
+/// What became of the rules.
+#[derive(Debug, Default)]
+pub struct Outcome {
+    pub errors: Vec<FieldError>,
+    /// Rules that are broken by what was stored before and stays as it is.
+    pub warnings: Vec<String>,
+}
+
+/// The longest text that a `messageExpression` may give.
+const MESSAGE_BYTES: usize = 5 * 1024;
+const NO_BUDGET: &str =
+    "validation failed due to running out of cost budget, no further validation rules will be run";
+
+/// Holds an object, and the one that it replaces, against all rules.
+pub fn evaluate(rules: &Rules, schema: &Json, new: &Json, old: Option<&Json>) -> Outcome {
+    let budget = Budget::new(limits::COST_PER_OBJECT);
+    let mut evaluation = Evaluation { outcome: Outcome::default(), budget };
+    let change = Change { pair: old.map(|old| Pair { new, old, schema }), parent: None };
+    let place = Place { path: "", schema, new, old };
+    // Who stops has told why.
+    let _ = evaluation.value(rules, place, change);
+    evaluation.outcome
+}
+
+/// No rule is evaluated any more.
+struct Stop;
+
+struct Evaluation {
+    outcome: Outcome,
+    budget: Budget,
+}
+
+#[derive(Clone, Copy)]
+struct Place<'a> {
+    /// Empty for the object itself.
+    path: &'a str,
+    schema: &'a Json,
+    new: &'a Json,
+    /// What `oldSelf` is.
+    old: Option<&'a Json>,
+}
+
+/// What tells whether something changed: the value with its old one or, when nobody can say which
+/// that is, what it lies in.
+#[derive(Clone, Copy)]
+struct Change<'a> {
+    pair: Option<Pair<'a>>,
+    parent: Option<Pair<'a>>,
+}
+
+impl<'a> Change<'a> {
+    fn is_none(self) -> bool {
+        self.pair.or(self.parent).is_some_and(Pair::is_unchanged)
+    }
+
+    fn below(self, next: impl FnOnce(Pair<'a>) -> Option<Pair<'a>>) -> Change<'a> {
+        match self.pair {
+            Some(pair) => Change { pair: next(pair), parent: Some(pair) },
+            None => self,
+        }
+    }
+}
+
+impl Evaluation {
+    fn value(&mut self, rules: &Rules, place: Place<'_>, change: Change<'_>) -> Result<(), Stop> {
+        if place.new.is_null() {
+            return Ok(());
+        }
+        self.own(rules, place, change)?;
+        let below = |name: &str| match place.path {
+            "" => name.to_owned(),
+            path => format!("{path}.{name}"),
+        };
+        match place.new {
+            Json::Object(new) => {
+                for (key, value) in new {
+                    let old = place.old.and_then(|old| old.get(key));
+                    let change = change.below(|pair| pair.field(key));
+                    if let Some(rules) = &rules.elements {
+                        let path = format!("{}[{key}]", place.path);
+                        let schema = &place.schema["additionalProperties"];
+                        self.value(rules, Place { path: &path, schema, new: value, old }, change)?;
+                    }
+                    let own = rules.properties.iter().find(|(own, _)| own == key);
+                    if let Some((_, rules)) = own {
+                        let schema = &place.schema["properties"][key];
+                        let path = below(key);
+                        self.value(rules, Place { path: &path, schema, new: value, old }, change)?;
+                    }
+                }
+            }
+            Json::Array(new) => {
+                let Some(rules) = &rules.elements else { return Ok(()) };
+                let old = place.old.and_then(Json::as_array).map_or(&[][..], Vec::as_slice);
+                let old = OldElements::new(old, place.schema);
+                for (index, value) in new.iter().enumerate() {
+                    let path = format!("{}[{index}]", place.path);
+                    let change = change.below(|pair| pair.element(index, &old));
+                    let schema = &place.schema["items"];
+                    let place = Place { path: &path, schema, new: value, old: old.of(value) };
+                    self.value(rules, place, change)?;
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// The rules of one value.
+    fn own(&mut self, rules: &Rules, place: Place<'_>, change: Change<'_>) -> Result<(), Stop> {
+        if rules.own.is_empty() {
+            return Ok(());
+        }
+        let old = place.old.filter(|old| !old.is_null());
+        let new = value::typed(place.new, &rules.declared);
+        let old_value = old.map(|old| value::typed(old, &rules.declared)).transpose();
+        let (new, old_value) = match (new, old_value) {
+            (Ok(new), Ok(old)) => (new, old),
+            (Err(error), _) | (_, Err(error)) => {
+                self.failed(rules, place, error.to_string());
+                return Ok(());
+            }
+        };
+        for rule in &rules.own {
+            if rule.uses_old && old.is_none() && !rule.is_old_optional {
+                continue;
+            }
+            let old = match rule.is_old_optional {
+                true => Value::Optional(old_value.clone().map(Into::into)),
+                false => old_value.clone().unwrap_or(Value::Null),
+            };
+            let variables = Variables::new().with("self", new.clone()).with("oldSelf", old);
+            self.rule(rules, rule, place, change, &variables)?;
+        }
+        Ok(())
+    }
+
+    fn rule<'a>(
+        &mut self,
+        rules: &Rules,
+        rule: &'a Rule,
+        place: Place<'_>,
+        change: Change<'_>,
+        variables: &Variables<'a>,
+    ) -> Result<(), Stop> {
+        let program = match &rule.program {
+            Ok(program) => program,
+            Err(why) => {
+                self.failed(rules, place, format!("rule compile error: {why}"));
+                return Ok(());
+            }
+        };
+        if self.budget.left() == 0 {
+            self.failed(rules, place, NO_BUDGET.to_owned());
+            return Err(Stop);
+        }
+        let shown = rule.shown();
+        match program.evaluate(variables, &mut self.budget) {
+            Ok(Value::Bool(true)) => return Ok(()),
+            Ok(_) => {}
+            Err(EvaluationError::BudgetExceeded) => {
+                self.failed(rules, place, NO_BUDGET.to_owned());
+                return Err(Stop);
+            }
+            Err(error @ EvaluationError::CostExceeded) => {
+                let why = "no further validation rules will be run due to call cost exceeds limit";
+                self.failed(rules, place, format!("'{error}': {why} for rule: {shown}"));
+                return Err(Stop);
+            }
+            Err(EvaluationError::Failed(error)) => {
+                let why = match error.starts_with("no such overload") {
+                    true => format!(
+                        "'{error}': call arguments did not match a supported operator, function or macro signature for rule: {shown}"
+                    ),
+                    false => format!("{error} evaluating rule: {shown}"),
+                };
+                self.failed(rules, place, why);
+                return Ok(());
+            }
+        }
+        let path = match (&rule.field_path, place.path) {
+            (Some(below), "") => below.clone(),
+            (Some(below), path) => format!("{path}.{below}"),
+            (None, "") => "<nil>".to_owned(),
+            (None, path) => path.to_owned(),
+        };
+        let (message, stops) = match self.message(rule, variables) {
+            Ok(message) => (message, false),
+            Err(why) => (why, true),
+        };
+        let error = match stops {
+            true => FieldError::invalid(path, rules.type_name.as_str(), message),
+            false => broken(&path, place.new, &message, rule.reason.as_deref()),
+        };
+        if !rule.uses_old && change.is_none() {
+            self.outcome.warnings.push(format!("{}: {}", error.field, error.message()));
+        } else {
+            self.outcome.errors.push(error);
+        }
+        if stops { Err(Stop) } else { Ok(()) }
+    }
+
+    /// What a broken rule says. An error ends everything.
+    fn message<'a>(&mut self, rule: &'a Rule, variables: &Variables<'a>) -> Result<String, String> {
+        let otherwise = || match rule.message.is_empty() {
+            true => format!("failed rule: {}", rule.shown()),
+            false => rule.shown().to_owned(),
+        };
+        let Some(Ok(program)) = &rule.message_expression else { return Ok(otherwise()) };
+        match program.evaluate(variables, &mut self.budget) {
+            Ok(Value::String(text)) => {
+                let text = text.trim();
+                let is_fine = !text.is_empty() && text.len() <= MESSAGE_BYTES;
+                Ok(if is_fine && !text.contains('\n') { text.to_owned() } else { otherwise() })
+            }
+            Ok(_) | Err(EvaluationError::Failed(_)) => Ok(otherwise()),
+            Err(EvaluationError::BudgetExceeded) => Err(
+                "messageExpression evaluation failed due to running out of cost budget, no further validation rules will be run".to_owned(),
+            ),
+            Err(EvaluationError::CostExceeded) => Err(
+                "no further validation rules will be run due to call cost exceeds limit for messageExpression".to_owned(),
+            ),
+        }
+    }
+
+    /// A rule could not be evaluated.
+    fn failed(&mut self, rules: &Rules, place: Place<'_>, why: String) {
+        let path = if place.path.is_empty() { "<nil>" } else { place.path };
+        self.outcome.errors.push(FieldError::invalid(path, rules.type_name.as_str(), why));
+    }
+}
+
+/// The error of a broken rule. Objects and lists are not shown.
+fn broken(path: &str, value: &Json, message: &str, reason: Option<&str>) -> FieldError {
+    let is_shown = !value.is_object() && !value.is_array();
+    match reason {
+        Some("FieldValueForbidden") => FieldError::forbidden(path, message),
+        Some("FieldValueRequired") => FieldError::required(path, message),
+        Some("FieldValueDuplicate") if is_shown => FieldError::duplicate(path, value.clone()),
+        Some("FieldValueDuplicate") => FieldError::duplicate_raw(path, "", ""),
+        _ if is_shown => FieldError::invalid(path, value.clone(), message),
+        _ => FieldError::invalid_unshown(path, message),
+    }
+}

@@ -1,0 +1,146 @@
+//! Definitions as they change: every core brings its table up to date, and one of them also settles
+//! what they want.
+
+use std::collections::HashSet;
+use std::pin::pin;
+use std::rc::Rc;
+use std::time::Duration;
+
+use futures_util::future::{Either, select};
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::timer;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+
+use super::settle::Settler;
+use super::{GROUP, PLURAL};
+use crate::registry::catalog::Entry;
+use crate::registry::{Registry, storage_error};
+use crate::storage::{ChangeStream, Changes, StorageError, Stored};
+
+/// What did not go at once is looked at again after this.
+const RETRY_AFTER: Duration = Duration::from_millis(500);
+/// Nothing is expected: a change ends the wait.
+const IDLE: Duration = Duration::from_secs(60);
+
+/// Follows all definitions until shutdown. `settles` on the one core that writes statuses and
+/// cleans up.
+pub async fn run(registry: &Rc<Registry>, shutdown: &Shutdown, settles: bool) {
+    while !shutdown.is_requested() {
+        if let Err(error) = follow(registry, shutdown, settles).await {
+            log::write(LogLevel::Warn, format_args!("definitions are read anew: {error}"));
+        }
+        if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
+            return;
+        }
+    }
+}
+
+async fn follow(
+    registry: &Rc<Registry>,
+    shutdown: &Shutdown,
+    settles: bool,
+) -> Result<(), ApiError> {
+    let Some(entry) = registry.catalog.entry(GROUP, "v1", PLURAL).cloned() else { return Ok(()) };
+    let settler = settles.then(|| Settler::new(registry, &entry));
+    let mut follower = Follower { registry: registry.clone(), entry, settler };
+    let directory = follower.entry.directory("");
+    let storage = registry.storage.clone();
+    let start = storage.revision(directory.as_bytes()) + 1;
+    let mut changes =
+        storage.watch(directory.as_bytes(), false, start).await.map_err(storage_error)?;
+    let read = follower.read_all(directory.as_bytes()).await?;
+    loop {
+        let busy = match &mut follower.settler {
+            Some(settler) => settler.settle().await,
+            None => false,
+        };
+        let wait = if busy { RETRY_AFTER } else { IDLE };
+        match timer::timeout(wait, next_or_stop(&mut *changes, shutdown)).await {
+            Some(Some(Ok(batch))) => {
+                let new = batch.changes.into_iter().filter(|change| change.revision > read);
+                for change in new {
+                    match change.value {
+                        Some(value) => follower.set(&Stored {
+                            key: change.key,
+                            value,
+                            revision: change.revision,
+                            stale: false,
+                            first: false,
+                        }),
+                        None => follower.remove(&name_of(&change.key)),
+                    }
+                }
+            }
+            Some(Some(Err(error))) => return Err(storage_error(error)),
+            Some(None) => return Ok(()),
+            None => {}
+        }
+    }
+}
+
+/// The next changes; `None` when the server stops.
+async fn next_or_stop(
+    changes: &mut dyn ChangeStream,
+    shutdown: &Shutdown,
+) -> Option<Result<Changes, StorageError>> {
+    match select(changes.next(), pin!(shutdown.requested())).await {
+        Either::Left((changes, _)) => Some(changes),
+        Either::Right(_) => None,
+    }
+}
+
+/// Who is told of a definition's change.
+struct Follower {
+    registry: Rc<Registry>,
+    /// Of definitions.
+    entry: Rc<Entry>,
+    settler: Option<Settler>,
+}
+
+impl Follower {
+    /// Takes what is there for all there is; gives the revision.
+    async fn read_all(&mut self, directory: &[u8]) -> Result<i64, ApiError> {
+        let storage = self.registry.storage.clone();
+        let page = storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
+        let there: HashSet<String> = page.items.iter().map(|stored| name_of(&stored.key)).collect();
+        for name in self.registry.catalog.definitions() {
+            if !there.contains(&name) {
+                self.remove(&name);
+            }
+        }
+        page.items.iter().for_each(|stored| self.set(stored));
+        Ok(page.revision)
+    }
+
+    fn set(&mut self, stored: &Stored) {
+        let name = name_of(&stored.key);
+        match self.registry.decode(&self.entry, stored) {
+            Ok(definition) => {
+                self.registry.catalog.set_definition(&definition);
+                if let Some(settler) = &mut self.settler {
+                    settler.set(&name, definition);
+                }
+            }
+            Err(error) => {
+                self.remove(&name);
+                let text = format_args!("the definition {name} is left out: {error}");
+                log::write(LogLevel::Warn, text);
+            }
+        }
+    }
+
+    fn remove(&mut self, name: &str) {
+        self.registry.catalog.remove_definition(name);
+        if let Some(settler) = &mut self.settler {
+            settler.remove(name);
+        }
+    }
+}
+
+/// The last part of a key.
+fn name_of(key: &[u8]) -> String {
+    let name = key.rsplit(|byte| *byte == b'/').next().unwrap_or_default();
+    String::from_utf8_lossy(name).into_owned()
+}

@@ -1,0 +1,130 @@
+//! Formats that a schema may name. Others are allowed and mean nothing, of which operators are warned.
+
+use mainstay_json::Value;
+use mainstay_machinery::limits::JSON_DEPTH;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+
+/// Of texts, without dashes.
+const OF_TEXTS: [&str; 26] = [
+    "bsonobjectid",
+    "uri",
+    "email",
+    "hostname",
+    "ipv4",
+    "ipv6",
+    "cidr",
+    "mac",
+    "uuid",
+    "uuid3",
+    "uuid4",
+    "uuid5",
+    "isbn",
+    "isbn10",
+    "isbn13",
+    "creditcard",
+    "ssn",
+    "hexcolor",
+    "rgbcolor",
+    "byte",
+    "password",
+    "date",
+    "duration",
+    "datetime",
+    "k8sshortname",
+    "k8slongname",
+];
+
+fn is_known(kind: &str, format: &str) -> bool {
+    match kind {
+        "" | "string" => OF_TEXTS.contains(&format.replace('-', "").as_str()),
+        "integer" => matches!(format, "int32" | "int64"),
+        "number" => matches!(format, "float" | "double"),
+        _ => false,
+    }
+}
+
+/// Keywords below which there are schemas: alone, in a list, or by name.
+const BELOW: [&str; 12] = [
+    "items",
+    "allOf",
+    "anyOf",
+    "oneOf",
+    "not",
+    "properties",
+    "additionalProperties",
+    "patternProperties",
+    "additionalItems",
+    "definitions",
+    "dependencies",
+    "prefixItems",
+];
+
+fn unknown<'a>(schema: &'a Value, depth: usize, found: &mut Vec<&'a str>) {
+    let Some(members) = schema.as_object().filter(|_| depth < JSON_DEPTH) else { return };
+    let (kind, format) = (object::text(members, "type"), object::text(members, "format"));
+    if !format.is_empty() && !is_known(kind, format) && !found.contains(&format) {
+        found.push(format);
+    }
+    for keyword in BELOW {
+        match members.get(keyword) {
+            Some(Value::Array(schemas)) => {
+                schemas.iter().for_each(|one| unknown(one, depth + 1, found));
+            }
+            Some(Value::Object(named)) if is_map(keyword) => {
+                named.values().for_each(|one| unknown(one, depth + 1, found));
+            }
+            Some(schema) => unknown(schema, depth + 1, found),
+            None => {}
+        }
+    }
+}
+
+fn is_map(keyword: &str) -> bool {
+    ["properties", "patternProperties", "definitions", "dependencies"].contains(&keyword)
+}
+
+/// What is said of the formats of a definition that were not there before.
+pub fn warnings(definition: &Object, old: Option<&Object>) -> Vec<String> {
+    let mut before = Vec::new();
+    let mut now = Vec::new();
+    for (definition, found) in [(old, &mut before), (Some(definition), &mut now)] {
+        let Some(definition) = definition else { continue };
+        for version in object::list_at(definition, &["spec", "versions"]) {
+            unknown(&version["schema"]["openAPIV3Schema"], 0, found);
+        }
+    }
+    now.retain(|format| !before.contains(format));
+    now.into_iter().map(|format| format!("unrecognized format {format:?}")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn new_formats_that_mean_nothing_are_told() {
+        let definition = |formats: &[(&str, &str)]| {
+            let properties: Object = formats
+                .iter()
+                .enumerate()
+                .map(|(at, (kind, format))| {
+                    let schema = json!({"type": kind, "format": format});
+                    (format!("p{at}"), json!({"type": "array", "items": schema}))
+                })
+                .collect();
+            into_object(json!({"spec": {"versions": [
+                {"schema": {"openAPIV3Schema": {"type": "object", "properties": properties}}},
+            ]}}))
+        };
+        let good = [("string", "date-time"), ("integer", "int64"), ("", "k8s-short-name")];
+        assert_eq!(warnings(&definition(&good), None), [""; 0]);
+        let bad = definition(&[("string", "colour"), ("integer", "uint8"), ("object", "date")]);
+        let told = ["colour", "uint8", "date"].map(|name| format!("unrecognized format {name:?}"));
+        assert_eq!(warnings(&bad, None), told);
+        assert_eq!(warnings(&bad, Some(&bad)), [""; 0]);
+    }
+}

@@ -1,0 +1,237 @@
+//! What definitions need of the server: names that no other has, and when one goes, that its
+//! objects go before it. One core does this for all.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use mainstay_engine::runtime::timer;
+use mainstay_json::Value;
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::options::{DeleteOptions, ListOptions, WriteOptions};
+use mainstay_machinery::status::ApiError;
+use mainstay_machinery::{object, value};
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+
+use super::definition::is_true;
+use super::{CLEANUP_FINALIZER, names};
+use crate::registry::catalog::Entry;
+use crate::registry::context::WriteContext;
+use crate::registry::list::ListReader;
+use crate::registry::{Registry, Target};
+use crate::storage::Stored;
+
+/// Who sets the status of definitions.
+const MANAGER: &str = "kube-apiserver";
+
+/// Knows all definitions and works on those that want something.
+pub(super) struct Settler {
+    registry: Rc<Registry>,
+    /// Of definitions.
+    entry: Rc<Entry>,
+    /// By name, without what makes them large.
+    outlines: BTreeMap<String, Object>,
+    /// The names of those that want something.
+    open: BTreeSet<String>,
+}
+
+impl Settler {
+    pub(super) fn new(registry: &Rc<Registry>, entry: &Rc<Entry>) -> Settler {
+        let (registry, entry) = (registry.clone(), entry.clone());
+        Settler { registry, entry, outlines: BTreeMap::new(), open: BTreeSet::new() }
+    }
+
+    /// A definition as it is now.
+    pub(super) fn set(&mut self, name: &str, definition: Object) {
+        let outline = outline(definition);
+        match is_settled(&outline) {
+            true => self.open.remove(name),
+            false => self.open.insert(name.to_owned()),
+        };
+        self.outlines.insert(name.to_owned(), outline);
+    }
+
+    pub(super) fn remove(&mut self, name: &str) {
+        self.outlines.remove(name);
+        self.open.remove(name);
+    }
+
+    /// Works on all that want something; gives whether some must be looked at again soon.
+    pub(super) async fn settle(&mut self) -> bool {
+        let now = Now::new(timer::wall_clock());
+        let open: Vec<String> = self.open.iter().cloned().collect();
+        let mut busy = false;
+        for name in open {
+            let done = match object::is_being_deleted(&self.outlines[&name]) {
+                true => self.clean_up(&name, now).await,
+                false => self.accept_names(&name, now).await.map(|()| true),
+            };
+            if let Err(error) = &done {
+                let text = format_args!("the definition {name}, will retry: {error}");
+                log::write(LogLevel::Warn, text);
+            }
+            busy |= !matches!(done, Ok(true));
+        }
+        busy
+    }
+
+    async fn accept_names(&mut self, name: &str, now: Now) -> Result<(), ApiError> {
+        let outline = &self.outlines[name];
+        let group = object::text_at(outline, &["spec", "group"]);
+        let others: Vec<&Object> = self
+            .outlines
+            .iter()
+            .filter(|(other, one)| {
+                *other != name && object::text_at(one, &["spec", "group"]) == group
+            })
+            .map(|(_, one)| one)
+            .collect();
+        let status = names::status(outline, &others, &now.seconds());
+        if object::map(outline, "status") == Some(&status) {
+            return Ok(());
+        }
+        self.save_status(outline, &status, now).await?;
+        // The next ones must know before the change comes back as one.
+        if let Some(outline) = self.outlines.get_mut(name) {
+            outline.insert("status", Value::Object(status));
+            if is_settled(outline) {
+                self.open.remove(name);
+            }
+        }
+        Ok(())
+    }
+
+    async fn save_status(
+        &self,
+        outline: &Object,
+        status: &Object,
+        now: Now,
+    ) -> Result<(), ApiError> {
+        let target = self.target(object::name(outline), "status");
+        // Somebody else's change is one more event: it is looked at again then.
+        let Some((mut new, _)) = self.registry.find(&target).await? else { return Ok(()) };
+        if !is_same_version(&new, outline) {
+            return Ok(());
+        }
+        new.insert("status", Value::Object(status.clone()));
+        let context = WriteContext {
+            options: WriteOptions::default(),
+            field_manager: MANAGER.to_owned(),
+            now,
+            warnings: Default::default(),
+            user: crate::authn::User::server().into(),
+        };
+        match self.registry.update(&target, new, &context).await {
+            Err(error) if error.status().reason == "Conflict" => Ok(()),
+            Err(error) if error.code() == http::StatusCode::NOT_FOUND => Ok(()),
+            result => result.map(drop),
+        }
+    }
+
+    fn target(&self, name: &str, subresource: &str) -> Target {
+        Target {
+            entry: self.entry.clone(),
+            namespace: "".into(),
+            name: name.into(),
+            subresource: subresource.into(),
+        }
+    }
+
+    /// Deletes the objects of a definition that goes, then lets it go. Gives whether that is done.
+    async fn clean_up(&self, name: &str, now: Now) -> Result<bool, ApiError> {
+        let outline = &self.outlines[name];
+        let mut finalizers = object::finalizers(outline);
+        if !finalizers.iter().any(|own| own == CLEANUP_FINALIZER) {
+            return Ok(true);
+        }
+        if is_true(outline, "Established")
+            && let Some(objects) = self.registry.catalog.custom_of(name)
+            && !delete_objects(&self.registry, objects, now).await?
+        {
+            return Ok(false);
+        }
+        finalizers.retain(|own| own != CLEANUP_FINALIZER);
+        let target = self.target(name, "");
+        let Some((mut current, stored)) = self.registry.find(&target).await? else {
+            return Ok(true);
+        };
+        if !is_same_version(&current, outline) {
+            return Ok(false);
+        }
+        let bytes = match finalizers.is_empty() {
+            true => None,
+            false => {
+                let list = mainstay_json::json!(finalizers);
+                object::metadata_mut(&mut current).insert("finalizers", list);
+                Some(value::encode(&self.entry.to_stored(current)))
+            }
+        };
+        Ok(self.registry.write_over(&target, &stored, bytes).await?.is_some())
+    }
+}
+
+/// A definition without its schemas, which are also in the annotation that kubectl makes.
+fn outline(mut definition: Object) -> Object {
+    object::map_mut(&mut definition, "spec").remove("versions");
+    let metadata = object::metadata_mut(&mut definition);
+    metadata.remove("managedFields");
+    metadata.remove("annotations");
+    definition
+}
+
+/// Whether a definition has all that it wants.
+fn is_settled(outline: &Object) -> bool {
+    !object::is_being_deleted(outline)
+        && is_true(outline, "NamesAccepted")
+        && is_true(outline, "Established")
+        && object::at(outline, &["spec", "names"])
+            == object::at(outline, &["status", "acceptedNames"])
+}
+
+fn is_same_version(left: &Object, right: &Object) -> bool {
+    let version = |object| object::meta_text(object, "resourceVersion");
+    version(left) == version(right)
+}
+
+/// Deletes all objects of a resource; gives whether none are left.
+async fn delete_objects(
+    registry: &Rc<Registry>,
+    entry: Rc<Entry>,
+    now: Now,
+) -> Result<bool, ApiError> {
+    let all = Target {
+        entry: entry.clone(),
+        namespace: "".into(),
+        name: "".into(),
+        subresource: "".into(),
+    };
+    let mut reader =
+        ListReader::open(registry.clone(), all.clone(), ListOptions::default()).await?;
+    let mut none = true;
+    while let Some(chunk) = reader.next_chunk().await? {
+        for stored in chunk {
+            none = false;
+            delete_object(registry, &all, &stored, now).await?;
+        }
+    }
+    Ok(none)
+}
+
+async fn delete_object(
+    registry: &Registry,
+    all: &Target,
+    stored: &Stored,
+    now: Now,
+) -> Result<(), ApiError> {
+    let object = registry.decode(&all.entry, stored)?;
+    let one = Target {
+        name: object::name(&object).into(),
+        namespace: object::namespace(&object).into(),
+        ..all.clone()
+    };
+    match registry.delete(&one, &DeleteOptions::default(), now).await {
+        Err(error) if error.code() != http::StatusCode::NOT_FOUND => Err(error),
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,166 @@
+//! What the server serves, told to clients: the discovery documents and `/version`.
+//!
+//! Everything is a pure function of the table's resources; [`Discovery`] holds the finished bytes.
+//! The OpenAPI documents are in `openapi`.
+
+mod aggregated;
+mod document;
+mod legacy;
+pub mod openapi;
+mod part;
+mod remote;
+#[cfg(test)]
+mod tests;
+mod version;
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use bytes::Bytes;
+pub use document::Document;
+use mainstay_json::Value;
+use mainstay_machinery::schema::Resource;
+pub use version::KUBERNETES_VERSION;
+
+use self::part::Part;
+
+/// The content type of the aggregated documents, as asked for and as answered.
+pub const AGGREGATED_CONTENT_TYPE: &str =
+    "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
+
+/// The discovery documents of a set of resources. Each is made at its first use.
+///
+/// Custom resources come and go, and then there is another set: what is said of the groups that are as before
+/// is taken over ([`after`](Self::after)).
+#[derive(Debug)]
+pub struct Discovery {
+    server_address: String,
+    /// In the order in which the table names their groups.
+    parts: Vec<Rc<Part>>,
+    /// `/version`, `/api` and `/apis`; with groups of other servers also theirs.
+    whole: RefCell<HashMap<String, Rc<Document>>>,
+    aggregated: RefCell<HashMap<&'static str, Rc<Document>>>,
+}
+
+impl Discovery {
+    /// The documents of all served resources, in their order. `server_address` is told to clients
+    /// as the address to reach this server at, such as `192.0.2.10:6443`.
+    pub fn new(resources: &[Arc<Resource>], server_address: &str) -> Discovery {
+        Discovery::of(Part::all(resources, &[]), server_address)
+    }
+
+    /// The documents of other resources, many of which are the same.
+    pub fn after(&self, resources: &[Arc<Resource>]) -> Discovery {
+        Discovery::of(Part::all(resources, &self.parts), &self.server_address)
+    }
+
+    fn of(parts: Vec<Rc<Part>>, server_address: &str) -> Discovery {
+        let server_address = server_address.to_owned();
+        Discovery {
+            server_address,
+            parts,
+            whole: RefCell::default(),
+            aggregated: RefCell::default(),
+        }
+    }
+
+    /// The document at this path; a slash at its end makes no difference.
+    pub fn document(&self, path: &str) -> Option<Rc<Document>> {
+        let path = path.trim_end_matches('/');
+        if let Some(known) = self.whole.borrow().get(path) {
+            return Some(known.clone());
+        }
+        let document = match path {
+            "/version" => Document::json(&version::version()),
+            "/api" => {
+                let core = self.parts.iter().find(|part| part.name.is_empty());
+                let core = core.map(|part| part.group());
+                Document::json(&legacy::api_versions(core.as_ref(), &self.server_address))
+            }
+            "/apis" => {
+                let named = self.parts.iter().filter(|part| !part.name.is_empty());
+                listing(&legacy::api_group_list(), named.map(|part| part.listed()))
+            }
+            _ => {
+                let group = match path.strip_prefix("/apis/") {
+                    Some(rest) => rest.split('/').next().unwrap_or(""),
+                    None => "",
+                };
+                return self.parts.iter().find(|part| part.name == group)?.document(path);
+            }
+        };
+        let document = Rc::new(document);
+        self.whole.borrow_mut().insert(path.to_owned(), document.clone());
+        Some(document)
+    }
+
+    /// The aggregated document at `/api` or `/apis`, whose type is [`AGGREGATED_CONTENT_TYPE`].
+    pub fn aggregated(&self, path: &str) -> Option<Rc<Document>> {
+        let (path, is_core) = match path.trim_end_matches('/') {
+            "/api" => ("/api", true),
+            "/apis" => ("/apis", false),
+            _ => return None,
+        };
+        let make = || {
+            let parts = self.parts.iter().filter(|part| part.name.is_empty() == is_core);
+            Rc::new(listing(&aggregated::group_list(), parts.map(|part| part.discovered())))
+        };
+        Some(self.aggregated.borrow_mut().entry(path).or_insert_with(make).clone())
+    }
+}
+
+/// A document whose one list, which is empty, gets these elements.
+fn listing<'a>(empty: &Value, elements: impl Iterator<Item = &'a str>) -> Document {
+    let text = empty.to_string();
+    let (head, tail) = text.split_once("[]").expect("it has an empty list");
+    let elements: Vec<&str> = elements.collect();
+    Document::new(Bytes::from(format!("{head}[{}]{tail}", elements.join(","))))
+}
+
+/// The served resources of one group.
+struct Group<'a> {
+    name: &'a str,
+    /// The preferred one first.
+    versions: Vec<Version<'a>>,
+}
+
+struct Version<'a> {
+    name: &'a str,
+    resources: Vec<&'a Resource>,
+}
+
+impl Version<'_> {
+    /// `apps/v1`, or `v1`
+    fn group_version(&self, group: &str) -> String {
+        match group {
+            "" => self.name.to_owned(),
+            group => format!("{group}/{}", self.name),
+        }
+    }
+}
+
+/// Groups and versions in the order in which the table names them, resources by name.
+fn groups<'a>(resources: &[&'a Resource]) -> Vec<Group<'a>> {
+    let mut groups: Vec<Group<'a>> = Vec::new();
+    for resource in resources {
+        let group = match groups.iter_mut().position(|group| group.name == resource.group) {
+            Some(place) => &mut groups[place],
+            None => {
+                groups.push(Group { name: &resource.group, versions: Vec::new() });
+                groups.last_mut().expect("one was just added")
+            }
+        };
+        match group.versions.iter_mut().find(|version| version.name == resource.version) {
+            Some(version) => version.resources.push(resource),
+            None => {
+                group.versions.push(Version { name: &resource.version, resources: vec![resource] })
+            }
+        }
+    }
+    for version in groups.iter_mut().flat_map(|group| &mut group.versions) {
+        version.resources.sort_by(|a, b| a.plural.cmp(&b.plural));
+    }
+    groups
+}

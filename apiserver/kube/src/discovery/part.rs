@@ -1,0 +1,114 @@
+//! What discovery says of one group.
+
+use std::cell::OnceCell;
+use std::collections::HashMap;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use mainstay_machinery::schema::Resource;
+
+use super::{Document, Group, aggregated, groups, legacy};
+
+/// One group; each text is made when it is first asked for.
+#[derive(Debug)]
+pub(super) struct Part {
+    pub name: String,
+    /// The served resources, in the order of the table.
+    rows: Vec<Arc<Resource>>,
+    listed: OnceCell<String>,
+    discovered: OnceCell<String>,
+    /// By path.
+    documents: OnceCell<HashMap<String, Rc<Document>>>,
+}
+
+impl Part {
+    /// The groups of these resources. Those that are as before are taken over.
+    pub(super) fn all(resources: &[Arc<Resource>], before: &[Rc<Part>]) -> Vec<Rc<Part>> {
+        let mut places: HashMap<&str, usize> = HashMap::new();
+        let mut all: Vec<Vec<Arc<Resource>>> = Vec::new();
+        for row in resources.iter().filter(|row| row.served) {
+            let place = *places.entry(&row.group).or_insert(all.len());
+            if place == all.len() {
+                all.push(Vec::new());
+            }
+            all[place].push(row.clone());
+        }
+        let known: HashMap<&str, &Rc<Part>> =
+            before.iter().map(|part| (part.name.as_str(), part)).collect();
+        let make = |rows: Vec<Arc<Resource>>| {
+            let name = rows[0].group.clone();
+            let known = known.get(name.as_str()).filter(|part| part.is_of(&rows));
+            known.map_or_else(|| Rc::new(Part::new(name, rows)), |part| Rc::clone(part))
+        };
+        all.into_iter().map(make).collect()
+    }
+
+    fn new(name: String, rows: Vec<Arc<Resource>>) -> Part {
+        let (listed, discovered, documents) = Default::default();
+        Part { name, rows, listed, discovered, documents }
+    }
+
+    fn is_of(&self, rows: &[Arc<Resource>]) -> bool {
+        let same = |(own, other): (&Arc<Resource>, &Arc<Resource>)| Arc::ptr_eq(own, other);
+        self.rows.len() == rows.len() && self.rows.iter().zip(rows).all(same)
+    }
+
+    pub(super) fn group(&self) -> Group<'_> {
+        let rows: Vec<&Resource> = self.rows.iter().map(Arc::as_ref).collect();
+        groups(&rows).pop().expect("a group has resources")
+    }
+
+    /// Its element in `/apis`.
+    pub(super) fn listed(&self) -> &str {
+        self.listed.get_or_init(|| legacy::api_group(&self.group()).to_string())
+    }
+
+    /// Its element in aggregated discovery.
+    pub(super) fn discovered(&self) -> &str {
+        self.discovered.get_or_init(|| aggregated::group_discovery(&self.group()).to_string())
+    }
+
+    /// Its document at a path such as `/apis/apps/v1`.
+    pub(super) fn document(&self, path: &str) -> Option<Rc<Document>> {
+        let make = || {
+            let place = match self.name.as_str() {
+                "" => "/api".to_owned(),
+                name => format!("/apis/{name}"),
+            };
+            let group = self.group();
+            let mut documents = HashMap::new();
+            let mut add = |path: String, value| {
+                documents.insert(path, Rc::new(Document::json(&value)));
+            };
+            for version in &group.versions {
+                let list = legacy::api_resource_list(&group, version);
+                add(format!("{place}/{}", version.name), list);
+            }
+            if !group.name.is_empty() {
+                add(place, legacy::api_group_document(&group));
+            }
+            documents
+        };
+        self.documents.get_or_init(make).get(path).cloned()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_machinery::schema::Schema;
+
+    use super::*;
+
+    #[test]
+    fn what_is_as_before_is_taken_over() {
+        let mut rows = Schema::builtin().resources().to_vec();
+        let before = Part::all(&rows, &[]);
+        let changed = rows.iter().position(|row| row.group == "apps" && row.served).expect("a row");
+        rows[changed] = Arc::new(Resource::clone(&rows[changed]));
+        let after = Part::all(&rows, &before);
+        assert_eq!(before.len(), after.len());
+        for (before, after) in before.iter().zip(&after) {
+            assert_eq!(Rc::ptr_eq(before, after), before.name != "apps", "{}", before.name);
+        }
+    }
+}

@@ -1,0 +1,620 @@
+//! From what is asked to who does it: verbs of resources, and the paths that are no resource.
+
+use std::rc::Rc;
+
+use bytes::Bytes;
+use futures_util::StreamExt as _;
+use http::StatusCode;
+use mainstay_engine::runtime::timer;
+use mainstay_json::Value;
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::codec::{Decoded, Format, ObjectError};
+use mainstay_machinery::limits::HEARTBEAT_BYTES;
+use mainstay_machinery::object::into_object;
+use mainstay_machinery::request::negotiation::{Encoding, Offer, Representation};
+use mainstay_machinery::request::options::{
+    DeleteOptions, FieldValidation, ListOptions, WriteOptions, read_resource_version,
+};
+use mainstay_machinery::request::path::RequestInfo;
+use mainstay_machinery::schema::{GroupVersionKind, Schema};
+use mainstay_machinery::status::ApiError;
+use mainstay_machinery::{codec, object};
+
+use super::admission::Deletion;
+use super::answer::{self, Answer};
+use super::authn::{User, token_request, token_review};
+use super::authz::reviews;
+use super::chain::Call;
+use super::encoding::{self, BodyFormat};
+use super::measures::{Labels, Running};
+use super::registry::Target;
+use super::registry::catalog::Entry;
+use super::registry::context::WriteContext;
+use super::registry::create::check_namespace;
+use super::registry::delete::{Deleted, success_status};
+use super::registry::patch::PatchKind;
+use super::registry::selection::Selection;
+use super::registry::update::Saved;
+use super::server::Kube;
+use super::shape::IncludeObject;
+use super::storage::Stored;
+use super::watch::{self, WatchRequest};
+use super::{admission, components, documents, lists};
+
+/// Does what a request asks for.
+pub async fn dispatch(
+    kube: &Rc<Kube>,
+    call: &Rc<Call>,
+    user: Rc<User>,
+    body: Bytes,
+) -> Result<Answer, ApiError> {
+    if !call.info.is_resource {
+        return Box::pin(documents::serve(kube, call)).await;
+    }
+    let Some(target) = find_target(kube, call)? else {
+        return Ok(answer::page_not_found());
+    };
+    if let Some(warning) = deprecation(&target) {
+        call.warnings.add(warning);
+    }
+    let custom = target.entry.custom.as_ref();
+    if let Some(warning) = custom.and_then(|custom| custom.deprecation.as_ref()) {
+        call.warnings.add(warning.as_str());
+    }
+    let work = Work { kube, call, target, user };
+    // What is large is boxed, so that reads are small.
+    match (call.info.verb, call.info.subresource.as_str()) {
+        ("get", "scale") => Box::pin(work.get_scale()).await,
+        ("get" | "list", "") if work.is_components() => Box::pin(work.components()).await,
+        ("get", _) => work.get().await,
+        ("list", "") => Box::pin(work.list()).await,
+        ("watch", "") => Box::pin(work.watch()).await,
+        ("create", "") if work.is_bindings() => Box::pin(work.bind(&body)).await,
+        ("create", "binding") => Box::pin(work.bind(&body)).await,
+        ("create", "eviction") => Box::pin(work.evict(&body)).await,
+        ("create", "token") => Box::pin(work.token(&body)).await,
+        ("create", "") if !work.target.entry.resource.stored => Box::pin(work.review(&body)).await,
+        ("create", "") => Box::pin(work.create(&body)).await,
+        ("update", "scale") => Box::pin(work.update_scale(&body)).await,
+        ("update", _) => Box::pin(work.update(&body)).await,
+        ("patch", _) => Box::pin(work.patch(&body)).await,
+        ("delete", "") => Box::pin(work.delete(&body)).await,
+        ("deletecollection", "") => Box::pin(work.delete_collection(&body)).await,
+        _ => Err(ApiError::method_not_allowed()),
+    }
+}
+
+/// What stores and answers an update that is a heartbeat of a known form; `None` for any other request.
+pub async fn heartbeat(
+    kube: &Rc<Kube>,
+    call: &Rc<Call>,
+    user: &Rc<User>,
+    body: &Bytes,
+) -> Result<Option<impl Future<Output = Result<Answer, ApiError>> + use<>>, ApiError> {
+    if call.info.verb != "update" || body.len() > HEARTBEAT_BYTES {
+        return Ok(None);
+    }
+    let target = find_target(kube, call)?.filter(|target| target.entry.pulse.is_some());
+    let Some(target) = target else { return Ok(None) };
+    let work = Work { kube, call, target, user: user.clone() };
+    let context = work.context(WriteOptions::read(&call.query, "UpdateOptions")?);
+    let format = work.body_format()?.into();
+    let Ok(wanted) = call.representation(work.offer()) else { return Ok(None) };
+    let beat = kube.registry.recognize(&work.target, format, body, &context).await?;
+    let Some((renewal, echo)) = beat else { return Ok(None) };
+    super::measures::heartbeat();
+    work.decode_for_audit(body, &context)?;
+    let plain = Representation { encoding: Encoding::Protobuf, ..Representation::default() };
+    let echo = echo.filter(|_| wanted == plain);
+    let (registry, include, now) =
+        (kube.registry.clone(), IncludeObject::read(&call.query), context.now);
+    let target = work.target;
+    Ok(Some(async move {
+        let Some(stored) = registry.store_renewal(&target.entry, &renewal).await? else {
+            // Who was faster may have deleted it.
+            Box::pin(registry.find(&target)).await?.ok_or_else(|| target.not_found())?;
+            return Err(ApiError::modified(target.resource(), &target.name));
+        };
+        match echo.and_then(|echo| echo.at(stored.revision)) {
+            Some(object) => Ok(answer::encoded(StatusCode::OK, object.into(), plain.encoding)),
+            None => lists::stored(&registry, &target.entry, &stored, wanted, include, now),
+        }
+    }))
+}
+
+/// The resource that a path names; `None` below a group that there is not.
+fn find_target(kube: &Kube, call: &Call) -> Result<Option<Target>, ApiError> {
+    let info = &call.info;
+    let catalog = &kube.registry.catalog;
+    let Some(entry) = catalog.find(&info.group, &info.version, &info.resource) else {
+        return if catalog.has_builtin_group(&info.group) {
+            Err(ApiError::no_such_path())
+        } else {
+            Ok(None)
+        };
+    };
+    let row = &entry.resource;
+    if entry.custom.is_some() && is_of_other_scope(row.namespaced, info) {
+        return Ok(None);
+    }
+    let is_collection = info.name.is_empty() || matches!(info.verb, "list" | "watch");
+    let misplaced = if row.namespaced {
+        info.namespace.is_empty() && !is_collection
+    } else {
+        !info.namespace.is_empty() && info.resource != "namespaces"
+    };
+    if misplaced || info.surplus || info.malformed {
+        return Err(ApiError::no_such_path());
+    }
+    let verbs = if info.subresource.is_empty() {
+        &row.verbs
+    } else {
+        let known = row.subresource(&info.subresource);
+        &known.ok_or_else(|| no_subresource(&entry, info))?.verbs
+    };
+    let allowed = verbs.iter().any(|verb| verb == info.verb);
+    let needs_namespace = row.namespaced && info.namespace.is_empty();
+    let misused = match info.verb {
+        "create" => {
+            needs_namespace
+                || (!info.name.is_empty()
+                    && info.subresource.is_empty()
+                    && info.resource != "namespaces")
+                || (info.resource == "namespaces" && !info.name.is_empty())
+        }
+        "update" | "patch" => info.name.is_empty(),
+        "deletecollection" => needs_namespace,
+        _ => false,
+    };
+    if !allowed || misused {
+        return Err(ApiError::method_not_allowed());
+    }
+    Ok(Some(Target {
+        entry: entry.clone(),
+        namespace: info.namespace.clone(),
+        name: info.name.clone(),
+        subresource: info.subresource.clone(),
+    }))
+}
+
+/// Whether a path has a namespace where the resource has none, or the other way round.
+fn is_of_other_scope(namespaced: bool, info: &RequestInfo) -> bool {
+    match info.namespace.is_empty() {
+        true => namespaced && !matches!(info.verb, "list" | "watch"),
+        false => !namespaced,
+    }
+}
+
+/// A subresource that there is not; a custom object's is told like an object that there is not.
+fn no_subresource(entry: &Entry, info: &RequestInfo) -> ApiError {
+    match entry.custom {
+        Some(_) => ApiError::not_found(entry.named_resource(), &info.name),
+        None => ApiError::no_such_path(),
+    }
+}
+
+/// One request for one resource.
+struct Work<'a> {
+    kube: &'a Rc<Kube>,
+    call: &'a Rc<Call>,
+    target: Target,
+    user: Rc<User>,
+}
+
+impl Work<'_> {
+    fn now(&self) -> Now {
+        Now::new(timer::wall_clock())
+    }
+
+    fn context(&self, options: WriteOptions) -> WriteContext {
+        WriteContext {
+            field_manager: options.field_manager_or_agent(&self.call.head.headers),
+            options,
+            now: self.now(),
+            warnings: Default::default(),
+            user: self.user.clone(),
+        }
+    }
+
+    /// Warnings of the work become warnings of the answer.
+    fn pass_on_warnings(&self, context: &WriteContext) {
+        self.call.warnings.absorb(&context.warnings);
+    }
+
+    /// Custom objects have no protobuf form.
+    fn offer(&self) -> Offer {
+        match self.target.entry.custom {
+            Some(_) => Offer::Custom,
+            None => Offer::Resource,
+        }
+    }
+
+    fn answer(&self, code: StatusCode, object: object::Object) -> Result<Answer, ApiError> {
+        let representation = self.call.representation(self.offer())?;
+        let include = IncludeObject::read(&self.call.query);
+        Ok(lists::one(&self.target.entry, code, object, representation, include, self.now()))
+    }
+
+    fn plain(&self, code: StatusCode, object: object::Object) -> Result<Answer, ApiError> {
+        let mut representation = self.call.representation(Offer::Resource)?;
+        representation.shape = Default::default();
+        Ok(answer::document(code, &Value::Object(object), representation))
+    }
+
+    fn scale(&self, scale: object::Object) -> Result<Answer, ApiError> {
+        let representation = self.call.representation(Offer::Resource)?;
+        let include = IncludeObject::read(&self.call.query);
+        Ok(lists::scale(&self.target.entry, scale, representation, include, self.now()))
+    }
+
+    /// An object that was just written.
+    fn saved(&self, saved: Saved) -> Result<Answer, ApiError> {
+        let representation = self.call.representation(self.offer())?;
+        let include = IncludeObject::read(&self.call.query);
+        let (registry, entry) = (&self.kube.registry, &self.target.entry);
+        Ok(lists::saved(registry, entry, saved, representation, include, self.now()))
+    }
+
+    /// An object as it lies in storage.
+    fn stored(&self, stored: &Stored, representation: Representation) -> Result<Answer, ApiError> {
+        let include = IncludeObject::read(&self.call.query);
+        let (registry, entry) = (&self.kube.registry, &self.target.entry);
+        lists::stored(registry, entry, stored, representation, include, self.now())
+    }
+
+    async fn get(&self) -> Result<Answer, ApiError> {
+        // Refused before anything is read.
+        let representation = self.call.representation(self.offer())?;
+        let version = read_resource_version(self.call.query.text("resourceVersion"))?;
+        let stored = self.kube.registry.get_stored(&self.target, version).await?;
+        self.stored(&stored, representation)
+    }
+
+    fn is_components(&self) -> bool {
+        let row = &self.target.entry.resource;
+        row.group.is_empty() && row.plural == "componentstatuses"
+    }
+
+    /// The status of one component, or of all that are selected.
+    async fn components(&self) -> Result<Answer, ApiError> {
+        let options = ListOptions::read(&self.call.query, false)?;
+        let selection = Selection::new(&self.target, &options)?;
+        let mut all = components::statuses(&self.kube.registry).await;
+        all.retain(|one| selection.matches_object(one));
+        if self.call.info.verb == "get" {
+            let one = all.pop().ok_or_else(|| self.target.not_found())?;
+            return self.answer(StatusCode::OK, one);
+        }
+        let representation = self.call.representation(Offer::Resource)?;
+        let include = IncludeObject::read(&self.call.query);
+        Ok(lists::unstored(&self.target.entry, all, representation, include, self.now()))
+    }
+
+    async fn get_scale(&self) -> Result<Answer, ApiError> {
+        let scale = self.kube.registry.get_scale(&self.target).await?;
+        self.scale(scale)
+    }
+
+    async fn list(&self) -> Result<Answer, ApiError> {
+        let representation = self.call.representation(self.offer())?;
+        let options = ListOptions::read(&self.call.query, false)?;
+        let registry = self.kube.registry.clone();
+        let gzip = answer::accepts_gzip(&self.call.head.headers);
+        let include = IncludeObject::read(&self.call.query);
+        let style = lists::Style { representation, include, gzip, now: self.now() };
+        lists::list(registry, self.target.clone(), options, style).await
+    }
+
+    async fn watch(&self) -> Result<Answer, ApiError> {
+        let representation = self.call.representation(Offer::Watch)?;
+        let options = ListOptions::read(&self.call.query, true)?;
+        let request = WatchRequest {
+            target: self.target.clone(),
+            options,
+            representation,
+            include: IncludeObject::read(&self.call.query),
+            seconds: self.kube.options.terms.watch_seconds(&self.kube.registry.random),
+            phase: self.call.phase,
+            held: self.call.turn.take(),
+        };
+        let events =
+            watch::open(self.kube.registry.clone(), request, self.kube.shutdown.clone()).await?;
+        let running = Running::watch(&Labels::of(self.call, &self.kube.registry.catalog));
+        let events = events.map(move |event| {
+            // Counted as long as the stream exists.
+            let _open = &running;
+            event
+        });
+        let body = mainstay_net::BoxedBody::stream(events);
+        Ok(answer::streamed(representation.encoding.stream_content_type(), body))
+    }
+
+    async fn create(&self, body: &Bytes) -> Result<Answer, ApiError> {
+        let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
+        let context = self.context(options);
+        let object = self.decode(body, &context)?;
+        let created = self.kube.registry.create(&self.target, object, &context).await;
+        self.pass_on_warnings(&context);
+        self.saved(created?)
+    }
+
+    fn decode(&self, body: &Bytes, context: &WriteContext) -> Result<object::Object, ApiError> {
+        let entry = &self.target.entry;
+        self.read(entry.gvk(), context, |format| entry.decode_body(format, body))
+    }
+
+    /// Notes of what was sent want an object, even where a renewal needs none.
+    fn decode_for_audit(
+        &self,
+        body: &Bytes,
+        context: &WriteContext,
+    ) -> Result<Option<object::Object>, ApiError> {
+        self.call.trail.is_kept().then(|| self.decode(body, context)).transpose()
+    }
+
+    /// Reads a body that should be of the subresource's own kind.
+    fn decode_subresource(
+        &self,
+        body: &Bytes,
+        context: &WriteContext,
+    ) -> Result<object::Object, ApiError> {
+        let row = &self.target.entry.resource;
+        let known = row.subresource(&self.call.info.subresource);
+        let kind = known.ok_or_else(ApiError::no_such_path)?.kind.clone();
+        let schema = Schema::builtin();
+        let type_id = schema.type_of_kind(&kind).ok_or_else(ApiError::no_such_path)?;
+        self.read(kind.clone(), context, |format| {
+            codec::decode_object(schema, type_id, &kind, format, body)
+                .map_err(|error| ApiError::bad_request(error.to_string()))
+        })
+    }
+
+    /// Reads a body; fields that it should not have are an error or warnings, as the client wants.
+    fn read(
+        &self,
+        kind: GroupVersionKind,
+        context: &WriteContext,
+        decode: impl FnOnce(Format) -> Result<Decoded, ApiError>,
+    ) -> Result<object::Object, ApiError> {
+        let decoded = decode(self.body_format()?.into())?;
+        match (context.options.field_validation, decoded.strict_problem()) {
+            (FieldValidation::Strict, Some(problem)) => {
+                let error = ObjectError::cannot_be_handled(&kind, &kind.kind, problem);
+                return Err(ApiError::bad_request(error.to_string()));
+            }
+            (FieldValidation::Warn, _) => {
+                decoded.warnings().into_iter().for_each(|text| self.call.warnings.add(text));
+            }
+            _ => {}
+        }
+        let object = into_object(decoded.value);
+        let entry = &self.target.entry;
+        self.call.trail.requested(&object, |object| match kind == entry.gvk() {
+            true => entry.completed(object),
+            false => object,
+        });
+        Ok(object)
+    }
+
+    fn body_format(&self) -> Result<BodyFormat, ApiError> {
+        BodyFormat::of_content_type(self.call.header(http::header::CONTENT_TYPE))
+    }
+
+    fn is_bindings(&self) -> bool {
+        let row = &self.target.entry.resource;
+        row.group.is_empty() && row.plural == "bindings"
+    }
+
+    /// Gives a pod its node, by either of two paths.
+    async fn bind(&self, body: &Bytes) -> Result<Answer, ApiError> {
+        let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
+        let context = self.context(options);
+        let mut binding = match self.is_bindings() {
+            true => self.decode(body, &context)?,
+            false => self.decode_subresource(body, &context)?,
+        };
+        check_namespace(&self.target, &mut binding)?;
+        let registry = &self.kube.registry;
+        admission::pass_by(registry, &self.target, &mut binding, &context).await?;
+        let pods = registry.catalog.entry("", "v1", "pods").ok_or_else(ApiError::no_such_path)?;
+        let name = match self.is_bindings() {
+            true => object::name(&binding),
+            false => self.target.name.as_str(),
+        };
+        let pod = Target {
+            entry: pods.clone(),
+            name: name.into(),
+            subresource: "binding".into(),
+            ..self.target.clone()
+        };
+        admission::bind(registry, &pod, &mut binding, &context).await?;
+        registry.bind(&pod, &binding, &context).await?;
+        self.plain(StatusCode::CREATED, created())
+    }
+
+    /// Deletes a pod if its disruption budget has room for that.
+    async fn evict(&self, body: &Bytes) -> Result<Answer, ApiError> {
+        let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
+        let context = self.context(options);
+        let mut eviction = self.decode_subresource(body, &context)?;
+        let options = match eviction.get("deleteOptions") {
+            Some(options) => DeleteOptions::from_body(options)?,
+            None => DeleteOptions::default(),
+        };
+        check_namespace(&self.target, &mut eviction)?;
+        admission::evict(&self.kube.registry, &self.target, &self.user).await?;
+        admission::pass_by(&self.kube.registry, &self.target, &mut eviction, &context).await?;
+        self.kube.registry.evict(&self.target, &eviction, options, &context).await?;
+        self.plain(StatusCode::CREATED, created())
+    }
+
+    /// Makes a token for a service account.
+    async fn token(&self, body: &Bytes) -> Result<Answer, ApiError> {
+        let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
+        let context = self.context(options);
+        let mut request = self.decode_subresource(body, &context)?;
+        let (registry, settings) = (&self.kube.registry, &self.kube.authentication.settings);
+        admission::pass_by(registry, &self.target, &mut request, &context).await?;
+        let answer =
+            token_request::request_token(registry, settings, &self.target, request, &context).await;
+        self.pass_on_warnings(&context);
+        self.plain(StatusCode::CREATED, answer?)
+    }
+
+    /// Answers a review.
+    async fn review(&self, body: &Bytes) -> Result<Answer, ApiError> {
+        let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
+        let context = self.context(options);
+        let mut review = self.decode(body, &context)?;
+        check_namespace(&self.target, &mut review)?;
+        let registry = &self.kube.registry;
+        admission::pass_by(registry, &self.target, &mut review, &context).await?;
+        let answer = if self.target.entry.resource.kind == "TokenReview" {
+            let authentication = &self.kube.authentication;
+            token_review::review_token(registry, authentication, &self.target, review, &context)
+                .await?
+        } else {
+            reviews::review(registry, &self.target, &self.user, review, &context).await?
+        };
+        self.plain(StatusCode::CREATED, answer)
+    }
+
+    async fn update(&self, body: &Bytes) -> Result<Answer, ApiError> {
+        let options = WriteOptions::read(&self.call.query, "UpdateOptions")?;
+        let context = self.context(options);
+        let registry = &self.kube.registry;
+        let format = self.body_format()?.into();
+        let decoded = self.decode_for_audit(body, &context)?;
+        if let Some(stored) = registry.renew(&self.target, format, body, &context).await? {
+            return self.stored(&stored, self.call.representation(self.offer())?);
+        }
+        let object = decoded.map_or_else(|| self.decode(body, &context), Ok)?;
+        let saved = Box::pin(registry.update(&self.target, object, &context)).await;
+        self.pass_on_warnings(&context);
+        self.saved(saved?)
+    }
+
+    async fn update_scale(&self, body: &Bytes) -> Result<Answer, ApiError> {
+        let options = WriteOptions::read(&self.call.query, "UpdateOptions")?;
+        let context = self.context(options);
+        let format = BodyFormat::of_content_type(self.call.header(http::header::CONTENT_TYPE))?;
+        let scale = into_object(encoding::decode_value(body, format)?);
+        let scale = self.kube.registry.update_scale(&self.target, scale, &context).await?;
+        self.scale(scale)
+    }
+
+    async fn patch(&self, body: &Bytes) -> Result<Answer, ApiError> {
+        self.call.trail.sent(body);
+        let content_type = self.call.header(http::header::CONTENT_TYPE);
+        let applied = encoding::cbor_patch_as_json(content_type, body)?;
+        let (kind, body) = match (&applied, PatchKind::of_content_type(content_type)) {
+            (Some(json), _) => (PatchKind::Apply, json),
+            (None, Some(kind)) => (kind, body),
+            (None, None) => return Err(unsupported_patch()),
+        };
+        if kind == PatchKind::Strategic && self.target.entry.custom.is_some() {
+            return Err(ApiError::unsupported_media_type(&CUSTOM_PATCHES));
+        }
+        let scale = self.call.info.subresource == "scale";
+        if scale && kind == PatchKind::Apply {
+            return Err(unsupported_patch());
+        }
+        let options = WriteOptions::read_patch(&self.call.query, kind == PatchKind::Apply)?;
+        let context = self.context(options);
+        let registry = &self.kube.registry;
+        if scale {
+            let scale = registry.patch_scale(&self.target, kind, body, &context).await?;
+            return self.scale(scale);
+        }
+        if let Some(stored) = registry.renew_by_patch(&self.target, kind, body, &context).await? {
+            return self.stored(&stored, self.call.representation(self.offer())?);
+        }
+        let saved = match kind {
+            PatchKind::Apply => registry.apply(&self.target, body, &context).await,
+            _ => registry.patch(&self.target, kind, body, &context).await,
+        };
+        self.pass_on_warnings(&context);
+        self.saved(saved?)
+    }
+
+    fn delete_options(&self, body: &Bytes) -> Result<DeleteOptions, ApiError> {
+        if body.is_empty() {
+            return DeleteOptions::from_query(&self.call.query);
+        }
+        self.call.trail.sent(body);
+        let format = BodyFormat::of_content_type(self.call.header(http::header::CONTENT_TYPE))?;
+        let value = encoding::decode_delete_options(body, format)?;
+        DeleteOptions::from_body(&value)
+    }
+
+    async fn delete(&self, body: &Bytes) -> Result<Answer, ApiError> {
+        let options = self.delete_options(body)?;
+        self.warn_of_orphans(&options);
+        admission::delete(&self.kube.registry, &self.target, &self.user).await?;
+        let deletion =
+            Deletion { user: &self.user, notes: &self.call.warnings, of_collection: false };
+        let registry = &self.kube.registry;
+        let deleted =
+            registry.delete_asking(&self.target, &options, self.now(), Some(deletion)).await?;
+        match deleted {
+            Deleted::Gone(object) if !self.target.entry.strategy.returns_deleted => {
+                self.plain(StatusCode::OK, success_status(&self.target, &object))
+            }
+            Deleted::Gone(object) | Deleted::Marked(object) => self.answer(StatusCode::OK, object),
+        }
+    }
+
+    /// Jobs leave their pods behind unless the client says otherwise.
+    fn warn_of_orphans(&self, options: &DeleteOptions) {
+        let row = &self.target.entry.resource;
+        if options.propagation.is_none() && row.group == "batch" && row.plural == "jobs" {
+            self.call.warnings.add("child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning");
+        }
+    }
+
+    async fn delete_collection(&self, body: &Bytes) -> Result<Answer, ApiError> {
+        let options = self.delete_options(body)?;
+        let list = ListOptions::read(&self.call.query, false)?;
+        let representation = self.call.representation(self.offer())?;
+        let registry = &self.kube.registry;
+        let mut objects = Vec::new();
+        let mut keep = |object| objects.push(object);
+        let deletion =
+            Deletion { user: &self.user, notes: &self.call.warnings, of_collection: true };
+        let revision = registry
+            .delete_collection(&self.target, list, &options, deletion, self.now(), &mut keep)
+            .await?;
+        Ok(lists::deleted(&self.target.entry, objects, revision, representation, self.now()))
+    }
+}
+
+/// Custom resources have no strategic merge patch.
+const CUSTOM_PATCHES: [&str; 3] =
+    ["application/json-patch+json", "application/merge-patch+json", "application/apply-patch+yaml"];
+
+/// The answer to what was created and is no object.
+fn created() -> object::Object {
+    into_object(mainstay_json::json!({
+        "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201,
+    }))
+}
+
+/// What clients of a deprecated API are told with every answer.
+fn deprecation(target: &Target) -> Option<&'static str> {
+    match (target.entry.resource.group.as_str(), target.entry.resource.plural.as_str()) {
+        ("", "componentstatuses") => Some("v1 ComponentStatus is deprecated in v1.19+"),
+        ("", "endpoints") => {
+            Some("v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice")
+        }
+        _ => None,
+    }
+}
+
+fn unsupported_patch() -> ApiError {
+    ApiError::new(
+        StatusCode::UNSUPPORTED_MEDIA_TYPE,
+        "UnsupportedMediaType",
+        "415: Unsupported Media Type",
+    )
+    .with_details(Default::default())
+}

@@ -1,0 +1,298 @@
+//! Paths that are no resource: discovery, version, health, metrics.
+
+use std::rc::Rc;
+
+use http::header::{
+    CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE, ETAG, IF_NONE_MATCH, LOCATION, VARY,
+};
+use http::{HeaderValue, Method, StatusCode};
+use mainstay_gate::discovery;
+use mainstay_json::{Value, json};
+use mainstay_machinery::limits::{GZIP_MIN_BYTES, HEALTH_PATIENCE};
+use mainstay_machinery::request::negotiation::{Encoding, Offer};
+use mainstay_machinery::status::ApiError;
+
+use super::answer::{self, Answer};
+use super::chain::Call;
+use super::discovery::openapi::{Form, OpenApi, SWAGGER_PROTOBUF_TYPES};
+use super::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document, KUBERNETES_VERSION};
+use super::health::{self, Check};
+use super::server::Kube;
+use super::{aggregation, fairness, measures};
+
+pub async fn serve(kube: &Rc<Kube>, call: &Call) -> Result<Answer, ApiError> {
+    let path = call.info.path.as_str();
+    let first = path.trim_start_matches('/').split('/').next().unwrap_or("");
+    match first {
+        "healthz" | "livez" | "readyz" => return Ok(health_report(kube, call).await),
+        "metrics" if path == "/metrics" => return Ok(metrics_page(kube).await),
+        ".well-known" | "openid" => return Ok(issuer(kube, call)),
+        "openapi" if path.trim_matches('/') == "openapi/v2" => return swagger(kube, call).await,
+        "openapi" => return openapi(kube, call),
+        "debug" => return Ok(fairness_page(kube, call).await),
+        _ => {}
+    }
+    let documents = kube.discovery();
+    if let Some(document) = aggregated(&documents, call) {
+        return Ok(with_etag(call, &document, AGGREGATED_CONTENT_TYPE));
+    }
+    if let Some(document) = documents.document(path) {
+        if call.head.method != Method::GET && path.trim_end_matches('/') == "/version" {
+            return Err(ApiError::method_not_allowed());
+        }
+        return plain_discovery(call, &document);
+    }
+    if path == "/" {
+        return root(kube, call);
+    }
+    // Below a group that is served, a version that is not is told as an object.
+    let parts: Vec<&str> = path.trim_matches('/').split('/').collect();
+    let known = match parts[..] {
+        ["api", _] => true,
+        ["apis", group, _] => kube.registry.catalog.has_builtin_group(group),
+        _ => false,
+    };
+    if known { Err(ApiError::no_such_path()) } else { Ok(answer::page_not_found()) }
+}
+
+/// What others need to check the tokens of service accounts.
+fn issuer(kube: &Kube, call: &Call) -> Answer {
+    let settings = &kube.authentication.settings;
+    let issuer = &settings.issuer;
+    let (document, content_type) = match call.info.path.as_str() {
+        discovery::CONFIGURATION_PATH => {
+            let configuration =
+                discovery::configuration(issuer.name(), &settings.keys_url, issuer.keys());
+            (configuration, JSON)
+        }
+        discovery::KEYS_PATH => {
+            (Some(discovery::key_set(issuer.keys())), "application/jwk-set+json")
+        }
+        _ => (None, JSON),
+    };
+    let Some(document) = document else { return answer::page_not_found() };
+    if call.head.method != Method::GET {
+        return answer::text(StatusCode::METHOD_NOT_ALLOWED, "405: Method Not Allowed");
+    }
+    let text = document.to_string();
+    let mut answer = answer::encoded(StatusCode::OK, text.into(), Encoding::Json);
+    let headers = answer.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=3600"));
+    answer
+}
+
+/// `/openapi/v2`
+async fn swagger(kube: &Kube, call: &Call) -> Result<Answer, ApiError> {
+    let (form, content_type) = match accepted(call, &SWAGGER_PROTOBUF_TYPES) {
+        Some(JSON) => (Form::Json, JSON),
+        Some(_) => (Form::Protobuf, SWAGGER_PROTOBUF_TYPES[1]),
+        None => return Err(ApiError::not_acceptable(&[JSON])),
+    };
+    let document = kube.custom_open_api().swagger(OpenApi::builtin(), form).await;
+    Ok(with_etag(call, &document, content_type))
+}
+
+/// `/openapi/v3` and the documents below it.
+fn openapi(kube: &Kube, call: &Call) -> Result<Answer, ApiError> {
+    let path = call.info.path.trim_matches('/');
+    let (open_api, custom) = (OpenApi::builtin(), kube.custom_open_api());
+    let (document, content_type) = match path.strip_prefix("openapi/v3/") {
+        _ if path == "openapi/v3" => {
+            let index = Document::json(&open_api.index(&custom.hashes()));
+            return Ok(with_etag(call, &index, "text/plain; charset=utf-8"));
+        }
+        Some(name) => {
+            (open_api.document(name).or_else(|| custom.document(name)), accepted(call, &[]))
+        }
+        None => (None, None),
+    };
+    match (document, content_type) {
+        (None, _) => Ok(answer::page_not_found()),
+        (Some(_), None) => Err(ApiError::not_acceptable(&[JSON])),
+        (Some(document), Some(content_type)) => {
+            let name = path.trim_start_matches("openapi/v3/");
+            let hash = open_api.hash(name).or_else(|| custom.hash(name));
+            let answer = with_etag(call, document, content_type);
+            Ok(kept_by_hash(call, name, hash, answer))
+        }
+    }
+}
+
+const JSON: &str = "application/json";
+
+/// The first type that the client accepts: JSON, or one of these.
+fn accepted(call: &Call, others: &[&'static str]) -> Option<&'static str> {
+    call.accept().split(',').find_map(|one| match one.split(';').next().unwrap_or("").trim() {
+        "" | "*/*" | "application/*" | JSON => Some(JSON),
+        kind => others.iter().find(|other| **other == kind).copied(),
+    })
+}
+
+/// The document of a hash never changes: who asks by the hash keeps it. Who asks by an old one is
+/// sent to the new one.
+fn kept_by_hash(call: &Call, name: &str, hash: Option<&str>, mut answer: Answer) -> Answer {
+    let asked = call.query.text("hash");
+    let Some(hash) = hash.filter(|_| !asked.is_empty()) else { return answer };
+    if asked != hash {
+        let location = format!("/openapi/v3/{name}?hash={hash}");
+        let mut answer = answer::text(StatusCode::MOVED_PERMANENTLY, "");
+        if let Ok(location) = HeaderValue::from_str(&location) {
+            answer.headers_mut().insert(LOCATION, location);
+        }
+        return answer;
+    }
+    let forever = HeaderValue::from_static("public, immutable");
+    answer.headers_mut().insert(CACHE_CONTROL, forever);
+    answer
+}
+
+/// The aggregated document, when the client prefers it.
+fn aggregated(documents: &Discovery, call: &Call) -> Option<Rc<Document>> {
+    let document = documents.aggregated(&call.info.path)?;
+    let wanted = call.accept().split(',').next().unwrap_or("");
+    let has = |part: &str| wanted.split(';').any(|one| one.trim() == part);
+    let fits = has("application/json")
+        && has("g=apidiscovery.k8s.io")
+        && has("as=APIGroupDiscoveryList")
+        && (has("v=v2"));
+    fits.then_some(document)
+}
+
+fn with_etag(call: &Call, document: &Document, content_type: &'static str) -> Answer {
+    let etag = HeaderValue::from_str(&document.etag).expect("a quoted hash is ASCII");
+    let known = call.head.headers.get(IF_NONE_MATCH) == Some(&etag);
+    let compress = document.bytes.len() >= GZIP_MIN_BYTES
+        && answer::accepts_gzip(&call.head.headers)
+        && !known;
+    let mut answer = if known {
+        answer::encoded(StatusCode::NOT_MODIFIED, Default::default(), Encoding::Json)
+    } else if compress {
+        answer::encoded(StatusCode::OK, document.compressed().clone(), Encoding::Json)
+    } else {
+        answer::encoded(StatusCode::OK, document.bytes.clone(), Encoding::Json)
+    };
+    if compress {
+        answer.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+    }
+    answer.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
+    answer.headers_mut().insert(ETAG, etag);
+    answer.headers_mut().insert(VARY, HeaderValue::from_static("Accept, Accept-Encoding"));
+    answer
+}
+
+fn plain_discovery(call: &Call, document: &Document) -> Result<Answer, ApiError> {
+    if call.info.path.trim_end_matches('/') == "/version" {
+        let accept = call.accept();
+        let json = ["", "*/*", "application/json"];
+        let fits = |one: &str| json.contains(&one.split(';').next().unwrap_or("").trim());
+        if !accept.split(',').any(fits) {
+            return Err(ApiError::not_acceptable(&["application/json"]));
+        }
+        let representation = call.representation(Offer::Document).unwrap_or_default();
+        return reencoded(document, representation);
+    }
+    let representation = call.representation(Offer::Document)?;
+    reencoded(document, representation)
+}
+
+fn reencoded(
+    document: &Document,
+    representation: mainstay_machinery::request::negotiation::Representation,
+) -> Result<Answer, ApiError> {
+    if representation.encoding == Encoding::Json && !representation.pretty {
+        return Ok(answer::encoded(StatusCode::OK, document.bytes.clone(), Encoding::Json));
+    }
+    let value: Value = serde_json::from_slice(&document.bytes)
+        .map_err(|error| ApiError::internal(error.to_string()))?;
+    Ok(answer::document(StatusCode::OK, &value, representation))
+}
+
+/// All paths, for people who look around.
+fn root(kube: &Kube, call: &Call) -> Result<Answer, ApiError> {
+    const OTHERS: [&str; 9] = [
+        "/api",
+        "/apis",
+        "/healthz",
+        "/livez",
+        "/metrics",
+        "/openapi/v2",
+        "/openapi/v3",
+        "/readyz",
+        "/version",
+    ];
+    let mut paths: Vec<String> = OTHERS.iter().map(|path| (*path).to_owned()).collect();
+    for entry in kube.registry.catalog.all() {
+        let row = &entry.resource;
+        if row.group.is_empty() {
+            paths.push(format!("/api/{}", row.version));
+        } else {
+            paths.push(format!("/apis/{}", row.group));
+            paths.push(format!("/apis/{}/{}", row.group, row.version));
+        }
+    }
+    paths.sort();
+    paths.dedup();
+    let representation = call.representation(Offer::Document)?;
+    Ok(answer::document(StatusCode::OK, &json!({"paths": paths}), representation))
+}
+
+async fn health_report(kube: &Kube, call: &Call) -> Answer {
+    if !kube.is_bootstrapped() {
+        let _in_time = kube.is_bootstrapped_within(HEALTH_PATIENCE).await;
+    }
+    let facts = health::Facts {
+        stopping: kube.shutdown.is_announced(),
+        bootstrapped: kube.is_bootstrapped(),
+        storage_works: health::storage_works(&kube.registry).await,
+    };
+    let mut checks = facts.checks();
+    if let Some(configured) = &kube.options.encryption
+        && !call.info.path.starts_with("/livez")
+    {
+        let services = configured.health(&kube.registry.random).await;
+        let told = services.into_iter().map(|(name, result)| Check::elsewhere(name, result));
+        checks.extend(told);
+    }
+    match health::report(&call.info.path, &call.query, &checks) {
+        Some(report) => {
+            let code = StatusCode::from_u16(report.code).unwrap_or(StatusCode::OK);
+            answer::text(code, report.text)
+        }
+        None => answer::page_not_found(),
+    }
+}
+
+/// `/debug/api_priority_and_fairness/...`
+async fn fairness_page(kube: &Kube, call: &Call) -> Answer {
+    let name = call.info.path.strip_prefix("/debug/api_priority_and_fairness/");
+    let (Some(name), true) = (name, kube.options.fairness.settings.priorities) else {
+        return answer::page_not_found();
+    };
+    let with_details = !call.query.text("includeRequestDetails").is_empty();
+    let reports = kube.fairness.reports().await;
+    match fairness::dump::page(name, &reports, with_details) {
+        Some(page) => answer::text(StatusCode::OK, page),
+        None => answer::page_not_found(),
+    }
+}
+
+async fn metrics_page(kube: &Kube) -> Answer {
+    let mut page = match kube.store.as_ref().zip(kube.store_metrics.get()) {
+        Some((store, render)) => render(&store.status(), store.disk_bytes().await),
+        None => String::new(),
+    };
+    page += &measures::render(KUBERNETES_VERSION);
+    if let Some(auditor) = &kube.options.audit {
+        page += &auditor.render();
+    }
+    if kube.options.fairness.settings.priorities {
+        page += &fairness::measures::render(&kube.fairness.reports().await);
+    }
+    page += &aggregation::measures(&kube.remotes());
+    let mut answer = answer::text(StatusCode::OK, page);
+    answer
+        .headers_mut()
+        .insert(CONTENT_TYPE, HeaderValue::from_static(mainstay_net::METRICS_CONTENT_TYPE));
+    answer
+}

@@ -1,0 +1,244 @@
+//! The way to the codecs: bodies to objects, objects to bodies.
+
+use std::sync::LazyLock;
+
+use bytes::{Bytes, BytesMut};
+use mainstay_json::Value;
+use mainstay_json::node::Node;
+use mainstay_json::parser::glance_at_text;
+use mainstay_machinery::codec::{TypeMeta, protobuf};
+use mainstay_machinery::gates::Gate;
+use mainstay_machinery::object::{Object, into_object};
+use mainstay_machinery::request::negotiation::{CBOR, Encoding, bodies};
+use mainstay_machinery::schema::{GroupVersionKind, Schema, TypeId};
+use mainstay_machinery::status::ApiError;
+use mainstay_machinery::{codec, gates, value};
+use memchr::memmem::Finder;
+
+use super::registry::catalog::Entry;
+use super::shape::inner_annotations;
+
+/// What a body says it is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum BodyFormat {
+    Json,
+    Yaml,
+    Protobuf,
+    Cbor,
+}
+
+impl BodyFormat {
+    /// The format of a `Content-Type`; absent means JSON.
+    pub fn of_content_type(content_type: &str) -> Result<BodyFormat, ApiError> {
+        match content_type.split(';').next().unwrap_or("").trim() {
+            "" | "application/json" => Ok(BodyFormat::Json),
+            "application/yaml" => Ok(BodyFormat::Yaml),
+            "application/vnd.kubernetes.protobuf" => Ok(BodyFormat::Protobuf),
+            CBOR if gates::is_on(Gate::CBORServingAndStorage) => Ok(BodyFormat::Cbor),
+            _ => Err(ApiError::unsupported_media_type(&bodies())),
+        }
+    }
+}
+
+impl From<BodyFormat> for codec::Format {
+    fn from(format: BodyFormat) -> codec::Format {
+        match format {
+            BodyFormat::Json => codec::Format::Json,
+            BodyFormat::Yaml => codec::Format::Yaml,
+            BodyFormat::Protobuf => codec::Format::Protobuf,
+            BodyFormat::Cbor => codec::Format::Cbor,
+        }
+    }
+}
+
+/// Reads any JSON or YAML.
+pub fn decode_value(body: &[u8], format: BodyFormat) -> Result<Value, ApiError> {
+    let read = match format {
+        BodyFormat::Json => mainstay_json::parser::parse(body).map(Node::into_value),
+        BodyFormat::Yaml => codec::yaml::parse(body).map(|document| document.node.into_value()),
+        BodyFormat::Cbor => codec::cbor::parse(body).map(Node::into_value),
+        BodyFormat::Protobuf => return Err(ApiError::unsupported_media_type(&bodies())),
+    };
+    read.map_err(|error| ApiError::bad_request(error.to_string()))
+}
+
+/// Reads an applied patch, whose types are not looked at yet.
+pub fn decode_patch_yaml(body: &[u8]) -> Result<Value, ApiError> {
+    codec::yaml::parse_untyped(body).map_err(|error| ApiError::bad_request(error.to_string()))
+}
+
+/// An applied patch in CBOR, as JSON; `None` when the patch is of another type.
+pub fn cbor_patch_as_json(content_type: &str, body: &[u8]) -> Result<Option<Bytes>, ApiError> {
+    const APPLY: &str = "application/apply-patch+cbor";
+    let is_it = content_type.split(';').next().is_some_and(|kind| kind.trim() == APPLY);
+    if !is_it || !gates::is_on(Gate::CBORServingAndStorage) {
+        return Ok(None);
+    }
+    let patch = decode_value(body, BodyFormat::Cbor)?;
+    Ok(Some(Bytes::from(patch.to_string())))
+}
+
+/// Reads the options of a deletion.
+pub fn decode_delete_options(body: &[u8], format: BodyFormat) -> Result<Value, ApiError> {
+    const TYPE: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions";
+    if format != BodyFormat::Protobuf {
+        return decode_value(body, format).map_err(|error| {
+            let why = &error.status().message;
+            ApiError::bad_request(format!("couldn't get version/kind; json parse error: {why}"))
+        });
+    }
+    let schema = Schema::builtin();
+    let refused = |error: mainstay_json::DecodeError| ApiError::bad_request(error.to_string());
+    let envelope = protobuf::open(body).map_err(refused)?;
+    let type_id = schema.type_named(TYPE).ok_or_else(ApiError::no_such_path)?;
+    protobuf::decode_message(schema, type_id, envelope.raw).map_err(refused)
+}
+
+/// An object that is stored as protobuf.
+pub fn decode_stored_protobuf(schema: &Schema, key: &[u8], bytes: &[u8]) -> Result<Object, String> {
+    let wrong = |why: String| {
+        let key = String::from_utf8_lossy(key).into_owned();
+        value::ValueError::Malformed { key, why }.to_string()
+    };
+    let envelope = protobuf::open(bytes).map_err(|error| wrong(error.to_string()))?;
+    let meta = &envelope.meta;
+    let (group, version) = meta.api_version.split_once('/').unwrap_or(("", &meta.api_version));
+    let kind = GroupVersionKind {
+        group: group.to_owned(),
+        version: version.to_owned(),
+        kind: meta.kind.clone(),
+    };
+    let unknown =
+        || wrong(format!("there is no kind {} in version {}", meta.kind, meta.api_version));
+    let type_id = schema.type_of_kind(&kind).ok_or_else(unknown)?;
+    let decoded = protobuf::decode_message(schema, type_id, envelope.raw);
+    let mut object = into_object(decoded.map_err(|error| wrong(error.to_string()))?);
+    object.insert("kind", meta.kind.as_str().into());
+    object.insert("apiVersion", meta.api_version.as_str().into());
+    Ok(object)
+}
+
+/// Writes any document.
+pub fn encode_value(document: &Value, encoding: Encoding, pretty: bool) -> Bytes {
+    let mut out = Vec::with_capacity(512);
+    match (encoding, document) {
+        (Encoding::Yaml, _) => return Bytes::from(codec::yaml_text::write(document)),
+        (Encoding::Protobuf, _) => return encode_protobuf(document),
+        (Encoding::Cbor, _) => {
+            let type_id = protobuf_type(document);
+            return Bytes::from(codec::cbor::encode(Schema::builtin(), type_id, document));
+        }
+        (Encoding::Json, _) if pretty => {
+            serde_json::to_writer_pretty(&mut out, document)
+                .expect("a tree of JSON with text keys can be written");
+        }
+        (Encoding::Json, Value::Object(object)) => value::write_json(object, &mut out),
+        (Encoding::Json, _) => document.write(&mut out),
+    }
+    out.push(b'\n');
+    Bytes::from(out)
+}
+
+/// The message of an object as it is stored, its resourceVersion put in; `None` when only its tree can be
+/// written.
+pub fn stored_message(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<u8>> {
+    let splice = entry.splice.as_ref().filter(|_| entry.custom.is_none())?;
+    let mut json = BytesMut::new();
+    let whole = splice.write(value, revision, false, &mut json);
+    match &entry.stencils {
+        _ if !whole => None,
+        Some(stencils) => stencils.borrow_mut().transcode(&json),
+        None => protobuf::transcode(entry.resource.type_id, &json),
+    }
+}
+
+/// An object in protobuf, straight from the bytes that are stored; `None` when only its tree can be written.
+pub fn stored_as_protobuf(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<u8>> {
+    Some(enclose(entry, &stored_message(entry, value, revision)?))
+}
+
+/// The object of a message, as it is sent.
+pub fn enclose(entry: &Entry, message: &[u8]) -> Vec<u8> {
+    let kind = entry.resource.kind.clone();
+    protobuf::enclose(&TypeMeta { api_version: entry.api_version.clone(), kind }, message)
+}
+
+/// For a list of the objects of a built-in resource.
+pub fn list_encoder(entry: &Entry) -> protobuf::ListEncoder<'static> {
+    let (row, api_version) = (&entry.resource, entry.api_version.clone());
+    let type_meta = TypeMeta { api_version, kind: format!("{}List", row.kind) };
+    protobuf::ListEncoder { schema: Schema::builtin(), item_type: row.type_id, type_meta }
+}
+
+/// For a list of nothing but metadata.
+pub fn metadata_list_encoder(api_version: &str) -> protobuf::ListEncoder<'static> {
+    let [_, (kind, _)] = METADATA_ONLY;
+    let type_meta = TypeMeta { api_version: api_version.to_owned(), kind: kind.to_owned() };
+    protobuf::ListEncoder { schema: Schema::builtin(), item_type: metadata_type(), type_meta }
+}
+
+/// The type that has the same protobuf fields as an object or a list of nothing but metadata.
+const METADATA_ONLY: [(&str, &str); 2] = [
+    ("PartialObjectMetadata", "io.k8s.api.core.v1.ConfigMap"),
+    ("PartialObjectMetadataList", "io.k8s.api.core.v1.ConfigMapList"),
+];
+
+fn metadata_type() -> TypeId {
+    let [(_, name), _] = METADATA_ONLY;
+    Schema::builtin().type_named(name).expect("the table has ConfigMap")
+}
+
+/// Like [`stored_message`], of the object's `PartialObjectMetadata`.
+pub fn stored_metadata_message(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<u8>> {
+    // To prepare the search for so long a name takes longer than the search.
+    static INNER: LazyLock<Vec<Finder<'static>>> =
+        LazyLock::new(|| inner_annotations().map(|name| Finder::new(*name)).collect());
+    if !entry.serves_as_stored(value) {
+        return None;
+    }
+    let metadata = glance_at_text(value, ["metadata"])?;
+    if INNER.iter().any(|name| name.find(metadata).is_some()) {
+        return None;
+    }
+    let head = format!(r#"{{"metadata":{{"resourceVersion":"{revision}","#);
+    protobuf::transcode(
+        metadata_type(),
+        &[head.as_bytes(), metadata.strip_prefix(b"{")?, b"}"].concat(),
+    )
+}
+
+/// The object of such a message, as it is sent.
+pub fn enclose_metadata(api_version: &str, message: &[u8]) -> Vec<u8> {
+    let [(kind, _), _] = METADATA_ONLY;
+    protobuf::enclose(
+        &TypeMeta { api_version: api_version.to_owned(), kind: kind.to_owned() },
+        message,
+    )
+}
+
+/// Whether a document has a protobuf form.
+pub fn has_protobuf(document: &Value) -> bool {
+    protobuf_type(document).is_some()
+}
+
+fn protobuf_type(document: &Value) -> Option<TypeId> {
+    let schema = Schema::builtin();
+    let text = |name: &str| document.get(name).and_then(Value::as_str).unwrap_or("");
+    let (group, version) = text("apiVersion").split_once('/').unwrap_or(("", text("apiVersion")));
+    if let Some((_, name)) = METADATA_ONLY.iter().find(|(kind, _)| *kind == text("kind")) {
+        return schema.type_named(name);
+    }
+    schema.type_of_kind(&GroupVersionKind {
+        group: group.to_owned(),
+        version: version.to_owned(),
+        kind: text("kind").to_owned(),
+    })
+}
+
+/// A document without a protobuf form is written as JSON; callers ask [`has_protobuf`] before.
+fn encode_protobuf(document: &Value) -> Bytes {
+    match protobuf_type(document) {
+        Some(type_id) => Bytes::from(protobuf::encode_object(Schema::builtin(), type_id, document)),
+        None => encode_value(document, Encoding::Json, false),
+    }
+}

@@ -1,0 +1,247 @@
+//! The flow schemas and priority levels that a cluster has from the start: two of each that there always
+//! are, and those that are suggested, which operators may change.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::timer;
+use mainstay_fairness::config::{EXEMPT, FlowSchemaSpec, LevelSpec};
+use mainstay_json::{Value, json};
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::object;
+use mainstay_machinery::object::{Object, into_object};
+use mainstay_machinery::request::options::{DeleteOptions, WriteOptions};
+use mainstay_machinery::status::ApiError;
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+use mainstay_resources::flow_control_defaults::{Named, is_mandatory, levels, schemas};
+
+use super::Configured;
+use super::follow::{GROUP, LEVELS, SCHEMAS};
+use super::level::Level;
+use crate::authn::User;
+use crate::follow;
+use crate::registry::context::WriteContext;
+use crate::registry::{Registry, Target};
+
+const MANAGER: &str = "api-priority-and-fairness-config-producer-v1";
+/// Says of an object whether this server keeps it up to date.
+const AUTO_UPDATE: &str = "apf.kubernetes.io/autoupdate-spec";
+const INTERVAL: Duration = Duration::from_secs(60);
+
+fn missing<T: serde::de::DeserializeOwned>(
+    known: &[Configured<T>],
+    all: &[Named],
+) -> Vec<Configured<T>> {
+    let is_missing =
+        |name: &str| is_mandatory(name) && !known.iter().any(|known| known.name == name);
+    let made = all.iter().filter(|(name, _)| is_missing(name)).cloned().map(|(name, spec)| {
+        let spec = mainstay_json::from_value(spec).expect("what is made here can be read");
+        Configured { name: name.to_owned(), uid: String::new(), spec }
+    });
+    made.collect()
+}
+
+pub(super) fn with_mandatory_levels(
+    mut known: Vec<Configured<LevelSpec>>,
+) -> Vec<Configured<LevelSpec>> {
+    // One that changes sides can't be taken at its word.
+    known.retain(|level| level.spec.is_exempt() == (level.name == EXEMPT));
+    known.extend(missing(&known, levels()));
+    known
+}
+
+/// Those whose level is there, and the mandatory ones.
+pub(super) fn with_mandatory_schemas(
+    mut known: Vec<Configured<FlowSchemaSpec>>,
+    levels: &BTreeMap<String, Rc<Level>>,
+) -> Vec<Configured<FlowSchemaSpec>> {
+    known.retain(|schema| levels.contains_key(&schema.spec.priority_level_configuration.name));
+    known.extend(missing(&known, schemas()));
+    known
+}
+
+/// Creates what is missing and updates what is to be kept up to date.
+pub async fn ensure(registry: &Registry) -> Result<(), ApiError> {
+    let all = |plural, kind: &'static str, specs: &'static [Named]| {
+        specs
+            .iter()
+            .cloned()
+            .map(move |(name, spec)| ensure_one(registry, plural, kind, name, spec))
+    };
+    try_join_all(all(LEVELS, "PriorityLevelConfiguration", levels())).await?;
+    try_join_all(all(SCHEMAS, "FlowSchema", schemas())).await?;
+    Ok(())
+}
+
+/// Looks after them until shutdown.
+pub async fn keep(registry: &Registry, shutdown: &Shutdown) {
+    while timer::timeout(INTERVAL, shutdown.requested()).await.is_none() {
+        let kept = match ensure(registry).await {
+            Ok(()) => remove_outdated(registry).await,
+            failed => failed,
+        };
+        if let Err(error) = kept {
+            log::write(
+                LogLevel::Warn,
+                format_args!("the system's flow schemas can't be kept up to date: {error}"),
+            );
+        }
+    }
+}
+
+fn target(registry: &Registry, plural: &str, name: &str) -> Result<Target, ApiError> {
+    let entry = registry.catalog.entry(GROUP, "v1", plural).ok_or_else(ApiError::no_such_path)?;
+    Ok(Target {
+        entry: entry.clone(),
+        namespace: "".into(),
+        name: name.into(),
+        subresource: "".into(),
+    })
+}
+
+async fn ensure_one(
+    registry: &Registry,
+    plural: &str,
+    kind: &str,
+    name: &str,
+    spec: Value,
+) -> Result<(), ApiError> {
+    let target = target(registry, plural, name)?;
+    let context = WriteContext {
+        options: WriteOptions::default(),
+        field_manager: MANAGER.to_owned(),
+        now: Now::new(timer::wall_clock()),
+        warnings: Default::default(),
+        user: User::server().into(),
+    };
+    let Some((current, _)) = registry.find(&target).await? else {
+        let object = json!({
+            "apiVersion": format!("{GROUP}/v1"), "kind": kind,
+            "metadata": {"name": name, "annotations": {AUTO_UPDATE: "true"}},
+            "spec": spec,
+        });
+        return match registry.create(&target, into_object(object), &context).await {
+            Err(error) if error.status().reason == "AlreadyExists" => Ok(()),
+            result => result.map(drop),
+        };
+    };
+    let Some(revised) = revise(&current, &spec, is_mandatory(name)) else { return Ok(()) };
+    match registry.update(&target, revised, &context).await {
+        // Somebody else was faster: the next look is soon.
+        Err(error) if error.code() == http::StatusCode::CONFLICT => Ok(()),
+        result => result.map(drop),
+    }
+}
+
+fn auto_update(object: &Object) -> Option<bool> {
+    match object::text_at(object, &["metadata", "annotations", AUTO_UPDATE]) {
+        "1" | "t" | "T" | "true" | "TRUE" | "True" => Some(true),
+        "0" | "f" | "F" | "false" | "FALSE" | "False" => Some(false),
+        _ => None,
+    }
+}
+
+/// The object as it should be; nothing when it is. Operators who changed a suggested one keep it, and the
+/// annotation says so from then on.
+fn revise(current: &Object, spec: &Value, mandatory: bool) -> Option<Object> {
+    let said = auto_update(current);
+    let untouched =
+        || object::metadata(current).is_some_and(|one| one.get("generation") == Some(&1.into()));
+    let updates = mandatory || said.unwrap_or_else(untouched);
+    let differs = updates && !covers(current.get("spec").unwrap_or(&Value::Null), spec);
+    if said == Some(updates) && !differs {
+        return None;
+    }
+    let mut revised = current.clone();
+    if differs {
+        revised.insert("spec", spec.clone());
+    }
+    let annotations = object::map_mut(object::metadata_mut(&mut revised), "annotations");
+    annotations.insert(AUTO_UPDATE, updates.to_string().into());
+    Some(revised)
+}
+
+/// Whether two specs say the same; what is absent is as good as zero.
+fn covers(current: &Value, wanted: &Value) -> bool {
+    match (current, wanted) {
+        (Value::Object(current), Value::Object(wanted)) => {
+            let names = current.keys().chain(wanted.keys());
+            let of = |object: &Object, name: &str| object.get(name).cloned().unwrap_or_default();
+            names.into_iter().all(|name| covers(&of(current, name), &of(wanted, name)))
+        }
+        (Value::Null, other) | (other, Value::Null) => match other {
+            Value::Null => true,
+            Value::Bool(truth) => !truth,
+            Value::Number(number) => number.as_f64() == Some(0.0),
+            Value::String(text) => text.is_empty(),
+            Value::Array(list) => list.is_empty(),
+            Value::Object(_) => false,
+        },
+        (current, wanted) => current == wanted,
+    }
+}
+
+/// Deletes what an earlier version of this server suggested and kept up to date.
+async fn remove_outdated(registry: &Registry) -> Result<(), ApiError> {
+    for (plural, wanted) in [(SCHEMAS, schemas()), (LEVELS, levels())] {
+        let entry = target(registry, plural, "")?.entry;
+        for object in follow::read_all(registry, &entry).await? {
+            let name = object::name(&object);
+            if wanted.iter().any(|(own, _)| *own == name) || auto_update(&object) != Some(true) {
+                continue;
+            }
+            let (target, now) = (target(registry, plural, name)?, Now::new(timer::wall_clock()));
+            match registry.delete(&target, &DeleteOptions::default(), now).await {
+                Err(error) if error.code() != http::StatusCode::NOT_FOUND => return Err(error),
+                _ => {}
+            }
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+
+    use super::*;
+
+    #[test]
+    fn all_of_them_can_be_read() {
+        assert_eq!(levels().len(), 8);
+        assert_eq!(schemas().len(), 11);
+        let levels: Vec<&str> = levels().iter().map(|(name, _)| *name).collect();
+        for (name, spec) in schemas() {
+            let spec: FlowSchemaSpec = mainstay_json::from_value(spec.clone()).expect(name);
+            assert!(levels.contains(&spec.priority_level_configuration.name.as_str()), "{name}");
+        }
+    }
+
+    #[test]
+    fn operators_keep_what_they_changed() {
+        let wanted = json!({"a": 1, "b": false});
+        let object = |annotation: Value, generation: i64, a: i64| {
+            let metadata =
+                json!({"annotations": {AUTO_UPDATE: annotation}, "generation": generation});
+            into_object(json!({"metadata": metadata, "spec": {"a": a}}))
+        };
+        for (current, mandatory, expected) in [
+            (object("true".into(), 3, 1), false, None),
+            (object("true".into(), 3, 2), false, Some((1, "true"))),
+            (object("false".into(), 3, 2), false, None),
+            (object("false".into(), 3, 2), true, Some((1, "true"))),
+            (object(Value::Null, 1, 2), false, Some((1, "true"))),
+            (object(Value::Null, 2, 2), false, Some((2, "false"))),
+        ] {
+            let revised = revise(&current, &wanted, mandatory);
+            let seen = revised.as_ref().map(|revised| {
+                let said = object::text_at(revised, &["metadata", "annotations", AUTO_UPDATE]);
+                (revised["spec"]["a"].as_i64().unwrap(), said)
+            });
+            assert_eq!(seen, expected, "{current:?}");
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! How many seats a request takes, by what is stored and who watches.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use mainstay_engine::Store;
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::timer;
+use mainstay_fairness::estimate::{self, Listing, Seats, Stored};
+use mainstay_machinery::request::path::RequestInfo;
+
+use super::counts::{FlowCounts, WATCHERS};
+use super::shared::{Shared, Watched};
+use crate::chain::Call;
+use crate::registry::Registry;
+
+/// How often what is stored is counted.
+const COUNT_INTERVAL: Duration = Duration::from_secs(60);
+
+/// `/registry/pods/`: deep enough to tell resources apart. Custom resources of one group count
+/// together, and so are taken for larger than they are.
+const FOLDER_DEPTH: usize = 2;
+const FOLDERS: usize = 4096;
+
+/// What a watch sees, or a write changes. Watches of pods by node are not told apart.
+pub fn watched(info: &RequestInfo) -> Watched<'_> {
+    Watched {
+        group: &info.group,
+        resource: &info.resource,
+        namespace: &info.namespace,
+        name: &info.name,
+    }
+}
+
+pub fn seats(
+    shared: &Shared,
+    registry: &Registry,
+    call: &Call,
+    widest: u32,
+    counts: &RefCell<FlowCounts>,
+) -> Seats {
+    let info = &call.info;
+    match info.verb {
+        "list" => list(shared, registry, call, widest),
+        "watch" if begins_with_state(call) => list(shared, registry, call, widest),
+        // Nobody is told of a new token.
+        "create" if info.subresource == "token" => Seats::ONE,
+        "create" | "update" | "patch" | "delete" if info.is_resource => {
+            let watchers = shared.watchers.interested(&watched(info));
+            counts.borrow_mut().watchers.add(&WATCHERS, f64::from(watchers));
+            estimate::write(watchers, widest)
+        }
+        _ => Seats::ONE,
+    }
+}
+
+/// Whether a watch is sent what there is before what changes.
+fn begins_with_state(call: &Call) -> bool {
+    matches!(call.query.text("resourceVersion"), "" | "0")
+        || call.query.boolean("sendInitialEvents") == Some(true)
+}
+
+fn list(shared: &Shared, registry: &Registry, call: &Call, widest: u32) -> Seats {
+    let info = &call.info;
+    let entry = registry.catalog.find(&info.group, &info.version, &info.resource);
+    let stored = entry.and_then(|entry| shared.size(folder(&entry.directory(""))));
+    let accept = call.accept();
+    let whole = accept.contains("protobuf") || accept.contains("as=");
+    let limit = call.query.text("limit").parse().unwrap_or(0);
+    let listing = Listing {
+        single: !info.name.is_empty(),
+        limit,
+        streamed: info.verb == "watch" || !(whole || limit > 0),
+    };
+    estimate::list(stored, listing, widest)
+}
+
+/// The first levels of a folder.
+fn folder(directory: &str) -> &str {
+    let mut ends = directory.match_indices('/').map(|(place, _)| place + 1);
+    // The first slash is in front.
+    ends.nth(FOLDER_DEPTH).map_or(directory, |end| &directory[..end])
+}
+
+/// Counts what is stored, now and then until shutdown.
+pub async fn keep_counting(store: &Store, shared: &Shared, shutdown: &Shutdown) {
+    loop {
+        if let Ok(usage) = store.usage_by_prefix(FOLDER_DEPTH, FOLDERS).await {
+            let sizes: BTreeMap<String, Stored> = usage
+                .into_iter()
+                .filter_map(|one| {
+                    let stored = Stored { objects: one.keys, bytes: one.bytes };
+                    String::from_utf8(one.prefix).ok().map(|prefix| (prefix, stored))
+                })
+                .collect();
+            shared.set_sizes(sizes);
+        }
+        if timer::timeout(COUNT_INTERVAL, shutdown.requested()).await.is_some() {
+            return;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn folders() {
+        for (directory, expected) in [
+            ("/registry/pods/", "/registry/pods/"),
+            ("/registry/services/specs/", "/registry/services/"),
+            ("/registry/example.com/things/", "/registry/example.com/"),
+        ] {
+            assert_eq!(folder(directory), expected);
+        }
+    }
+}

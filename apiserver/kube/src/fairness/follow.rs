@@ -1,0 +1,184 @@
+//! Flow schemas and priority levels as they change: every core keeps what they say, and one of them
+//! tells in a schema's status whether its level is there.
+
+use std::pin::pin;
+use std::rc::Rc;
+use std::time::Duration;
+
+use futures_util::future::{Either, select};
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::timer;
+use mainstay_json::{Value, json};
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::options::WriteOptions;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+use serde::de::DeserializeOwned;
+
+use super::{Configured, Fairness};
+use crate::authn::User;
+use crate::follow::read_all;
+use crate::registry::catalog::Entry;
+use crate::registry::context::WriteContext;
+use crate::registry::{Registry, Target, storage_error};
+
+pub const GROUP: &str = "flowcontrol.apiserver.k8s.io";
+pub const SCHEMAS: &str = "flowschemas";
+pub const LEVELS: &str = "prioritylevelconfigurations";
+const MANAGER: &str = "api-priority-and-fairness-config-consumer-v1";
+const RETRY_AFTER: Duration = Duration::from_secs(1);
+
+/// Follows both kinds until shutdown. The one with `tells` writes statuses.
+pub async fn run(registry: &Rc<Registry>, fairness: &Fairness, shutdown: &Shutdown, tells: bool) {
+    let entry = |plural| registry.catalog.entry(GROUP, "v1", plural).cloned();
+    let (Some(schemas), Some(levels)) = (entry(SCHEMAS), entry(LEVELS)) else { return };
+    while !shutdown.is_requested() {
+        let followed = follow(registry, fairness, [&levels, &schemas], shutdown, tells).await;
+        if let Err(error) = followed {
+            log::write(LogLevel::Warn, format_args!("flow schemas are read anew: {error}"));
+        }
+        if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
+            return;
+        }
+    }
+}
+
+async fn follow(
+    registry: &Rc<Registry>,
+    fairness: &Fairness,
+    [levels, schemas]: [&Rc<Entry>; 2],
+    shutdown: &Shutdown,
+    tells: bool,
+) -> Result<(), ApiError> {
+    // Watched from before they are read: what changes meanwhile is read once more.
+    let storage = registry.storage.clone();
+    let (level_folder, schema_folder) = (levels.directory(""), schemas.directory(""));
+    let revision = storage.revision(level_folder.as_bytes()) + 1;
+    let watched = storage.watch(level_folder.as_bytes(), false, revision).await;
+    let mut level_changes = watched.map_err(storage_error)?;
+    let watched = storage.watch(schema_folder.as_bytes(), false, revision).await;
+    let mut schema_changes = watched.map_err(storage_error)?;
+    loop {
+        let level_objects = read_all(registry, levels).await?;
+        let schema_objects = read_all(registry, schemas).await?;
+        fairness.configure(configured(&level_objects), configured(&schema_objects));
+        if tells {
+            tell_all(registry, schemas, &level_objects, &schema_objects).await?;
+        }
+        let changed = select(level_changes.next(), schema_changes.next());
+        let batch = match select(changed, pin!(shutdown.requested())).await {
+            Either::Left((Either::Left((batch, _)) | Either::Right((batch, _)), _)) => batch,
+            Either::Right(_) => return Ok(()),
+        };
+        batch.map_err(storage_error)?;
+    }
+}
+
+/// What objects configure. One that can't be understood configures nothing.
+fn configured<T: DeserializeOwned>(objects: &[Object]) -> Vec<Configured<T>> {
+    let read = |object: &Object| {
+        let name = object::name(object).to_owned();
+        match mainstay_json::from_value(object.get("spec").cloned().unwrap_or_default()) {
+            Ok(spec) => Some(Configured { name, uid: object::uid(object).to_owned(), spec }),
+            Err(error) => {
+                let kind = object::text(object, "kind");
+                log::write(
+                    LogLevel::Warn,
+                    format_args!("{kind} {name} has no effect, its spec can't be used: {error}"),
+                );
+                None
+            }
+        }
+    };
+    objects.iter().filter_map(read).collect()
+}
+
+/// Brings the statuses up to date.
+async fn tell_all(
+    registry: &Registry,
+    entry: &Rc<Entry>,
+    levels: &[Object],
+    schemas: &[Object],
+) -> Result<(), ApiError> {
+    for schema in schemas {
+        let level = object::text_at(schema, &["spec", "priorityLevelConfiguration", "name"]);
+        let exists = levels.iter().any(|one| object::name(one) == level);
+        let wanted = condition(level, exists);
+        if is_told(schema, &wanted) {
+            continue;
+        }
+        match tell(registry, entry, object::name(schema), wanted).await {
+            Err(error) if error.code() != http::StatusCode::NOT_FOUND => return Err(error),
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+fn condition(level: &str, exists: bool) -> Value {
+    let (status, reason, end) = match exists {
+        true => ("False", "Found", "and it exists"),
+        false => ("True", "NotFound", "but there is no such object"),
+    };
+    let message = format!(
+        "This FlowSchema references the PriorityLevelConfiguration object named {} {end}",
+        mainstay_machinery::status::quoted(level)
+    );
+    json!({"type": "Dangling", "status": status, "reason": reason, "message": message})
+}
+
+fn is_told(schema: &Object, wanted: &Value) -> bool {
+    let conditions = object::list_at(schema, &["status", "conditions"]);
+    let same = |one: &&Value| {
+        ["type", "status", "reason", "message"].iter().all(|field| one[*field] == wanted[*field])
+    };
+    conditions.iter().any(|one| same(&one))
+}
+
+async fn tell(
+    registry: &Registry,
+    entry: &Rc<Entry>,
+    name: &str,
+    mut condition: Value,
+) -> Result<(), ApiError> {
+    let target = Target {
+        entry: entry.clone(),
+        namespace: "".into(),
+        name: name.into(),
+        subresource: "status".into(),
+    };
+    let now = Now::new(timer::wall_clock());
+    condition["lastTransitionTime"] = now.seconds().into();
+    let context = WriteContext {
+        options: WriteOptions { force: true, ..WriteOptions::default() },
+        field_manager: MANAGER.to_owned(),
+        now,
+        warnings: Default::default(),
+        user: User::server().into(),
+    };
+    let status = json!({
+        "apiVersion": format!("{GROUP}/v1"), "kind": "FlowSchema", "metadata": {"name": name},
+        "status": {"conditions": [condition]},
+    });
+    registry.apply(&target, status.to_string().as_bytes(), &context).await.map(drop)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn statuses_are_written_when_they_say_something_else() {
+        let found = condition("a", true);
+        let mut schema = json!({"status": {"conditions": [found]}});
+        schema["status"]["conditions"][0]["lastTransitionTime"] = "long ago".into();
+        let schema = mainstay_machinery::object::into_object(schema);
+        assert!(is_told(&schema, &condition("a", true)));
+        assert!(!is_told(&schema, &condition("a", false)));
+        assert!(!is_told(&schema, &condition("b", true)));
+        assert!(!is_told(&Object::new(), &condition("a", true)));
+    }
+}

@@ -1,0 +1,215 @@
+//! One priority level on this core: its queues, and how their requests wait and go on.
+
+use std::cell::{Cell, RefCell};
+use std::future::poll_fn;
+use std::rc::{Rc, Weak};
+use std::sync::Arc;
+use std::task::{Poll, Waker};
+use std::time::Duration;
+
+use http::HeaderValue;
+use mainstay_engine::runtime::timer;
+use mainstay_fairness::config::{FlowSchemaSpec, LevelSpec};
+use mainstay_fairness::estimate::Seats;
+use mainstay_fairness::levels::Bounds;
+use mainstay_fairness::queues::{Discipline, Id, Queues, Refusal, Verdict};
+use mainstay_fairness::retry::RetryAfter;
+
+use super::counts::{FlowCounts, LENGTHS, SEATS, SECONDS};
+use super::shared::{CorePart, Shared, SharedLevel};
+use crate::chain::Call;
+
+/// Which requests are a flow of which level.
+pub struct Schema {
+    pub name: String,
+    pub uid: HeaderValue,
+    pub spec: FlowSchemaSpec,
+    pub level: Rc<Level>,
+    pub counts: Rc<RefCell<FlowCounts>>,
+}
+
+/// What is kept with a request while it runs or waits.
+pub struct Detail {
+    pub schema: Rc<Schema>,
+    pub user: String,
+    /// Weak, since the request itself keeps its seats.
+    pub call: Weak<Call>,
+    waker: Option<Waker>,
+}
+
+pub struct Level {
+    pub name: String,
+    pub uid: RefCell<HeaderValue>,
+    pub spec: RefCell<LevelSpec>,
+    pub bounds: Cell<Bounds>,
+    pub quiescing: Cell<bool>,
+    pub queues: RefCell<Queues<Detail>>,
+    pub retry: RefCell<RetryAfter>,
+    pub shared: Arc<SharedLevel>,
+    part: Arc<CorePart>,
+    /// Seats that this core uses without looking at the others.
+    even_part: Cell<u32>,
+}
+
+impl Level {
+    pub fn new(name: &str, spec: LevelSpec, shared: &Shared, now_us: u64) -> Rc<Level> {
+        let queues = Queues::new(Discipline::of(&spec), 0, now_us);
+        let level = shared.level(name);
+        Rc::new(Level {
+            name: name.to_owned(),
+            uid: RefCell::new(HeaderValue::from_static("")),
+            spec: RefCell::new(spec),
+            bounds: Cell::default(),
+            quiescing: Cell::new(false),
+            queues: RefCell::new(queues),
+            retry: RefCell::default(),
+            part: level.join(),
+            shared: level,
+            even_part: Cell::new(0),
+        })
+    }
+
+    /// Takes over what is configured now.
+    pub fn configure(&self, spec: LevelSpec, uid: HeaderValue) {
+        self.queues.borrow_mut().set_discipline(Discipline::of(&spec));
+        *self.spec.borrow_mut() = spec;
+        *self.uid.borrow_mut() = uid;
+        self.quiescing.set(false);
+    }
+
+    /// Looks at what this core may use, lets others begin whom there is room for, and tells them.
+    pub fn look(&self, cores: usize, now_us: u64) {
+        let mut queues = self.queues.borrow_mut();
+        self.even_part.set(self.shared.limit() / cores as u32);
+        let limit = self.shared.part_of(&self.part, queues.part());
+        queues.set_limit(now_us, limit);
+        self.tell(&mut queues);
+    }
+
+    /// Tells other cores what this one asks for, and requests that they may begin.
+    fn tell(&self, queues: &mut Queues<Detail>) {
+        self.part.publish(queues.part());
+        for id in queues.take_begun() {
+            let request = queues.request_mut(id);
+            if let Some(waker) = request.and_then(|request| request.detail.waker.take()) {
+                waker.wake();
+            }
+        }
+    }
+
+    /// Hands what was asked for since the last time to who lends seats.
+    pub fn publish_demand(&self, now_us: u64) {
+        self.part.observe(self.queues.borrow_mut().take_demand(now_us));
+    }
+
+    fn arrive(&self, seats: Seats, hash: u64, detail: Detail, now_us: u64) -> Verdict {
+        let mut queues = self.queues.borrow_mut();
+        let wanted = queues.seats_in_use() + seats.most();
+        let is_much = wanted > self.even_part.get() && !self.spec.borrow().is_exempt();
+        if is_much || !queues.has_room(seats.most()) {
+            let mut part = queues.part();
+            part.seats += seats.most();
+            part.flows = part.flows.max(1);
+            let limit = self.shared.part_of(&self.part, part);
+            queues.set_limit(now_us, limit);
+        }
+        let verdict = queues.arrive(now_us, seats, hash, detail);
+        self.tell(&mut queues);
+        verdict
+    }
+}
+
+/// A request's seats, from its arrival on. They are given back when this is dropped, be it in the queue.
+pub struct Pass {
+    schema: Rc<Schema>,
+    id: Id,
+    begun_us: Cell<Option<u64>>,
+    is_watch: bool,
+}
+
+impl Pass {
+    /// Asks for seats. The pass may have to [`wait`](Self::wait).
+    pub fn ask(
+        schema: &Rc<Schema>,
+        user: &str,
+        call: &Rc<Call>,
+        seats: Seats,
+        hash: u64,
+    ) -> Result<Pass, Refusal> {
+        let now_us = timer::monotonic_us();
+        let detail = Detail {
+            schema: schema.clone(),
+            user: user.to_owned(),
+            call: Rc::downgrade(call),
+            waker: None,
+        };
+        let verdict = schema.level.arrive(seats, hash, detail, now_us);
+        let mut counts = schema.counts.borrow_mut();
+        counts.seats.add(&SEATS, f64::from(seats.most()));
+        let (id, begun_us) = match verdict {
+            Verdict::Runs(id) => (id, Some(now_us)),
+            Verdict::Waits(id) => (id, None),
+            Verdict::Refused(why) => {
+                counts.refuse(why);
+                return Err(why);
+            }
+        };
+        match begun_us {
+            Some(_) => counts.dispatched += 1,
+            None => {
+                let length = schema.level.queues.borrow().waiting();
+                counts.queue_length.add(&LENGTHS, length as f64);
+            }
+        }
+        let is_watch = call.info.verb == "watch";
+        Ok(Pass { schema: schema.clone(), id, begun_us: Cell::new(begun_us), is_watch })
+    }
+
+    pub fn waits(&self) -> bool {
+        self.begun_us.get().is_none()
+    }
+
+    /// Waits in the queue, but not for ever.
+    pub async fn wait(&self, limit: Duration) -> Result<(), Refusal> {
+        let arrived_us = timer::monotonic_us();
+        let begun = poll_fn(|context| {
+            let mut queues = self.schema.level.queues.borrow_mut();
+            let request =
+                queues.request_mut(self.id).expect("it is there until the pass is dropped");
+            if request.begun_us.is_some() {
+                return Poll::Ready(());
+            }
+            request.detail.waker = Some(context.waker().clone());
+            Poll::Pending
+        });
+        let in_time = timer::timeout(limit, begun).await.is_some();
+        let now_us = timer::monotonic_us();
+        let mut counts = self.schema.counts.borrow_mut();
+        let waited = now_us.saturating_sub(arrived_us) as f64 / 1e6;
+        counts.waited[usize::from(!in_time)].add(&SECONDS, waited);
+        if !in_time {
+            counts.refuse(Refusal::TimeOut);
+            return Err(Refusal::TimeOut);
+        }
+        counts.dispatched += 1;
+        self.begun_us.set(Some(now_us));
+        Ok(())
+    }
+}
+
+impl Drop for Pass {
+    fn drop(&mut self) {
+        let now_us = timer::monotonic_us();
+        if let Some(begun_us) = self.begun_us.get() {
+            let took = now_us.saturating_sub(begun_us) as f64 / 1e6;
+            let mut counts = self.schema.counts.borrow_mut();
+            counts.executed[usize::from(!self.is_watch)].add(&SECONDS, took);
+        }
+        let level = &self.schema.level;
+        let mut queues = level.queues.borrow_mut();
+        if !queues.give_up(now_us, self.id) {
+            queues.finish(now_us, self.id);
+        }
+        level.tell(&mut queues);
+    }
+}

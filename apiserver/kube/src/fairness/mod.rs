@@ -1,0 +1,351 @@
+//! API priority and fairness: which requests run now, which wait and which are refused.
+//!
+//! The decisions are made in the crate `mainstay-fairness`. Here are the requests that wait, the objects
+//! that configure it, and what cores know of each other ([`shared`]).
+
+pub mod bootstrap;
+pub mod counts;
+pub mod dump;
+pub mod estimate;
+pub mod follow;
+pub mod in_flight;
+pub mod level;
+pub mod measures;
+pub mod report;
+pub mod shared;
+
+use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
+use mainstay_engine::Store;
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_fairness::classify::{About, Asked, flow_hash};
+use mainstay_fairness::config::{CATCH_ALL, EXEMPT, FlowSchemaSpec, LevelSpec};
+use mainstay_fairness::levels::bounds;
+use mainstay_fairness::limits::BORROWING_PERIOD_US;
+use mainstay_machinery::request::path::RequestInfo;
+
+use self::in_flight::InFlight;
+use self::level::{Level, Pass, Schema};
+use self::report::Report;
+use self::shared::{Counted, Shared, Watchers};
+use super::answer::{self, Answer};
+use super::authn::User;
+use super::chain::Call;
+use super::registry::Registry;
+
+const SCHEMA_UID: HeaderName = HeaderName::from_static("x-kubernetes-pf-flowschema-uid");
+const LEVEL_UID: HeaderName = HeaderName::from_static("x-kubernetes-pf-prioritylevel-uid");
+
+/// How often this core looks for room for requests that wait: other cores may leave some.
+const LOOK_INTERVAL: Duration = Duration::from_millis(2);
+
+/// The longest time that a request waits in a queue; mostly it is a quarter of its deadline.
+const LONGEST_WAIT: Duration = Duration::from_secs(60);
+
+/// An object that configures something.
+pub struct Configured<T> {
+    pub name: String,
+    pub uid: String,
+    pub spec: T,
+}
+
+/// The requests of this core.
+pub struct Fairness {
+    pub shared: Arc<Shared>,
+    core: usize,
+    plan: RefCell<Rc<Plan>>,
+    /// Somebody looks for room for those who wait.
+    looking: Cell<bool>,
+}
+
+/// What is configured.
+#[derive(Default)]
+struct Plan {
+    /// In the order in which they are asked.
+    schemas: Vec<Rc<Schema>>,
+    levels: BTreeMap<String, Rc<Level>>,
+}
+
+/// What a request has of all this; kept with it.
+#[derive(Default)]
+pub struct Turn {
+    flow: OnceCell<[HeaderValue; 2]>,
+    seats: RefCell<Option<Held>>,
+}
+
+/// Seats, or a place among those whose number is limited; given back when dropped.
+pub struct Held {
+    _seats: Option<Pass>,
+    _in_flight: Option<InFlight>,
+    /// A watch is counted until it ends.
+    watch: Option<Counted>,
+}
+
+impl Held {
+    /// The watch has begun: it takes no seats any more, but events have to go there.
+    pub fn begun(self) -> Option<Counted> {
+        self.watch
+    }
+}
+
+impl Turn {
+    /// Takes over the seats, to keep them for longer or less long than the request is worked on.
+    pub fn take(&self) -> Option<Held> {
+        self.seats.take()
+    }
+
+    /// Tells the client which flow its request was taken for, by identities that give no names away.
+    pub fn add_headers(&self, headers: &mut HeaderMap) {
+        if let Some([schema, level]) = self.flow.get() {
+            headers.insert(SCHEMA_UID, schema.clone());
+            headers.insert(LEVEL_UID, level.clone());
+        }
+    }
+}
+
+/// Whether a request may go on for as long as it likes.
+pub fn is_long_running(info: &RequestInfo) -> bool {
+    const CONNECTIONS: [&str; 5] = ["attach", "exec", "proxy", "log", "portforward"];
+    info.verb == "watch" || (info.is_resource && CONNECTIONS.contains(&info.subresource.as_str()))
+}
+
+fn refusal(retry_after_seconds: u64) -> Answer {
+    let text = "Too many requests, please try again later.\n";
+    let mut answer = answer::text(StatusCode::TOO_MANY_REQUESTS, text);
+    let seconds = HeaderValue::from(retry_after_seconds);
+    answer.headers_mut().insert(http::header::RETRY_AFTER, seconds);
+    answer
+}
+
+fn header(uid: &str) -> HeaderValue {
+    HeaderValue::from_str(uid).unwrap_or(HeaderValue::from_static(""))
+}
+
+impl Fairness {
+    pub fn new(shared: Arc<Shared>) -> Rc<Fairness> {
+        let core = shared.join();
+        let fairness =
+            Fairness { shared, core, plan: RefCell::default(), looking: Cell::new(false) };
+        // Until the objects are read there are those that there always are.
+        fairness.configure(Vec::new(), Vec::new());
+        Rc::new(fairness)
+    }
+
+    /// Waits for the request's turn; refuses it with the answer that the client gets.
+    pub async fn admit(
+        self: &Rc<Self>,
+        registry: &Registry,
+        call: &Rc<Call>,
+        user: &User,
+        deadline: Duration,
+    ) -> Result<(), Answer> {
+        let info = &call.info;
+        if is_long_running(info) && info.verb != "watch" {
+            return Ok(());
+        }
+        if !self.shared.settings.priorities {
+            return if self.count(call, user) { Ok(()) } else { Err(refusal(1)) };
+        }
+        let asked = asked(info, user);
+        let schema = self.classify(&asked);
+        let level = &schema.level;
+        let _first = call.turn.flow.set([schema.uid.clone(), level.uid.borrow().clone()]);
+        let widest = level.bounds.get().widest;
+        let seats = estimate::seats(&self.shared, registry, call, widest, &schema.counts);
+        let hash = flow_hash(&schema.name, asked.distinguisher(&schema.spec));
+        let pass = match Pass::ask(&schema, &user.name, call, seats, hash) {
+            Ok(pass) => pass,
+            Err(_) => return Err(self.refuse(level)),
+        };
+        if pass.waits() {
+            self.look_for_room();
+            let limit = (deadline / 4).min(LONGEST_WAIT);
+            if pass.wait(limit).await.is_err() {
+                return Err(self.refuse(level));
+            }
+        }
+        let watched = estimate::watched(info);
+        let watch = (info.verb == "watch").then(|| Watchers::count(&self.shared, &watched));
+        let held = Held { _seats: Some(pass), _in_flight: None, watch };
+        call.turn.seats.replace(Some(held));
+        Ok(())
+    }
+
+    /// Without priorities only the number of requests counts: false when there are too many.
+    fn count(&self, call: &Call, user: &User) -> bool {
+        if call.info.verb == "watch" {
+            return true;
+        }
+        let Some(in_flight) = InFlight::begin(&self.shared, &call.info, user) else { return false };
+        let held = Held { _seats: None, _in_flight: Some(in_flight), watch: None };
+        call.turn.seats.replace(Some(held));
+        true
+    }
+
+    fn refuse(&self, level: &Level) -> Answer {
+        let now_seconds = timer::monotonic_ms() / 1000;
+        refusal(level.retry.borrow_mut().refused(now_seconds))
+    }
+
+    fn classify(&self, asked: &Asked<'_>) -> Rc<Schema> {
+        let plan = self.plan.borrow();
+        let matching = plan.schemas.iter().find(|schema| asked.matches(&schema.spec));
+        let fallback = || plan.schemas.iter().rfind(|schema| schema.name == CATCH_ALL);
+        matching.or_else(fallback).expect("there is always a schema for the rest").clone()
+    }
+
+    /// Looks again and again while somebody waits.
+    fn look_for_room(self: &Rc<Self>) {
+        if self.looking.replace(true) {
+            return;
+        }
+        let fairness = self.clone();
+        spawn_local(async move {
+            loop {
+                timer::sleep(LOOK_INTERVAL).await;
+                if !fairness.look() {
+                    fairness.looking.set(false);
+                    return;
+                }
+            }
+        });
+    }
+
+    /// Gives whether somebody still waits.
+    fn look(&self) -> bool {
+        let (plan, now_us) = (self.plan.borrow().clone(), timer::monotonic_us());
+        let mut waiting = false;
+        for level in plan.levels.values() {
+            if level.queues.borrow().has_waiting() {
+                level.look(self.shared.cores(), now_us);
+                waiting |= level.queues.borrow().has_waiting();
+            }
+        }
+        waiting
+    }
+
+    /// Takes over what is configured now. What was not configured and is busy stays until it is not.
+    pub fn configure(
+        &self,
+        levels: Vec<Configured<LevelSpec>>,
+        schemas: Vec<Configured<FlowSchemaSpec>>,
+    ) {
+        let now_us = timer::monotonic_us();
+        let old = self.plan.borrow().clone();
+        let mut plan = Plan::default();
+        for Configured { name, uid, spec } in bootstrap::with_mandatory_levels(levels) {
+            let level = match old.levels.get(&name) {
+                Some(level) => level.clone(),
+                None => Level::new(&name, spec.clone(), &self.shared, now_us),
+            };
+            level.configure(spec, header(&uid));
+            plan.levels.insert(name, level);
+        }
+        let mut schemas = bootstrap::with_mandatory_schemas(schemas, &plan.levels);
+        schemas.sort_by(|one, other| {
+            let key = |schema: &Configured<FlowSchemaSpec>| schema.spec.matching_precedence;
+            key(one).cmp(&key(other)).then_with(|| one.name.cmp(&other.name))
+        });
+        for Configured { name, uid, spec } in schemas {
+            let Some(level) = plan.levels.get(&spec.priority_level_configuration.name) else {
+                continue;
+            };
+            let known = old.schemas.iter().find(|known| known.name == name);
+            let known = known.filter(|known| known.level.name == level.name);
+            let counts = known.map(|known| known.counts.clone()).unwrap_or_default();
+            let (uid, level) = (header(&uid), level.clone());
+            plan.schemas.push(Rc::new(Schema { name, uid, spec, level, counts }));
+        }
+        for (name, level) in &old.levels {
+            if !plan.levels.contains_key(name) && !level.queues.borrow().is_idle() {
+                level.quiescing.set(true);
+                plan.levels.insert(name.clone(), level.clone());
+            }
+        }
+        self.divide(&plan, now_us);
+        self.plan.replace(Rc::new(plan));
+    }
+
+    /// Divides the server's seats between the levels.
+    fn divide(&self, plan: &Plan, now_us: u64) {
+        let specs: Vec<LevelSpec> =
+            plan.levels.values().map(|level| level.spec.borrow().clone()).collect();
+        let bounds = bounds(self.shared.settings.seats(), &specs.iter().collect::<Vec<_>>());
+        for (level, bounds) in plan.levels.values().zip(bounds) {
+            level.bounds.set(bounds);
+            level.shared.begin_with(bounds.nominal - (bounds.nominal - bounds.lower) / 2);
+        }
+        if self.core == 0 {
+            self.lend(plan);
+        }
+        plan.levels.values().for_each(|level| level.look(self.shared.cores(), now_us));
+    }
+
+    fn lend(&self, plan: &Plan) {
+        let levels: Vec<_> = plan.levels.values().collect();
+        let levels: Vec<_> = levels
+            .iter()
+            .map(|level| (level.name.as_str(), level.name == EXEMPT, level.bounds.get()))
+            .collect();
+        self.shared.lend(&levels);
+    }
+
+    /// Lends seats between levels now and then, until shutdown.
+    pub async fn keep_up(&self, shutdown: &Shutdown) {
+        let period = Duration::from_micros(BORROWING_PERIOD_US);
+        while timer::timeout(period, shutdown.requested()).await.is_none() {
+            let (plan, now_us) = (self.plan.borrow().clone(), timer::monotonic_us());
+            plan.levels.values().for_each(|level| level.publish_demand(now_us));
+            if self.core == 0 {
+                self.lend(&plan);
+            }
+            plan.levels.values().for_each(|level| level.look(self.shared.cores(), now_us));
+            let is_over =
+                |level: &Rc<Level>| level.quiescing.get() && level.queues.borrow().is_idle();
+            if plan.levels.values().any(is_over) {
+                let mut rest = Plan { schemas: plan.schemas.clone(), levels: plan.levels.clone() };
+                rest.levels.retain(|_, level| !is_over(level));
+                self.divide(&rest, now_us);
+                self.plan.replace(Rc::new(rest));
+            }
+        }
+    }
+
+    /// What all cores have.
+    pub async fn reports(&self) -> Vec<Report> {
+        self.shared.reports.gather(self.shared.cores()).await
+    }
+
+    /// Counts what is stored, for all cores, until shutdown.
+    pub async fn keep_counting(&self, store: &Store, shutdown: &Shutdown) {
+        estimate::keep_counting(store, &self.shared, shutdown).await;
+    }
+
+    /// Tells other cores what this one has, whenever it is asked, until shutdown.
+    pub async fn answer_questions(&self) {
+        loop {
+            let question = self.shared.reports.asked(self.core).await;
+            let report = dump::report(&self.plan.borrow().levels, &self.plan.borrow().schemas);
+            self.shared.reports.answer(self.core, question, report);
+        }
+    }
+}
+
+fn asked<'a>(info: &'a RequestInfo, user: &'a User) -> Asked<'a> {
+    let about = match info.is_resource {
+        true => About::Resource {
+            group: &info.group,
+            resource: &info.resource,
+            subresource: &info.subresource,
+            namespace: &info.namespace,
+        },
+        false => About::Path(&info.path),
+    };
+    Asked { user: &user.name, groups: &user.groups, verb: info.verb, about }
+}

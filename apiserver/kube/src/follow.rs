@@ -1,0 +1,128 @@
+//! Objects that every core keeps in mind: read once, and then followed as they change.
+
+use std::collections::BTreeSet;
+use std::pin::pin;
+use std::time::Duration;
+
+use futures_util::future::{Either, join_all, select};
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::timer;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+
+use super::registry::catalog::Entry;
+use super::registry::{Registry, storage_error};
+
+const RETRY_AFTER: Duration = Duration::from_millis(500);
+/// Objects that are read at a time.
+const CHUNK: usize = 500;
+
+/// Namespaces and names.
+pub type Names = BTreeSet<(String, String)>;
+
+/// What became of an object.
+pub enum Change<'a> {
+    /// It is one of those that were there before: others follow.
+    Found(&'a Object),
+    /// All that are there have been told: whatever else was known is gone.
+    Only(&'a Names),
+    Set(&'a Object),
+    /// As it was last.
+    Removed(&'a Object),
+}
+
+/// Tells `apply` of all objects of some resources, and of their changes, until shutdown.
+pub async fn run(
+    registry: &Registry,
+    shutdown: &Shutdown,
+    group: &str,
+    plurals: &[&str],
+    apply: impl Fn(&Entry, Change<'_>),
+) {
+    let follow = |plural: &&str| {
+        let entry = registry.catalog.entry(group, "v1", plural).cloned();
+        let apply = &apply;
+        async move {
+            let Some(entry) = entry else { return };
+            while !shutdown.is_requested() {
+                let told = |change: Change<'_>| apply(&entry, change);
+                if let Err(error) = follow_one(registry, shutdown, &entry, &told).await {
+                    let plural = &entry.resource.plural;
+                    log::write(LogLevel::Warn, format_args!("{plural} are read anew: {error}"));
+                }
+                if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
+                    return;
+                }
+            }
+        }
+    };
+    join_all(plurals.iter().map(follow)).await;
+}
+
+async fn follow_one(
+    registry: &Registry,
+    shutdown: &Shutdown,
+    entry: &Entry,
+    apply: &impl Fn(Change<'_>),
+) -> Result<(), ApiError> {
+    let mut names = Names::new();
+    let revision = read_each(registry, entry, |object| {
+        names.insert((object::namespace(&object).to_owned(), object::name(&object).to_owned()));
+        apply(Change::Found(&object));
+    });
+    let revision = revision.await?;
+    apply(Change::Only(&names));
+    let directory = entry.directory("");
+    let changes = registry.storage.watch(directory.as_bytes(), false, revision + 1).await;
+    let mut changes = changes.map_err(storage_error)?;
+    loop {
+        let batch = match select(changes.next(), pin!(shutdown.requested())).await {
+            Either::Left((batch, _)) => batch.map_err(storage_error)?,
+            Either::Right(_) => return Ok(()),
+        };
+        for change in batch.changes {
+            let Some(bytes) = change.value.as_ref().or(change.previous.as_ref()) else { continue };
+            let object = registry.decode_value(entry, &change.key, bytes, change.revision)?;
+            match change.value {
+                Some(_) => apply(Change::Set(&object)),
+                None => apply(Change::Removed(&object)),
+            }
+        }
+    }
+}
+
+/// All objects of a resource of which there are few.
+pub async fn read_all(registry: &Registry, entry: &Entry) -> Result<Vec<Object>, ApiError> {
+    let mut objects = Vec::new();
+    read_each(registry, entry, |object| objects.push(object)).await?;
+    Ok(objects)
+}
+
+/// Reads all objects of a resource; gives the revision that they are of.
+async fn read_each(
+    registry: &Registry,
+    entry: &Entry,
+    mut take: impl FnMut(Object),
+) -> Result<i64, ApiError> {
+    let directory = entry.directory("");
+    let mut start = directory.clone().into_bytes();
+    let mut revision = 0;
+    loop {
+        let page = registry.storage.range(directory.as_bytes(), &start, CHUNK, revision).await;
+        let page = page.map_err(storage_error)?;
+        if revision == 0 {
+            revision = page.revision;
+        }
+        for stored in &page.items {
+            take(registry.decode(entry, stored)?);
+        }
+        let Some(last) = page.items.last().filter(|_| page.remaining > 0) else {
+            return Ok(revision);
+        };
+        start = last.key.to_vec();
+        start.push(0);
+    }
+}

@@ -1,0 +1,165 @@
+//! `/healthz`, `/livez`, `/readyz`: how the server is, as a whole and check by check.
+
+use mainstay_machinery::request::query::Query;
+
+use super::registry::Registry;
+
+/// Where a check counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Scope {
+    Everywhere,
+    /// A restart would mend nothing.
+    NotLive,
+    ReadyOnly,
+}
+
+/// One thing that can be wrong.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Check {
+    name: String,
+    scope: Scope,
+    /// What is wrong; shown only to who asks for this check.
+    problem: Option<String>,
+}
+
+impl Check {
+    /// One of something that is not in this process.
+    pub fn elsewhere(name: String, result: Result<(), String>) -> Check {
+        Check { name, scope: Scope::NotLive, problem: result.err() }
+    }
+
+    fn counts_for(&self, root: &str) -> bool {
+        match self.scope {
+            Scope::Everywhere => true,
+            Scope::NotLive => root != "livez",
+            Scope::ReadyOnly => root == "readyz",
+        }
+    }
+}
+
+/// What the server knows of itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Facts {
+    pub stopping: bool,
+    pub bootstrapped: bool,
+    pub storage_works: bool,
+}
+
+impl Facts {
+    pub fn checks(self) -> Vec<Check> {
+        let check = |name: &str, scope, passes: bool| Check {
+            name: name.to_owned(),
+            scope,
+            problem: (!passes).then(|| format!("{name} failed")),
+        };
+        let bootstrap = "poststarthook/start-system-namespaces-controller";
+        vec![
+            check("ping", Scope::Everywhere, true),
+            check("log", Scope::Everywhere, true),
+            check("etcd", Scope::Everywhere, self.storage_works),
+            check(bootstrap, Scope::Everywhere, self.bootstrapped),
+            check("shutdown", Scope::ReadyOnly, !self.stopping),
+        ]
+    }
+}
+
+/// An answer in plain text.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Report {
+    pub code: u16,
+    pub text: String,
+}
+
+/// Whether a read reaches the storage.
+pub async fn storage_works(registry: &Registry) -> bool {
+    registry.storage.get(b"/registry/health").await.is_ok()
+}
+
+/// Answers `/livez` and the like; `None` for a check that does not exist.
+pub fn report(path: &str, query: &Query, checks: &[Check]) -> Option<Report> {
+    let (root, rest) = match path[1..].split_once('/') {
+        Some((root, rest)) => (root, rest),
+        None => (&path[1..], ""),
+    };
+    let mut counting = checks.iter().filter(|check| check.counts_for(root));
+    if !rest.is_empty() {
+        return counting.find(|check| check.name == rest).map(single);
+    }
+    let excluded: Vec<&str> = query.all("exclude").collect();
+    let mut lines = String::new();
+    let mut failed = false;
+    for Check { name, problem, .. } in counting {
+        if excluded.contains(&name.as_str()) {
+            lines.push_str(&format!("[+]{name} excluded: ok\n"));
+        } else if problem.is_none() {
+            lines.push_str(&format!("[+]{name} ok\n"));
+        } else {
+            failed = true;
+            lines.push_str(&format!("[-]{name} failed: reason withheld\n"));
+        }
+    }
+    for name in excluded {
+        if !checks.iter().any(|known| known.name == name) {
+            lines.push_str(&format!(
+                "warn: some health checks cannot be excluded: no matches for \"{name}\"\n"
+            ));
+        }
+    }
+    if failed {
+        return Some(Report { code: 500, text: format!("{lines}{root} check failed\n") });
+    }
+    let verbose = query.get("verbose").is_some();
+    let text = if verbose { format!("{lines}{root} check passed\n") } else { "ok".to_owned() };
+    Some(Report { code: 200, text })
+}
+
+fn single(check: &Check) -> Report {
+    match &check.problem {
+        None => Report { code: 200, text: "ok".to_owned() },
+        Some(why) => Report { code: 500, text: format!("internal server error: {why}\n") },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const WELL: Facts = Facts { stopping: false, bootstrapped: true, storage_works: true };
+
+    #[test]
+    fn a_server_that_is_well() {
+        let (none, checks) = (Query::default(), WELL.checks());
+        for path in ["/healthz", "/livez", "/readyz", "/readyz/etcd", "/livez/ping"] {
+            let expected = Report { code: 200, text: "ok".to_owned() };
+            assert_eq!(report(path, &none, &checks), Some(expected), "{path}");
+        }
+        assert_eq!(report("/livez/nope", &none, &checks), None);
+        let verbose = report("/livez", &Query::parse("verbose"), &checks).unwrap();
+        assert!(
+            verbose.text.starts_with("[+]ping ok\n")
+                && verbose.text.ends_with("livez check passed\n")
+        );
+    }
+
+    #[test]
+    fn what_is_wrong_is_told() {
+        let checks = Facts { storage_works: false, stopping: true, ..WELL }.checks();
+        let none = Query::default();
+        assert_eq!(report("/readyz", &none, &checks).unwrap().code, 500);
+        assert!(report("/readyz", &none, &checks).unwrap().text.contains("[-]etcd failed"));
+        assert_eq!(report("/livez", &Query::parse("exclude=etcd"), &checks).unwrap().code, 200);
+        assert_eq!(report("/readyz/shutdown", &none, &checks).unwrap().code, 500);
+    }
+
+    #[test]
+    fn what_is_elsewhere_is_no_reason_to_restart() {
+        let mut checks = WELL.checks();
+        checks.push(Check::elsewhere("kms-providers".to_owned(), Err("no socket".to_owned())));
+        let none = Query::default();
+        assert_eq!(report("/livez", &none, &checks).unwrap().code, 200);
+        assert_eq!(report("/livez/kms-providers", &none, &checks), None);
+        assert!(!report("/readyz", &none, &checks).unwrap().text.contains("socket"));
+        let told = report("/healthz/kms-providers", &none, &checks).unwrap();
+        assert_eq!(told.text, "internal server error: no socket\n");
+    }
+}

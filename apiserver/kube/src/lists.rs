@@ -1,0 +1,216 @@
+//! Objects as answers: one, a bounded list, or a list of any length that is written while it is
+//! read, so that it never lies in memory as a whole.
+
+mod items;
+#[cfg(test)]
+mod tests;
+mod writer;
+
+use std::rc::Rc;
+
+use bytes::{BufMut, Bytes, BytesMut};
+use http::StatusCode;
+use mainstay_json::{Value, json};
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::limits::LIST_DECODED_AT_ONCE;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::negotiation::{Encoding, Representation, Shape};
+use mainstay_machinery::request::options::ListOptions;
+use mainstay_machinery::status::ApiError;
+
+use self::items::Items;
+use self::writer::ListWriter;
+use super::answer::{self, Answer};
+use super::encoding;
+use super::registry::catalog::Entry;
+use super::registry::list::{ListHead, ListReader};
+use super::registry::seen::Seen;
+use super::registry::update::Saved;
+use super::registry::{Registry, Target};
+use super::shape::{IncludeObject, ShapeContext, Subject, shape_list, shape_object};
+use super::storage::Stored;
+
+/// How a list is written.
+#[derive(Clone, Copy)]
+pub struct Style {
+    pub representation: Representation,
+    pub include: IncludeObject,
+    /// The client takes gzip.
+    pub gzip: bool,
+    pub now: Now,
+}
+
+fn context(entry: &Entry, include: IncludeObject, now: Now) -> ShapeContext<'_> {
+    ShapeContext {
+        entry,
+        subject: Subject::of(entry),
+        now_unix_seconds: now.unix_seconds(),
+        with_columns: true,
+        include,
+    }
+}
+
+/// A `Scale` of an object.
+pub fn scale(
+    entry: &Entry,
+    scale: Object,
+    representation: Representation,
+    include: IncludeObject,
+    now: Now,
+) -> Answer {
+    let context = ShapeContext { subject: Subject::SCALE, ..context(entry, include, now) };
+    let shaped = shape_object(&context, scale, representation.shape);
+    answer::document(StatusCode::OK, &Value::Object(shaped), representation)
+}
+
+/// One object.
+pub fn one(
+    entry: &Entry,
+    code: StatusCode,
+    object: Object,
+    representation: Representation,
+    include: IncludeObject,
+    now: Now,
+) -> Answer {
+    let shaped = shape_object(&context(entry, include, now), object, representation.shape);
+    answer::document(code, &Value::Object(shaped), representation)
+}
+
+/// One object as it lies in storage.
+pub fn stored(
+    registry: &Registry,
+    entry: &Entry,
+    stored: &Stored,
+    representation: Representation,
+    include: IncludeObject,
+    now: Now,
+) -> Result<Answer, ApiError> {
+    let message = || registry.message(entry, stored);
+    if let Some(bytes) = as_it_lies(entry, stored, representation, message) {
+        return Ok(answer::encoded(StatusCode::OK, bytes, representation.encoding));
+    }
+    let object = registry.decode(entry, stored)?;
+    Ok(one(entry, StatusCode::OK, object, representation, include, now))
+}
+
+/// One object that was just written.
+pub fn saved(
+    registry: &Registry,
+    entry: &Entry,
+    saved: Saved,
+    representation: Representation,
+    include: IncludeObject,
+    now: Now,
+) -> Answer {
+    let code = if saved.created { StatusCode::CREATED } else { StatusCode::OK };
+    if let Some(stored) = &saved.stored {
+        let message = || encoding::stored_message(entry, &stored.value, stored.revision);
+        let message = || message().map(Bytes::from);
+        if let Some(bytes) = as_it_lies(entry, stored, representation, message) {
+            registry.remember(entry, stored, saved.object);
+            return answer::encoded(code, bytes, representation.encoding);
+        }
+    }
+    one(entry, code, saved.object, representation, include, now)
+}
+
+/// The stored bytes with their revision, or the message made of them, where they are what the client wants.
+fn as_it_lies(
+    entry: &Entry,
+    stored: &Stored,
+    representation: Representation,
+    message: impl FnOnce() -> Option<Bytes>,
+) -> Option<Bytes> {
+    if representation.shape != Shape::Object || representation.pretty {
+        return None;
+    }
+    if representation.encoding == Encoding::Protobuf {
+        return message().map(|message| encoding::enclose(entry, &message).into());
+    }
+    let splice = entry.splice.as_ref().filter(|_| representation.encoding == Encoding::Json)?;
+    let mut out = BytesMut::new();
+    splice.write(&stored.value, stored.revision, true, &mut out).then(|| {
+        out.put_u8(b'\n');
+        out.freeze()
+    })
+}
+
+/// The list of what a deletecollection deleted.
+pub fn deleted(
+    entry: &Entry,
+    objects: Vec<Object>,
+    revision: i64,
+    representation: Representation,
+    now: Now,
+) -> Answer {
+    let context = context(entry, IncludeObject::default(), now);
+    let metadata = json!({"resourceVersion": revision.to_string()});
+    let list = shape_list(&context, metadata, objects, representation.shape);
+    answer::document(StatusCode::OK, &Value::Object(list), representation)
+}
+
+/// A list of objects that are not stored.
+pub fn unstored(
+    entry: &Entry,
+    objects: Vec<Object>,
+    representation: Representation,
+    include: IncludeObject,
+    now: Now,
+) -> Answer {
+    let context = context(entry, include, now);
+    let list = shape_list(&context, json!({}), objects, representation.shape);
+    answer::document(StatusCode::OK, &Value::Object(list), representation)
+}
+
+/// Answers a list request.
+pub async fn list(
+    registry: Rc<Registry>,
+    target: Target,
+    options: ListOptions,
+    style: Style,
+) -> Result<Answer, ApiError> {
+    let entry = target.entry.clone();
+    let mut reader = ListReader::open(registry.clone(), target, options).await?;
+    let metadata = list_metadata(&reader.head().await?);
+    match Items::of(&registry, &entry, style) {
+        Some(items) => ListWriter::new(items, reader).answer(metadata).await,
+        None => {
+            let list = from_trees(&registry, &entry, metadata, reader, style).await?;
+            Ok(writer::whole(&registry, list, style).await)
+        }
+    }
+}
+
+/// All of a list that can't be written item by item: YAML, CBOR, and tables that have to be sorted.
+async fn from_trees(
+    registry: &Registry,
+    entry: &Entry,
+    metadata: Value,
+    mut reader: ListReader,
+    Style { representation, include, now, .. }: Style,
+) -> Result<Bytes, ApiError> {
+    let Representation { encoding, shape, pretty } = representation;
+    let mut objects = Vec::new();
+    while let Some(chunk) = reader.next_chunk().await? {
+        for part in chunk.chunks(LIST_DECODED_AT_ONCE) {
+            let _slice = registry.slices.turn().await;
+            for stored in part {
+                objects.push(Seen::of(stored).for_shape(registry, entry, shape)?);
+            }
+        }
+    }
+    let _slice = registry.slices.turn().await;
+    let list = shape_list(&context(entry, include, now), metadata, objects, shape);
+    Ok(encoding::encode_value(&Value::Object(list), encoding, pretty))
+}
+
+fn list_metadata(head: &ListHead) -> Value {
+    let mut metadata = json!({"resourceVersion": head.revision.to_string()});
+    if let Some(token) = &head.continue_token {
+        metadata["continue"] = token.as_str().into();
+    }
+    if let Some(remaining) = head.remaining {
+        metadata["remainingItemCount"] = remaining.into();
+    }
+    metadata
+}

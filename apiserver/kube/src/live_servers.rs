@@ -1,0 +1,220 @@
+//! Which API servers live: each writes a key of its own below `/registry/masterleases/` again and again, as
+//! kube-apiserver's lease reconciler does, and the endpoints of the service `kubernetes` name them all.
+
+use std::collections::HashMap;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use bytes::Bytes;
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::timer;
+use mainstay_json::{Value, json};
+use mainstay_machinery::object::into_object;
+use mainstay_machinery::status::ApiError;
+use mainstay_machinery::{object, value};
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+
+use super::bootstrap::{create_in, server_context};
+use super::registry::{Registry, Target, storage_error};
+use super::storage::{Write, Written, keys};
+
+const FOLDER: &str = "masterleases";
+/// kube-apiserver's numbers: how often a server says that it lives, and how long its word lasts.
+const INTERVAL: Duration = Duration::from_secs(10);
+const WORD_SECONDS: i64 = 15;
+/// Whose key has not changed for so long is taken for dead: two words in a row are missing.
+const SILENT_MS: u64 = 25_000;
+/// A server that stops takes its address away, if that is quick.
+pub(super) const FAREWELL: Duration = Duration::from_secs(2);
+
+/// What was seen of the other servers.
+#[derive(Debug, Default)]
+pub(super) struct Watch {
+    /// By address: the revision of its key, and since when it has been that.
+    seen: HashMap<String, (i64, u64)>,
+}
+
+impl Watch {
+    /// The addresses that live, in their order, of all keys with their revisions.
+    fn living(&mut self, found: &[(String, i64)], now_ms: u64) -> Vec<String> {
+        self.seen.retain(|address, _| found.iter().any(|(other, _)| other == address));
+        let mut living = Vec::new();
+        for (address, revision) in found {
+            let last = self.seen.entry(address.clone()).or_insert((*revision, now_ms));
+            if last.0 != *revision {
+                *last = (*revision, now_ms);
+            }
+            if now_ms.saturating_sub(last.1) < SILENT_MS {
+                living.push(address.clone());
+            }
+        }
+        living.sort();
+        living
+    }
+}
+
+/// Nobody else can reach a server at such an address.
+fn is_private(address: IpAddr) -> bool {
+    address.is_loopback() || address.is_unspecified()
+}
+
+/// Says that this server lives, and keeps the endpoints up to date, until shutdown.
+pub(super) async fn run(registry: &Registry, address: SocketAddr, shutdown: &Shutdown) {
+    if is_private(address.ip()) {
+        return;
+    }
+    let mut watch = Watch::default();
+    while timer::timeout(INTERVAL, shutdown.requested()).await.is_none() {
+        if let Err(error) = announce(registry, address, &mut watch).await {
+            let why =
+                format_args!("the endpoints of the service kubernetes are not up to date: {error}");
+            log::write(LogLevel::Warn, why);
+        }
+    }
+    let _in_time = timer::timeout(FAREWELL, leave(registry, address, &mut watch)).await;
+}
+
+/// Says once that this server lives, and names all that do.
+pub(super) async fn announce(
+    registry: &Registry,
+    address: SocketAddr,
+    watch: &mut Watch,
+) -> Result<(), ApiError> {
+    let ip = address.ip();
+    if is_private(ip) {
+        return Ok(());
+    }
+    let lease = into_object(json!({
+        "kind": "Endpoints", "apiVersion": "v1", "metadata": {},
+        "subsets": [{"addresses": [{"ip": ip.to_string()}]}],
+    }));
+    put(registry, ip, Some(value::encode(&lease))).await?;
+    tell(registry, address, watch).await
+}
+
+async fn leave(
+    registry: &Registry,
+    address: SocketAddr,
+    watch: &mut Watch,
+) -> Result<(), ApiError> {
+    put(registry, address.ip(), None).await?;
+    tell(registry, address, watch).await
+}
+
+/// Writes the key of a server, or takes it away. Nobody else writes it but a server that was started twice.
+async fn put(registry: &Registry, ip: IpAddr, value: Option<Bytes>) -> Result<(), ApiError> {
+    let key = keys::object(FOLDER, "", &ip.to_string());
+    let (found, _) = registry.storage.get(key.as_bytes()).await.map_err(storage_error)?;
+    if found.is_none() && value.is_none() {
+        return Ok(());
+    }
+    let write = Write {
+        key: Bytes::from(key),
+        expected_revision: found.map_or(0, |found| found.revision),
+        value,
+        ttl_seconds: WORD_SECONDS,
+    };
+    match registry.storage.write(write).await.map_err(storage_error)? {
+        Written::Done(_) | Written::Lost(_) => Ok(()),
+    }
+}
+
+/// Writes down where the service `kubernetes` leads: to all servers that live.
+async fn tell(registry: &Registry, own: SocketAddr, watch: &mut Watch) -> Result<(), ApiError> {
+    let folder = keys::directory(FOLDER, "");
+    let page = registry.storage.range(folder.as_bytes(), folder.as_bytes(), 0, 0).await;
+    let items = page.map_err(storage_error)?.items;
+    let found: Vec<(String, i64)> = items
+        .iter()
+        .map(|item| {
+            let key = String::from_utf8_lossy(&item.key);
+            (key[folder.len().min(key.len())..].to_owned(), item.revision)
+        })
+        .collect();
+    let living = watch.living(&found, timer::monotonic_ms());
+    let living: Vec<String> = living.into_iter().filter(|ip| is_like(ip, own.ip())).collect();
+    if living.is_empty() {
+        // The last one leaves its address: others may still be on their way.
+        return Ok(());
+    }
+    let ports = json!([{"name": "https", "port": own.port(), "protocol": "TCP"}]);
+    let addresses: Vec<Value> = living.iter().map(|ip| json!({"ip": ip})).collect();
+    let endpoints = json!({
+        "apiVersion": "v1", "kind": "Endpoints",
+        "metadata": {
+            "name": "kubernetes", "namespace": "default",
+            "labels": {"endpointslice.kubernetes.io/skip-mirror": "true"},
+        },
+        "subsets": [{"addresses": addresses, "ports": ports}],
+    });
+    set(registry, ("", "endpoints"), endpoints, &["subsets"]).await?;
+    let endpoints: Vec<Value> =
+        living.iter().map(|ip| json!({"addresses": [ip], "conditions": {"ready": true}})).collect();
+    let slice = json!({
+        "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice",
+        "metadata": {
+            "name": "kubernetes", "namespace": "default",
+            "labels": {"kubernetes.io/service-name": "kubernetes"},
+        },
+        "addressType": if own.is_ipv4() { "IPv4" } else { "IPv6" },
+        "endpoints": endpoints,
+        "ports": ports,
+    });
+    set(registry, ("discovery.k8s.io", "endpointslices"), slice, &["endpoints", "ports"]).await
+}
+
+/// A slice has addresses of one family.
+fn is_like(address: &str, own: IpAddr) -> bool {
+    address.parse::<IpAddr>().is_ok_and(|other| other.is_ipv4() == own.is_ipv4())
+}
+
+/// Creates an object of the namespace `default`, or sets these fields of the one that is there.
+async fn set(
+    registry: &Registry,
+    (group, plural): (&str, &str),
+    object: Value,
+    fields: &[&str],
+) -> Result<(), ApiError> {
+    let entry = registry.catalog.entry(group, "v1", plural).ok_or_else(ApiError::no_such_path)?;
+    let object = into_object(object);
+    let target = Target {
+        entry: entry.clone(),
+        namespace: "default".into(),
+        name: object::name(&object).into(),
+        subresource: "".into(),
+    };
+    let Some((mut existing, _)) = registry.find(&target).await? else {
+        return create_in(registry, group, plural, "default", &target.name, object.into()).await;
+    };
+    if fields.iter().all(|field| existing.get(field) == object.get(field)) {
+        return Ok(());
+    }
+    fields.iter().for_each(|field| object::copy_field(&object, &mut existing, field));
+    match registry.update(&target, existing, &server_context()).await {
+        // Another server says the same at this moment, or will be corrected next time.
+        Err(error) if error.status().reason == "Conflict" => Ok(()),
+        result => result.map(drop),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn who_is_silent_is_taken_for_dead() {
+        let mut watch = Watch::default();
+        let found = |one: i64, two: i64| vec![("b".to_owned(), one), ("a".to_owned(), two)];
+        for (now_ms, keys, expected) in [
+            (0, found(1, 1), &["a", "b"][..]),
+            (10_000, found(2, 1), &["a", "b"]),
+            (25_000, found(3, 1), &["b"]),
+            (35_000, found(4, 5), &["a", "b"]),
+            (60_000, found(4, 6)[1..].to_vec(), &["a"]),
+            (61_000, found(4, 6), &["a", "b"]),
+        ] {
+            assert_eq!(watch.living(&keys, now_ms), expected, "at {now_ms}");
+        }
+    }
+}

@@ -1,0 +1,152 @@
+//! Reviews that another server answers: may somebody do something, and whose token is this?
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use bytes::Bytes;
+use http::header::{AUTHORIZATION, CONTENT_TYPE};
+use http::{HeaderValue, Request, StatusCode};
+use mainstay_engine::runtime::timer;
+use mainstay_gate::kubeconfig::Endpoint;
+use mainstay_json::Value;
+use mainstay_net::client::{Bounds, Client, Failure, Route, TlsOptions};
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+
+/// How often one that fails is asked, and how long is waited at first: kube-apiserver's numbers.
+const TRIES: usize = 5;
+const FIRST_DELAY: Duration = Duration::from_millis(500);
+const DELAY_GROWTH: f64 = 1.5;
+/// Far above any answer: a list of groups.
+const ANSWER_BYTES: usize = 1 << 20;
+/// Bytes of an answer that is none which are told.
+const SHOWN_BYTES: usize = 200;
+
+/// The server that is asked.
+#[derive(Debug, Clone)]
+pub struct Reviewer {
+    url: String,
+    route: Route,
+    authorization: Option<HeaderValue>,
+    timeout: Duration,
+    first_delay: Duration,
+    /// It did not answer last time: said once, and not for every request.
+    is_failing: Arc<AtomicBool>,
+}
+
+/// Why there is no answer, and whether there may be one soon.
+struct Unanswered {
+    why: String,
+    is_passing: bool,
+}
+
+impl Reviewer {
+    pub fn new(endpoint: Endpoint, timeout: Duration) -> Result<Reviewer, String> {
+        let tls = TlsOptions {
+            authorities: endpoint.authorities,
+            certificate: endpoint.certificate,
+            key: endpoint.key,
+            server_name: endpoint.server_name,
+            unverified: endpoint.unverified,
+            http2: false,
+        };
+        let authorization = match endpoint.authorization.as_str() {
+            "" => None,
+            text => {
+                let value = HeaderValue::from_str(text);
+                let mut value = value.map_err(|_| "its token can't be sent in a header")?;
+                value.set_sensitive(true);
+                Some(value)
+            }
+        };
+        let route = Route { address: None, tls: Arc::new(tls) };
+        Ok(Reviewer {
+            url: endpoint.url,
+            route,
+            authorization,
+            timeout,
+            first_delay: FIRST_DELAY,
+            is_failing: Arc::default(),
+        })
+    }
+
+    /// The same, but another time is waited before it is asked again.
+    pub fn with_first_delay(self, first_delay: Duration) -> Reviewer {
+        Reviewer { first_delay, ..self }
+    }
+
+    /// The review with its status.
+    pub async fn ask(&self, client: &Client, review: &Value) -> Result<Value, String> {
+        let answer = self.ask_often(client, review).await;
+        let was_failing = self.is_failing.swap(answer.is_err(), Ordering::Relaxed);
+        match &answer {
+            Err(why) if !was_failing => {
+                log::write(LogLevel::Error, format_args!("a webhook does not answer: {why}"));
+            }
+            Ok(_) if was_failing => {
+                log::write(LogLevel::Info, format_args!("{} answers again", self.url));
+            }
+            _ => {}
+        }
+        answer
+    }
+
+    async fn ask_often(&self, client: &Client, review: &Value) -> Result<Value, String> {
+        let body = Bytes::from(review.to_string());
+        let mut delay = self.first_delay;
+        for attempt in 1.. {
+            match self.try_once(client, &body).await {
+                Ok(answer) => return Ok(answer),
+                Err(error) if !error.is_passing || attempt == TRIES => return Err(error.why),
+                Err(_) => {
+                    timer::sleep(delay).await;
+                    delay = delay.mul_f64(DELAY_GROWTH);
+                }
+            }
+        }
+        unreachable!("the last attempt returns")
+    }
+
+    async fn try_once(&self, client: &Client, body: &Bytes) -> Result<Value, Unanswered> {
+        let answer = self.post(client, body).await?;
+        serde_json::from_slice(&answer).map_err(|error| Unanswered {
+            why: format!("{} answered no JSON: {error}", self.url),
+            is_passing: false,
+        })
+    }
+
+    /// Sends something once, to a server whose answer says nothing but that it was taken.
+    pub async fn tell(&self, client: &Client, body: &Bytes) -> Result<(), String> {
+        self.post(client, body).await.map(|_| ()).map_err(|error| error.why)
+    }
+
+    async fn post(&self, client: &Client, body: &Bytes) -> Result<Bytes, Unanswered> {
+        let lasting = |why: String| Unanswered { why, is_passing: false };
+        let mut request = Request::post(self.url.as_str()).header(CONTENT_TYPE, "application/json");
+        if let Some(authorization) = &self.authorization {
+            request = request.header(AUTHORIZATION, authorization);
+        }
+        let request = request.body(body.clone()).map_err(|error| lasting(error.to_string()))?;
+        let bounds = Bounds { timeout: self.timeout, answer_bytes: ANSWER_BYTES, redirects: 0 };
+        let answer = client.fetch(request, &self.route, bounds).await;
+        let answer = answer.map_err(|error| Unanswered {
+            is_passing: matches!(error.failure, Failure::Closed | Failure::Broken(_)),
+            why: error.to_string(),
+        })?;
+        let code = answer.status();
+        if !code.is_success() {
+            let body = &answer.body()[..answer.body().len().min(SHOWN_BYTES)];
+            return Err(Unanswered {
+                why: format!("{} answered {code}: {}", self.url, String::from_utf8_lossy(body)),
+                is_passing: matches!(
+                    code,
+                    StatusCode::INTERNAL_SERVER_ERROR
+                        | StatusCode::GATEWAY_TIMEOUT
+                        | StatusCode::TOO_MANY_REQUESTS
+                ),
+            });
+        }
+        Ok(answer.into_body())
+    }
+}

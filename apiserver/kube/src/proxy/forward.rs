@@ -1,0 +1,164 @@
+//! Takes a request to another server, and its answer back: plain ones, and those that change the
+//! protocol, whose connection is then only passed on.
+
+use std::time::Duration;
+
+use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, Uri, header};
+use mainstay_machinery::status::ApiError;
+use mainstay_net::client::{AnswerBody, ClientError, Route, Upgrade};
+use mainstay_net::{BoxedBody, ConnectionInfo, raw};
+
+use super::headers::{add_forwarded_for, remove_credentials, remove_of_connection, wants_upgrade};
+use super::rewrite::Links;
+use super::unavailable;
+use crate::answer::{Answer, not_to_be_kept};
+use crate::chain::Call;
+use crate::server::Kube;
+
+/// How long the head of an answer may take: a log that is followed has none before its first line. The
+/// kubelet ends what is idle for so long.
+pub const PATIENCE: Duration = Duration::from_secs(4 * 3600);
+
+/// Where a request goes.
+#[derive(Debug, Clone)]
+pub struct Upstream {
+    /// `http` or `https`
+    pub scheme: &'static str,
+    /// Host and port.
+    pub authority: String,
+    pub route: Route,
+    pub path: String,
+    pub query: Option<String>,
+    /// The path that leads here from outside, for links to be put below; `None` leaves answers as they
+    /// are.
+    pub prefix: Option<String>,
+    /// Only a change of the protocol makes sense.
+    pub must_upgrade: bool,
+    /// Who asks, for another API server, which is asked by its own name and not by this one's.
+    pub identity: Option<HeaderMap>,
+    /// How long the head of the answer may take.
+    pub patience: Duration,
+}
+
+impl Default for Upstream {
+    fn default() -> Upstream {
+        Upstream {
+            scheme: "https",
+            authority: String::new(),
+            route: Route::default(),
+            path: String::new(),
+            query: None,
+            prefix: None,
+            must_upgrade: false,
+            identity: None,
+            patience: PATIENCE,
+        }
+    }
+}
+
+impl Upstream {
+    fn url(&self) -> Result<Uri, ApiError> {
+        let path = if self.path.is_empty() { "/" } else { &self.path };
+        let query = self.query.as_ref().map(|query| format!("?{query}")).unwrap_or_default();
+        let url = format!("{}://{}{path}{query}", self.scheme, self.authority);
+        url.parse().map_err(|error| ApiError::bad_request(format!("parse \"{url}\": {error}")))
+    }
+}
+
+/// Takes a request there. The client's credentials stay here.
+pub async fn forward(
+    kube: &Kube,
+    call: &Call,
+    connection: &ConnectionInfo,
+    upstream: Upstream,
+    body: BoxedBody,
+) -> Result<Answer, ApiError> {
+    let mut request = Request::new(body);
+    *request.method_mut() = call.head.method.clone();
+    *request.uri_mut() = upstream.url()?;
+    *request.headers_mut() = call.head.headers.clone();
+    remove_credentials(request.headers_mut());
+    add_forwarded_for(request.headers_mut(), connection);
+    if let Some(identity) = &upstream.identity {
+        request.headers_mut().extend(identity.clone());
+        request.headers_mut().remove(header::HOST);
+    }
+    if wants_upgrade(request.headers()) {
+        return upgrade(kube, connection, &upstream, request).await;
+    }
+    if upstream.must_upgrade {
+        return Err(ApiError::bad_request("Upgrade request required"));
+    }
+    let reads = [Method::GET, Method::HEAD].contains(request.method());
+    if upstream.path.is_empty() && reads {
+        return Ok(to_the_root(&call.head.uri));
+    }
+    remove_of_connection(request.headers_mut());
+    request.headers_mut().remove(header::EXPECT);
+    let links = upstream.prefix.as_deref().map(|prefix| {
+        let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
+        Links::new(prefix, &upstream.authority, host.unwrap_or_default())
+    });
+    if let Some(links) = &links {
+        links.tell(&upstream.path, request.headers_mut());
+    }
+    let answer = kube.registry.client.send(request, &upstream.route, upstream.patience).await;
+    let answer = answer.map_err(|error| {
+        unavailable(format!("error trying to reach service: {}", error.failure))
+    })?;
+    let answer = returned(answer);
+    Ok(match links {
+        Some(links) => links.rewrite(answer),
+        None => answer,
+    })
+}
+
+/// A page's links are read from its folder: `.../proxy` is asked for as `.../proxy/`.
+fn to_the_root(asked: &Uri) -> Answer {
+    let query = asked.query().map(|query| format!("?{query}")).unwrap_or_default();
+    let mut answer = Response::new(BoxedBody::empty());
+    *answer.status_mut() = StatusCode::MOVED_PERMANENTLY;
+    if let Ok(location) = HeaderValue::from_str(&format!("{}/{query}", asked.path())) {
+        answer.headers_mut().insert(header::LOCATION, location);
+    }
+    not_to_be_kept(&mut answer);
+    answer
+}
+
+/// An answer as it may go on to the client.
+fn returned(answer: Response<AnswerBody>) -> Answer {
+    let mut answer = answer.map(BoxedBody::new);
+    remove_of_connection(answer.headers_mut());
+    for name in [
+        header::ACCESS_CONTROL_ALLOW_CREDENTIALS,
+        header::ACCESS_CONTROL_ALLOW_HEADERS,
+        header::ACCESS_CONTROL_ALLOW_METHODS,
+        header::ACCESS_CONTROL_ALLOW_ORIGIN,
+    ] {
+        answer.headers_mut().remove(name);
+    }
+    not_to_be_kept(&mut answer);
+    answer
+}
+
+async fn upgrade(
+    kube: &Kube,
+    connection: &ConnectionInfo,
+    upstream: &Upstream,
+    request: Request<BoxedBody>,
+) -> Result<Answer, ApiError> {
+    let failed = |error: ClientError| {
+        ApiError::internal(format!("error dialing backend: {}", error.failure))
+    };
+    let upgraded = kube.registry.client.upgrade(request, &upstream.route, upstream.patience).await;
+    match upgraded.map_err(failed)? {
+        Upgrade::Switched(answer, backend) => {
+            connection.takeover.set(move |client| raw::pass_on(client, backend));
+            Ok(answer.map(|()| BoxedBody::empty()))
+        }
+        Upgrade::Answered(answer) if answer.status().as_u16() < 400 => Err(ApiError::internal(
+            format!("invalid upgrade response: status code {}", answer.status().as_u16()),
+        )),
+        Upgrade::Answered(answer) => Ok(returned(answer)),
+    }
+}

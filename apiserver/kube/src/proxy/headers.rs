@@ -1,0 +1,118 @@
+//! Which headers go on with a request, and which come back with its answer.
+
+use http::header::{self, HeaderMap, HeaderName, HeaderValue};
+use mainstay_net::ConnectionInfo;
+
+/// Headers that speak of one connection and not of the message (RFC 9110, 7.6.1).
+const OF_CONNECTION: [HeaderName; 8] = [
+    header::CONNECTION,
+    HeaderName::from_static("proxy-connection"),
+    HeaderName::from_static("keep-alive"),
+    header::PROXY_AUTHENTICATE,
+    header::PROXY_AUTHORIZATION,
+    header::TE,
+    header::TRANSFER_ENCODING,
+    header::UPGRADE,
+];
+
+const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
+
+/// A WebSocket protocol of browsers that is the user's token.
+const BEARER_PROTOCOL: &str = "base64url.bearer.authorization.k8s.io.";
+
+/// Takes away what speaks of one connection.
+pub(super) fn remove_of_connection(headers: &mut HeaderMap) {
+    let named: Vec<HeaderName> = headers
+        .get_all(header::CONNECTION)
+        .iter()
+        .filter_map(|value| value.to_str().ok())
+        .flat_map(|value| value.split(','))
+        .filter_map(|name| name.trim().parse().ok())
+        .collect();
+    for name in OF_CONNECTION.iter().chain(&named) {
+        headers.remove(name);
+    }
+}
+
+/// What a client told this server and nobody else: who it is, and whom it wants to be.
+pub(super) fn remove_credentials(headers: &mut HeaderMap) {
+    headers.remove(header::AUTHORIZATION);
+    let is_ours = |name: &HeaderName| {
+        let name = name.as_str();
+        name.starts_with("impersonate-") || name.starts_with("x-remote-")
+    };
+    let ours: Vec<HeaderName> = headers.keys().filter(|name| is_ours(name)).cloned().collect();
+    for name in ours {
+        headers.remove(name);
+    }
+    let protocols =
+        headers.get(header::SEC_WEBSOCKET_PROTOCOL).and_then(|value| value.to_str().ok());
+    if let Some(protocols) = protocols.filter(|all| all.contains(BEARER_PROTOCOL)) {
+        let others = protocols.split(',').map(str::trim);
+        let others: Vec<&str> = others.filter(|one| !one.starts_with(BEARER_PROTOCOL)).collect();
+        let others = HeaderValue::from_str(&others.join(", ")).expect("parts of a header");
+        headers.insert(header::SEC_WEBSOCKET_PROTOCOL, others);
+    }
+}
+
+/// Adds the client's address for whoever asks where a request came from.
+pub(super) fn add_forwarded_for(headers: &mut HeaderMap, connection: &ConnectionInfo) {
+    let Some(client) = connection.peer_address else { return };
+    let client = client.ip().to_canonical().to_string();
+    let earlier = headers.get_all(&FORWARDED_FOR).iter().filter_map(|value| value.to_str().ok());
+    let all: Vec<&str> = earlier.chain([client.as_str()]).collect();
+    let all = HeaderValue::from_str(&all.join(", ")).expect("parts of headers and an address");
+    headers.insert(FORWARDED_FOR, all);
+}
+
+/// Whether a request wants to change the protocol.
+pub(super) fn wants_upgrade(headers: &HeaderMap) -> bool {
+    let connection = headers.get_all(header::CONNECTION).iter();
+    connection
+        .filter_map(|value| value.to_str().ok())
+        .any(|value| value.to_ascii_lowercase().contains("upgrade"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn headers(lines: &[(&str, &str)]) -> HeaderMap {
+        let mut headers = HeaderMap::new();
+        for (name, value) in lines {
+            headers.append(name.parse::<HeaderName>().unwrap(), value.parse().unwrap());
+        }
+        headers
+    }
+
+    #[test]
+    fn what_goes_on_and_what_does_not() {
+        let mut sent = headers(&[
+            ("connection", "x-mine, Upgrade"),
+            ("x-mine", "1"),
+            ("upgrade", "SPDY/3.1"),
+            ("authorization", "Bearer x"),
+            ("impersonate-user", "x"),
+            ("x-remote-group", "system:masters"),
+            (
+                "sec-websocket-protocol",
+                "base64url.bearer.authorization.k8s.io.abc, v5.channel.k8s.io",
+            ),
+            ("x-forwarded-for", "10.0.0.9"),
+            ("accept", "x"),
+        ]);
+        assert!(wants_upgrade(&sent));
+        remove_of_connection(&mut sent);
+        remove_credentials(&mut sent);
+        let client = Some("192.0.2.7:99".parse().unwrap());
+        let connection = ConnectionInfo { peer_address: client, ..Default::default() };
+        add_forwarded_for(&mut sent, &connection);
+        let expected = headers(&[
+            ("sec-websocket-protocol", "v5.channel.k8s.io"),
+            ("x-forwarded-for", "10.0.0.9, 192.0.2.7"),
+            ("accept", "x"),
+        ]);
+        assert_eq!(sent, expected);
+        assert!(!wants_upgrade(&sent));
+    }
+}

@@ -1,0 +1,119 @@
+//! How nodes' kubelets are reached.
+
+use std::fmt::Write as _;
+use std::net::IpAddr;
+
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::client::{Route, TlsFiles, TlsPaths};
+
+/// What the flags say.
+#[derive(Debug, Clone, Default)]
+pub struct KubeletOptions {
+    /// Who vouches for kubelets, and what they are shown.
+    pub tls: TlsPaths,
+    /// `InternalIP` and its like, the best one first.
+    pub address_types: Vec<String>,
+    /// For nodes that do not say theirs.
+    pub port: u16,
+}
+
+/// The kubelets as one core sees them.
+#[derive(Debug)]
+pub struct Kubelets {
+    options: KubeletOptions,
+    files: TlsFiles,
+}
+
+/// Where a kubelet listens.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Kubelet {
+    pub(super) host: String,
+    pub(super) port: u16,
+}
+
+impl Kubelet {
+    pub(super) fn authority(&self) -> String {
+        self.authority_with(self.port)
+    }
+
+    pub(super) fn authority_with(&self, port: u16) -> String {
+        match self.host.parse::<IpAddr>() {
+            Ok(IpAddr::V6(address)) => format!("[{address}]:{port}"),
+            _ => format!("{}:{port}", self.host),
+        }
+    }
+}
+
+impl Kubelets {
+    pub fn new(options: KubeletOptions) -> Kubelets {
+        let files = TlsFiles::new(options.tls.clone());
+        Kubelets { options, files }
+    }
+
+    pub(super) fn route(&self) -> Route {
+        Route { address: None, tls: self.files.options() }
+    }
+
+    /// The best address of a node, and its kubelet's port.
+    pub(super) fn of_node(&self, node: &Object) -> Result<Kubelet, ApiError> {
+        let addresses = object::list_at(node, &["status", "addresses"]);
+        let of_type = |wanted: &String| addresses.iter().find(|one| one["type"] == **wanted);
+        let Some(address) = self.options.address_types.iter().find_map(of_type) else {
+            let mut known = String::new();
+            for (index, one) in addresses.iter().enumerate() {
+                let text = |name: &str| one[name].as_str().unwrap_or("").to_owned();
+                let space = if index == 0 { "" } else { " " };
+                let _written = write!(known, "{space}{{{} {}}}", text("type"), text("address"));
+            }
+            return Err(ApiError::internal(format!(
+                "no preferred addresses found; known addresses: [{known}]"
+            )));
+        };
+        let port = ["status", "daemonEndpoints", "kubeletEndpoint", "Port"];
+        let port = u16::try_from(object::integer_at(node, &port)).ok().filter(|port| *port > 0);
+        Ok(Kubelet {
+            host: address["address"].as_str().unwrap_or("").to_owned(),
+            port: port.unwrap_or(self.options.port),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn the_best_address_is_taken() {
+        let kubelets = Kubelets::new(KubeletOptions {
+            address_types: vec!["InternalIP".to_owned(), "Hostname".to_owned()],
+            port: 10250,
+            ..KubeletOptions::default()
+        });
+        let hostname = json!({"type": "Hostname", "address": "a"});
+        let internal = json!({"type": "InternalIP", "address": "fd00::1"});
+        let external = json!({"type": "ExternalIP", "address": "1.2.3.4"});
+        for (status, expected) in [
+            (json!({"addresses": [hostname, internal]}), Ok("[fd00::1]:10250")),
+            (
+                json!({"addresses": [hostname], "daemonEndpoints": {"kubeletEndpoint": {"Port": 5}}}),
+                Ok("a:5"),
+            ),
+            (
+                json!({"addresses": [external, external]}),
+                Err(
+                    "no preferred addresses found; known addresses: [{ExternalIP 1.2.3.4} {ExternalIP 1.2.3.4}]",
+                ),
+            ),
+            (json!({}), Err("no preferred addresses found; known addresses: []")),
+        ] {
+            let found = kubelets.of_node(&into_object(json!({ "status": status })));
+            let found = found.map(|kubelet| kubelet.authority()).map_err(|error| error.to_string());
+            assert_eq!(found, expected.map(str::to_owned).map_err(str::to_owned));
+        }
+    }
+}

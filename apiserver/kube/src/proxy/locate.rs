@@ -1,0 +1,290 @@
+//! Where the `proxy` subresources of nodes, pods and services lead.
+
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+
+use http::StatusCode;
+use mainstay_engine::runtime::net::look_up;
+use mainstay_json::Value;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::{ApiError, Named};
+use mainstay_net::client::{Route, TlsOptions};
+
+use super::{Asked, unavailable};
+use crate::registry::{Registry, Target};
+
+/// A server behind this one.
+pub(super) struct Place {
+    pub(super) scheme: &'static str,
+    pub(super) authority: String,
+    pub(super) route: Route,
+}
+
+/// A name as `proxy` paths have it: `NAME`, `NAME:PORT`, or `SCHEME:NAME:PORT`.
+#[derive(Debug, PartialEq, Eq)]
+struct Wanted<'a> {
+    scheme: &'static str,
+    name: &'a str,
+    port: &'a str,
+}
+
+impl Wanted<'_> {
+    fn parse<'a>(text: &'a str, what: &str) -> Result<Wanted<'a>, ApiError> {
+        let parts: Vec<&str> = text.split(':').collect();
+        let (scheme, name, port) = match parts[..] {
+            [name] => ("", name, ""),
+            [name, port] => ("", name, port),
+            [scheme, name, port] => (scheme, name, port),
+            _ => ("-", "", ""),
+        };
+        let scheme = match scheme {
+            "" | "http" => "http",
+            "https" => "https",
+            _ => "",
+        };
+        if scheme.is_empty() || name.is_empty() {
+            return Err(ApiError::bad_request(format!("invalid {what} request \"{text}\"")));
+        }
+        Ok(Wanted { scheme, name, port })
+    }
+}
+
+/// Nobody may reach through this server what only it can reach: itself, its machine, and the address
+/// where clouds hand out credentials.
+fn is_allowed(address: IpAddr) -> bool {
+    let address = address.to_canonical();
+    let is_special = address.is_loopback() || address.is_unspecified() || address.is_multicast();
+    let is_of_link = match address {
+        IpAddr::V4(address) => address.is_link_local() || address.is_broadcast(),
+        IpAddr::V6(address) => address.is_unicast_link_local(),
+    };
+    !is_special && !is_of_link
+}
+
+fn not_allowed() -> ApiError {
+    ApiError::bad_request("address not allowed")
+}
+
+/// Pods and services are reached by address: no certificate could be for one.
+fn unverified(address: SocketAddr) -> Route {
+    let tls = TlsOptions { unverified: true, ..TlsOptions::default() };
+    Route { address: Some(address), tls: Arc::new(tls) }
+}
+
+fn place(scheme: &'static str, ip: IpAddr, port: u16) -> Place {
+    let address = SocketAddr::new(ip, port);
+    Place { scheme, authority: address.to_string(), route: unverified(address) }
+}
+
+fn default_port(scheme: &str) -> u16 {
+    if scheme == "https" { 443 } else { 80 }
+}
+
+fn parse_port(port: &str) -> Result<u16, ApiError> {
+    port.parse().map_err(|_| ApiError::bad_request(format!("invalid port \"{port}\"")))
+}
+
+/// The object of the same namespace with another name, or of another resource.
+pub(super) async fn load(
+    registry: &Registry,
+    plural: &str,
+    namespace: &str,
+    name: &str,
+) -> Result<Object, ApiError> {
+    let entry = registry.catalog.entry("", "v1", plural).ok_or_else(ApiError::no_such_path)?;
+    let target = Target {
+        entry: entry.clone(),
+        namespace: namespace.into(),
+        name: name.into(),
+        subresource: "".into(),
+    };
+    Ok(registry.load(&target).await?.0)
+}
+
+/// A node's kubelet, or another port of the node.
+pub(super) async fn node(asked: &Asked<'_>) -> Result<Place, ApiError> {
+    let named = Wanted::parse(&asked.target.name, "node")?;
+    let node = load(&asked.kube.registry, "nodes", "", named.name).await?;
+    let kubelet = asked.kube.kubelets.of_node(&node)?;
+    let found = look_up(&kubelet.host, kubelet.port).await;
+    let found = found
+        .map_err(|_| ApiError::bad_request(format!("lookup {}: no such host", kubelet.host)))?;
+    let Some(first) = found.first() else {
+        return Err(ApiError::bad_request("no addresses for hostname"));
+    };
+    if !found.iter().all(|address| is_allowed(address.ip())) {
+        return Err(not_allowed());
+    }
+    if named.port.is_empty() || named.port == kubelet.port.to_string() {
+        // What was looked at is what is connected to: a name may mean something else soon.
+        let route = Route { address: Some(*first), ..asked.kube.kubelets.route() };
+        return Ok(Place { scheme: "https", authority: kubelet.authority(), route });
+    }
+    let address = SocketAddr::new(first.ip(), parse_port(named.port)?);
+    let authority = kubelet.authority_with(address.port());
+    Ok(Place { scheme: named.scheme, authority, route: unverified(address) })
+}
+
+/// A pod's port: the one given, or the first that it names.
+pub(super) async fn pod(asked: &Asked<'_>) -> Result<Place, ApiError> {
+    let named = Wanted::parse(&asked.target.name, "pod")?;
+    let pod = load(&asked.kube.registry, "pods", &asked.target.namespace, named.name).await?;
+    let ip = object::list_at(&pod, &["status", "podIPs"]).first();
+    let ip: Option<IpAddr> = ip.and_then(|ip| ip["ip"].as_str()?.parse().ok());
+    let ip = ip.filter(|ip| is_allowed(*ip)).ok_or_else(not_allowed)?;
+    let port = match (named.port, first_port(&pod)) {
+        ("", Some(port)) => port,
+        ("", None) => default_port(named.scheme),
+        (port, _) => parse_port(port)?,
+    };
+    Ok(place(named.scheme, ip, port))
+}
+
+fn first_port(pod: &Object) -> Option<u16> {
+    let containers = object::list_at(pod, &["spec", "containers"]).iter();
+    let mut ports = containers.filter_map(|one| one["ports"].as_array()?.first());
+    ports.next().and_then(|port| port["containerPort"].as_u64()?.try_into().ok())
+}
+
+/// One of the pods behind a service.
+pub(super) async fn service(asked: &Asked<'_>) -> Result<Place, ApiError> {
+    let named = Wanted::parse(&asked.target.name, "service")?;
+    let (registry, namespace) = (&asked.kube.registry, asked.target.namespace.as_str());
+    let service = load(registry, "services", namespace, named.name).await?;
+    let port = port_name(&service, &named)?;
+    let endpoints = load(registry, "endpoints", namespace, named.name).await;
+    // A service without any is told like one that there is not.
+    let endpoints = endpoints.map_err(|error| match error.code() {
+        StatusCode::NOT_FOUND => {
+            ApiError::not_found(Named { group: "", kind: "services" }, named.name)
+        }
+        _ => error,
+    })?;
+    let subsets = object::list(&endpoints, "subsets");
+    if subsets.is_empty() {
+        return Err(no_endpoints(named.name));
+    }
+    for (address, port) in candidates(subsets, port, registry.random.below(u64::from(u32::MAX))) {
+        if let Some(ip) = address_of_pod(registry, namespace, address).await {
+            return match is_allowed(ip) {
+                true => Ok(place(named.scheme, ip, port)),
+                false => Err(not_allowed()),
+            };
+        }
+    }
+    Err(no_endpoints(&asked.target.name))
+}
+
+fn no_endpoints(name: &str) -> ApiError {
+    unavailable(format!("no endpoints available for service \"{name}\""))
+}
+
+/// Ports of services have a number outside and a name inside.
+fn port_name<'a>(service: &'a Object, named: &'a Wanted<'_>) -> Result<&'a str, ApiError> {
+    let Ok(number) = named.port.parse::<i64>() else { return Ok(named.port) };
+    let mut ports = object::list_at(service, &["spec", "ports"]).iter();
+    match ports.find(|port| port["port"].as_i64() == Some(number)) {
+        Some(port) => Ok(port["name"].as_str().unwrap_or("")),
+        None => Err(unavailable(format!(
+            "no service port {number} found for service \"{}\"",
+            named.name
+        ))),
+    }
+}
+
+/// The addresses that serve a port, beginning anywhere: requests spread over them.
+fn candidates<'a>(subsets: &'a [Value], port: &str, random: u64) -> Vec<(&'a Value, u16)> {
+    let mut all = Vec::new();
+    for subset in subsets {
+        let ports = subset["ports"].as_array().map_or(&[][..], Vec::as_slice);
+        let is_it = |one: &&Value| one["name"].as_str().unwrap_or("") == port;
+        let number = ports.iter().find(is_it).and_then(|port| port["port"].as_u64());
+        let Some(number) = number.and_then(|port| u16::try_from(port).ok()) else { continue };
+        all.extend(subset["addresses"].as_array().into_iter().flatten().map(|one| (one, number)));
+    }
+    if !all.is_empty() {
+        let start = random % all.len() as u64;
+        all.rotate_left(start as usize);
+    }
+    all
+}
+
+/// The address, if it is that of a pod in the same namespace: whoever may write endpoints could
+/// otherwise have this server connect to anything.
+async fn address_of_pod(registry: &Registry, namespace: &str, address: &Value) -> Option<IpAddr> {
+    let (ip, pod) = (address["ip"].as_str()?, &address["targetRef"]);
+    if pod["namespace"].as_str() != Some(namespace) {
+        return None;
+    }
+    let pod = load(registry, "pods", namespace, pod["name"].as_str()?).await.ok()?;
+    let ips = object::list_at(&pod, &["status", "podIPs"]);
+    ips.iter().any(|one| one["ip"] == ip).then(|| ip.parse().ok())?
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+
+    use super::*;
+
+    #[test]
+    fn names_have_schemes_and_ports() {
+        for (text, expected) in [
+            ("a", Some(("http", "a", ""))),
+            ("a:1", Some(("http", "a", "1"))),
+            ("a:web", Some(("http", "a", "web"))),
+            ("https:a:1", Some(("https", "a", "1"))),
+            ("https:a:", Some(("https", "a", ""))),
+            (":a:1", Some(("http", "a", "1"))),
+            ("ftp:a:1", None),
+            ("https::1", None),
+            ("a:b:c:d", None),
+        ] {
+            let parsed = Wanted::parse(text, "pod").ok();
+            assert_eq!(parsed.map(|named| (named.scheme, named.name, named.port)), expected);
+        }
+        let error = Wanted::parse("ftp:a:1", "pod").unwrap_err();
+        assert_eq!(error.to_string(), "invalid pod request \"ftp:a:1\"");
+    }
+
+    #[test]
+    fn nobody_gets_to_what_only_this_server_reaches() {
+        for (address, expected) in [
+            ("10.1.2.3", true),
+            ("192.168.0.1", true),
+            ("8.8.8.8", true),
+            ("fd00::1", true),
+            ("127.0.0.1", false),
+            ("::1", false),
+            ("::ffff:127.0.0.1", false),
+            ("169.254.169.254", false),
+            ("fe80::1", false),
+            ("0.0.0.0", false),
+            ("224.0.0.1", false),
+            ("255.255.255.255", false),
+        ] {
+            assert_eq!(is_allowed(address.parse().unwrap()), expected, "{address}");
+        }
+    }
+
+    #[test]
+    fn every_address_of_a_port_is_a_candidate() {
+        let subsets = [
+            json!({"ports": [{"name": "web", "port": 80}], "addresses": [{"ip": "1"}, {"ip": "2"}]}),
+            json!({"ports": [{"name": "other", "port": 1}], "addresses": [{"ip": "3"}]}),
+            json!({"ports": [{"port": 90}], "addresses": [{"ip": "4"}]}),
+            json!({"ports": [{"name": "web", "port": 81}], "addresses": [{"ip": "5"}]}),
+        ];
+        let found = |port, random| -> Vec<String> {
+            let all = candidates(&subsets, port, random);
+            all.iter()
+                .map(|(one, port)| format!("{}:{port}", one["ip"].as_str().unwrap()))
+                .collect()
+        };
+        assert_eq!(found("web", 0), ["1:80", "2:80", "5:81"]);
+        assert_eq!(found("web", 5), ["5:81", "1:80", "2:80"]);
+        assert_eq!(found("", 1), ["4:90"]);
+        assert!(found("none", 1).is_empty());
+    }
+}

@@ -1,0 +1,122 @@
+//! Links in answers: those to the server behind lead here, below the path that it was reached by.
+
+use futures_util::StreamExt as _;
+use http::header::{self, HeaderMap, HeaderName, HeaderValue};
+use http_body_util::BodyExt as _;
+use mainstay_net::BoxedBody;
+
+use super::html::HtmlLinks;
+use crate::answer::Answer;
+
+/// What links of one answer are seen from.
+#[derive(Debug, Clone)]
+pub(super) struct Links {
+    /// The path that leads to the server behind.
+    prefix: String,
+    /// The server behind, as it was asked.
+    behind: String,
+    /// This server, as the client named it.
+    here: String,
+}
+
+impl Links {
+    pub(super) fn new(prefix: &str, behind: &str, here: &str) -> Links {
+        Links { prefix: prefix.to_owned(), behind: behind.to_owned(), here: here.to_owned() }
+    }
+
+    /// Lets the server behind know what path it is reached by.
+    pub(super) fn tell(&self, path: &str, headers: &mut HeaderMap) {
+        if let Ok(uri) = HeaderValue::from_str(&format!("{}{path}", self.prefix)) {
+            headers.insert(HeaderName::from_static("x-forwarded-uri"), uri);
+        }
+    }
+
+    /// Where a link leads from outside. Relative ones and those to elsewhere stay as they are.
+    pub(super) fn link(&self, link: &str) -> String {
+        let (host, path) = match link.split_once("://") {
+            Some((scheme, rest)) if scheme.bytes().all(|byte| byte.is_ascii_alphanumeric()) => {
+                let end = rest.find(['/', '?', '#']).unwrap_or(rest.len());
+                rest.split_at(end)
+            }
+            _ => match link.strip_prefix("//") {
+                Some(rest) => rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len())),
+                None => ("", link),
+            },
+        };
+        let is_elsewhere = !host.is_empty() && host != self.behind && host != self.here;
+        if is_elsewhere || !path.starts_with('/') {
+            return link.to_owned();
+        }
+        // One that names this server goes on doing so.
+        let start = if !host.is_empty() && host == self.here {
+            &link[..link.len() - path.len()]
+        } else {
+            ""
+        };
+        match path.starts_with(&self.prefix) {
+            true => format!("{start}{path}"),
+            false => format!("{start}{}{path}", self.prefix),
+        }
+    }
+
+    /// Changes the links of an answer: its `Location`, or those in a page that is not compressed.
+    pub(super) fn rewrite(self, mut answer: Answer) -> Answer {
+        let headers = answer.headers_mut();
+        let text = |name: HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
+        if let Some(location) = text(header::LOCATION) {
+            if let Ok(location) = HeaderValue::from_str(&self.link(location)) {
+                headers.insert(header::LOCATION, location);
+            }
+            return answer;
+        }
+        let content_type = text(header::CONTENT_TYPE).unwrap_or_default();
+        let is_page = content_type.split(';').next().unwrap_or_default().trim() == "text/html";
+        if !is_page || text(header::CONTENT_ENCODING).is_some_and(|encoding| !encoding.is_empty()) {
+            return answer;
+        }
+        headers.remove(header::CONTENT_LENGTH);
+        answer.map(|body| self.page(body))
+    }
+
+    /// A page, changed while it passes.
+    fn page(self, body: BoxedBody) -> BoxedBody {
+        let mut page = Some(HtmlLinks::new(move |link: &str| self.link(link)));
+        let chunks = body.into_data_stream().map(Some).chain(futures_util::stream::iter([None]));
+        BoxedBody::stream(chunks.filter_map(move |chunk| {
+            let changed = match (chunk, &mut page) {
+                (Some(Ok(bytes)), Some(page)) => Ok(page.push(&bytes)),
+                (None, page) => Ok(page.take().map(HtmlLinks::finish).unwrap_or_default()),
+                (Some(Err(error)), _) => Err(error),
+                (Some(Ok(bytes)), None) => Ok(bytes),
+            };
+            let is_nothing = changed.as_ref().is_ok_and(|bytes| bytes.is_empty());
+            std::future::ready((!is_nothing).then_some(changed))
+        }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn links_lead_through_this_server() {
+        let links = Links::new("/p/proxy", "10.1.2.3:80", "api.test:6443");
+        for (link, expected) in [
+            ("/a?b#c", "/p/proxy/a?b#c"),
+            ("/", "/p/proxy/"),
+            ("a", "a"),
+            ("#a", "#a"),
+            ("", ""),
+            ("mailto:a@b", "mailto:a@b"),
+            ("http://10.1.2.3:80/a", "/p/proxy/a"),
+            ("//10.1.2.3:80/a", "/p/proxy/a"),
+            ("https://api.test:6443/a", "https://api.test:6443/p/proxy/a"),
+            ("https://other.test/a", "https://other.test/a"),
+            ("//other.test/a", "//other.test/a"),
+            ("/p/proxy/a", "/p/proxy/a"),
+        ] {
+            assert_eq!(links.link(link), expected, "{link}");
+        }
+    }
+}

@@ -1,0 +1,165 @@
+//! `exec`, `attach` and `port-forward`: the client's connection is passed on to the kubelet, which
+//! speaks with it, by SPDY or WebSocket.
+
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::query::Query;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::BoxedBody;
+
+use super::Asked;
+use super::forward::{Upstream, forward};
+use super::locate::load;
+use crate::answer::Answer;
+
+pub(super) async fn serve(asked: &Asked<'_>, body: BoxedBody) -> Result<Answer, ApiError> {
+    let (target, query) = (&asked.target, &asked.call.query);
+    let registry = &asked.kube.registry;
+    let pod = load(registry, "pods", &target.namespace, &target.name).await?;
+    let (namespace, name) = (&target.namespace, &target.name);
+    let (path, parameters) = match target.subresource.as_str() {
+        "portforward" => (format!("/portForward/{namespace}/{name}"), ports(query)?),
+        action => {
+            let container = container(&pod, query.text("container"))?;
+            let path = format!("/{action}/{namespace}/{name}/{container}");
+            (path, streams(query, action == "exec"))
+        }
+    };
+    let node = object::text_at(&pod, &["spec", "nodeName"]);
+    if node.is_empty() {
+        return Err(ApiError::bad_request(format!("pod {name} does not have a host assigned")));
+    }
+    let kubelet = asked.kube.kubelets.of_node(&load(registry, "nodes", "", node).await?)?;
+    let upstream = Upstream {
+        scheme: "https",
+        authority: kubelet.authority(),
+        route: asked.kube.kubelets.route(),
+        path,
+        query: Some(encode(&parameters)).filter(|query| !query.is_empty()),
+        must_upgrade: true,
+        ..Upstream::default()
+    };
+    forward(asked.kube, asked.call, asked.connection, upstream, body).await
+}
+
+/// The container that is meant: the one named, or the only one.
+pub(super) fn container<'a>(pod: &'a Object, wanted: &'a str) -> Result<&'a str, ApiError> {
+    let names = |field: &str| -> Vec<&str> {
+        let containers = object::list_at(pod, &["spec", field]).iter();
+        containers.filter_map(|one| one["name"].as_str()).collect()
+    };
+    let all = [names("initContainers"), names("containers"), names("ephemeralContainers")].concat();
+    let pod_name = object::name(pod);
+    if !wanted.is_empty() {
+        return match all.contains(&wanted) {
+            true => Ok(wanted),
+            false => Err(ApiError::bad_request(format!(
+                "container {wanted} is not valid for pod {pod_name}"
+            ))),
+        };
+    }
+    let must = format!("a container name must be specified for pod {pod_name}");
+    match names("containers")[..] {
+        [only] => Ok(only),
+        [] => Err(ApiError::bad_request(must)),
+        _ => Err(ApiError::bad_request(format!("{must}, choose one of: [{}]", all.join(" ")))),
+    }
+}
+
+type Parameters = Vec<(&'static str, String)>;
+
+/// What the kubelet calls the streams that a client wants, in the order of their names.
+fn streams(query: &Query, has_command: bool) -> Parameters {
+    let mut parameters = Parameters::new();
+    if has_command {
+        parameters.extend(query.all("command").map(|word| ("command", word.to_owned())));
+    }
+    for (theirs, ours) in
+        [("error", "stderr"), ("input", "stdin"), ("output", "stdout"), ("tty", "tty")]
+    {
+        if query.boolean(ours).unwrap_or(false) {
+            parameters.push((theirs, "1".to_owned()));
+        }
+    }
+    parameters
+}
+
+/// Ports are told by WebSocket clients here, and by others in the streams that they open.
+fn ports(query: &Query) -> Result<Parameters, ApiError> {
+    let mut ports = Vec::new();
+    for port in query.all("ports").flat_map(|ports| ports.split(',')) {
+        let port: i32 = port.parse().map_err(|_| {
+            ApiError::bad_request(format!("strconv.ParseInt: parsing \"{port}\": invalid syntax"))
+        })?;
+        ports.push(port.to_string());
+    }
+    Ok(if ports.is_empty() { Vec::new() } else { vec![("port", ports.join(","))] })
+}
+
+/// A query as HTML forms write it.
+pub(super) fn encode(parameters: &[(&str, String)]) -> String {
+    let pairs = parameters.iter().map(|(name, value)| format!("{name}={}", escape(value)));
+    pairs.collect::<Vec<_>>().join("&")
+}
+
+fn escape(text: &str) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    for byte in text.bytes() {
+        match byte {
+            b' ' => escaped.push('+'),
+            b'-' | b'_' | b'.' | b'~' => escaped.push(byte.into()),
+            _ if byte.is_ascii_alphanumeric() => escaped.push(byte.into()),
+            _ => escaped += &format!("%{byte:02X}"),
+        }
+    }
+    escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn a_container_is_named_or_the_only_one() {
+        let pod = |names: &[&str]| {
+            let containers: Vec<_> = names.iter().map(|name| json!({ "name": name })).collect();
+            into_object(json!({
+                "metadata": {"name": "p"},
+                "spec": {"initContainers": [{"name": "i"}], "containers": containers},
+            }))
+        };
+        for (names, wanted, expected) in [
+            (&["a"][..], "", Ok("a")),
+            (&["a"], "i", Ok("i")),
+            (&["a", "b"], "b", Ok("b")),
+            (&["a", "b"], "c", Err("container c is not valid for pod p")),
+            (
+                &["a", "b"],
+                "",
+                Err("a container name must be specified for pod p, choose one of: [i a b]"),
+            ),
+            (&[], "", Err("a container name must be specified for pod p")),
+        ] {
+            let pod = pod(names);
+            let found = container(&pod, wanted).map_err(|error| error.to_string());
+            assert_eq!(found, expected.map_err(str::to_owned));
+        }
+    }
+
+    #[test]
+    fn the_kubelet_has_its_own_names() {
+        let query =
+            Query::parse("command=sh&command=-c&command=a+b%26c&stdin=true&stdout=1&tty=false");
+        assert_eq!(
+            encode(&streams(&query, true)),
+            "command=sh&command=-c&command=a+b%26c&input=1&output=1"
+        );
+        assert_eq!(encode(&streams(&query, false)), "input=1&output=1");
+        let query = Query::parse("ports=80&ports=81,82");
+        assert_eq!(encode(&ports(&query).unwrap()), "port=80%2C81%2C82");
+        assert!(ports(&Query::parse("ports=x")).is_err());
+    }
+}

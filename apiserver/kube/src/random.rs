@@ -1,0 +1,90 @@
+//! Random UIDs, name suffixes and delays.
+
+use std::cell::RefCell;
+use std::sync::Arc;
+
+/// Chance, from the operating system's generator.
+#[derive(Debug, Clone)]
+pub struct Random(Arc<rustls::crypto::CryptoProvider>);
+
+/// Letters and digits that make no words: those of names made by the server.
+const NAME_ALPHABET: &[u8; 27] = b"bcdfghjklmnpqrstvwxz2456789";
+
+impl Default for Random {
+    fn default() -> Random {
+        Random(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))
+    }
+}
+
+impl Random {
+    pub fn fill(&self, bytes: &mut [u8]) {
+        self.0.secure_random.fill(bytes).expect("the system has random bytes");
+    }
+
+    /// Evenly in `0..bound`, near enough for choosing names and delays.
+    pub fn below(&self, bound: u64) -> u64 {
+        assert!(bound > 0, "a choice needs something to choose from");
+        let mut bytes = [0; 8];
+        self.fill(&mut bytes);
+        u64::from_le_bytes(bytes) % bound
+    }
+
+    /// Sixteen bytes that nobody had before. Each request needs some: the system is asked for many at a
+    /// time.
+    fn sixteen(&self) -> [u8; 16] {
+        thread_local! {
+            static POOL: RefCell<Vec<[u8; 16]>> = const { RefCell::new(Vec::new()) };
+        }
+        POOL.with_borrow_mut(|pool| {
+            if pool.is_empty() {
+                pool.resize(64, [0; 16]);
+                self.fill(pool.as_flattened_mut());
+            }
+            pool.pop().expect("it was filled above")
+        })
+    }
+
+    /// A random UUID (version 4).
+    pub fn uuid(&self) -> String {
+        str::from_utf8(&self.uuid_letters()).expect("digits are ASCII").to_owned()
+    }
+
+    /// The same as ASCII.
+    pub fn uuid_letters(&self) -> [u8; 36] {
+        const PLACES: [usize; 16] = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34];
+        let mut bytes = self.sixteen();
+        bytes[6] = (bytes[6] & 0x0f) | 0x40;
+        bytes[8] = (bytes[8] & 0x3f) | 0x80;
+        let mut text = [b'-'; 36];
+        let digit = |half: u8| b"0123456789abcdef"[usize::from(half)];
+        for (place, byte) in PLACES.into_iter().zip(bytes) {
+            (text[place], text[place + 1]) = (digit(byte >> 4), digit(byte & 0x0f));
+        }
+        text
+    }
+
+    /// The random end of a generated name.
+    pub fn name_suffix(&self) -> String {
+        const LENGTH: usize = 5;
+        (0..LENGTH)
+            .map(|_| char::from(NAME_ALPHABET[self.below(NAME_ALPHABET.len() as u64) as usize]))
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+
+    use super::*;
+
+    #[test]
+    fn identities_look_as_they_should() {
+        let random = Random::default();
+        let uuid = random.uuid();
+        assert_eq!(uuid.len(), 36);
+        assert_eq!(uuid.as_bytes()[14], b'4');
+        assert_ne!(uuid, random.uuid());
+        let suffix = random.name_suffix();
+        assert!(suffix.len() == 5 && suffix.bytes().all(|byte| NAME_ALPHABET.contains(&byte)));
+    }
+}

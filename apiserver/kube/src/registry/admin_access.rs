@@ -1,0 +1,42 @@
+//! Access of administrators to devices that others use: only in namespaces that are marked for it
+//! (KEP-5018).
+
+use mainstay_json::Value;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::{ApiError, FieldError};
+
+use super::super::registry::{Registry, storage_error};
+use super::super::storage::keys;
+
+const LABEL: &str = "resource.kubernetes.io/admin-access";
+
+/// What is wrong with the wish of a new claim, or of a template for claims.
+pub async fn check(
+    registry: &Registry,
+    plural: &str,
+    object: &Object,
+) -> Result<Option<FieldError>, ApiError> {
+    let spec: &[&str] = match plural {
+        "resourceclaims" => &["spec"],
+        "resourceclaimtemplates" => &["spec", "spec"],
+        _ => return Ok(None),
+    };
+    let requests = object::list_at(object, &[spec, &["devices", "requests"]].concat());
+    let is_wanted = |request: &Value| request["exactly"]["adminAccess"] == Value::Bool(true);
+    let Some(index) = requests.iter().position(is_wanted) else { return Ok(None) };
+    let key = keys::object("namespaces", "", object::namespace(object));
+    let (stored, _) = registry.storage.get(key.as_bytes()).await.map_err(storage_error)?;
+    let namespace = match (stored, registry.catalog.entry("", "v1", "namespaces")) {
+        (Some(stored), Some(entry)) => registry.decode(entry, &stored)?,
+        _ => Object::new(),
+    };
+    if object::text_at(&namespace, &["metadata", "labels", LABEL]) == "true" {
+        return Ok(None);
+    }
+    let field = format!("spec.devices.requests[{index}].adminAccess");
+    let why = format!(
+        "admin access to devices requires the `{LABEL}: true` label on the containing namespace"
+    );
+    Ok(Some(FieldError::forbidden(field, why)))
+}

@@ -1,0 +1,218 @@
+//! The pods of each node. Every kubelet begins by listing its own, and may read what they use: without this
+//! all pods would be read for each.
+//!
+//! An index is one task of a core: the first such list starts it, it follows the store's changes, and it ends
+//! when nobody asks. It is only ever a shorter way: where it has no answer, the list reads the store.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, HashMap};
+use std::pin::pin;
+use std::rc::{Rc, Weak};
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_channel::{mpsc, oneshot};
+use futures_util::StreamExt as _;
+use futures_util::future::{Either, select};
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::{spawn_local, timer, yield_now};
+use mainstay_machinery::limits::{
+    BY_NODE_KEPT, BY_NODE_PATIENCE_MS, BY_NODE_QUESTIONS, LIST_CHUNK_RECORDS,
+};
+use mainstay_machinery::status::ApiError;
+
+use super::catalog::Entry;
+use super::seen::Seen;
+use super::{Registry, storage_error};
+use crate::storage::{Change, ChangeStream, Changes, Page, StorageError, Stored};
+
+/// The field that is indexed, of whichever built-in resource can be selected by it.
+pub(super) const FIELD: &str = "spec.nodeName";
+
+/// The indexes of one core, by their directories.
+pub struct ByNode {
+    registry: Weak<Registry>,
+    indexes: RefCell<HashMap<String, mpsc::Sender<Question>>>,
+    shutdown: Shutdown,
+}
+
+struct Question {
+    node: String,
+    /// The answer is not older.
+    revision: i64,
+    answer: oneshot::Sender<Page>,
+}
+
+impl ByNode {
+    /// As a part of `registry`.
+    pub fn new(registry: Weak<Registry>, shutdown: Shutdown) -> ByNode {
+        ByNode { registry, indexes: RefCell::default(), shutdown }
+    }
+
+    /// All objects of a node, as new as a read of the store would give them; no more than a chunk.
+    pub async fn list(&self, entry: &Rc<Entry>, node: &str) -> Result<Option<Page>, StorageError> {
+        let Some(registry) = self.registry.upgrade() else { return Ok(None) };
+        if node.is_empty() || entry.custom.is_some() || entry.splice.is_none() {
+            return Ok(None);
+        }
+        // Finds nothing, but is linearizable as each list is, and so tells how new the answer has to be.
+        let nothing = entry.key("", "/").into_bytes();
+        let revision = registry.storage.range(&nothing, &nothing, 1, 0).await?.revision;
+        let (answer, answered) = oneshot::channel();
+        self.ask(&registry, entry, Question { node: node.to_owned(), revision, answer });
+        Ok(answered.await.ok())
+    }
+
+    fn ask(&self, registry: &Rc<Registry>, entry: &Rc<Entry>, question: Question) {
+        let mut indexes = self.indexes.borrow_mut();
+        indexes.retain(|_, index| !index.is_closed());
+        let index = indexes.entry(entry.directory("")).or_insert_with(|| {
+            let (sender, questions) = mpsc::channel(BY_NODE_QUESTIONS);
+            let (registry, entry, shutdown) =
+                (registry.clone(), entry.clone(), self.shutdown.clone());
+            spawn_local(async move {
+                // Should it fail, those who asked meet the reason in the store themselves.
+                let serving =
+                    pin!(async { Index::read(registry, entry).await?.serve(questions).await });
+                select(serving, pin!(shutdown.requested())).await;
+            });
+            sender
+        });
+        let _unanswered_when_full = index.try_send(question);
+    }
+}
+
+/// By key: the stored bytes, which are the store's own unless they are encrypted, and their revision.
+type Objects = BTreeMap<Box<[u8]>, (Bytes, i64)>;
+
+struct Index {
+    registry: Rc<Registry>,
+    entry: Rc<Entry>,
+    nodes: HashMap<String, Objects>,
+    /// It is the state of this revision.
+    revision: i64,
+}
+
+impl Index {
+    async fn read(registry: Rc<Registry>, entry: Rc<Entry>) -> Result<Index, ApiError> {
+        let directory = entry.directory("").into_bytes();
+        let mut index =
+            Index { registry: registry.clone(), entry, nodes: HashMap::new(), revision: 0 };
+        let mut start = directory.clone();
+        loop {
+            let page =
+                registry.storage.range(&directory, &start, LIST_CHUNK_RECORDS, index.revision);
+            let Page { revision, items, remaining } = page.await.map_err(storage_error)?;
+            if index.revision == 0 {
+                index.revision = revision;
+            }
+            let Some(last) = items.last() else { return Ok(index) };
+            start = [&last.key[..], b"\0"].concat();
+            let _slice = registry.slices.turn().await;
+            for Stored { key, value, revision, .. } in items {
+                index.put(&key, value, revision)?;
+            }
+            if remaining == 0 {
+                return Ok(index);
+            }
+        }
+    }
+
+    async fn serve(mut self, mut questions: mpsc::Receiver<Question>) -> Result<(), ApiError> {
+        let directory = self.entry.directory("").into_bytes();
+        let watched = self.registry.storage.watch(&directory, false, self.revision + 1).await;
+        let mut changes = watched.map_err(storage_error)?;
+        loop {
+            let mut asked = pin!(timer::timeout(BY_NODE_KEPT, questions.next()));
+            let question = loop {
+                match select(&mut asked, changes.next()).await {
+                    Either::Left((question, _)) => break question.flatten(),
+                    Either::Right((batch, _)) => self.apply(batch).await?,
+                }
+            };
+            let Some(Question { node, revision, answer }) = question else { return Ok(()) };
+            if !answer.is_canceled()
+                && self.reach(revision, &mut *changes).await?
+                && let Some(page) = self.page(&node)
+            {
+                let _asker_may_be_gone = answer.send(page);
+            }
+        }
+    }
+
+    /// Whether it has come as far as `revision` in time.
+    async fn reach(
+        &mut self,
+        revision: i64,
+        changes: &mut dyn ChangeStream,
+    ) -> Result<bool, ApiError> {
+        /// Commits are on their way to this core, and those of other keys wake nobody here.
+        const LOOK_AGAIN: Duration = Duration::from_millis(1);
+        let until_ms = timer::monotonic_ms() + BY_NODE_PATIENCE_MS;
+        loop {
+            self.revision = self.revision.max(changes.synced_revision().unwrap_or(0));
+            if self.revision >= revision || timer::monotonic_ms() >= until_ms {
+                return Ok(self.revision >= revision);
+            }
+            if let Some(batch) = timer::timeout(LOOK_AGAIN, changes.next()).await {
+                self.apply(batch).await?;
+            }
+        }
+    }
+
+    async fn apply(&mut self, batch: Result<Changes, StorageError>) -> Result<(), ApiError> {
+        let batch = batch.map_err(storage_error)?;
+        for Change { key, revision, value, previous } in batch.changes {
+            let stayed = value.map_or(Ok(false), |value| self.put(&key, value, revision))?;
+            if let Some(previous) = previous.filter(|_| !stayed) {
+                self.remove(&key, previous)?;
+            }
+        }
+        self.revision = self.revision.max(batch.revision);
+        yield_now().await;
+        Ok(())
+    }
+
+    /// Whether its node had it before.
+    fn put(&mut self, key: &Bytes, value: Bytes, revision: i64) -> Result<bool, ApiError> {
+        let node = self.node_of(key, value.clone())?;
+        Ok(!node.is_empty()
+            && self
+                .nodes
+                .entry(node)
+                .or_default()
+                .insert(key[..].into(), (value, revision))
+                .is_some())
+    }
+
+    fn remove(&mut self, key: &Bytes, value: Bytes) -> Result<(), ApiError> {
+        let node = self.node_of(key, value)?;
+        if let Some(objects) = self.nodes.get_mut(&node) {
+            objects.remove(&key[..]);
+            if objects.is_empty() {
+                self.nodes.remove(&node);
+            }
+        }
+        Ok(())
+    }
+
+    fn node_of(&self, key: &Bytes, value: Bytes) -> Result<String, ApiError> {
+        Seen::new(key.clone(), value, 0).field(&self.registry, &self.entry, FIELD)
+    }
+
+    fn page(&self, node: &str) -> Option<Page> {
+        let objects = self.nodes.get(node);
+        if objects.is_some_and(|objects| objects.len() > LIST_CHUNK_RECORDS) {
+            return None;
+        }
+        // `stale` and `first` are for writers, who read the object again.
+        let items = objects.into_iter().flatten().map(|(key, (value, revision))| Stored {
+            key: Bytes::copy_from_slice(key),
+            value: value.clone(),
+            revision: *revision,
+            stale: false,
+            first: false,
+        });
+        Some(Page { revision: self.revision, items: items.collect(), remaining: 0 })
+    }
+}

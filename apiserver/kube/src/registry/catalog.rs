@@ -1,0 +1,414 @@
+//! Every served resource with what belongs to it: its row in the table, its strategy, its keys.
+//! Built-in ones are there from the start, custom ones come and go with their definitions.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use hashbrown::HashTable;
+use mainstay_json::Value;
+use mainstay_machinery::codec::protobuf::Stencils;
+use mainstay_machinery::codec::{Decoded, Format, ObjectError};
+use mainstay_machinery::metadata::MetadataRules;
+use mainstay_machinery::object::{Object, into_object};
+use mainstay_machinery::patch::depth::nests_at_most;
+use mainstay_machinery::schema::{GroupVersionKind, Resource, Schema};
+use mainstay_machinery::status::{ApiError, Named};
+use mainstay_machinery::value::Splice;
+use mainstay_machinery::{codec, object};
+use mainstay_resources as resources;
+use mainstay_resources::Strategy;
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::renewal::Pulse;
+use crate::crd;
+use crate::crd::conversion::Conversion;
+use crate::crd::{CustomType, Row};
+use crate::storage::keys;
+
+/// One served resource of one version.
+pub struct Entry {
+    pub resource: Arc<Resource>,
+    pub strategy: Strategy,
+    /// `apps/v1`
+    pub api_version: String,
+    stored_api_version: String,
+    /// How its stored bytes begin, when they are those that clients of this version get.
+    pub splice: Option<Splice>,
+    /// How the time is found that its heartbeats renew, if it has any.
+    pub pulse: Option<Box<Pulse>>,
+    /// Of a resource with heartbeats, whose objects look alike.
+    pub stencils: Option<Box<RefCell<Stencils>>>,
+    /// What its definition says; none for built-in resources.
+    pub custom: Option<CustomType>,
+}
+
+impl Entry {
+    fn new(resource: Arc<Resource>) -> Entry {
+        let api_version = group_version(&resource.group, &resource.version);
+        let stored_api_version =
+            group_version(&resource.stored_as.group, &resource.stored_as.version);
+        let splice =
+            (api_version == stored_api_version).then(|| Splice::new(&api_version, &resource.kind));
+        let strategy = super::strategy::strategy_of(&resource);
+        Entry {
+            resource,
+            strategy,
+            api_version,
+            stored_api_version,
+            splice,
+            pulse: None,
+            stencils: None,
+            custom: None,
+        }
+    }
+
+    fn of_builtin(schema: &Schema, resource: Arc<Resource>) -> Entry {
+        let entry = Entry::new(resource);
+        let pulse = Pulse::of(schema, entry.resource.type_id, entry.strategy.renewed);
+        let stencils = || Box::new(RefCell::new(Stencils::new(entry.resource.type_id)));
+        Entry { stencils: pulse.is_some().then(stencils), pulse: pulse.map(Box::new), ..entry }
+    }
+
+    fn of_custom(row: Row) -> Entry {
+        let mut entry = Entry::new(Arc::new(row.resource));
+        entry.strategy = Strategy {
+            generation: true,
+            unconditional_update: false,
+            metadata_rules: MetadataRules::Plain,
+            ..Strategy::default()
+        };
+        if row.custom.has_defaults {
+            entry.splice = None;
+        }
+        entry.custom = Some(row.custom);
+        entry
+    }
+
+    /// Whether these stored bytes are the JSON that clients of this version get, but for the resourceVersion.
+    pub fn serves_as_stored(&self, value: &[u8]) -> bool {
+        self.splice.as_ref().is_some_and(|splice| splice.rest(value).is_some())
+    }
+
+    /// The webhook that brings its objects into other versions, if it takes one.
+    pub fn conversion(&self) -> Option<&Conversion> {
+        self.custom.as_ref()?.conversion.as_ref()
+    }
+
+    pub fn stored_api_version(&self) -> &str {
+        &self.stored_api_version
+    }
+
+    /// The types of its objects.
+    pub fn schema(&self) -> &Schema {
+        match &self.custom {
+            Some(custom) => custom.schema.types(),
+            None => Schema::builtin(),
+        }
+    }
+
+    /// Reads a body that should be an object of this resource.
+    pub fn decode_body(&self, format: Format, body: &[u8]) -> Result<Decoded, ApiError> {
+        match &self.custom {
+            Some(custom) => crd::decode(custom, &self.gvk(), format, body),
+            None => {
+                let (schema, type_id) = (Schema::builtin(), self.resource.type_id);
+                codec::decode_object(schema, type_id, &self.gvk(), format, body)
+                    .map_err(|error| ApiError::bad_request(error.to_string()))
+            }
+        }
+    }
+
+    /// Like [`decode_body`](Self::decode_body) for what a patch leads to; the error is the bare
+    /// reason.
+    pub fn decode_tree(&self, tree: &Value) -> Result<Decoded, String> {
+        if !nests_at_most(tree, codec::limits::DEPTH, &mut 0) {
+            return Err(
+                "couldn't get version/kind; json parse error: exceeded max depth".to_owned()
+            );
+        }
+        match &self.custom {
+            Some(custom) => {
+                crd::decode(custom, &self.gvk(), Format::Json, tree.to_string().as_bytes())
+                    .map_err(|error| error.status().message.clone())
+            }
+            None => {
+                let (schema, type_id) = (Schema::builtin(), self.resource.type_id);
+                codec::decode_tree(schema, type_id, &self.gvk(), tree).map_err(
+                    |error| match error {
+                        ObjectError::CannotBeHandled { problem, .. }
+                        | ObjectError::Unrecognized { problem, .. } => problem,
+                    },
+                )
+            }
+        }
+    }
+
+    /// Brings an object into the form in which it is stored and shown.
+    pub fn canonicalize(&self, object: &mut Object) {
+        match &self.custom {
+            Some(custom) => custom.complete(object),
+            None => mainstay_machinery::codec::canonicalize(
+                Schema::builtin(),
+                self.resource.type_id,
+                object,
+            ),
+        }
+    }
+
+    pub fn key(&self, namespace: &str, name: &str) -> String {
+        keys::object(&self.resource.storage_prefix, self.key_namespace(namespace), name)
+    }
+
+    pub fn directory(&self, namespace: &str) -> String {
+        keys::directory(&self.resource.storage_prefix, self.key_namespace(namespace))
+    }
+
+    fn key_namespace<'a>(&self, namespace: &'a str) -> &'a str {
+        if self.resource.namespaced { namespace } else { "" }
+    }
+
+    /// The object with what a client may leave out.
+    pub fn completed(&self, mut object: Object) -> Object {
+        (self.strategy.defaults)(&mut object);
+        self.canonicalize(&mut object);
+        object
+    }
+
+    /// Like [`canonicalize`](Self::canonicalize), for an object that is about to be stored.
+    pub fn canonicalize_to_store(&self, object: &mut Object) {
+        match &self.custom {
+            Some(custom) => custom.complete(object),
+            None => {
+                let (schema, type_id) = (Schema::builtin(), self.resource.type_id);
+                mainstay_machinery::codec::canonicalize_to_store(schema, type_id, object);
+            }
+        }
+    }
+
+    /// The group and plural, as "not found" names them.
+    pub fn named_resource(&self) -> Named<'_> {
+        Named { group: &self.resource.group, kind: &self.resource.plural }
+    }
+
+    /// The group and kind, as "invalid" names them.
+    pub fn named_kind(&self) -> Named<'_> {
+        // Events of both groups are checked as those of the core group.
+        let group = match self.resource.group.as_str() {
+            "events.k8s.io" => "",
+            group => group,
+        };
+        Named { group, kind: &self.resource.kind }
+    }
+
+    /// Like [`named_kind`](Self::named_kind) for an object that may say that it is of another kind.
+    pub fn named_kind_of<'a>(&'a self, object: &'a Object) -> Named<'a> {
+        let named = self.named_kind();
+        match self.custom {
+            Some(_) => Named { kind: object::text(object, "kind"), ..named },
+            None => named,
+        }
+    }
+
+    pub fn gvk(&self) -> GroupVersionKind {
+        self.resource.gvk()
+    }
+
+    /// Whether the resource has this subresource, served or not.
+    pub fn has_subresource(&self, name: &str) -> bool {
+        self.resource.subresources.iter().any(|subresource| subresource.name == name)
+    }
+
+    /// From the version that is stored to the one that is served.
+    pub fn from_stored(&self, mut object: Object) -> Object {
+        if let Some(custom) = &self.custom {
+            let mut value = Value::Object(object);
+            crd::prune::prune(&mut value, custom.schema.value(), "", true, &mut Vec::new());
+            let mut object = into_object(value);
+            custom.complete(&mut object);
+            object.insert("apiVersion", self.api_version.as_str().into());
+            return object;
+        }
+        if self.api_version != self.stored_api_version {
+            resources::convert::convert(&mut object, &self.stored_api_version, &self.api_version);
+        }
+        object
+    }
+
+    /// From the version that is served to the one that is stored.
+    pub fn to_stored(&self, mut object: Object) -> Object {
+        if self.custom.is_some() {
+            object.insert("apiVersion", self.stored_api_version.as_str().into());
+            return object;
+        }
+        if self.api_version != self.stored_api_version {
+            resources::convert::convert(&mut object, &self.api_version, &self.stored_api_version);
+        }
+        object
+    }
+}
+
+/// `v1`, or `apps/v1`.
+pub fn group_version(group: &str, version: &str) -> String {
+    if group.is_empty() { version.to_owned() } else { format!("{group}/{version}") }
+}
+
+/// All served resources.
+pub struct Catalog {
+    pub schema: &'static Schema,
+    entries: ByPlural,
+    /// In discovery's order.
+    ordered: Vec<Rc<Entry>>,
+    custom: RefCell<Custom>,
+    generation: Cell<u64>,
+}
+
+/// The rows of definitions.
+#[derive(Default)]
+struct Custom {
+    /// By the definition's name.
+    definitions: BTreeMap<String, Definition>,
+    entries: ByPlural,
+}
+
+/// Resources to be found without making a key of group, version and plural: few share a plural.
+#[derive(Default)]
+struct ByPlural(HashTable<Rc<Entry>>);
+
+impl ByPlural {
+    fn hash(entry: &Rc<Entry>) -> u64 {
+        xxh3_64(entry.resource.plural.as_bytes())
+    }
+
+    fn add(&mut self, entry: &Rc<Entry>) {
+        self.0.insert_unique(ByPlural::hash(entry), entry.clone(), ByPlural::hash);
+    }
+
+    fn remove(&mut self, entry: &Rc<Entry>) {
+        if let Ok(found) = self.0.find_entry(ByPlural::hash(entry), |one| Rc::ptr_eq(one, entry)) {
+            found.remove();
+        }
+    }
+
+    fn find(&self, group: &str, version: &str, plural: &str) -> Option<&Rc<Entry>> {
+        self.0.find(xxh3_64(plural.as_bytes()), |one| {
+            let row = &one.resource;
+            row.group == group && row.version == version && row.plural == plural
+        })
+    }
+}
+
+struct Definition {
+    /// The resourceVersion that the entries were made of.
+    version: String,
+    entries: Vec<Rc<Entry>>,
+}
+
+impl Catalog {
+    pub fn new(schema: &'static Schema) -> Catalog {
+        let served = schema.resources().iter().filter(|resource| resource.served);
+        let ordered: Vec<Rc<Entry>> =
+            served.map(|resource| Rc::new(Entry::of_builtin(schema, resource.clone()))).collect();
+        let mut entries = ByPlural::default();
+        ordered.iter().for_each(|entry| entries.add(entry));
+        let (custom, generation) = (RefCell::default(), Cell::new(0));
+        Catalog { schema, entries, ordered, custom, generation }
+    }
+
+    /// A built-in resource.
+    pub fn entry(&self, group: &str, version: &str, plural: &str) -> Option<&Rc<Entry>> {
+        self.entries.find(group, version, plural)
+    }
+
+    /// Any resource, built-in or custom.
+    pub fn find(&self, group: &str, version: &str, plural: &str) -> Option<Rc<Entry>> {
+        let builtin = self.entries.find(group, version, plural).cloned();
+        builtin.or_else(|| self.custom.borrow().entries.find(group, version, plural).cloned())
+    }
+
+    /// The other versions of a resource: whatever has the same objects.
+    pub fn equivalents(&self, entry: &Entry) -> Vec<Rc<Entry>> {
+        let row = &entry.resource;
+        let is_other = |other: &&Rc<Entry>| {
+            let own = &other.resource;
+            own.stored
+                && own.storage_prefix == row.storage_prefix
+                && (own.version != row.version || own.group != row.group)
+        };
+        if !row.stored {
+            return Vec::new();
+        }
+        if entry.custom.is_none() {
+            return self.ordered.iter().filter(is_other).cloned().collect();
+        }
+        let custom = self.custom.borrow();
+        let all = custom.definitions.values().flat_map(|definition| &definition.entries);
+        all.filter(is_other).cloned().collect()
+    }
+
+    /// The built-in resources.
+    pub fn entries(&self) -> &[Rc<Entry>] {
+        &self.ordered
+    }
+
+    /// All resources, built-in ones first, custom ones by the names of their definitions.
+    pub fn all(&self) -> Vec<Rc<Entry>> {
+        let custom = self.custom.borrow();
+        let custom = custom.definitions.values().flat_map(|definition| &definition.entries);
+        self.ordered.iter().chain(custom).cloned().collect()
+    }
+
+    /// Whether built-in resources are in this group.
+    pub fn has_builtin_group(&self, group: &str) -> bool {
+        self.ordered.iter().any(|entry| entry.resource.group == group)
+    }
+
+    pub fn has_group(&self, group: &str) -> bool {
+        let is_it = |entry: &Rc<Entry>| entry.resource.group == group;
+        let custom = self.custom.borrow();
+        self.has_builtin_group(group)
+            || custom.definitions.values().any(|definition| definition.entries.iter().any(is_it))
+    }
+
+    /// Serves what this definition says from now on. One that is as before keeps its entries.
+    pub fn set_definition(&self, definition: &Object) {
+        let name = object::name(definition);
+        let version = object::meta_text(definition, "resourceVersion");
+        let is_known = |known: &Definition| known.version == version;
+        if self.custom.borrow().definitions.get(name).is_some_and(is_known) {
+            return;
+        }
+        let rows = crd::definition::rows(definition).into_iter();
+        let entries: Vec<_> = rows.map(|row| Rc::new(Entry::of_custom(row))).collect();
+        self.remove_definition(name);
+        let mut custom = self.custom.borrow_mut();
+        entries.iter().for_each(|entry| custom.entries.add(entry));
+        let known = Definition { version: version.to_owned(), entries };
+        custom.definitions.insert(name.to_owned(), known);
+        self.generation.set(self.generation.get() + 1);
+    }
+
+    /// Serves nothing more of the definition with this name.
+    pub fn remove_definition(&self, name: &str) {
+        let mut custom = self.custom.borrow_mut();
+        let Some(known) = custom.definitions.remove(name) else { return };
+        known.entries.iter().for_each(|entry| custom.entries.remove(entry));
+        self.generation.set(self.generation.get() + 1);
+    }
+
+    /// The names of all definitions.
+    pub fn definitions(&self) -> Vec<String> {
+        self.custom.borrow().definitions.keys().cloned().collect()
+    }
+
+    /// A resource of this definition, if it is served.
+    pub fn custom_of(&self, definition: &str) -> Option<Rc<Entry>> {
+        self.custom.borrow().definitions.get(definition)?.entries.first().cloned()
+    }
+
+    /// Changes with every change of custom resources.
+    pub fn generation(&self) -> u64 {
+        self.generation.get()
+    }
+}

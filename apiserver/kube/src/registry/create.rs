@@ -1,0 +1,232 @@
+//! Creating an object.
+
+use bytes::Bytes;
+use mainstay_json::Value;
+use mainstay_machinery::limits::GENERATE_NAME_TRIES;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::options::parse_version;
+use mainstay_machinery::status::{ApiError, FieldError};
+use mainstay_machinery::{metadata, names, object, value};
+use mainstay_resources as resources;
+
+use super::context::WriteContext;
+use super::update::Saved;
+use super::{Registry, Target, managed, storage_error};
+use crate::admission;
+use crate::storage::{Stored, Write, Written};
+
+impl Registry {
+    /// Creates `object`, as decoded from a request, in the namespace of `target`.
+    pub async fn create(
+        &self,
+        target: &Target,
+        mut object: Object,
+        context: &WriteContext,
+    ) -> Result<Saved, ApiError> {
+        check_namespace(target, &mut object)?;
+        super::new_object::wipe_new(&mut object);
+        warn_of_repeated_owners(&mut object, context);
+        let entry = &target.entry;
+        let mut object = self.completed(target, object);
+        managed::track_update(entry.schema(), target, None, &mut object, context);
+        self.create_tracked(target, object, context).await
+    }
+
+    /// Like [`create`](Self::create), for an object whose managed fields are up to date.
+    pub async fn create_tracked(
+        &self,
+        target: &Target,
+        mut object: Object,
+        context: &WriteContext,
+    ) -> Result<Saved, ApiError> {
+        // Who is asked about a new object is told the name that the client gave it, if any.
+        let target = &Target { name: object::name(&object).into(), ..target.clone() };
+        admission::create(self, target, &mut object, context).await?;
+        check_namespace(target, &mut object)?;
+        dedup_owners_after_admission(&mut object, context);
+        // Only a name that is made up takes another try, and a copy for it.
+        if object::meta_text(&object, "generateName").is_empty() {
+            return self.create_named(target, object, context).await;
+        }
+        let mut tries = GENERATE_NAME_TRIES;
+        loop {
+            let generated = super::new_object::generated_name(&object, &self.random);
+            let mut attempt = object.clone();
+            let retry = generated.is_some();
+            if let Some(name) = generated {
+                object::metadata_mut(&mut attempt).insert("name", name.into());
+            }
+            tries -= 1;
+            match self.create_named(target, attempt, context).await {
+                Err(error) if error.status().reason != "AlreadyExists" => return Err(error),
+                Err(_) if retry && tries > 0 => {}
+                Err(error) => return Err(error.without_a_free_name()),
+                result => return result,
+            }
+        }
+    }
+
+    async fn create_named(
+        &self,
+        target: &Target,
+        mut object: Object,
+        context: &WriteContext,
+    ) -> Result<Saved, ApiError> {
+        let entry = &target.entry;
+        let version = object::metadata_mut(&mut object).remove("resourceVersion");
+        super::new_object::fill_new(&mut object, context.now, &self.random);
+        if entry.has_subresource("status") && !entry.strategy.keeps_status_on_create {
+            object.remove("status");
+        }
+        if entry.strategy.generation && !entry.strategy.generation_begins_unset {
+            object::metadata_mut(&mut object).insert("generation", 1.into());
+        }
+        (entry.strategy.prepare_create)(&mut object);
+        if entry.resource.group.is_empty() && entry.resource.plural == "pods" {
+            let warnings = resources::app_armor::annotations_to_fields(&mut object);
+            warnings.into_iter().for_each(|warning| context.warnings.add(warning));
+        }
+        // What is read back after a write has its defaults set once more.
+        (entry.strategy.defaults)(&mut object);
+        entry.canonicalize_to_store(&mut object);
+        crate::allocator::prepare(self, entry, &mut object, None).await?;
+        let plural = entry.resource.plural.as_str();
+        let access = super::admin_access::check(self, plural, &object).await?;
+        let mut errors: Vec<FieldError> = access.into_iter().collect();
+        errors.extend(super::new_object::validate_new(&object, entry));
+        errors.extend((entry.strategy.validate)(&object));
+        errors.extend((entry.strategy.validate_new)(&object));
+        if let Some(custom) = &entry.custom {
+            errors.extend(custom.validate(&object, None));
+            custom.check_rules(&object, None, &mut errors, &context.warnings);
+        }
+        let name = object::name(&object).to_owned();
+        if errors.is_empty() {
+            // For kinds whose own rules say nothing of it.
+            errors = metadata::validate(&object, entry.resource.namespaced, names::path_segment);
+        }
+        if !errors.is_empty() {
+            return Err(ApiError::invalid(entry.named_kind_of(&object), &name, &errors));
+        }
+        check_custom(target, &object)?;
+        for warning in super::strategy::warnings(entry, &object, None) {
+            context.warnings.add(warning);
+        }
+        let _until_stored = admission::check_create(self, target, &object, context).await?;
+        if !context.options.dry_run {
+            refuse_version(version.as_ref())?;
+        }
+        let allocated = crate::allocator::for_create(self, entry, &mut object, context).await?;
+        let result = self.insert(target, &name, &object, context).await;
+        if result.is_err() || context.options.dry_run {
+            crate::allocator::give_back(self, &allocated).await;
+        }
+        let stored = result?;
+        if let Some(stored) = &stored {
+            value::set_revision(&mut object, stored.revision);
+        }
+        Ok(Saved { object, created: true, stored })
+    }
+
+    /// Stores a new object; gives what is stored, nothing in a dry run.
+    async fn insert(
+        &self,
+        target: &Target,
+        name: &str,
+        object: &Object,
+        context: &WriteContext,
+    ) -> Result<Option<Stored>, ApiError> {
+        let entry = &target.entry;
+        let key = entry.key(object::namespace(object), name);
+        let exists = |found: &Object| already_exists(target, name, found);
+        if context.options.dry_run {
+            let named = Target { name: name.into(), ..target.clone() };
+            return match self.find(&named).await? {
+                Some((found, _)) => Err(exists(&found)),
+                None => Ok(None),
+            };
+        }
+        let (key, value) = (Bytes::from(key), self.encode(entry, object).await?);
+        let write = Write {
+            key: key.clone(),
+            expected_revision: 0,
+            value: Some(value.clone()),
+            ttl_seconds: self.seconds_to_live(entry),
+        };
+        match self.storage.write(write).await.map_err(storage_error)? {
+            Written::Done(revision) => {
+                Ok(Some(Stored { key, value, revision, stale: false, first: true }))
+            }
+            Written::Lost(found) => {
+                let found = found.map(|found| self.decode(entry, &found)).transpose()?;
+                Err(exists(&found.unwrap_or_default()))
+            }
+        }
+    }
+}
+
+/// A new object has no version yet. What is no number is none.
+fn refuse_version(version: Option<&Value>) -> Result<(), ApiError> {
+    let version = version.and_then(Value::as_str).and_then(parse_version).unwrap_or(0);
+    if version == 0 {
+        return Ok(());
+    }
+    Err(ApiError::internal("resourceVersion should not be set on objects to be created"))
+}
+
+/// What is asked of a new custom object besides its schema.
+fn check_custom(target: &Target, object: &Object) -> Result<(), ApiError> {
+    let Some(custom) = &target.entry.custom else { return Ok(()) };
+    if custom.is_terminating {
+        let why = "create not allowed while custom resource definition is terminating";
+        return Err(ApiError::forbidden(target.resource(), object::name(object), why));
+    }
+    Ok(())
+}
+
+fn already_exists(target: &Target, name: &str, found: &Object) -> ApiError {
+    let error = ApiError::already_exists(target.resource(), name);
+    if object::is_being_deleted(found) { error.prefixed("object is being deleted") } else { error }
+}
+
+/// The object's namespace is that of the path.
+pub fn check_namespace(target: &Target, object: &mut Object) -> Result<(), ApiError> {
+    let metadata = object::metadata_mut(object);
+    let namespaced = target.entry.resource.namespaced;
+    match object::text(metadata, "namespace") {
+        "" if namespaced => {
+            metadata.insert("namespace", target.namespace.as_str().into());
+        }
+        _ if !namespaced => {
+            metadata.remove("namespace");
+        }
+        own if own != target.namespace => {
+            return Err(ApiError::bad_request(
+                "the namespace of the provided object does not match the namespace sent on the request",
+            ));
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Webhooks may repeat owners, too.
+pub(super) fn dedup_owners_after_admission(object: &mut Object, context: &WriteContext) {
+    let repeated = metadata::dedup_owner_references(object);
+    if !repeated.is_empty() {
+        context.warnings.add(format!(
+            ".metadata.ownerReferences contains duplicate entries after mutating admission happens; API server dedups owner references in 1.20+, and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: {}",
+            repeated.join(", ")
+        ));
+    }
+}
+
+pub(super) fn warn_of_repeated_owners(object: &mut Object, context: &WriteContext) {
+    let repeated = metadata::dedup_owner_references(object);
+    if !repeated.is_empty() {
+        context.warnings.add(format!(
+            ".metadata.ownerReferences contains duplicate entries; API server dedups owner references in 1.20+, and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: {}",
+            repeated.join(", ")
+        ));
+    }
+}

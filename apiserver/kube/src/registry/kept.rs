@@ -1,0 +1,313 @@
+//! What was made of versions of objects, kept for those who want the same again.
+
+use std::cell::RefCell;
+use std::hash::{BuildHasher, RandomState};
+use std::rc::Rc;
+
+use bytes::Bytes;
+use hashbrown::HashTable;
+use hashbrown::hash_table::OccupiedEntry;
+use mainstay_machinery::limits::{KEPT_MESSAGE_BYTES, KEPT_OBJECT_BYTES, WRITTEN_OBJECT_BYTES};
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use super::Registry;
+use super::catalog::Entry;
+use super::lengths::Lengths;
+use crate::encoding;
+use crate::storage::Stored;
+
+/// What one core keeps.
+pub struct Kept {
+    /// Of those who read in protobuf: after a fault of the network or a new version of a controller many
+    /// clients want everything, all at once.
+    messages: RefCell<Newest<Bytes>>,
+    /// Of what each write has to look at: its namespace, accounts, quotas, classes.
+    objects: RefCell<Newest<Rc<Object>>>,
+    /// Of what was written last: a pod that was created is given a node, reported and deleted soon.
+    written: RefCell<Newest<Written>>,
+    /// Of those who list more in protobuf than is written ahead.
+    pub lengths: Lengths,
+}
+
+/// An object, and the bytes that it was stored as.
+struct Written {
+    object: Object,
+    value: Bytes,
+}
+
+impl Default for Kept {
+    fn default() -> Kept {
+        Kept {
+            messages: RefCell::new(Newest::new(KEPT_MESSAGE_BYTES)),
+            objects: RefCell::new(Newest::new(KEPT_OBJECT_BYTES)),
+            written: RefCell::new(Newest::new(WRITTEN_OBJECT_BYTES)),
+            lengths: Lengths::default(),
+        }
+    }
+}
+
+impl Registry {
+    /// An object's message in protobuf; `None` when only its tree can be written.
+    pub fn message(&self, entry: &Entry, stored: &Stored) -> Option<Bytes> {
+        // Only one version of the API has messages here.
+        entry.splice.as_ref()?;
+        if let Some(message) = self.kept.messages.borrow().get(stored) {
+            return Some(message);
+        }
+        let message = encoding::stored_message(entry, &stored.value, stored.revision)?;
+        // A copy: it was put together in several times the room that it is counted with.
+        let message = Bytes::copy_from_slice(&message);
+        self.kept.messages.borrow_mut().put(stored, message.clone(), message.len());
+        Some(message)
+    }
+
+    /// Like [`decode`](Registry::decode), for an object that is looked at again and again; always by the same
+    /// entry.
+    pub fn look_at(&self, entry: &Entry, stored: &Stored) -> Result<Rc<Object>, ApiError> {
+        if let Some(object) = self.kept.objects.borrow().get(stored) {
+            return Ok(object);
+        }
+        let object = Rc::new(self.decode(entry, stored)?);
+        self.kept.objects.borrow_mut().put(stored, object.clone(), stored.value.len());
+        Ok(object)
+    }
+
+    /// Keeps an object as it was just written, for who changes it next.
+    pub fn remember(&self, entry: &Entry, stored: &Stored, object: Object) {
+        // Events are many, and few are changed: they would take the place of pods.
+        if entry.splice.is_some() && !entry.strategy.expires {
+            debug_assert_eq!(self.decode(entry, stored).as_ref().ok(), Some(&object));
+            let written = Written { object, value: stored.value.clone() };
+            self.kept.written.borrow_mut().put(stored, written, stored.value.len());
+        }
+    }
+
+    /// The same as [`decode`](Registry::decode), for who is going to change the object.
+    pub fn recall(&self, entry: &Entry, stored: &Stored) -> Result<Object, ApiError> {
+        let written = match entry.splice {
+            Some(_) => self.kept.written.borrow_mut().take(stored),
+            None => None,
+        };
+        // A store elsewhere may have been put back to a backup, and count its revisions once more.
+        match written.filter(|written| written.value == stored.value) {
+            Some(written) => Ok(written.object),
+            None => self.decode(entry, stored),
+        }
+    }
+}
+
+/// Something that was made of an object.
+struct Made<V> {
+    key: Box<[u8]>,
+    /// The object's.
+    revision: i64,
+    value: V,
+    /// Bytes, with the key.
+    weight: usize,
+}
+
+/// One thing for each key, made of its newest version that was asked for. Bounded: when there is no room, any of
+/// them goes, because lists ask for all in turn, again and again. Were it the one that nobody asked for in the
+/// longest time, it would be the one that is asked for next, and a little too much would be as bad as nothing kept.
+struct Newest<V> {
+    /// What they may weigh together.
+    limit: usize,
+    weight: usize,
+    all: Vec<Made<V>>,
+    /// Their places, by the hashes of their keys.
+    places: HashTable<usize>,
+    /// Another one in each process.
+    seed: u64,
+    /// Who goes next is chance enough when nobody can tell.
+    chance: u64,
+}
+
+impl<V> Newest<V> {
+    fn new(limit: usize) -> Newest<V> {
+        let seed = RandomState::new().hash_one(0);
+        let (all, places) = (Vec::new(), HashTable::new());
+        Newest { limit, weight: 0, all, places, seed, chance: seed }
+    }
+
+    fn place(&self, key: &[u8]) -> Option<usize> {
+        let hash = xxh3_64_with_seed(key, self.seed);
+        self.places.find(hash, |place| *self.all[*place].key == *key).copied()
+    }
+
+    fn get(&self, stored: &Stored) -> Option<V>
+    where
+        V: Clone,
+    {
+        let made = &self.all[self.place(&stored.key)?];
+        (made.revision == stored.revision).then(|| made.value.clone())
+    }
+
+    /// Like [`get`](Newest::get), for the last time.
+    fn take(&mut self, stored: &Stored) -> Option<V> {
+        let made = self.forget(self.place(&stored.key)?);
+        (made.revision == stored.revision).then_some(made.value)
+    }
+
+    fn put(&mut self, stored: &Stored, value: V, bytes: usize) {
+        if let Some(place) = self.place(&stored.key) {
+            self.forget(place);
+        }
+        let weight = stored.key.len() + bytes;
+        if weight > self.limit {
+            return;
+        }
+        while self.weight + weight > self.limit {
+            // Knuth's generator; its upper bits are the good ones.
+            self.chance = self.chance.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+            self.forget((self.chance >> 33) as usize % self.all.len());
+        }
+        let (seed, all) = (self.seed, &self.all);
+        let hash = |place: &usize| xxh3_64_with_seed(&all[*place].key, seed);
+        self.places.insert_unique(xxh3_64_with_seed(&stored.key, seed), all.len(), hash);
+        let (key, revision) = (stored.key[..].into(), stored.revision);
+        self.all.push(Made { key, revision, value, weight });
+        self.weight += weight;
+    }
+
+    /// Takes one out, and the last one into its place.
+    fn forget(&mut self, place: usize) -> Made<V> {
+        let last = self.all.len() - 1;
+        self.hashed(place).remove();
+        if place != last {
+            *self.hashed(last).get_mut() = place;
+        }
+        let made = self.all.swap_remove(place);
+        self.weight -= made.weight;
+        made
+    }
+
+    fn hashed(&mut self, place: usize) -> OccupiedEntry<'_, usize> {
+        let hash = xxh3_64_with_seed(&self.all[place].key, self.seed);
+        let found = self.places.find_entry(hash, |other| *other == place);
+        found.unwrap_or_else(|_| unreachable!("each has its place in the table"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::value;
+
+    use super::*;
+    use crate::registry::tests::{World, done};
+
+    /// Events are served by two groups, whose messages differ.
+    #[test]
+    fn messages_are_those_of_one_version() {
+        let world = World::new();
+        let pod = json!({"apiVersion": "v1", "kind": "Pod", "namespace": "ns", "name": "p"});
+        let event = json!({
+            "kind": "Event", "apiVersion": "v1", "involvedObject": pod,
+            "metadata": {"name": "e", "namespace": "ns"},
+        });
+        world.create("", "events", event).unwrap();
+        let registry = &world.0;
+        let key = world.target("", "events", "e").key();
+        let stored = done(registry.storage.get(key.as_bytes())).unwrap().0.unwrap();
+        let message = |group: &str| {
+            let entry = registry.catalog.entry(group, "v1", "events").unwrap();
+            registry.message(entry, &stored)
+        };
+        let made = ["events.k8s.io", "", "events.k8s.io", ""].map(|group| message(group).is_some());
+        assert_eq!(made, [false, true, false, true]);
+    }
+
+    /// What is remembered is what would have been decoded, and goes to whoever asks first.
+    #[test]
+    fn what_was_written_is_remembered_once() {
+        let world = World::new();
+        let registry = &world.0;
+        let config = |value: &str| json!({"metadata": {"name": "c", "namespace": "ns"}, "data": {"a": value}});
+        world.create("", "configmaps", config("1")).unwrap();
+        let target = world.target("", "configmaps", "c");
+        let get = || done(registry.storage.get(target.key().as_bytes())).unwrap().0.unwrap();
+        let stored = get();
+        let decoded = registry.decode(&target.entry, &stored).unwrap();
+        registry.remember(&target.entry, &stored, decoded.clone());
+        assert_eq!(registry.kept.written.borrow().all.len(), 1);
+        let later = Stored { revision: stored.revision + 1, ..stored.clone() };
+        for stored in [&stored, &stored, &later] {
+            let mut expected = decoded.clone();
+            value::set_revision(&mut expected, stored.revision);
+            assert_eq!(registry.recall(&target.entry, stored).unwrap(), expected);
+            assert!(registry.kept.written.borrow().all.is_empty());
+        }
+        // The same revision of a store that was put back to a backup.
+        registry.remember(&target.entry, &stored, decoded);
+        let restored =
+            Bytes::from(String::from_utf8_lossy(&stored.value).replace(r#""1""#, r#""2""#));
+        let restored = Stored { value: restored, ..stored };
+        let object = registry.recall(&target.entry, &restored).unwrap();
+        assert_eq!(object["data"], json!({"a": "2"}));
+    }
+
+    fn stored(key: &str, revision: i64) -> Stored {
+        let (key, value) = (Bytes::copy_from_slice(key.as_bytes()), Bytes::new());
+        Stored { key, value, revision, stale: false, first: false }
+    }
+
+    #[test]
+    fn it_forgets_rather_than_grow() {
+        let mut kept = Newest::new(110);
+        for revision in 0..1000 {
+            let own = stored(&format!("{revision:04}"), revision);
+            kept.put(&own, revision, 6);
+            assert_eq!(kept.get(&own), Some(revision));
+            let weight = kept.all.iter().map(|made| made.weight).sum::<usize>();
+            assert!(kept.weight == weight && weight <= 110 && kept.places.len() == kept.all.len());
+            for made in &kept.all {
+                assert_eq!(
+                    kept.place(&made.key).map(|place| kept.all[place].value),
+                    Some(made.value)
+                );
+            }
+        }
+        assert_eq!(kept.all.len(), 11);
+        kept.put(&stored("large", 1), 1, 200);
+        assert_eq!(kept.get(&stored("large", 1)), None, "what alone is too much");
+        assert_eq!(kept.all.len(), 11);
+    }
+
+    /// Each in its turn, when there is room for ten out of eleven.
+    #[test]
+    fn a_little_too_much_is_mostly_kept() {
+        let mut kept = Newest::new(100);
+        let mut found = 0;
+        for number in 0..1100 {
+            let own = stored(&format!("{:02}", number % 11), 1);
+            match kept.get(&own) {
+                Some(()) => found += 1,
+                None => kept.put(&own, (), 8),
+            }
+        }
+        assert!(found > 700, "{found}");
+    }
+
+    #[test]
+    fn a_new_version_takes_the_place_of_the_old_one() {
+        let mut kept = Newest::new(1000);
+        for revision in 1..500 {
+            assert_eq!(kept.get(&stored("a", revision)), None);
+            kept.put(&stored("a", revision), revision, 9);
+            assert_eq!(kept.get(&stored("a", revision)), Some(revision));
+        }
+        assert_eq!((kept.all.len(), kept.weight), (1, 10));
+    }
+
+    #[test]
+    fn a_message_takes_no_more_room_than_is_counted() {
+        let world = World::new();
+        let (target, stored) = world.stored_map("m");
+        let message = world.0.message(&target.entry, &stored).unwrap();
+        drop(world);
+        let message = message.try_into_mut().unwrap();
+        assert_eq!(message.capacity(), message.len());
+    }
+}

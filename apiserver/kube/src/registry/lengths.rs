@@ -1,0 +1,64 @@
+//! How long versions of objects are in protobuf. A long list is counted before it is written; without these,
+//! all that has no room among the kept messages would be encoded twice for each reader.
+
+use std::cell::RefCell;
+use std::hash::{BuildHasher, Hash, RandomState};
+
+use hashbrown::HashTable;
+use mainstay_machinery::limits::KEPT_LENGTHS;
+use mainstay_machinery::status::ApiError;
+
+use crate::storage::Stored;
+
+/// Lengths by hashes of 64 bits. Who relies on their sum holds it against what is really written.
+#[derive(Default)]
+pub struct Lengths {
+    known: RefCell<HashTable<(u64, usize)>>,
+    hasher: RandomState,
+}
+
+impl Lengths {
+    /// The bytes of this version in this `form`; `measure` is asked unless they are known.
+    pub fn get_or(
+        &self,
+        stored: &Stored,
+        form: impl Hash,
+        measure: impl FnOnce() -> Result<usize, ApiError>,
+    ) -> Result<usize, ApiError> {
+        let hash = self.hasher.hash_one((&stored.key, stored.revision, form));
+        if let Some((_, bytes)) = self.known.borrow().find(hash, |(other, _)| *other == hash) {
+            return Ok(*bytes);
+        }
+        let bytes = measure()?;
+        // That is also how versions go that are no more.
+        if self.known.borrow().len() >= KEPT_LENGTHS {
+            self.clear();
+        }
+        self.known.borrow_mut().insert_unique(hash, (hash, bytes), |(hash, _)| *hash);
+        Ok(bytes)
+    }
+
+    /// Forgets all of them.
+    pub fn clear(&self) {
+        self.known.take();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_length_is_of_one_key_revision_and_form_until_there_are_too_many() {
+        let lengths = Lengths::default();
+        let ask = |key: &'static str, revision, form: bool, bytes| {
+            let stored =
+                Stored { key: key.into(), value: "".into(), revision, stale: false, first: false };
+            lengths.get_or(&stored, form, || Ok(bytes)).unwrap()
+        };
+        assert_eq!([ask("a", 1, true, 10), ask("a", 1, true, 11)], [10, 10]);
+        assert_eq!([ask("b", 1, true, 2), ask("a", 2, true, 3), ask("a", 1, false, 4)], [2, 3, 4]);
+        (0..KEPT_LENGTHS).for_each(|revision| _ = ask("c", revision as i64, true, 0));
+        assert_eq!(ask("a", 1, true, 12), 12);
+    }
+}

@@ -1,0 +1,291 @@
+//! Reading many objects at one revision, a chunk at a time.
+
+use std::rc::Rc;
+
+use mainstay_machinery::limits::{LIST_CHUNK_RECORDS, LIST_DECODED_AT_ONCE};
+use mainstay_machinery::request::options::{ListOptions, VersionMatch};
+use mainstay_machinery::status::ApiError;
+
+use super::selection::Selection;
+use super::{Registry, Target, by_node, storage_error};
+use crate::measures;
+use crate::slices::Slice;
+use crate::storage::continue_token::ContinueToken;
+use crate::storage::{StorageError, Stored};
+
+/// What a list says about itself.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ListHead {
+    pub revision: i64,
+    pub continue_token: Option<String>,
+    pub remaining: Option<usize>,
+}
+
+/// A list that is being read. A clone goes on from the same place, at the same revision.
+#[derive(Clone)]
+pub struct ListReader {
+    registry: Rc<Registry>,
+    selection: Selection,
+    directory: String,
+    /// All keys begin with it: the directory, or the key of the one object that is wanted.
+    prefix: String,
+    next_key: Vec<u8>,
+    /// The revision that all chunks are read at.
+    revision: i64,
+    limit: usize,
+    /// The first chunk, read when the list was opened.
+    first: Option<Chunk>,
+    /// A page of at most a chunk, which [`head`](ListReader::head) has selected.
+    page: Vec<Stored>,
+    /// Objects that may still be given.
+    left: usize,
+    finished: bool,
+}
+
+#[derive(Clone)]
+struct Chunk {
+    items: Vec<Stored>,
+    /// Keys behind the chunk.
+    remaining: usize,
+}
+
+impl ListReader {
+    /// Reads the first chunk, so that refusals come before the answer begins.
+    pub async fn open(
+        registry: Rc<Registry>,
+        target: Target,
+        options: ListOptions,
+    ) -> Result<ListReader, ApiError> {
+        let selection = Selection::new(&target, &options)?;
+        let directory = target.entry.directory(&target.namespace);
+        let start = Start::of(&registry, &options, &directory).await?;
+        let one = !target.name.is_empty()
+            && (!target.namespace.is_empty() || !target.entry.resource.namespaced);
+        let prefix = match one {
+            true => target.entry.key(&target.namespace, &target.name),
+            false => directory.clone(),
+        };
+        let mut reader = ListReader {
+            registry,
+            selection,
+            directory,
+            prefix,
+            next_key: start.key.into_bytes(),
+            revision: start.revision,
+            limit: options.limit,
+            first: None,
+            page: Vec::new(),
+            left: usize::MAX,
+            finished: false,
+        };
+        let inconsistent = !options.continue_token.is_empty();
+        if let Some(node) = options.fields.exact(by_node::FIELD)
+            && !(one || inconsistent || start.revision > 0)
+            && reader.read_by_node(node).await.map_err(storage_error)?
+        {
+            return Ok(reader);
+        }
+        match reader.read_chunk().await {
+            Ok(chunk) => reader.first = Some(reader.in_version(chunk).await?),
+            Err(StorageError::Compacted { .. }) if inconsistent => {
+                return Err(reader.continue_expired());
+            }
+            Err(error) => return Err(storage_error(error)),
+        }
+        Ok(reader)
+    }
+
+    /// Whether the index has given all that there is to read.
+    async fn read_by_node(&mut self, node: &str) -> Result<bool, StorageError> {
+        let Some(by_node) = &self.registry.by_node else { return Ok(false) };
+        let page = by_node.list(&self.selection.entry, node).await?;
+        let Some(mut page) = page else { return Ok(false) };
+        page.items.retain(|stored| stored.key.starts_with(self.prefix.as_bytes()));
+        if (1..page.items.len()).contains(&self.limit) {
+            return Ok(false);
+        }
+        measures::indexed_list();
+        self.revision = page.revision;
+        self.first = Some(Chunk { items: page.items, remaining: 0 });
+        Ok(true)
+    }
+
+    pub fn revision(&self) -> i64 {
+        self.revision
+    }
+
+    /// What the list says before its items; from now on it ends at its limit. To be asked before any of them.
+    /// A page of more than a chunk is read twice, since where it ends is told first.
+    pub async fn head(&mut self) -> Result<ListHead, ApiError> {
+        if self.limit == 0 {
+            return Ok(ListHead { revision: self.revision, continue_token: None, remaining: None });
+        }
+        let again = (self.limit > LIST_CHUNK_RECORDS).then(|| self.clone());
+        let head = self.find_end().await?;
+        if let Some(again) = again.filter(|_| self.page.len() > LIST_CHUNK_RECORDS) {
+            *self = ListReader { left: self.limit, ..again };
+        }
+        Ok(head)
+    }
+
+    /// Reads up to the limit. Of what is selected it keeps a chunk, and one to show that there are more.
+    async fn find_end(&mut self) -> Result<ListHead, ApiError> {
+        let mut head = ListHead { revision: self.revision, continue_token: None, remaining: None };
+        let mut count = 0;
+        while let Some(chunk) = self.next().await? {
+            let _slice = turn_to_select(&self.registry, &self.selection, &chunk).await;
+            let mut behind = chunk.remaining + chunk.items.len();
+            for stored in chunk.items {
+                behind -= 1;
+                if !self.selection.matches_stored(&self.registry, &stored)? {
+                    continue;
+                }
+                count += 1;
+                if count == self.limit && behind > 0 {
+                    head.continue_token = Some(self.token_after(&stored.key));
+                    head.remaining = self.selection.selects_all().then_some(behind);
+                }
+                if self.page.len() <= LIST_CHUNK_RECORDS {
+                    self.page.push(stored);
+                }
+                if count == self.limit {
+                    self.finished = true;
+                    break;
+                }
+            }
+        }
+        Ok(head)
+    }
+
+    /// The next selected objects; `None` at the end. Never an empty chunk in between.
+    pub async fn next_chunk(&mut self) -> Result<Option<Vec<Stored>>, ApiError> {
+        if !self.page.is_empty() {
+            return Ok(Some(std::mem::take(&mut self.page)));
+        }
+        while let Some(chunk) = self.next().await? {
+            let _slice = turn_to_select(&self.registry, &self.selection, &chunk).await;
+            let mut selected = Vec::with_capacity(chunk.items.len());
+            for stored in chunk.items {
+                if self.left > 0 && self.selection.matches_stored(&self.registry, &stored)? {
+                    self.left -= 1;
+                    selected.push(stored);
+                }
+            }
+            if !selected.is_empty() {
+                return Ok(Some(selected));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn next(&mut self) -> Result<Option<Chunk>, ApiError> {
+        if self.finished || self.left == 0 {
+            return Ok(None);
+        }
+        let chunk = match self.first.take() {
+            Some(chunk) => chunk,
+            None => {
+                let chunk = self.read_chunk().await.map_err(storage_error)?;
+                self.in_version(chunk).await?
+            }
+        };
+        match chunk.items.last() {
+            Some(last) if chunk.remaining > 0 => {
+                self.next_key = last.key.to_vec();
+                self.next_key.push(0);
+            }
+            _ => self.finished = true,
+        }
+        Ok(Some(chunk))
+    }
+
+    /// A chunk in the version that is listed.
+    async fn in_version(&self, mut chunk: Chunk) -> Result<Chunk, ApiError> {
+        let entry = &self.selection.entry;
+        if entry.conversion().is_some() {
+            let values = chunk.items.iter_mut().map(|stored| &mut stored.value).collect();
+            self.registry.bring_to_version(entry, values).await?;
+        }
+        Ok(chunk)
+    }
+
+    async fn read_chunk(&mut self) -> Result<Chunk, StorageError> {
+        let limit = match self.limit {
+            0 => LIST_CHUNK_RECORDS,
+            limit if self.selection.selects_all() => limit.min(LIST_CHUNK_RECORDS),
+            _ => LIST_CHUNK_RECORDS,
+        };
+        let storage = &self.registry.storage;
+        let page =
+            storage.range(self.prefix.as_bytes(), &self.next_key, limit, self.revision).await?;
+        if self.revision == 0 {
+            self.revision = page.revision;
+        }
+        Ok(Chunk { items: page.items, remaining: page.remaining })
+    }
+
+    fn token_after(&self, key: &[u8]) -> String {
+        let start_key = format!("{}\0", String::from_utf8_lossy(key));
+        ContinueToken { revision: self.revision, start_key }.encode(&self.directory)
+    }
+
+    /// The 410 of a token whose revision is compacted, with a token that goes on regardless.
+    fn continue_expired(&self) -> ApiError {
+        let start_key = String::from_utf8_lossy(&self.next_key).into_owned();
+        let token = ContinueToken { revision: -1, start_key }.encode(&self.directory);
+        ApiError::expired(
+            "The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.",
+        )
+        .with_continue(token)
+    }
+}
+
+/// Selecting among many is long work, too, even if nothing is found.
+async fn turn_to_select<'a>(
+    registry: &'a Registry,
+    selection: &Selection,
+    chunk: &Chunk,
+) -> Option<Slice<'a>> {
+    if selection.selects_all() || chunk.items.len() <= LIST_DECODED_AT_ONCE {
+        return None;
+    }
+    Some(registry.slices.turn().await)
+}
+
+/// Where a list starts, and at which revision.
+struct Start {
+    /// 0 for the newest.
+    revision: i64,
+    key: String,
+}
+
+impl Start {
+    async fn of(
+        registry: &Registry,
+        options: &ListOptions,
+        directory: &str,
+    ) -> Result<Start, ApiError> {
+        let version = options.resource_version.unwrap_or(0);
+        if !options.continue_token.is_empty() {
+            if version > 0 {
+                return Err(ApiError::bad_request(
+                    "specifying resource version is not allowed when using continue",
+                ));
+            }
+            let token = ContinueToken::decode(&options.continue_token, directory)?;
+            return Ok(Start { revision: token.revision.max(0), key: token.start_key });
+        }
+        let key = directory.to_owned();
+        let exact = match options.version_match {
+            Some(VersionMatch::Exact) => true,
+            Some(VersionMatch::NotOlderThan) => false,
+            // Clients of before resourceVersionMatch that page mean the version exactly.
+            None => options.limit > 0 && version > 0,
+        };
+        if exact {
+            return Ok(Start { revision: version, key });
+        }
+        registry.wait_for(directory, version).await?;
+        Ok(Start { revision: 0, key })
+    }
+}

@@ -1,0 +1,129 @@
+//! `metadata.managedFields`: who set which field, by way of the patch module's bookkeeping.
+
+use std::sync::LazyLock;
+
+use http::StatusCode;
+use mainstay_json::{Value, json};
+use mainstay_machinery::object;
+use mainstay_machinery::object::{Object, into_object};
+use mainstay_machinery::patch::apply;
+use mainstay_machinery::patch::apply::{
+    ApplyError, Conflict, FieldFilter, Request, update_managed_fields,
+};
+use mainstay_machinery::schema::{Schema, TypeId};
+use mainstay_machinery::status::ApiError;
+use mainstay_resources::certificates;
+
+use super::Target;
+use super::context::WriteContext;
+
+// Made once: every write needs one.
+static EVERYTHING: FieldFilter = FieldFilter::All;
+static NO_SPEC: Filter = LazyLock::new(|| FieldFilter::except_fields(&[&["spec"]]));
+static NO_STATUS: Filter = LazyLock::new(|| FieldFilter::except_fields(&[&["status"]]));
+static NO_SPEC_NOR_STATUS: Filter =
+    LazyLock::new(|| FieldFilter::except_fields(&[&["spec"], &["status"]]));
+static NO_SPEC_NOR_LABELS: Filter =
+    LazyLock::new(|| FieldFilter::except_fields(&[&["spec"], &["metadata", "labels"]]));
+
+type Filter = LazyLock<FieldFilter>;
+
+/// Calls `work` with the request as the bookkeeping wants it.
+fn with_request<T>(
+    schema: &Schema,
+    target: &Target,
+    context: &WriteContext,
+    work: impl FnOnce(&Request<'_>) -> T,
+) -> T {
+    let entry = &target.entry;
+    let row = &entry.resource;
+    let filter: &FieldFilter = match target.subresource.as_str() {
+        // Requests for certificates are the server's and the signer's, not the client's.
+        "" if certificates::are_of(row) => &NO_SPEC_NOR_STATUS,
+        "status" if row.group == "apps" && row.plural == "deployments" => &NO_SPEC_NOR_LABELS,
+        "approval" | "status" => &NO_SPEC,
+        "" if entry.has_subresource("status") && !entry.strategy.whole_updates => &NO_STATUS,
+        _ => &EVERYTHING,
+    };
+    let now = context.now.seconds();
+    work(&Request {
+        schema,
+        type_id: entry.resource.type_id,
+        api_version: &entry.api_version,
+        manager: &context.field_manager,
+        subresource: &target.subresource,
+        now: &now,
+        filter,
+    })
+}
+
+/// Records that the manager of `context` made `new` of `old` by a create, an update or a patch.
+pub fn track_update(
+    schema: &Schema,
+    target: &Target,
+    old: Option<&Object>,
+    new: &mut Object,
+    context: &WriteContext,
+) {
+    with_request(schema, target, context, |request| update_managed_fields(request, old, new));
+}
+
+/// Records who made an object of a subresource's own kind, which is not stored.
+pub fn track_request(
+    schema: &Schema,
+    type_id: TypeId,
+    subresource: &str,
+    object: &mut Object,
+    context: &WriteContext,
+) {
+    let api_version = object::text(object, "apiVersion").to_owned();
+    let now = context.now.seconds();
+    let request = Request {
+        schema,
+        type_id,
+        api_version: &api_version,
+        manager: &context.field_manager,
+        subresource,
+        now: &now,
+        filter: &FieldFilter::All,
+    };
+    update_managed_fields(&request, None, object);
+}
+
+/// What an apply makes of the live object; its managed fields are up to date.
+pub fn apply(
+    schema: &Schema,
+    target: &Target,
+    live: Option<&Object>,
+    applied: &Value,
+    context: &WriteContext,
+) -> Result<Object, ApiError> {
+    let force = context.options.force;
+    let result = with_request(schema, target, context, |request| {
+        apply::apply(request, live, applied, force)
+    });
+    result.map_err(apply_error)
+}
+
+fn apply_error(error: ApplyError) -> ApiError {
+    match error {
+        ApplyError::BadRequest(text) => ApiError::bad_request(text),
+        ApplyError::Internal(text) => ApiError::internal(text),
+        ApplyError::Conflicts(conflicts) => {
+            let causes: Vec<Value> = conflicts
+                .list()
+                .iter()
+                .map(|conflict| {
+                    json!({
+                        "reason": Conflict::CAUSE,
+                        "message": conflict.cause_message(),
+                        "field": conflict.path,
+                    })
+                })
+                .collect();
+            let details = into_object(json!({"causes": causes}));
+            ApiError::new(StatusCode::CONFLICT, "Conflict", conflicts.to_string())
+                .with_details(details)
+        }
+    }
+}

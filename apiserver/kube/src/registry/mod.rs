@@ -1,0 +1,171 @@
+//! What every resource does alike: create, get, list, update, patch and delete of objects that the
+//! schema table describes. What a table can't say is a [`Strategy`](mainstay_resources::Strategy).
+
+pub mod admin_access;
+mod bind;
+pub mod by_node;
+pub mod catalog;
+pub mod context;
+pub mod create;
+pub mod delete;
+mod delete_collection;
+mod evict;
+mod kept;
+mod lengths;
+pub mod list;
+pub mod managed;
+pub mod new_object;
+pub mod patch;
+mod patched;
+mod read;
+mod renewal;
+pub mod scale;
+pub mod seen;
+pub mod selection;
+pub mod strategy;
+#[cfg(test)]
+pub(crate) mod tests;
+pub mod update;
+mod versions;
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use mainstay_json::Text;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::{ApiError, Named};
+use mainstay_machinery::value;
+use mainstay_net::client::Client;
+use mainstay_resources::address_range::ServiceRanges;
+
+use self::catalog::{Catalog, Entry};
+pub use self::kept::Kept;
+pub use self::renewal::{Renewal, Vouched};
+use super::admission::extension::Extensions;
+use super::authz::authorizers::Authorizers;
+use super::authz::rbac::Policy;
+use super::slices::Slices;
+use super::storage::{Storage, StorageError, Stored};
+use super::terms::Choices;
+use super::watch::Feeds;
+use super::{admission, encoding};
+use crate::random::Random;
+
+/// Objects of all resources on one core's storage.
+pub struct Registry {
+    pub storage: Rc<dyn Storage>,
+    pub catalog: Catalog,
+    pub random: Random,
+    /// Where services get their addresses from.
+    pub service_addresses: ServiceRanges,
+    pub choices: Choices,
+    /// What roles and bindings allow.
+    pub policy: Policy,
+    /// Which admission plugins run, and what they are told.
+    pub admission: Arc<admission::Settings>,
+    /// The webhooks and policies that people added to them.
+    pub extensions: Extensions,
+    /// Asks other servers: webhooks, kubelets, aggregated API servers.
+    pub client: Client,
+    /// Who is asked whether somebody may do something.
+    pub authorizers: Authorizers,
+    /// Objects that may be renewed without much ado.
+    pub vouched: Vouched,
+    /// What need not be made again.
+    pub kept: Kept,
+    /// What watches of this core share.
+    pub feeds: Feeds,
+    /// Only with the store in this process: a watch of one elsewhere is slow to tell that nothing has happened.
+    pub by_node: Option<by_node::ByNode>,
+    /// Whose turn it is to do what takes long.
+    pub slices: Slices,
+}
+
+impl Registry {
+    /// How long an object of this resource is kept, seconds; 0 for ever.
+    fn seconds_to_live(&self, entry: &Entry) -> i64 {
+        if entry.strategy.expires { self.choices.event_seconds } else { 0 }
+    }
+}
+
+/// Which object (or, with an empty name, which collection) a request is about.
+#[derive(Clone)]
+pub struct Target {
+    pub entry: Rc<Entry>,
+    /// Empty for cluster scope, and for all namespaces.
+    pub namespace: Text,
+    pub name: Text,
+    pub subresource: Text,
+}
+
+impl Target {
+    pub fn key(&self) -> String {
+        self.entry.key(&self.namespace, &self.name)
+    }
+
+    pub fn resource(&self) -> Named<'_> {
+        self.entry.named_resource()
+    }
+
+    pub fn not_found(&self) -> ApiError {
+        ApiError::not_found(self.resource(), &self.name)
+    }
+}
+
+impl Registry {
+    /// The object as stored, in the version of the request, or 404.
+    pub async fn load(&self, target: &Target) -> Result<(Object, Stored), ApiError> {
+        match self.find(target).await? {
+            Some(found) => Ok(found),
+            None => Err(target.not_found()),
+        }
+    }
+
+    /// The object as stored, in the version of the request.
+    pub async fn find(&self, target: &Target) -> Result<Option<(Object, Stored)>, ApiError> {
+        let (stored, _) = self.storage.get(target.key().as_bytes()).await.map_err(storage_error)?;
+        match stored {
+            Some(stored) => {
+                let stored = self.in_version(&target.entry, stored).await?;
+                Ok(Some((self.recall(&target.entry, &stored)?, stored)))
+            }
+            None => Ok(None),
+        }
+    }
+
+    /// The object in stored bytes, in the version that `entry` serves.
+    pub fn decode(&self, entry: &Entry, stored: &Stored) -> Result<Object, ApiError> {
+        self.decode_value(entry, &stored.key, &stored.value, stored.revision)
+    }
+
+    pub fn decode_value(
+        &self,
+        entry: &Entry,
+        key: &[u8],
+        bytes: &[u8],
+        revision: i64,
+    ) -> Result<Object, ApiError> {
+        let object = if bytes.starts_with(value::PROTOBUF_PREFIX) {
+            let mut object = encoding::decode_stored_protobuf(self.catalog.schema, key, bytes)
+                .map_err(ApiError::internal)?;
+            value::set_revision(&mut object, revision);
+            object
+        } else {
+            value::decode(key, bytes, revision)
+                .map_err(|error| ApiError::internal(error.to_string()))?
+        };
+        Ok(entry.from_stored(object))
+    }
+}
+
+/// A refusal of the storage in the words of the API.
+pub fn storage_error(error: StorageError) -> ApiError {
+    match error {
+        StorageError::Compacted { .. } => ApiError::expired(error.to_string()),
+        StorageError::Future { requested, current } => {
+            ApiError::too_large_version(requested, current)
+        }
+        StorageError::Busy => ApiError::too_many_requests(error.to_string(), 1),
+        StorageError::Unavailable(why) => ApiError::internal(why),
+    }
+}

@@ -1,0 +1,44 @@
+//! Reading one object.
+
+use mainstay_machinery::limits::FRESHNESS_WAIT;
+use mainstay_machinery::status::ApiError;
+
+use super::{Registry, Target, storage_error};
+use crate::storage::{Storage, StorageError, Stored};
+
+impl Registry {
+    /// The stored bytes of one object, not older than `min_revision`.
+    pub async fn get_stored(
+        &self,
+        target: &Target,
+        min_revision: Option<i64>,
+    ) -> Result<Stored, ApiError> {
+        if let Some(revision) = min_revision.filter(|revision| *revision > 0) {
+            self.wait_for(&target.entry.directory(""), revision).await?;
+        }
+        let (stored, _) = self.storage.get(target.key().as_bytes()).await.map_err(storage_error)?;
+        let stored = stored.ok_or_else(|| target.not_found())?;
+        self.in_version(&target.entry, stored).await
+    }
+
+    /// Waits until the store of a directory has reached a revision, not for ever.
+    pub async fn wait_for(&self, directory: &str, revision: i64) -> Result<(), ApiError> {
+        wait_for(&*self.storage, directory.as_bytes(), revision).await
+    }
+}
+
+async fn wait_for(storage: &dyn Storage, directory: &[u8], revision: i64) -> Result<(), ApiError> {
+    use mainstay_engine::runtime::timer;
+    const STEP: std::time::Duration = std::time::Duration::from_millis(20);
+    let steps = FRESHNESS_WAIT.as_millis() / STEP.as_millis();
+    for _ in 0..steps {
+        if storage.revision(directory) >= revision
+            || storage.newest_revision(directory).await.map_err(storage_error)? >= revision
+        {
+            return Ok(());
+        }
+        timer::sleep(STEP).await;
+    }
+    let error = StorageError::Future { requested: revision, current: storage.revision(directory) };
+    Err(storage_error(error))
+}

@@ -1,0 +1,235 @@
+//! What a client sends, held against what is stored, both as they are written.
+
+use std::borrow::Cow;
+use std::ops::Range;
+
+use bytes::Bytes;
+use mainstay_json::node::Node;
+use mainstay_machinery::limits::DATA_BYTES;
+use mainstay_machinery::request::options::parse_version;
+use mainstay_machinery::schema::timestamp::{Precision, Timestamp};
+use mainstay_machinery::schema::{FieldKind, Schema, TypeId};
+
+use super::heartbeat::Places;
+use super::owner::{Step, Writer};
+
+type Members<'a> = [(Cow<'a, str>, Node<'a>)];
+
+/// What there is to know of the write.
+pub(super) struct Difference<'a> {
+    pub schema: &'a Schema,
+    pub type_id: TypeId,
+    /// See [`Strategy`](mainstay_resources::Strategy).
+    pub renewed: &'static [[&'static str; 2]],
+    pub writer: Writer<'a>,
+}
+
+/// Text of the stored object that becomes another one; both are JSON values, strings with their quotes.
+pub(super) struct Edit {
+    place: Range<usize>,
+    text: String,
+}
+
+/// What a renewal makes of the stored object.
+pub(super) struct Renewed {
+    pub value: Bytes,
+    /// Where its times lie, when they are all that has changed and will be there again next time.
+    pub places: Option<Places>,
+}
+
+/// The resourceVersion that an object carries.
+pub(super) fn revision(object: &Node<'_>) -> Option<i64> {
+    parse_version(text(object.member("metadata")?, "resourceVersion"))
+}
+
+impl Difference<'_> {
+    /// The stored object with the values that are sent; `None` when anything else differs, or nothing.
+    pub(super) fn applied(&self, sent: &Node<'_>, stored: &[u8]) -> Option<Renewed> {
+        let before = mainstay_json::parser::parse(stored).ok()?;
+        let (Node::Object(sent), Node::Object(before)) = (sent, &before) else { return None };
+        // An object that says so has rules for every change.
+        if member(before, "immutable").is_some() {
+            return None;
+        }
+        let mut edits = Vec::new();
+        let mut changed = Vec::new();
+        for (name, now, before) in pairs(sent, before)? {
+            if name == "metadata" || same(now, before) {
+                continue;
+            }
+            let (Node::Object(now), Node::Object(before)) = (now, before) else { return None };
+            for (member, now, before) in pairs(now, before)? {
+                let (Node::String(now), Node::String(before)) = (now, before) else {
+                    if same(now, before) {
+                        continue;
+                    }
+                    return None;
+                };
+                if now == before {
+                    continue;
+                }
+                let now = self.renewed(name, member, now)?;
+                if now != *before {
+                    edits.push(Edit::new(stored, before, &now)?);
+                    changed.push([name, member]);
+                }
+            }
+        }
+        let (Node::Object(now), Node::Object(before)) =
+            (member(sent, "metadata")?, member(before, "metadata")?)
+        else {
+            return None;
+        };
+        if changed.is_empty() || !is_same_metadata(now, before) {
+            return None;
+        }
+        let Node::List(managers) = member(before, "managedFields")? else { return None };
+        let paths: Vec<_> = changed.iter().map(|path| path.map(Step::Field)).collect();
+        edits.push(Edit::new(stored, self.writer.own_time(managers, &paths)?, self.writer.now)?);
+        let is_alone = managers.len() == 1 && self.is_micro_time(&changed);
+        let places = if is_alone { places(&edits) } else { None };
+        Some(Renewed { value: write(stored, edits)?, places })
+    }
+
+    /// Whether one member has changed, which is a MicroTime.
+    fn is_micro_time(&self, changed: &[[&str; 2]]) -> bool {
+        let [[field, member]] = changed else { return false };
+        let found = self.schema.type_def(self.type_id).field(field).map(|field| &field.kind);
+        let Some(FieldKind::Struct(id)) = found else { return false };
+        let member = self.schema.type_def(*id).field(member);
+        member.is_some_and(|member| member.kind == FieldKind::MicroTime)
+    }
+
+    /// The one form of a text or time that may be renewed.
+    fn renewed<'t>(&self, field: &str, member: &str, text: &'t str) -> Option<Cow<'t, str>> {
+        let is_it = |[one, other]: &[&str; 2]| *one == field && (*other == member || *other == "*");
+        if !self.renewed.iter().any(is_it) {
+            return None;
+        }
+        let time = |precision| Timestamp::parse(text, precision).ok().map(|t| t.format(precision));
+        let kind = match &self.schema.type_def(self.type_id).field(field)?.kind {
+            FieldKind::Struct(id) => &self.schema.type_def(*id).field(member)?.kind,
+            FieldKind::Map { value, .. } => value,
+            _ => return None,
+        };
+        match kind {
+            FieldKind::String => Some(Cow::Borrowed(text)),
+            FieldKind::Time => time(Precision::Seconds).map(Cow::Owned),
+            FieldKind::MicroTime => time(Precision::Micros).map(Cow::Owned),
+            _ => None,
+        }
+    }
+}
+
+impl Edit {
+    /// `old` is a part of `stored`.
+    pub(super) fn of_value(stored: &[u8], old: &[u8], text: String) -> Edit {
+        let start = old.as_ptr().addr() - stored.as_ptr().addr();
+        Edit { place: start..start + old.len(), text }
+    }
+
+    /// `None` when the old text is not written as it reads: nothing says where it lies then.
+    #[allow(clippy::ptr_arg)] // whether it is borrowed is the question
+    pub(super) fn new(stored: &[u8], old: &Cow<'_, str>, new: &str) -> Option<Edit> {
+        let Cow::Borrowed(old) = old else { return None };
+        let start = (old.as_ptr() as usize).checked_sub(stored.as_ptr() as usize + 1)?;
+        let place = start..start + old.len() + 2;
+        let found = stored.get(place.clone())?;
+        assert!(
+            found.first() == Some(&b'"') && found.last() == Some(&b'"'),
+            "a string was read here"
+        );
+        Some(Edit { place, text: serde_json::to_string(new).ok()? })
+    }
+}
+
+/// Where the texts of two edits lie, the renewed one first, if they are as long as those before them.
+fn places(edits: &[Edit]) -> Option<Places> {
+    let place = |edit: &Edit| {
+        let stays = edit.text.len() == edit.place.len();
+        stays.then(|| u16::try_from(edit.place.start + 1).ok())?
+    };
+    let [renewed, managed] = edits else { return None };
+    Some(Places { renewed: place(renewed)?, managed: place(managed)? })
+}
+
+/// Changes a text in some places.
+pub(super) fn write(stored: &[u8], mut edits: Vec<Edit>) -> Option<Bytes> {
+    edits.sort_unstable_by_key(|edit| edit.place.start);
+    let added: usize = edits.iter().map(|edit| edit.text.len()).sum();
+    if stored.len() + added > DATA_BYTES {
+        return None;
+    }
+    let mut out = Vec::with_capacity(stored.len() + added);
+    let mut written = 0;
+    for Edit { place, text } in edits {
+        out.extend_from_slice(&stored[written..place.start]);
+        out.extend_from_slice(text.as_bytes());
+        written = place.end;
+    }
+    out.extend_from_slice(&stored[written..]);
+    Some(Bytes::from(out))
+}
+
+pub(super) fn text<'n>(object: &'n Node<'_>, name: &str) -> &'n str {
+    match object.member(name) {
+        Some(Node::String(text)) => text,
+        _ => "",
+    }
+}
+
+fn member<'n, 's>(members: &'n Members<'s>, name: &str) -> Option<&'n Node<'s>> {
+    members.iter().find(|(key, _)| key == name).map(|(_, node)| node)
+}
+
+/// The members of two objects by name: what is sent, and what is stored; `None` when one has a name that
+/// the other has not. Of the stored one no name comes twice.
+fn pairs<'n, 's, 't>(
+    sent: &'n Members<'s>,
+    stored: &'n Members<'t>,
+) -> Option<Vec<(&'n str, &'n Node<'s>, &'n Node<'t>)>> {
+    if sent.len() != stored.len() {
+        return None;
+    }
+    let pair = |(place, (name, before)): (usize, &'n (Cow<'t, str>, Node<'t>))| {
+        Some((name.as_ref(), at(sent, place, name)?, before))
+    };
+    stored.iter().enumerate().map(pair).collect()
+}
+
+/// The member of this name, which mostly stands where the other object has it.
+fn at<'n, 's>(members: &'n Members<'s>, place: usize, name: &str) -> Option<&'n Node<'s>> {
+    match members.get(place) {
+        Some((key, node)) if key == name => Some(node),
+        _ => member(members, name),
+    }
+}
+
+/// Whether what is sent says what is stored, its members in whatever order.
+fn same(sent: &Node<'_>, stored: &Node<'_>) -> bool {
+    match (sent, stored) {
+        (Node::Object(sent), Node::Object(stored)) => {
+            sent.len() == stored.len()
+                && stored.iter().enumerate().all(|(place, (name, stored))| {
+                    at(sent, place, name).is_some_and(|sent| same(sent, stored))
+                })
+        }
+        (Node::List(sent), Node::List(stored)) => {
+            sent.len() == stored.len()
+                && sent.iter().zip(stored).all(|(one, other)| same(one, other))
+        }
+        (Node::Object(_) | Node::List(_), _) => false,
+        (sent, stored) => sent == stored,
+    }
+}
+
+/// Metadata is sent with a resourceVersion and stored without, and clients may leave out who manages it.
+fn is_same_metadata(sent: &Members<'_>, stored: &Members<'_>) -> bool {
+    let managers_are_sent = member(sent, "managedFields").is_some();
+    let compared = |name: &str| name != "managedFields" || managers_are_sent;
+    let mut expected = stored.iter().filter(|(name, _)| compared(name));
+    let count = expected.clone().count();
+    member(stored, "deletionTimestamp").is_none()
+        && sent.len() == count + 1
+        && expected.all(|(name, stored)| member(sent, name).is_some_and(|sent| same(sent, stored)))
+}

@@ -1,0 +1,94 @@
+//! `managedFields` of a stored object, as far as a renewal touches them: the time in the writer's entry.
+
+use std::borrow::Cow;
+
+use mainstay_json::node::Node;
+use mainstay_machinery::patch::limits::MAX_UPDATE_MANAGERS;
+
+use super::difference::text;
+
+/// Who writes, and when.
+pub(super) struct Writer<'a> {
+    pub manager: &'a str,
+    pub api_version: &'a str,
+    pub subresource: &'a str,
+    pub now: &'a str,
+}
+
+/// A part of the way to a field that has changed.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Step<'a> {
+    Field(&'a str),
+    /// The element of a list that has this `type`.
+    OfType(&'a str),
+}
+
+impl Step<'_> {
+    /// Whether `fieldsV1` calls it so. What would be escaped there is not found, and nobody's.
+    fn is_called(self, key: &str) -> bool {
+        let inner = |before, after| key.strip_prefix(before)?.strip_suffix(after);
+        match self {
+            Step::Field(name) => inner("f:", "") == Some(name),
+            Step::OfType(name) => inner("k:{\"type\":\"", "\"}") == Some(name),
+        }
+    }
+}
+
+impl Writer<'_> {
+    /// The time in the writer's entry, if the writer owned all that changed and nobody else did: then
+    /// nothing else becomes of the entries.
+    pub(super) fn own_time<'m, 's, const STEPS: usize>(
+        &self,
+        entries: &'m [Node<'s>],
+        changed: &[[Step<'_>; STEPS]],
+    ) -> Option<&'m Cow<'s, str>> {
+        let own = entries.iter().position(|entry| self.is_own(entry))?;
+        let settled = entries
+            .iter()
+            .enumerate()
+            .all(|(index, entry)| changed.iter().all(|path| owns(entry, path) == (index == own)));
+        let updaters = entries.iter().filter(|entry| is_update(entry)).count();
+        if !settled || updaters > MAX_UPDATE_MANAGERS {
+            return None;
+        }
+        // They are in order of their times: the entry must stay where it is.
+        let key = |entry: &'m Node<'s>| sort_key(entry, text(entry, "time"));
+        let new_key = sort_key(&entries[own], self.now);
+        let in_order = entries[..own].last().is_none_or(|before| key(before) < new_key)
+            && entries[own + 1..].iter().all(|behind| key(behind) >= new_key);
+        match entries[own].member("time") {
+            Some(Node::String(time)) if in_order => Some(time),
+            _ => None,
+        }
+    }
+
+    fn is_own(&self, entry: &Node<'_>) -> bool {
+        is_update(entry)
+            && text(entry, "manager") == self.manager
+            && text(entry, "apiVersion") == self.api_version
+            && text(entry, "subresource") == self.subresource
+    }
+}
+
+fn is_update(entry: &Node<'_>) -> bool {
+    text(entry, "operation") == "Update"
+}
+
+/// What an entry is sorted by, given its time.
+fn sort_key<'n>(entry: &'n Node<'_>, time: &'n str) -> [&'n str; 5] {
+    let text = |name| text(entry, name);
+    [text("operation"), time, text("manager"), text("apiVersion"), text("subresource")]
+}
+
+/// Whether an entry has a field.
+fn owns(entry: &Node<'_>, path: &[Step<'_>]) -> bool {
+    let Some(fields) = entry.member("fieldsV1") else { return false };
+    let found = path.iter().try_fold(fields, |fields, step| {
+        let Node::Object(members) = fields else { return None };
+        members.iter().find(|(key, _)| step.is_called(key)).map(|(_, node)| node)
+    });
+    match found {
+        Some(Node::Object(below)) => below.is_empty() || below.iter().any(|(key, _)| key == "."),
+        found => found.is_some(),
+    }
+}

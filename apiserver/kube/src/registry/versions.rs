@@ -1,0 +1,118 @@
+//! Objects in the version that somebody wants: custom ones may need a webhook for it. Everything else
+//! goes on as if they had been stored like that.
+
+use bytes::Bytes;
+use mainstay_machinery::limits::CONVERSION_BYTES;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+use mainstay_machinery::{object, value};
+
+use super::Registry;
+use super::catalog::Entry;
+use crate::crd::conversion::Conversion;
+use crate::storage::Stored;
+
+impl Registry {
+    /// Brings stored objects into the version of `entry`. Costs nothing where no webhook is needed.
+    pub async fn bring_to_version(
+        &self,
+        entry: &Entry,
+        values: Vec<&mut Bytes>,
+    ) -> Result<(), ApiError> {
+        let Some(conversion) = entry.conversion() else { return Ok(()) };
+        let mut waiting: Vec<(&mut Bytes, Object)> = Vec::new();
+        let mut bytes = 0;
+        let as_it_is = format!(
+            "{{\"kind\":\"{}\",\"apiVersion\":\"{}\",",
+            entry.resource.kind, entry.api_version
+        );
+        for stored in values {
+            if stored.starts_with(as_it_is.as_bytes()) {
+                continue;
+            }
+            let decoded = value::decode(b"", stored, 0);
+            let mut object = decoded.map_err(|error| ApiError::internal(error.to_string()))?;
+            object::metadata_mut(&mut object).remove("resourceVersion");
+            if object::text(&object, "apiVersion") == entry.api_version {
+                continue;
+            }
+            // No question is larger than an answer to it may be.
+            if bytes + stored.len() > CONVERSION_BYTES {
+                let full = std::mem::take(&mut waiting);
+                convert_stored(self, conversion, entry, full).await?;
+                bytes = 0;
+            }
+            bytes += stored.len();
+            waiting.push((stored, object));
+        }
+        convert_stored(self, conversion, entry, waiting).await
+    }
+
+    /// The same for what was just read.
+    pub(super) async fn in_version(
+        &self,
+        entry: &Entry,
+        mut stored: Stored,
+    ) -> Result<Stored, ApiError> {
+        if entry.conversion().is_some() {
+            self.bring_to_version(entry, vec![&mut stored.value]).await?;
+        }
+        Ok(stored)
+    }
+
+    /// The bytes to store for an object of `entry`.
+    pub async fn encode(&self, entry: &Entry, object: &Object) -> Result<Bytes, ApiError> {
+        let stored_version = entry.stored_api_version();
+        if entry.api_version == stored_version {
+            return Ok(value::encode(object));
+        }
+        let object = object.clone();
+        let object = match entry.conversion() {
+            Some(conversion) => convert_one(self, conversion, object, stored_version).await?,
+            None => entry.to_stored(object),
+        };
+        Ok(value::encode(&object))
+    }
+
+    /// An object from one version of its resource to another.
+    pub async fn convert(
+        &self,
+        from: &Entry,
+        to: &Entry,
+        object: Object,
+    ) -> Result<Object, ApiError> {
+        match from.conversion() {
+            Some(conversion) if from.api_version != to.api_version => {
+                let converted = convert_one(self, conversion, object, &to.api_version).await?;
+                Ok(to.from_stored(converted))
+            }
+            _ => Ok(to.from_stored(from.to_stored(object))),
+        }
+    }
+}
+
+async fn convert_one(
+    registry: &Registry,
+    conversion: &Conversion,
+    object: Object,
+    api_version: &str,
+) -> Result<Object, ApiError> {
+    // Boxed: a question holds a lot while it waits.
+    let converted = Box::pin(conversion.convert(registry, vec![object], api_version)).await?;
+    converted.into_iter().next().ok_or_else(|| ApiError::internal("no objects returned"))
+}
+
+async fn convert_stored(
+    registry: &Registry,
+    conversion: &Conversion,
+    entry: &Entry,
+    waiting: Vec<(&mut Bytes, Object)>,
+) -> Result<(), ApiError> {
+    let (places, objects): (Vec<&mut Bytes>, Vec<Object>) = waiting.into_iter().unzip();
+    let converting = conversion.convert(registry, objects, &entry.api_version);
+    let converted = Box::pin(converting).await?;
+    for (place, object) in places.into_iter().zip(converted) {
+        *place = value::encode(&object);
+    }
+    Ok(())
+}

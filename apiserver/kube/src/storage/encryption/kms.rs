@@ -1,0 +1,155 @@
+//! Talks to key management services: KMS v2, gRPC over a Unix socket.
+//!
+//! A service is asked once a minute whether it works, and rarely for more. So each question has a
+//! connection of its own, on a thread that may wait.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use mainstay_duration as duration;
+use mainstay_encryption::CipherError;
+use mainstay_encryption::config::Service;
+use mainstay_encryption::envelope::check_key_id;
+use mainstay_encryption::kms::{Encrypted, Question};
+use mainstay_engine::runtime::{blocking, timer};
+use mainstay_net::grpc::ask_unix;
+use prost::Message;
+
+use crate::random::Random;
+
+const TIMEOUT: Duration = Duration::from_secs(3);
+
+#[derive(Clone, PartialEq, Message)]
+struct StatusRequest {}
+
+#[derive(Clone, PartialEq, Message)]
+struct StatusResponse {
+    #[prost(string, tag = "1")]
+    version: String,
+    #[prost(string, tag = "2")]
+    healthz: String,
+    #[prost(string, tag = "3")]
+    key_id: String,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct DecryptRequest {
+    #[prost(bytes = "vec", tag = "1")]
+    ciphertext: Vec<u8>,
+    #[prost(string, tag = "2")]
+    uid: String,
+    #[prost(string, tag = "3")]
+    key_id: String,
+    #[prost(btree_map = "string, bytes", tag = "4")]
+    annotations: BTreeMap<String, Vec<u8>>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct DecryptResponse {
+    #[prost(bytes = "vec", tag = "1")]
+    plaintext: Vec<u8>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct EncryptRequest {
+    #[prost(bytes = "vec", tag = "1")]
+    plaintext: Vec<u8>,
+    #[prost(string, tag = "2")]
+    uid: String,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct EncryptResponse {
+    #[prost(bytes = "vec", tag = "1")]
+    ciphertext: Vec<u8>,
+    #[prost(string, tag = "2")]
+    key_id: String,
+    #[prost(btree_map = "string, bytes", tag = "3")]
+    annotations: BTreeMap<String, Vec<u8>>,
+}
+
+async fn ask<A: Message + Default>(
+    service: &Service,
+    method: &'static str,
+    question: &impl Message,
+) -> Result<A, CipherError> {
+    let path = PathBuf::from(&service.path);
+    let timeout = service.timeout.as_deref().and_then(|text| duration::parse(text).ok());
+    let timeout = timeout.filter(|timeout| !timeout.is_zero()).unwrap_or(TIMEOUT);
+    let question = question.encode_to_vec();
+    let method = format!("/v2.KeyManagementService/{method}");
+    let answer = blocking(move || ask_unix(&path, &method, &question, timeout)).await;
+    let failed = |why: String| CipherError(format!("KMS provider {}: {why}", service.kms.name));
+    A::decode(&answer.map_err(failed)?[..]).map_err(|error| failed(error.to_string()))
+}
+
+/// Asks for the key of a value.
+pub(super) async fn learn(
+    service: &Service,
+    question: Question,
+    random: &Random,
+) -> Result<(), CipherError> {
+    let request = DecryptRequest {
+        ciphertext: question.ciphertext.clone(),
+        uid: random.uuid(),
+        key_id: question.key_id.clone(),
+        annotations: question.annotations.clone(),
+    };
+    let answer: DecryptResponse = ask(service, "Decrypt", &request)
+        .await
+        .map_err(|error| CipherError(format!("failed to decrypt DEK, error: {error}")))?;
+    service.kms.learn(question, &answer.plaintext)
+}
+
+/// How a service is; asks it unless that was done a moment ago.
+pub(super) async fn health(service: &Service, random: &Random) -> Result<(), CipherError> {
+    let patience_ms = 2 * TIMEOUT.as_millis() as u64;
+    match service.kms.health(timer::monotonic_ms(), patience_ms) {
+        Some(known) => known,
+        None => look_after(service, random).await,
+    }
+}
+
+/// Finds out whether a service works; has it encrypt a new seed when its key is another one.
+pub(super) async fn look_after(service: &Service, random: &Random) -> Result<(), CipherError> {
+    let name = &service.kms.name;
+    let result = match ask(service, "Status", &StatusRequest {}).await {
+        Ok(status) => heed(service, status, random).await.map_err(|error| {
+            CipherError(format!("kmsv2 Provider {name} is not healthy, error: {error}"))
+        }),
+        Err(error) => Err(CipherError(format!(
+            "failed to perform status section of the healthz check for KMS Provider {name}, error: {error}"
+        ))),
+    };
+    service.kms.found(&result, timer::monotonic_ms());
+    result
+}
+
+async fn heed(
+    service: &Service,
+    status: StatusResponse,
+    random: &Random,
+) -> Result<(), CipherError> {
+    if status.healthz != "ok" {
+        let why = format!("got unexpected healthz status: {}", status.healthz);
+        return Err(CipherError(why));
+    }
+    if !matches!(status.version.as_str(), "v2" | "v2beta1") {
+        let why = format!("expected KMSv2 API version v2, got {}", status.version);
+        return Err(CipherError(why));
+    }
+    check_key_id(&status.key_id).map_err(CipherError)?;
+    let chance = |bytes: &mut [u8]| random.fill(bytes);
+    let Some(seed) = service.kms.confirm(&status.key_id, timer::monotonic_ms(), &chance) else {
+        return Ok(());
+    };
+    let request = EncryptRequest { plaintext: seed.clone(), uid: random.uuid() };
+    let answer: EncryptResponse = ask(service, "Encrypt", &request).await?;
+    if answer.key_id != status.key_id {
+        return Err(CipherError("the key changed while a seed was encrypted".to_owned()));
+    }
+    let EncryptResponse { ciphertext, key_id, annotations } = answer;
+    let encrypted = Encrypted { ciphertext, key_id, annotations };
+    service.kms.renew(&seed, encrypted, timer::monotonic_ms())
+}

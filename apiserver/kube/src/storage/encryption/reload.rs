@@ -1,0 +1,131 @@
+//! The configuration file, as it is now, and the services that it names.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use mainstay_encryption::config::{EncryptionConfiguration, Plan};
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::{blocking, timer};
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+
+use super::{Encryption, kms};
+use crate::random::Random;
+
+/// How often services that work are asked, and those that don't.
+const HEALTHY_INTERVAL_MS: u64 = 60_000;
+const UNHEALTHY_INTERVAL_MS: u64 = 10_000;
+/// How often the file is read: it is small, and in the system's memory.
+const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A configuration that is in use, and its file.
+#[derive(Debug, Clone)]
+pub struct Configured {
+    pub encryption: Arc<Encryption>,
+    path: PathBuf,
+    text: String,
+    reloads: bool,
+}
+
+impl Configured {
+    /// # Errors
+    /// What is wrong with the file, and where.
+    pub fn read(path: &Path, reloads: bool) -> Result<Configured, String> {
+        let (plan, text) = read(path)?;
+        let encryption = Arc::new(Encryption::new(plan));
+        Ok(Configured { encryption, path: path.to_owned(), text, reloads })
+    }
+
+    /// How the services are, by the names of kube-apiserver's checks: one for all when the file may
+    /// change, one for each otherwise.
+    pub async fn health(&self, random: &Random) -> Vec<(String, Result<(), String>)> {
+        let plan = self.encryption.plan();
+        let asked = plan.services.iter().map(|service| kms::health(service, random));
+        let told = join_all(asked).await.into_iter().map(|one| one.map_err(|error| error.0));
+        if self.reloads {
+            let problems: Vec<String> = told.filter_map(Result::err).collect();
+            let all = if problems.is_empty() { Ok(()) } else { Err(problems.join(", ")) };
+            return vec![("kms-providers".to_owned(), all)];
+        }
+        let named = told.enumerate().map(|(at, one)| (format!("kms-provider-{at}"), one));
+        named.collect()
+    }
+}
+
+fn read(path: &Path) -> Result<(Plan, String), String> {
+    let shown = path.display();
+    let text = std::fs::read_to_string(path)
+        .map_err(|error| format!("--encryption-provider-config: {shown}: {error}"))?;
+    parse(&text)
+        .map(|plan| (plan, text))
+        .map_err(|why| format!("--encryption-provider-config: {shown}: {why}"))
+}
+
+fn parse(text: &str) -> Result<Plan, String> {
+    let configuration: EncryptionConfiguration =
+        serde_saphyr::from_str(text).map_err(|error| error.to_string())?;
+    configuration.plan()
+}
+
+/// Asks all services, so that values can be written.
+async fn look_after_all(plan: &Plan, random: &Random) -> bool {
+    let looked = plan.services.iter().map(|service| async move {
+        let result = kms::look_after(service, random).await;
+        if let Err(error) = &result {
+            log::write(LogLevel::Warn, format_args!("{error}"));
+        }
+        result.is_ok()
+    });
+    join_all(looked).await.into_iter().all(|works| works)
+}
+
+/// Keeps services and, with `reloads`, the file in view until shutdown. On one core.
+pub async fn run(configured: &Configured, shutdown: &Shutdown) {
+    let Configured { encryption, path, text, reloads } = configured;
+    let mut known = text.clone();
+    let random = Random::default();
+    let (mut ask_at_ms, mut replace_at_ms) = (0, 0);
+    // What was said of the file, so that it is said once.
+    let mut told = String::new();
+    loop {
+        let now_ms = timer::monotonic_ms();
+        if *reloads && now_ms >= replace_at_ms {
+            let file = path.clone();
+            match blocking(move || read(&file)).await {
+                Ok((plan, text)) if text != known => {
+                    // New services first: nothing could be written otherwise.
+                    if look_after_all(&plan, &random).await {
+                        known = text;
+                        told.clear();
+                        encryption.replace(plan);
+                        let path = path.display();
+                        log::write(
+                            LogLevel::Info,
+                            format_args!("{path}: encrypting anew from now on"),
+                        );
+                    } else {
+                        replace_at_ms = now_ms + UNHEALTHY_INTERVAL_MS;
+                    }
+                }
+                Ok(_) => told.clear(),
+                Err(why) if why != told => {
+                    log::write(
+                        LogLevel::Error,
+                        format_args!("{why}; what was read before counts on"),
+                    );
+                    told = why;
+                }
+                Err(_) => {}
+            }
+        }
+        if now_ms >= ask_at_ms {
+            let works = look_after_all(&encryption.plan(), &random).await;
+            ask_at_ms = now_ms + if works { HEALTHY_INTERVAL_MS } else { UNHEALTHY_INTERVAL_MS };
+        }
+        if timer::timeout(LOOK_INTERVAL, shutdown.requested()).await.is_some() {
+            return;
+        }
+    }
+}

@@ -1,0 +1,286 @@
+//! An etcd cluster (or another Mainstay's store) as storage, over its gRPC API. Any number of API
+//! servers may share one: all that they agree on is there.
+
+mod changes;
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+
+use bytes::Bytes;
+use mainstay_engine::runtime::timer;
+use mainstay_machinery::limits::{REMOTE_PATIENCE, REMOTE_READ_TRIES, REMOTE_RETRY_INTERVAL};
+use mainstay_net::client::Calls;
+use mainstay_net::grpc::{Code, Status};
+use mainstay_proto::kv::{
+    CompactionRequest, CompactionResponse, Compare, CompareResult, CompareTarget,
+    DeleteRangeRequest, PutRequest, RangeRequest, RangeResponse, Request, RequestOp, Response,
+    TargetUnion, TxnRequest, TxnResponse,
+};
+use mainstay_proto::lease::{LeaseGrantRequest, LeaseGrantResponse};
+use mainstay_proto::{KeyValue, ResponseHeader};
+
+use self::changes::{RemoteChanges, Watched};
+use super::leases::{SharedLease, granted_seconds};
+use super::{ChangeStream, LocalFuture, Page, Storage, StorageError, Stored, Write, Written};
+
+/// What etcd says of a revision that is not there any more, or not yet.
+const COMPACTED: &str = "etcdserver: mvcc: required revision has been compacted";
+const FUTURE: &str = "etcdserver: mvcc: required revision is a future revision";
+const LEASE_NOT_FOUND: &str = "etcdserver: requested lease not found";
+
+/// This core's connection to the cluster.
+pub struct Remote {
+    calls: Calls,
+    /// The newest revision that an answer told of; watches tell it, too.
+    seen: Rc<Cell<i64>>,
+    shared_lease: RefCell<SharedLease>,
+}
+
+impl Remote {
+    pub fn new(calls: Calls) -> Remote {
+        Remote { calls, seen: Rc::default(), shared_lease: RefCell::default() }
+    }
+
+    fn saw(&self, header: Option<&ResponseHeader>) -> i64 {
+        see(&self.seen, header)
+    }
+
+    /// Reads; asks again when a member went away, or there is no leader for a moment.
+    async fn read(&self, request: &RangeRequest) -> Result<RangeResponse, StorageError> {
+        let mut tries = 0;
+        loop {
+            let asked = self.calls.ask("/etcdserverpb.KV/Range", request, REMOTE_PATIENCE).await;
+            tries += 1;
+            match asked {
+                Err(status) if passes(&status) && tries < REMOTE_READ_TRIES => {
+                    timer::sleep(REMOTE_RETRY_INTERVAL).await;
+                }
+                Err(status) => return Err(refusal(&status, request.revision, self.seen.get())),
+                Ok(answer) => {
+                    let answer: RangeResponse = answer;
+                    self.saw(answer.header.as_ref());
+                    return Ok(answer);
+                }
+            }
+        }
+    }
+
+    /// The lease that an object of so many seconds is attached to; a new one at most once a minute.
+    async fn lease_for(&self, ttl_seconds: i64) -> Result<i64, Status> {
+        let now_ms = timer::monotonic_ms();
+        if let Some(id) = self.shared_lease.borrow_mut().attach(ttl_seconds, now_ms) {
+            return Ok(id);
+        }
+        let request = LeaseGrantRequest { ttl: granted_seconds(ttl_seconds), id: 0 };
+        let path = "/etcdserverpb.Lease/LeaseGrant";
+        let granted: LeaseGrantResponse = self.calls.ask(path, &request, REMOTE_PATIENCE).await?;
+        self.shared_lease.borrow_mut().granted(granted.id, ttl_seconds, now_ms);
+        Ok(granted.id)
+    }
+
+    /// A write is sent once. When its fate is unknown, its caller is told so, as kube-apiserver does.
+    async fn transact(&self, write: &Write, lease: i64) -> Result<TxnResponse, Status> {
+        let mut tries = 0;
+        loop {
+            let request = transaction(write, lease);
+            let asked = self.calls.ask("/etcdserverpb.KV/Txn", &request, REMOTE_PATIENCE).await;
+            tries += 1;
+            match asked {
+                // Nobody could be asked, so nothing has happened.
+                Err(status) if was_not_asked(&status) && tries < REMOTE_READ_TRIES => {
+                    timer::sleep(REMOTE_RETRY_INTERVAL).await;
+                }
+                answer => return answer,
+            }
+        }
+    }
+
+    async fn write_leased(&self, write: &Write) -> Result<TxnResponse, Status> {
+        if write.value.is_none() || write.ttl_seconds == 0 {
+            return self.transact(write, 0).await;
+        }
+        let lease = self.lease_for(write.ttl_seconds).await?;
+        match self.transact(write, lease).await {
+            // Somebody revoked it.
+            Err(status) if status.message == LEASE_NOT_FOUND => {
+                self.shared_lease.borrow_mut().forget(lease);
+                let lease = self.lease_for(write.ttl_seconds).await?;
+                self.transact(write, lease).await
+            }
+            answer => answer,
+        }
+    }
+}
+
+impl Storage for Remote {
+    fn get<'a>(
+        &'a self,
+        key: &'a [u8],
+    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
+        Box::pin(async move {
+            let request = RangeRequest { key: Bytes::copy_from_slice(key), ..Default::default() };
+            let answer = self.read(&request).await?;
+            let revision = answer.header.map_or(0, |header| header.revision);
+            Ok((answer.kvs.into_iter().next().map(stored), revision))
+        })
+    }
+
+    fn range<'a>(
+        &'a self,
+        prefix: &'a [u8],
+        start: &'a [u8],
+        limit: usize,
+        revision: i64,
+    ) -> LocalFuture<'a, Result<Page, StorageError>> {
+        Box::pin(async move {
+            let request = RangeRequest {
+                key: Bytes::copy_from_slice(start.max(prefix)),
+                range_end: end_of(prefix),
+                limit: i64::try_from(limit).unwrap_or(i64::MAX),
+                revision,
+                ..Default::default()
+            };
+            let answer = self.read(&request).await?;
+            let newest = answer.header.as_ref().map_or(0, |header| header.revision);
+            let items: Vec<Stored> = answer.kvs.into_iter().map(stored).collect();
+            let count = usize::try_from(answer.count).unwrap_or(0);
+            Ok(Page { revision: newest, remaining: count.saturating_sub(items.len()), items })
+        })
+    }
+
+    fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
+        Box::pin(async move {
+            let answer = self.write_leased(&write).await;
+            let answer = answer.map_err(|status| refusal(&status, 0, self.seen.get()))?;
+            let revision = self.saw(answer.header.as_ref());
+            Ok(written(answer, revision))
+        })
+    }
+
+    fn watch<'a>(
+        &'a self,
+        prefix: &'a [u8],
+        single: bool,
+        start_revision: i64,
+    ) -> LocalFuture<'a, Result<Box<dyn ChangeStream>, StorageError>> {
+        Box::pin(async move {
+            let end = if single { Bytes::new() } else { end_of(prefix) };
+            let key = Bytes::copy_from_slice(prefix);
+            let seen = self.seen.clone();
+            let watched = Watched { key, range_end: end };
+            let changes =
+                RemoteChanges::open(self.calls.clone(), seen, watched, start_revision).await?;
+            Ok(Box::new(changes) as Box<dyn ChangeStream>)
+        })
+    }
+
+    fn revision(&self, _key: &[u8]) -> i64 {
+        self.seen.get()
+    }
+
+    fn newest_revision<'a>(&'a self, _key: &'a [u8]) -> LocalFuture<'a, Result<i64, StorageError>> {
+        Box::pin(async move { self.get(b"/registry/health").await.map(|(_, revision)| revision) })
+    }
+
+    fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {
+        Box::pin(async move {
+            let request = CompactionRequest { revision, physical: false };
+            let path = "/etcdserverpb.KV/Compact";
+            let asked = self.calls.ask::<CompactionResponse>(path, &request, REMOTE_PATIENCE).await;
+            match asked {
+                Ok(_) => Ok(()),
+                Err(status) => Err(refusal(&status, revision, self.seen.get())),
+            }
+        })
+    }
+}
+
+/// Remembers the newest revision that a header tells of; gives the header's.
+fn see(seen: &Cell<i64>, header: Option<&ResponseHeader>) -> i64 {
+    let revision = header.map_or(0, |header| header.revision);
+    seen.set(seen.get().max(revision));
+    revision
+}
+
+/// The first key behind all that begin with `prefix`; a zero byte means the end of all keys.
+fn end_of(prefix: &[u8]) -> Bytes {
+    let mut end = prefix.to_vec();
+    while let Some(last) = end.pop() {
+        if last < u8::MAX {
+            end.push(last + 1);
+            return end.into();
+        }
+    }
+    Bytes::from_static(b"\0")
+}
+
+fn stored(pair: KeyValue) -> Stored {
+    Stored {
+        key: pair.key,
+        value: pair.value,
+        revision: pair.mod_revision,
+        stale: false,
+        first: pair.version == 1,
+    }
+}
+
+/// Write if the key still has the expected revision, else read what is there.
+fn transaction(write: &Write, lease: i64) -> TxnRequest {
+    let key = write.key.clone();
+    let operation = |request| RequestOp { request: Some(request) };
+    let change = match &write.value {
+        Some(value) => Request::Put(PutRequest {
+            key: key.clone(),
+            value: value.clone(),
+            lease,
+            ..Default::default()
+        }),
+        None => Request::DeleteRange(DeleteRangeRequest { key: key.clone(), ..Default::default() }),
+    };
+    let read = RangeRequest { key: key.clone(), ..Default::default() };
+    TxnRequest {
+        compare: vec![Compare {
+            result: CompareResult::Equal.into(),
+            target: CompareTarget::Mod.into(),
+            key,
+            target_union: Some(TargetUnion::ModRevision(write.expected_revision)),
+            ..Default::default()
+        }],
+        success: vec![operation(change)],
+        failure: vec![operation(Request::Range(read))],
+    }
+}
+
+fn written(answer: TxnResponse, revision: i64) -> Written {
+    if answer.succeeded {
+        return Written::Done(revision);
+    }
+    let found = answer.responses.into_iter().find_map(|one| match one.response {
+        Some(Response::Range(range)) => range.kvs.into_iter().next().map(stored),
+        _ => None,
+    });
+    Written::Lost(found)
+}
+
+/// Whether another try may well be answered: a member went away, in the middle of an answer or
+/// before, or the cluster has no leader.
+fn passes(status: &Status) -> bool {
+    use Code::{Canceled, DeadlineExceeded, Unavailable, Unknown};
+    matches!(status.code, Canceled | DeadlineExceeded | Unavailable | Unknown)
+}
+
+/// Whether the question surely had no effect: no server was reached.
+fn was_not_asked(status: &Status) -> bool {
+    status.code == Code::Unavailable && status.message.starts_with("connection error: ")
+}
+
+fn refusal(status: &Status, requested: i64, current: i64) -> StorageError {
+    match (status.code, status.message.as_str()) {
+        (_, COMPACTED) => StorageError::Compacted { oldest: 0 },
+        (_, FUTURE) => StorageError::Future { requested, current },
+        (Code::ResourceExhausted, message) if message.ends_with("too many requests") => {
+            StorageError::Busy
+        }
+        _ => StorageError::Unavailable(status.message.clone()),
+    }
+}

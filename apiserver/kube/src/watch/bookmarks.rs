@@ -1,0 +1,97 @@
+//! When a watch is sent a bookmark, and of which revision.
+
+use mainstay_machinery::limits::BOOKMARK_INTERVAL;
+
+const INTERVAL_MS: u64 = BOOKMARK_INTERVAL.as_millis() as u64;
+
+/// What a watch has to know for its bookmarks. A bookmark never runs ahead of an event that is still
+/// to be sent, and is due after its time however busy the store is: a client whose selection matches
+/// nothing learns of the revision by bookmarks alone.
+pub(super) struct Bookmarks {
+    wanted: bool,
+    next_ms: u64,
+    /// When they are due within the interval: the same for all watches of a connection, so that a node's
+    /// watches wake once and are written at once.
+    phase_ms: u64,
+    /// Everything up to here was written for the client.
+    delivered_revision: i64,
+}
+
+impl Bookmarks {
+    /// `phase` is any number, one for each connection.
+    pub(super) fn new(wanted: bool, now_ms: u64, phase: u64, delivered_revision: i64) -> Bookmarks {
+        let phase_ms = phase % INTERVAL_MS;
+        let next_ms = next_ms(now_ms, phase_ms);
+        Bookmarks { wanted, next_ms, phase_ms, delivered_revision }
+    }
+
+    /// All changes up to `revision` were written, or were none of this watch.
+    pub(super) fn delivered(&mut self, revision: i64) {
+        self.delivered_revision = self.delivered_revision.max(revision);
+    }
+
+    /// When the next one is due, if that is before `deadline_ms`.
+    pub(super) fn wake_ms(&self, deadline_ms: u64) -> u64 {
+        if self.wanted { deadline_ms.min(self.next_ms) } else { deadline_ms }
+    }
+
+    /// The revision of the bookmark to write now. `synced_revision`: no change up to there waits.
+    pub(super) fn due(&mut self, now_ms: u64, synced_revision: Option<i64>) -> Option<i64> {
+        if !self.wanted || now_ms < self.next_ms {
+            return None;
+        }
+        self.next_ms = next_ms(now_ms, self.phase_ms);
+        self.delivered(synced_revision.unwrap_or(0));
+        Some(self.delivered_revision)
+    }
+}
+
+/// The first moment after now that lies so far behind a multiple of the interval.
+fn next_ms(now_ms: u64, phase_ms: u64) -> u64 {
+    now_ms + INTERVAL_MS - (now_ms + INTERVAL_MS - phase_ms) % INTERVAL_MS
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn all_of_a_connection_are_due_together() {
+        for (now_ms, phase, expected) in [
+            (0, 0, INTERVAL_MS),
+            (0, 5, 5),
+            (5, 5, INTERVAL_MS + 5),
+            (6, 5, INTERVAL_MS + 5),
+            (INTERVAL_MS + 4, 5 + 7 * INTERVAL_MS, INTERVAL_MS + 5),
+        ] {
+            let bookmarks = Bookmarks::new(true, now_ms, phase, 0);
+            assert_eq!(bookmarks.wake_ms(u64::MAX), expected, "{now_ms} {phase}");
+        }
+    }
+
+    #[test]
+    fn bookmarks_are_due_in_quiet_and_in_busy_times() {
+        let mut bookmarks = Bookmarks::new(true, 0, 0, 10);
+        for (now_ms, delivered, synced, expected) in [
+            (INTERVAL_MS - 1, 11, Some(11), None),
+            // Never level with the store.
+            (INTERVAL_MS, 20, None, Some(20)),
+            (INTERVAL_MS + 1, 21, None, None),
+            // Nothing happened that the watch asks for.
+            (2 * INTERVAL_MS, 21, Some(30), Some(30)),
+            (3 * INTERVAL_MS, 29, None, Some(30)),
+        ] {
+            bookmarks.delivered(delivered);
+            assert_eq!(bookmarks.due(now_ms, synced), expected, "{now_ms}");
+        }
+        assert_eq!(bookmarks.wake_ms(u64::MAX), 4 * INTERVAL_MS);
+        assert_eq!(bookmarks.wake_ms(7), 7);
+    }
+
+    #[test]
+    fn who_wants_none_gets_none() {
+        let mut bookmarks = Bookmarks::new(false, 0, 0, 10);
+        assert_eq!(bookmarks.due(INTERVAL_MS, Some(20)), None);
+        assert_eq!(bookmarks.wake_ms(2 * INTERVAL_MS), 2 * INTERVAL_MS);
+    }
+}

@@ -1,0 +1,115 @@
+//! A change as watches look at it. What has to be read and written for it is read and written once, for
+//! all watches of a [`Feed`](super::feed::Feed).
+
+use std::cell::RefCell;
+
+use bytes::Bytes;
+use mainstay_machinery::request::negotiation::{Encoding, Shape};
+use mainstay_machinery::status::ApiError;
+
+use crate::registry::Registry;
+use crate::registry::catalog::Entry;
+use crate::registry::seen::Seen;
+use crate::registry::selection::Selection;
+use crate::storage::Change;
+
+/// One change of one object, in the version of one resource.
+#[derive(Debug)]
+pub(super) struct Event {
+    pub key: Bytes,
+    pub revision: i64,
+    before: Option<Seen>,
+    after: Option<Seen>,
+    written: RefCell<Vec<Written>>,
+}
+
+/// An event as it is sent to clients that want whole objects, or their metadata.
+#[derive(Debug)]
+struct Written {
+    kind: &'static str,
+    form: (Encoding, Shape),
+    bytes: Bytes,
+}
+
+impl Event {
+    pub(super) fn new(change: Change) -> Event {
+        let Change { key, revision, value, previous } = change;
+        let seen = |value| Seen::new(key.clone(), value, revision);
+        let (before, after) = (previous.map(seen), value.map(seen));
+        Event { key, revision, before, after, written: RefCell::default() }
+    }
+
+    /// What it is to a selection, and the object that it shows; nothing if neither the old nor the new
+    /// object is selected.
+    pub(super) fn seen_by(
+        &self,
+        selection: &Selection,
+        registry: &Registry,
+    ) -> Result<Option<(&'static str, &Seen)>, ApiError> {
+        let selected = |seen: &Option<Seen>| match seen {
+            Some(seen) => selection.matches(registry, seen),
+            None => Ok(false),
+        };
+        let (was_selected, is_selected) = (selected(&self.before)?, selected(&self.after)?);
+        let seen = if is_selected { &self.after } else { &self.before };
+        let kind = match (was_selected, is_selected) {
+            (false, true) => "ADDED",
+            (true, true) => "MODIFIED",
+            (true, false) => "DELETED",
+            (false, false) => return Ok(None),
+        };
+        Ok(seen.as_ref().map(|seen| (kind, seen)))
+    }
+
+    /// Its bytes, written by the first who wants them like that.
+    pub(super) fn written(
+        &self,
+        kind: &'static str,
+        form: (Encoding, Shape),
+        write: impl FnOnce() -> Result<Bytes, ApiError>,
+    ) -> Result<Bytes, ApiError> {
+        let is_it = |one: &&Written| one.kind == kind && one.form == form;
+        if let Some(known) = self.written.borrow().iter().find(is_it) {
+            return Ok(known.bytes.clone());
+        }
+        let bytes = write()?;
+        self.written.borrow_mut().push(Written { kind, form, bytes: bytes.clone() });
+        Ok(bytes)
+    }
+
+    /// What a field has in the old and in the new object.
+    pub(super) fn values_of(
+        &self,
+        field: &str,
+        entry: &Entry,
+        registry: &Registry,
+    ) -> Result<Vec<String>, ApiError> {
+        let mut values = Vec::with_capacity(2);
+        for seen in self.before.iter().chain(&self.after) {
+            values.push(seen.field(registry, entry, field)?);
+        }
+        values.dedup();
+        Ok(values)
+    }
+
+    /// The labels of the old and of the new object, each once, as `key=value`.
+    pub(super) fn labels(
+        &self,
+        entry: &Entry,
+        registry: &Registry,
+    ) -> Result<Vec<String>, ApiError> {
+        let mut labels = Vec::new();
+        for seen in self.before.iter().chain(&self.after) {
+            let own = seen.labels(registry, entry)?.into_iter().flatten();
+            labels.extend(own.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?))));
+        }
+        labels.sort_unstable();
+        labels.dedup();
+        Ok(labels.into_iter().map(|(key, value)| [key, "=", value].concat()).collect())
+    }
+
+    /// Bytes of the objects in it.
+    pub(super) fn size(&self) -> usize {
+        self.before.iter().chain(&self.after).map(|seen| seen.value.len()).sum()
+    }
+}

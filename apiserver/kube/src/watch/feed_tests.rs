@@ -1,0 +1,240 @@
+//! Feeds against a naive model: every watch is shown what its selection selects, in order, or is told to go
+//! on elsewhere from where it was.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use bytes::Bytes;
+use mainstay_json::json;
+use mainstay_machinery::limits::FEED_CHANGES;
+use mainstay_machinery::request::options::ListOptions;
+use mainstay_machinery::request::query::Query;
+use proptest::prelude::*;
+
+use super::event::Event;
+use super::feed::{Feed, Interest, Place, Step};
+use super::index::Index;
+use crate::registry::selection::Selection;
+use crate::registry::tests::World;
+use crate::storage::Change;
+
+/// Namespace, name, node and label of a pod.
+type Pod = (u8, u8, u8, u8);
+
+fn stored((namespace, name, node, label): Pod) -> Bytes {
+    let (namespace, name) = (format!("n{namespace}"), format!("p{name}"));
+    let pod = json!({
+        "kind": "Pod", "apiVersion": "v1",
+        "metadata": {"name": name, "namespace": namespace, "labels": {"l": label.to_string()}},
+        "spec": {"nodeName": format!("node-{node}")},
+    });
+    Bytes::from(pod.to_string())
+}
+
+/// A change of one pod; `None` was absent or is gone.
+fn change(revision: i64, key: Pod, before: Option<Pod>, after: Option<Pod>) -> Change {
+    let key = Bytes::from(format!("/registry/pods/n{}/p{}", key.0, key.1));
+    Change { key, revision, value: after.map(stored), previous: before.map(stored) }
+}
+
+const QUERIES: [&str; 8] = [
+    "",
+    "fieldSelector=spec.nodeName=node-0",
+    "fieldSelector=spec.nodeName!=node-0",
+    "labelSelector=l=1",
+    "fieldSelector=spec.nodeName=node-1&labelSelector=l=0",
+    "fieldSelector=metadata.name=p1",
+    "labelSelector=l in (0,1)",
+    "labelSelector=l!=0",
+];
+
+struct Watch {
+    interest: Interest,
+    place: Option<Place>,
+    /// It goes on from here when it has no place.
+    from_revision: i64,
+    seen: RefCell<Vec<(i64, String)>>,
+}
+
+/// What a watch sees of an event: its revision, and what it is.
+fn sight(world: &World, interest: &Interest, event: &Event) -> Option<(i64, String)> {
+    let in_directory = event.key.starts_with(interest.directory.as_bytes());
+    let (kind, seen) = event.seen_by(&interest.selection, &world.0).unwrap()?;
+    let text = format!("{kind} {}", String::from_utf8_lossy(&seen.value));
+    in_directory.then_some((event.revision, text))
+}
+
+impl Watch {
+    fn new(world: &World, query: &str, namespace: &str) -> Watch {
+        let mut target = world.target("", "pods", "");
+        target.namespace = namespace.into();
+        let options = ListOptions::read(&Query::parse(query), true).unwrap();
+        let interest = Interest {
+            selection: Rc::new(Selection::new(&target, &options).unwrap()),
+            directory: target.entry.directory(namespace),
+            everywhere: namespace.is_empty(),
+        };
+        Watch { interest, place: None, from_revision: 1, seen: RefCell::default() }
+    }
+
+    /// Takes what there is, by way of the feed if that is possible, else of all `history`.
+    fn go_on(&mut self, world: &World, feed: &Rc<Feed>, history: &[Change], at_most: usize) {
+        let Some(place) = &self.place else {
+            let missed = history.iter().filter(|change| change.revision >= self.from_revision);
+            for change in missed {
+                self.seen.borrow_mut().extend(sight(
+                    world,
+                    &self.interest,
+                    &Event::new(change.clone()),
+                ));
+            }
+            let after = history.last().map_or(0, |last| last.revision);
+            self.from_revision = after + 1;
+            self.place = feed.join(self.interest.clone(), after, &world.0);
+            return;
+        };
+        let mut count = 0;
+        let step = place.show(&world.0, |event| {
+            count += 1;
+            self.seen.borrow_mut().extend(sight(world, &self.interest, event));
+            Ok(count >= at_most)
+        });
+        if let Step::Gone { from_revision } = step.unwrap() {
+            (self.place, self.from_revision) = (None, from_revision);
+        }
+    }
+}
+
+#[derive(Debug, Clone)]
+enum Move {
+    /// Pods of one revision become these, or go.
+    Change(Vec<(Pod, bool)>),
+    GoOn(usize, usize),
+    Rest,
+}
+
+fn moves() -> impl Strategy<Value = Vec<Move>> {
+    let pod = (0..2_u8, 0..3_u8, 0..2_u8, 0..2_u8);
+    let step = prop_oneof![
+        4 => prop::collection::vec((pod, any::<bool>()), 1..4).prop_map(Move::Change),
+        4 => (0..QUERIES.len() * 2, 1..4_usize).prop_map(|(watch, count)| Move::GoOn(watch, count)),
+        1 => Just(Move::Rest),
+    ];
+    prop::collection::vec(step, 1..60)
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(100))]
+
+    #[test]
+    fn every_watch_sees_what_it_looks_for(moves in moves()) {
+        let world = World::new();
+        let feed = Rc::new(Feed::new(world.target("", "pods", "").entry, 0));
+        let places = ["", "n1"].into_iter().flat_map(|place| QUERIES.map(|query| (place, query)));
+        let mut watches: Vec<Watch> =
+            places.map(|(place, query)| Watch::new(&world, query, place)).collect();
+        let mut pods = std::collections::BTreeMap::<(u8, u8), Pod>::new();
+        let mut history: Vec<Change> = Vec::new();
+        let mut revision = 0;
+        for step in moves {
+            match step {
+                Move::Change(changed) => {
+                    revision += 1;
+                    let mut changes: Vec<Change> = Vec::new();
+                    for (pod, lives) in changed {
+                        let before = pods.remove(&(pod.0, pod.1));
+                        let after = lives.then_some(pod);
+                        after.and_then(|pod| pods.insert((pod.0, pod.1), pod));
+                        if before.is_some() || after.is_some() {
+                            changes.push(change(revision, pod, before, after));
+                        }
+                    }
+                    history.extend(changes.iter().cloned());
+                    feed.add(changes.into_iter(), &world.0);
+                    feed.reached(revision);
+                }
+                Move::GoOn(watch, count) => watches[watch].go_on(&world, &feed, &history, count),
+                Move::Rest => feed.rest(),
+            }
+        }
+        for watch in &mut watches {
+            // Once to take the rest, once more when the feed had it no longer.
+            for _ in 0..3 {
+                watch.go_on(&world, &feed, &history, usize::MAX);
+            }
+            let all = history.iter().map(|change| Event::new(change.clone()));
+            let expected: Vec<_> =
+                all.filter_map(|event| sight(&world, &watch.interest, &event)).collect();
+            prop_assert_eq!(&*watch.seen.borrow(), &expected);
+        }
+    }
+}
+
+#[test]
+fn who_has_gone_is_not_told_and_all_others_are() {
+    let world = World::new();
+    let feed = Rc::new(Feed::new(world.target("", "pods", "").entry, 0));
+    let join = || {
+        let interest = Watch::new(&world, "", "").interest;
+        feed.join(interest, 0, &world.0).expect("nothing is gone")
+    };
+    let mut places: Vec<Place> = (0..6).map(|_| join()).collect();
+    // The first, one in the middle, the last, and then the others.
+    for (revision, gone) in [(1, 0), (2, 2), (3, 3), (4, 0), (5, 1), (6, 0)] {
+        places.remove(gone);
+        let pod = (0, 0, 0, 0);
+        feed.add([change(revision, pod, None, Some(pod))].into_iter(), &world.0);
+        feed.reached(revision);
+        for place in &places {
+            let mut seen = Vec::new();
+            let mut note = |event: &Event| {
+                seen.push(event.revision);
+                Ok(false)
+            };
+            place.show(&world.0, &mut note).unwrap();
+            assert_eq!(seen, [revision], "{} are left", places.len());
+        }
+    }
+}
+
+#[test]
+fn a_change_wakes_those_whom_it_concerns() {
+    let world = World::new();
+    let feed = Rc::new(Feed::new(world.target("", "pods", "").entry, 0));
+    let join = |query: &str, namespace: &str| {
+        let interest = Watch::new(&world, query, namespace).interest;
+        feed.join(interest, 0, &world.0).expect("nothing is gone")
+    };
+    let is_ready = |place: &Place| {
+        let waker = futures_util::task::noop_waker();
+        place.poll_ready(&mut std::task::Context::from_waker(&waker)).is_ready()
+    };
+    let places = [join(QUERIES[1], ""), join("", "n1"), join("", ""), join(QUERIES[3], "")];
+    let moved = change(1, (0, 0, 1, 0), Some((0, 0, 0, 0)), Some((0, 0, 1, 0)));
+    feed.add([moved].into_iter(), &world.0);
+    assert_eq!(places.each_ref().map(is_ready), [true, false, true, false]);
+    // The slow one has to go on by himself, who looked for nothing of it has missed nothing.
+    let other = |revision| change(revision, (0, 1, 1, 0), None, Some((0, 1, 1, 0)));
+    feed.add((2..FEED_CHANGES as i64 + 3).map(other), &world.0);
+    feed.reached(FEED_CHANGES as i64 + 2);
+    let step = |place: &Place| place.show(&world.0, |_| Ok(false)).unwrap();
+    assert_eq!(step(&places[0]), Step::Gone { from_revision: 1 });
+    assert_eq!(step(&places[1]), Step::Shown(FEED_CHANGES as i64 + 2));
+    feed.end();
+    assert!(places.iter().all(is_ready));
+}
+
+#[test]
+fn a_change_touches_those_alone_who_look_for_its_labels() {
+    let (world, mut index) = (World::new(), Index::default());
+    for (number, namespace) in ["", "n0", "n1"].into_iter().enumerate() {
+        for label in 0..100 {
+            let watch = Watch::new(&world, &format!("labelSelector=l={label}"), namespace);
+            index.bucket(&watch.interest).push(100 * number + label);
+        }
+    }
+    let (before, after) = ((0, 0, 0, 7), (0, 0, 0, 8));
+    let event = Event::new(change(1, before, Some(before), Some(after)));
+    let entry = world.target("", "pods", "").entry;
+    assert_eq!(index.concerned(&event, &entry, &world.0), [7, 8, 107, 108]);
+}

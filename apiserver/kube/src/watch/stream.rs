@@ -1,0 +1,428 @@
+//! What a watch sends, in order: the state it starts from, then every change, bookmarks in quiet
+//! times, and the reason when it must end. The stream is polled only while the client has room:
+//! a slow client costs its cursor and nothing more.
+
+use std::future::poll_fn;
+use std::rc::Rc;
+use std::task::{Poll, Waker};
+use std::time::Duration;
+
+use bytes::{Bytes, BytesMut};
+use futures_util::FutureExt as _;
+use futures_util::future::LocalBoxFuture;
+use futures_util::stream::{self, Stream};
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::{timer, yield_now};
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::limits::LIST_CHUNK_BYTES;
+use mainstay_machinery::request::negotiation::Representation;
+use mainstay_machinery::request::options::ListOptions;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::BoxError;
+
+use super::bookmarks::Bookmarks;
+use super::event::Event;
+use super::events::{EventWriter, write_error};
+use super::feed::{Interest, Place, Step};
+use crate::fairness::Held;
+use crate::fairness::shared::Counted;
+use crate::registry::list::ListReader;
+use crate::registry::selection::Selection;
+use crate::registry::{Registry, Target, storage_error};
+use crate::shape::IncludeObject;
+use crate::storage::{ChangeStream, Changes, StorageError, Stored};
+
+/// A watch that a client asks for.
+pub struct WatchRequest {
+    pub target: Target,
+    pub options: ListOptions,
+    pub representation: Representation,
+    pub include: IncludeObject,
+    /// How long it lasts when the client does not say.
+    pub seconds: u64,
+    /// A number that all watches of a connection have in common.
+    pub phase: u64,
+    /// Seats that it takes until it has begun.
+    pub held: Option<Held>,
+}
+
+struct Watch {
+    registry: Rc<Registry>,
+    request: WatchRequest,
+    selection: Rc<Selection>,
+    /// The state that the watch starts from, while it is being sent.
+    initial: Option<Initial>,
+    source: Source,
+    /// The first revision that changes are wanted of.
+    start_revision: i64,
+    columns_sent: bool,
+    deadline_ms: u64,
+    /// When it wakes the watch, and the waiting for that.
+    alarm: Option<(u64, LocalBoxFuture<'static, ()>)>,
+    bookmarks: Bookmarks,
+    /// Ready when the server stops: the stream ends then, rather than be cut off after a grace.
+    stopping: LocalBoxFuture<'static, ()>,
+    /// Whom the alarm and a stop wake: as long as that is right they need not be told again.
+    woken: Option<Waker>,
+    shutdown: Shutdown,
+    /// What is left of a chunk of initial objects, the next one last.
+    waiting: Vec<Stored>,
+    /// It is counted while it lasts: writes have to be told to it.
+    counted: Option<Counted>,
+    ended: bool,
+}
+
+/// Where changes come from.
+enum Source {
+    Nothing,
+    /// A cursor of its own: for one object, and for whoever is not level with the store.
+    Own(Box<dyn ChangeStream>),
+    /// What all watches of the resource share.
+    Shared(Place),
+}
+
+/// What a watch waited for.
+enum Happened {
+    Changes(Result<Changes, StorageError>),
+    SharedChanges,
+    TimePassed,
+    Stopping,
+}
+
+struct Initial {
+    reader: ListReader,
+    /// A bookmark tells when all of it was sent.
+    bookmark: bool,
+}
+
+/// Begins a watch. Refusals that can be told with a status code are errors; later ones are events.
+pub async fn open(
+    registry: Rc<Registry>,
+    request: WatchRequest,
+    shutdown: Shutdown,
+) -> Result<impl Stream<Item = Result<Bytes, BoxError>> + use<>, ApiError> {
+    let selection = Rc::new(Selection::new(&request.target, &request.options)?);
+    let version = request.options.resource_version.unwrap_or(0);
+    let wants_state = version == 0 || request.options.send_initial_events;
+    let mut initial = None;
+    let mut start_revision = version + 1;
+    if wants_state {
+        registry.wait_for(&request.target.entry.directory(""), version).await?;
+        let options = ListOptions {
+            labels: request.options.labels.clone(),
+            fields: request.options.fields.clone(),
+            ..ListOptions::default()
+        };
+        let reader = ListReader::open(registry.clone(), request.target.clone(), options).await?;
+        start_revision = reader.revision() + 1;
+        let bookmark = request.options.send_initial_events && request.options.allow_bookmarks;
+        initial = Some(Initial { reader, bookmark });
+    }
+    let now_ms = timer::monotonic_ms();
+    let seconds = request.options.timeout_seconds.filter(|seconds| *seconds > 0);
+    let seconds = seconds.unwrap_or(request.seconds);
+    let bookmarks =
+        Bookmarks::new(request.options.allow_bookmarks, now_ms, request.phase, start_revision - 1);
+    // Boxed, as it is handed on with every event.
+    let mut watch = Box::new(Watch {
+        registry,
+        request,
+        selection,
+        initial,
+        source: Source::Nothing,
+        start_revision,
+        columns_sent: false,
+        deadline_ms: now_ms.saturating_add(seconds.saturating_mul(1000)),
+        alarm: None,
+        woken: None,
+        bookmarks,
+        stopping: {
+            let shutdown = shutdown.clone();
+            Box::pin(async move { shutdown.requested().await })
+        },
+        shutdown,
+        waiting: Vec::new(),
+        counted: None,
+        ended: false,
+    });
+    // Opened before the initial state is sent: its changes wait in the store's history.
+    let first = watch.connect().await;
+    watch.note_beginning();
+    Ok(stream::unfold((watch, first), |(mut watch, failed)| async move {
+        if watch.ended {
+            return None;
+        }
+        let result = match failed {
+            Some(error) => Err(error),
+            None => watch.next_bytes().await,
+        };
+        match result {
+            Ok(Some(bytes)) => Some((Ok(bytes), (watch, None))),
+            Ok(None) => None,
+            Err(error) => {
+                watch.ended = true;
+                let mut out = BytesMut::new();
+                write_error(&error, watch.request.representation.encoding, &mut out);
+                Some((Ok(out.freeze()), (watch, None)))
+            }
+        }
+    }))
+}
+
+impl Watch {
+    /// Whether it is about one object.
+    fn is_single(&self) -> bool {
+        let target = &self.request.target;
+        !target.name.is_empty()
+            && (!target.namespace.is_empty() || !target.entry.resource.namespaced)
+    }
+
+    /// Opens a cursor; gives the error to tell the client as an event.
+    async fn connect(&mut self) -> Option<ApiError> {
+        let (target, single) = (&self.request.target, self.is_single());
+        let range = if single {
+            target.entry.key(&target.namespace, &target.name)
+        } else {
+            target.entry.directory(&target.namespace)
+        };
+        let storage = &self.registry.storage;
+        match storage.watch(range.as_bytes(), single, self.start_revision).await {
+            Ok(changes) => {
+                self.source = Source::Own(changes);
+                None
+            }
+            Err(error) => Some(self.refusal(error)),
+        }
+    }
+
+    fn refusal(&self, error: StorageError) -> ApiError {
+        match error {
+            StorageError::Compacted { oldest } => ApiError::expired(format!(
+                "too old resource version: {} ({oldest})",
+                self.start_revision - 1
+            )),
+            other => storage_error(other),
+        }
+    }
+
+    /// Gives the seats back once the state that the watch starts from was sent.
+    fn note_beginning(&mut self) {
+        if self.initial.is_none()
+            && let Some(held) = self.request.held.take()
+        {
+            self.counted = held.begun();
+        }
+    }
+
+    /// The next bytes to send; `None` when the watch's time is over or the server stops.
+    async fn next_bytes(&mut self) -> Result<Option<Bytes>, ApiError> {
+        let mut out = BytesMut::new();
+        while self.initial.is_some() && out.len() < LIST_CHUNK_BYTES {
+            self.write_initial(&mut out).await?;
+        }
+        self.note_beginning();
+        while out.is_empty() {
+            let now_ms = timer::monotonic_ms();
+            if now_ms >= self.deadline_ms {
+                return Ok(None);
+            }
+            match self.wait(now_ms).await {
+                Happened::Changes(Ok(mut batch)) => {
+                    self.bring_to_version(&mut batch).await?;
+                    self.write_changes(batch, &mut out)?;
+                }
+                Happened::Changes(Err(error)) => return Err(self.refusal(error)),
+                Happened::SharedChanges => self.write_shared(&mut out).await?,
+                Happened::TimePassed => {}
+                Happened::Stopping => return Ok(None),
+            }
+            self.write_bookmark_if_due(&mut out);
+            if out.is_empty() {
+                // Many changes in a row may be none of this watch: the others on this core go on.
+                yield_now().await;
+            }
+        }
+        Ok(Some(out.freeze()))
+    }
+
+    /// Waits for changes, but no longer than until something else is due.
+    async fn wait(&mut self, now_ms: u64) -> Happened {
+        self.share();
+        let until_ms = self.bookmarks.wake_ms(self.deadline_ms);
+        // A timer is dear: it is kept while changes come and go.
+        if self.alarm.as_ref().is_none_or(|(due_ms, _)| *due_ms != until_ms) {
+            let wait = Duration::from_millis(until_ms.saturating_sub(now_ms).max(1));
+            self.alarm = Some((until_ms, Box::pin(timer::sleep(wait))));
+            self.woken = None;
+        }
+        let (stopping, alarm, woken) = (&mut self.stopping, &mut self.alarm, &mut self.woken);
+        let shutdown = &self.shutdown;
+        let (mut own, shared) = match &mut self.source {
+            Source::Nothing => return Happened::Stopping,
+            Source::Own(changes) => (Some(changes.next()), None),
+            Source::Shared(place) => (None, Some(place)),
+        };
+        poll_fn(|context| {
+            let is_known = woken.as_ref().is_some_and(|waker| waker.will_wake(context.waker()));
+            if shutdown.is_requested() || (!is_known && stopping.poll_unpin(context).is_ready()) {
+                return Poll::Ready(Happened::Stopping);
+            }
+            if let Some(Poll::Ready(batch)) = own.as_mut().map(|next| next.poll_unpin(context)) {
+                return Poll::Ready(Happened::Changes(batch));
+            }
+            if shared.as_ref().is_some_and(|place| place.poll_ready(context).is_ready()) {
+                return Poll::Ready(Happened::SharedChanges);
+            }
+            let is_due = |(due_ms, sleep): &mut (u64, LocalBoxFuture<'static, ()>)| match is_known {
+                true => timer::monotonic_ms() >= *due_ms,
+                false => sleep.poll_unpin(context).is_ready(),
+            };
+            if alarm.as_mut().is_some_and(is_due) {
+                *alarm = None;
+                return Poll::Ready(Happened::TimePassed);
+            }
+            if !is_known {
+                *woken = Some(context.waker().clone());
+            }
+            Poll::Pending
+        })
+        .await
+    }
+
+    /// Goes over to what all watches of the resource share, as soon as this one is level with the store.
+    fn share(&mut self) {
+        let Source::Own(changes) = &self.source else { return };
+        let entry = &self.request.target.entry;
+        if self.is_single() || entry.conversion().is_some() {
+            return;
+        }
+        let Some(revision) = changes.synced_revision() else { return };
+        let namespace = &self.request.target.namespace;
+        let interest = Interest {
+            selection: self.selection.clone(),
+            directory: entry.directory(namespace),
+            everywhere: namespace.is_empty() || !entry.resource.namespaced,
+        };
+        let feed = self.registry.feeds.of(&self.registry, entry, &self.shutdown);
+        // What the client says that it has seen may be still to come.
+        let after = revision.max(self.start_revision - 1);
+        if let Some(place) = feed.join(interest, after, &self.registry) {
+            self.source = Source::Shared(place);
+        }
+    }
+
+    /// Changes in the version that is watched, where a webhook is needed for that.
+    async fn bring_to_version(&self, batch: &mut Changes) -> Result<(), ApiError> {
+        let entry = &self.request.target.entry;
+        if entry.conversion().is_none() {
+            return Ok(());
+        }
+        let mut values = Vec::new();
+        for change in &mut batch.changes {
+            // What was there before is looked at only to select, or when it is all there is.
+            if change.value.is_none() || !self.selection.selects_all() {
+                values.extend(change.previous.as_mut());
+            }
+            values.extend(change.value.as_mut());
+        }
+        self.registry.bring_to_version(entry, values).await
+    }
+
+    fn write_changes(&mut self, batch: Changes, out: &mut BytesMut) -> Result<(), ApiError> {
+        let mut columns_sent = self.columns_sent;
+        let mut writer = self.writer(&mut columns_sent);
+        for change in batch.changes {
+            writer.event(&Event::new(change), out)?;
+        }
+        self.columns_sent = columns_sent;
+        self.bookmarks.delivered(batch.revision);
+        Ok(())
+    }
+
+    async fn write_shared(&mut self, out: &mut BytesMut) -> Result<(), ApiError> {
+        let Source::Shared(place) = &self.source else { return Ok(()) };
+        let mut columns_sent = self.columns_sent;
+        let mut writer = self.writer(&mut columns_sent);
+        let step = place.show(&self.registry, |event| {
+            writer.event(event, out)?;
+            Ok(out.len() >= LIST_CHUNK_BYTES)
+        })?;
+        self.columns_sent = columns_sent;
+        match step {
+            Step::Shown(revision) => self.bookmarks.delivered(revision),
+            Step::Gone { from_revision } => {
+                self.start_revision = from_revision;
+                if let Some(error) = self.connect().await {
+                    return Err(error);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn writer<'a>(&'a self, columns_sent: &'a mut bool) -> EventWriter<'a> {
+        EventWriter {
+            registry: &self.registry,
+            entry: &self.request.target.entry,
+            selection: &self.selection,
+            representation: self.request.representation,
+            columns_sent,
+            include: self.request.include,
+            now_unix_seconds: Now::new(timer::wall_clock()).unix_seconds(),
+        }
+    }
+
+    /// Writes some of the state that the watch starts from.
+    async fn write_initial(&mut self, out: &mut BytesMut) -> Result<(), ApiError> {
+        if self.waiting.is_empty() {
+            let Some(initial) = &mut self.initial else { return Ok(()) };
+            match initial.reader.next_chunk().await? {
+                Some(mut chunk) => {
+                    chunk.reverse();
+                    self.waiting = chunk;
+                }
+                None => {
+                    let bookmark = initial.bookmark;
+                    // Or the watch would keep room for a chunk as long as it lasts.
+                    (self.initial, self.waiting) = (None, Vec::new());
+                    if bookmark {
+                        let revision = self.start_revision - 1;
+                        let mut columns_sent = self.columns_sent;
+                        self.writer(&mut columns_sent).bookmark(revision, true, out);
+                        self.columns_sent = columns_sent;
+                    }
+                    return Ok(());
+                }
+            }
+        }
+        // With room for the object that fills it.
+        out.reserve(
+            self.waiting
+                .iter()
+                .map(|stored| stored.value.len())
+                .sum::<usize>()
+                .min(LIST_CHUNK_BYTES * 9 / 8),
+        );
+        let mut columns_sent = self.columns_sent;
+        while out.len() < LIST_CHUNK_BYTES {
+            let Some(stored) = self.waiting.pop() else { break };
+            let mut writer = self.writer(&mut columns_sent);
+            writer.initial(&stored, out)?;
+        }
+        self.columns_sent = columns_sent;
+        Ok(())
+    }
+
+    fn write_bookmark_if_due(&mut self, out: &mut BytesMut) {
+        let synced = match &self.source {
+            Source::Nothing => None,
+            Source::Own(changes) => changes.synced_revision(),
+            Source::Shared(place) => place.synced_revision(),
+        };
+        if let Some(revision) = self.bookmarks.due(timer::monotonic_ms(), synced) {
+            let mut columns_sent = self.columns_sent;
+            self.writer(&mut columns_sent).bookmark(revision, false, out);
+            self.columns_sent = columns_sent;
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! In which order the fields of a type are written and what stands for those that are absent, worked
+//! out once for each type.
+
+use std::ops::Range;
+use std::sync::OnceLock;
+
+use super::super::encode::{encode_absent, path};
+use crate::schema::{Field, Schema, TypeId};
+
+/// The place of a field that has no protobuf form.
+const NOWHERE: u16 = u16::MAX;
+
+/// How the message of one type is written.
+pub(super) struct Plan {
+    pub steps: Vec<Step>,
+    /// The step of each field, in the order of the schema's table.
+    places: Vec<u16>,
+}
+
+/// What comes next in a message.
+pub(super) enum Step {
+    /// A field; this is written when nobody set it.
+    Field { absent: Box<[u8]> },
+    /// A message around the steps behind this one, up to `end`: JSON has their fields in the owner.
+    Inline { number: u32, end: usize },
+}
+
+impl Plan {
+    /// The plan of a built-in type.
+    pub(super) fn of(id: TypeId) -> &'static Plan {
+        static PLANS: OnceLock<Vec<OnceLock<Plan>>> = OnceLock::new();
+        let schema = Schema::builtin();
+        let plans = PLANS.get_or_init(|| schema.types().iter().map(|_| OnceLock::new()).collect());
+        plans[id.0 as usize].get_or_init(|| Plan::new(schema, id))
+    }
+
+    fn new(schema: &Schema, id: TypeId) -> Plan {
+        let all = &schema.type_def(id).fields;
+        let mut fields: Vec<(usize, &Field)> =
+            all.iter().enumerate().filter(|(_, field)| field.protobuf != 0).collect();
+        fields.sort_by_key(|(_, field)| path(field));
+        let mut plan = Plan { steps: Vec::new(), places: vec![NOWHERE; all.len()] };
+        plan.add(schema, &fields, 0);
+        assert!(plan.steps.len() < usize::from(NOWHERE), "a type has some dozens of fields");
+        plan
+    }
+
+    /// Adds steps for fields, sorted by their paths, from this depth of inline messages on.
+    fn add(&mut self, schema: &Schema, mut fields: &[(usize, &Field)], depth: usize) {
+        while let Some((index, first)) = fields.first() {
+            let place = self.steps.len();
+            let Some(&number) = first.protobuf_outer.get(depth) else {
+                self.places[*index] = place as u16;
+                self.steps.push(Step::Field { absent: encode_absent(schema, first).into() });
+                fields = &fields[1..];
+                continue;
+            };
+            let inline = fields.iter().take_while(|(_, field)| {
+                field.protobuf_outer.get(depth).is_some_and(|outer| *outer == number)
+            });
+            let (inline, rest) = fields.split_at(inline.count());
+            self.steps.push(Step::Inline { number, end: place });
+            self.add(schema, inline, depth + 1);
+            self.steps[place] = Step::Inline { number, end: self.steps.len() };
+            fields = rest;
+        }
+    }
+
+    /// The step of a field, given its place in the schema's table.
+    pub(super) fn place(&self, field: usize) -> Option<u16> {
+        self.places.get(field).copied().filter(|place| *place != NOWHERE)
+    }
+
+    pub(super) fn whole(&self) -> Range<usize> {
+        0..self.steps.len()
+    }
+}

@@ -1,0 +1,216 @@
+//! Objects that look alike. The Leases of all nodes differ in nothing but names and times, of a few
+//! lengths: the message of one, with the values of another put in, is the other one's.
+//!
+//! Every byte of an object is either compared with the stencil's or read as the value of a hole, so the
+//! outcome is the same as without stencils, whoever has written what.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use mainstay_json::parser::{Parser, Skipped};
+
+use super::{Transcoder, time_message, transcode};
+use crate::codec::limits::{STENCIL_BYTES, STENCILS};
+use crate::schema::timestamp::Precision;
+use crate::schema::{FieldKind, TypeId};
+
+/// Objects that fit no stencil for each that becomes one: where no two are alike, little is wasted.
+const MISSES_PER_STENCIL: u64 = 8;
+
+/// Transcodes objects of one type, and keeps some as stencils for others.
+#[derive(Debug)]
+pub struct Stencils {
+    type_id: TypeId,
+    /// The one that was used last comes first.
+    known: VecDeque<Stencil>,
+    misses: u64,
+}
+
+#[derive(Debug)]
+struct Stencil {
+    json: Vec<u8>,
+    message: Vec<u8>,
+    /// In the order of the JSON.
+    holes: Vec<Hole>,
+}
+
+/// A value that may be another one of the same length.
+#[derive(Debug)]
+pub(super) struct Hole {
+    filling: Filling,
+    /// Without its quotes.
+    json: Range<usize>,
+    /// Without its tag and its length.
+    message: Range<usize>,
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Filling {
+    Text,
+    Time(Precision),
+    /// An object that is JSON in the message, too.
+    Object,
+}
+
+impl Filling {
+    /// Lets `take` have what stands for `json` in a message; `None` unless that is plain to see.
+    fn read<T>(self, json: &[u8], take: impl FnOnce(&[u8]) -> T) -> Option<T> {
+        let is_plain = |byte: &u8| matches!(byte, b' '..=b'~') && !matches!(byte, b'"' | b'\\');
+        match self {
+            Filling::Object => {
+                let is_whole = Parser::new(json).skip()? == Skipped { json, is_compact: true };
+                (is_whole && json.starts_with(b"{")).then(|| take(json))
+            }
+            _ if !json.iter().all(is_plain) => None,
+            Filling::Text => Some(take(json)),
+            Filling::Time(precision) => {
+                Some(take(time_message(str::from_utf8(json).ok()?, precision)?.bytes()))
+            }
+        }
+    }
+}
+
+impl Hole {
+    /// For the value that `read` ends with, from `start` on, and that was written up to `end`.
+    pub(super) fn of(kind: &FieldKind, read: &[u8], start: usize, end: usize) -> Option<Hole> {
+        let unquoted = start + 1..read.len() - 1;
+        let (filling, json) = match kind {
+            FieldKind::String => (Filling::Text, unquoted),
+            FieldKind::Time => (Filling::Time(Precision::Seconds), unquoted),
+            FieldKind::MicroTime => (Filling::Time(Precision::Micros), unquoted),
+            FieldKind::Any => (Filling::Object, start..read.len()),
+            _ => return None,
+        };
+        let length = filling.read(&read[json.clone()], <[u8]>::len)?;
+        (length > 0).then_some(Hole { filling, json, message: end - length..end })
+    }
+
+    /// Goes along if it lies among bytes that move.
+    pub(super) fn follow(&mut self, from: Range<usize>, to: usize) {
+        if from.contains(&self.message.start) {
+            let start = self.message.start - from.start + to;
+            self.message = start..start + self.message.len();
+        }
+    }
+}
+
+impl Stencil {
+    fn of(type_id: TypeId, json: &[u8]) -> Option<Stencil> {
+        let mut holes = Vec::new();
+        let message = Transcoder::run(type_id, json, Some(&mut holes))?;
+        Some(Stencil { json: json.to_vec(), message, holes })
+    }
+
+    /// The message of an object that differs in the holes alone.
+    fn fill(&self, json: &[u8]) -> Option<Vec<u8>> {
+        if json.len() != self.json.len() {
+            return None;
+        }
+        let is_same = |part: Range<usize>| json[part.clone()] == self.json[part];
+        let (mut message, mut read) = (self.message.clone(), 0);
+        for hole in self.holes.iter().filter(|hole| !is_same(hole.json.clone())) {
+            let old = &mut message[hole.message.clone()];
+            let put = |new: &[u8]| (new.len() == old.len()).then(|| old.copy_from_slice(new));
+            if !is_same(read..hole.json.start) {
+                return None;
+            }
+            hole.filling.read(&json[hole.json.clone()], put)??;
+            read = hole.json.end;
+        }
+        is_same(read..json.len()).then_some(message)
+    }
+}
+
+impl Stencils {
+    /// For objects of a built-in type.
+    pub fn new(type_id: TypeId) -> Stencils {
+        Stencils { type_id, known: VecDeque::new(), misses: 0 }
+    }
+
+    /// What [`transcode`] gives.
+    pub fn transcode(&mut self, json: &[u8]) -> Option<Vec<u8>> {
+        let fill = |(place, known): (usize, &Stencil)| Some((place, known.fill(json)?));
+        if let Some((place, message)) = self.known.iter().enumerate().find_map(fill) {
+            let used = self.known.remove(place).expect("just seen");
+            self.known.push_front(used);
+            return Some(message);
+        }
+        self.misses += 1;
+        if json.len() > STENCIL_BYTES || !self.misses.is_multiple_of(MISSES_PER_STENCIL) {
+            return transcode(self.type_id, json);
+        }
+        self.known.push_front(Stencil::of(self.type_id, json)?);
+        self.known.truncate(STENCILS);
+        Some(self.known[0].message.clone())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::schema::Schema;
+
+    fn type_id() -> TypeId {
+        Schema::builtin().type_named("io.k8s.api.coordination.v1.Lease").unwrap()
+    }
+
+    /// With a kubelet's owner, whose uid is in `managedFields`, too.
+    fn lease(name: &str, micros: u32) -> Vec<u8> {
+        let (uid, time) = (format!("{micros:036}"), "2026-01-02T03:04:05Z");
+        let lease = json!({
+            "metadata": {
+                "name": name, "creationTimestamp": time, "labels": {"a": name, "b": ""},
+                "ownerReferences": [{"kind": "Node", "name": name, "uid": uid}],
+                "managedFields": [{"time": time, "fieldsV1": {format!(r#"k:{{"uid":"{uid}"}}"#): {}}}],
+            },
+            "spec": {
+                "holderIdentity": name, "leaseDurationSeconds": 40,
+                "renewTime": format!("2026-01-02T03:04:05.{micros:06}Z"),
+            },
+        });
+        lease.to_string().into_bytes()
+    }
+
+    #[test]
+    fn the_leases_of_nodes_fit_a_few_stencils() {
+        let mut stencils = Stencils::new(type_id());
+        for node in 0..3000 {
+            let lease = lease(&format!("node-{}", node * 7 % 2000), node * 7919 % 1_000_000);
+            assert_eq!(stencils.transcode(&lease).unwrap(), transcode(type_id(), &lease).unwrap());
+        }
+        assert!(stencils.misses < 150, "{}", stencils.misses);
+    }
+
+    #[test]
+    fn no_byte_is_overlooked() {
+        let lease = lease("node-1", 500_000);
+        let (stencil, mut filled) = (Stencil::of(type_id(), &lease).unwrap(), 0);
+        for (place, byte) in
+            (0..lease.len()).flat_map(|place| (0..=130).map(move |byte| (place, byte)))
+        {
+            let mut other = lease.clone();
+            other[place] = byte;
+            if let Some(message) = stencil.fill(&other) {
+                assert_eq!(Some(message), transcode(type_id(), &other), "{byte} at {place}");
+                filled += 1;
+            }
+        }
+        assert!(filled > 5000, "{filled}");
+    }
+
+    proptest! {
+        #[test]
+        fn the_message_is_the_same_whatever_came_before(
+            leases in prop::collection::vec((r#"[ab"\\é]{0,3}"#, 0..1_000_000_u32), 0..50)
+        ) {
+            let mut stencils = Stencils::new(type_id());
+            for (name, micros) in leases {
+                let lease = lease(&name, micros);
+                prop_assert_eq!(stencils.transcode(&lease), transcode(type_id(), &lease));
+            }
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! Lists, item by item.
+
+use bytes::BytesMut;
+use mainstay_json::Value;
+
+use super::{TypeMeta, encode_message, put_before_message, put_behind_message, wire};
+use crate::schema::{Schema, TypeId};
+
+/// Numbers that all lists of objects have in common.
+pub(super) const METADATA: u32 = 1;
+pub(super) const ITEMS: u32 = 2;
+
+/// The pieces of a list. One behind the other they are what [`encode_object`](super::encode_object) would write.
+pub struct ListEncoder<'s> {
+    pub schema: &'s Schema,
+    pub item_type: TypeId,
+    /// The list's.
+    pub type_meta: TypeMeta,
+}
+
+impl ListEncoder<'_> {
+    /// The message of an item.
+    pub fn message(&self, item: &Value) -> Vec<u8> {
+        encode_message(self.schema, self.item_type, item)
+    }
+
+    /// Appends a message as an item.
+    pub fn put_item(message: &[u8], out: &mut BytesMut) {
+        out.extend_from_slice(wire::Short::head(ITEMS, message.len()).bytes());
+        out.extend_from_slice(message);
+    }
+
+    /// How many bytes that makes.
+    pub fn item_bytes(message: &[u8]) -> usize {
+        wire::bytes_width(ITEMS, message.len())
+    }
+
+    /// What comes before and behind items of so many bytes. `metadata` is a ListMeta.
+    pub fn around(&self, metadata: &Value, bytes: usize) -> [Vec<u8>; 2] {
+        const LIST_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta";
+        let list_meta = self.schema.type_named(LIST_META).expect("the table has ListMeta");
+        let metadata = encode_message(self.schema, list_meta, metadata);
+        let (mut head, mut tail) = (Vec::with_capacity(metadata.len() + 96), Vec::new());
+        let length = wire::bytes_width(METADATA, metadata.len()) + bytes;
+        put_before_message(&mut head, &self.type_meta, length);
+        wire::put_bytes(&mut head, METADATA, &metadata);
+        put_behind_message(&mut tail);
+        [head, tail]
+    }
+}

@@ -1,0 +1,16 @@
+//! What every Kubernetes resource has in common, as plain data in and plain data out: the schema
+//! table, codecs, patches, request parsing, metadata rules and statuses. Does no I/O.
+
+pub mod clock;
+pub mod codec;
+pub mod gates;
+pub mod limits;
+pub mod metadata;
+pub mod names;
+pub mod object;
+pub mod patch;
+pub mod request;
+pub mod schema;
+pub mod shown;
+pub mod status;
+pub mod value;

@@ -1,0 +1,89 @@
+//! The body of an answer, and the way of its connection back to the pool.
+
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use bytes::{Bytes, BytesMut};
+use http_body::{Body, Frame, SizeHint};
+use hyper::body::Incoming;
+
+use super::Failure;
+use super::pool::Lease;
+use crate::BoxError;
+
+/// The body of an answer, as the server sends it. The server is held up when nobody reads. One that
+/// is dropped before its end closes the connection.
+pub struct AnswerBody {
+    body: Incoming,
+    /// Until the body has ended; none for a connection that is not used again.
+    lease: Option<Lease>,
+}
+
+impl std::fmt::Debug for AnswerBody {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.debug_struct("AnswerBody").finish_non_exhaustive()
+    }
+}
+
+impl AnswerBody {
+    pub(super) fn new(body: Incoming, lease: Option<Lease>) -> AnswerBody {
+        let mut new = AnswerBody { body, lease };
+        new.look_for_the_end(false);
+        new
+    }
+
+    fn look_for_the_end(&mut self, has_ended: bool) {
+        if (has_ended || self.body.is_end_stream())
+            && let Some(lease) = self.lease.take()
+        {
+            lease.give_back();
+        }
+    }
+
+    /// All of it, at most `limit` bytes.
+    ///
+    /// # Errors
+    /// It is longer, or broke off.
+    pub async fn collect(mut self, limit: usize) -> Result<Bytes, Failure> {
+        if self.body.size_hint().lower() > limit as u64 {
+            return Err(Failure::TooLarge(limit));
+        }
+        let mut joined = BytesMut::new();
+        loop {
+            let next = poll_fn(|context| Pin::new(&mut self.body).poll_frame(context)).await;
+            let Some(frame) = next else { break };
+            let frame = frame.map_err(|error| Failure::of_body(&error))?;
+            let Ok(data) = frame.into_data() else { continue };
+            if joined.len() + data.len() > limit {
+                return Err(Failure::TooLarge(limit));
+            }
+            joined.extend_from_slice(&data);
+        }
+        self.look_for_the_end(true);
+        Ok(joined.freeze())
+    }
+}
+
+impl Body for AnswerBody {
+    type Data = Bytes;
+    type Error = BoxError;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, BoxError>>> {
+        let polled = Pin::new(&mut self.body).poll_frame(context);
+        self.look_for_the_end(matches!(polled, Poll::Ready(None)));
+        polled
+            .map(|frame| frame.map(|frame| frame.map_err(|error| Failure::of_body(&error).into())))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.body.size_hint()
+    }
+}

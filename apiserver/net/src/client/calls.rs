@@ -1,0 +1,158 @@
+//! gRPC calls to servers that all have the same to say: over one HTTP/2 connection to one of them, and
+//! to the next one when it breaks.
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::time::Duration;
+
+use futures_util::future::{FutureExt as _, LocalBoxFuture, Shared};
+use http::{Request, Uri, header};
+use http_body_util::BodyExt as _;
+use hyper::client::conn::http2::SendRequest;
+use mainstay_engine::runtime::timer;
+use prost::Message;
+
+use super::connect::{Connector, Destination};
+use super::{Failure, Route};
+use crate::grpc::{Code, Replies, Status};
+use crate::{BoxedBody, grpc};
+
+/// A connection that is being made, or was; and which server it leads to.
+type Connection = Shared<LocalBoxFuture<'static, Result<(usize, SendRequest<BoxedBody>), Failure>>>;
+
+/// Calls from one core. Cheap to clone; clones share the connection.
+#[derive(Clone)]
+pub struct Calls(Rc<Inner>);
+
+struct Inner {
+    connector: Connector,
+    servers: Vec<Destination>,
+    /// The server to try first.
+    first: Cell<usize>,
+    connection: RefCell<Option<Connection>>,
+}
+
+impl std::fmt::Debug for Calls {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.debug_struct("Calls").field("servers", &self.0.servers).finish_non_exhaustive()
+    }
+}
+
+impl Calls {
+    /// Calls to the servers at `urls`; nothing is connected yet. `first` is where to begin, so that
+    /// many callers spread over them.
+    ///
+    /// # Errors
+    /// There is no URL, or one can't be used.
+    pub fn new(urls: &[Uri], route: &Route, first: usize) -> Result<Calls, Failure> {
+        let servers: Result<Vec<_>, _> =
+            urls.iter().map(|url| Destination::of(url, route)).collect();
+        let servers = servers?;
+        if servers.is_empty() {
+            return Err(Failure::Url("no server is named".to_owned()));
+        }
+        Ok(Calls(Rc::new(Inner {
+            connector: Connector::new(),
+            first: Cell::new(first % servers.len()),
+            servers,
+            connection: RefCell::default(),
+        })))
+    }
+
+    /// A question and its answer, within `patience`.
+    ///
+    /// # Errors
+    /// `Unavailable` when no server can be reached; then the question was not asked. Otherwise the
+    /// server's own refusal, or `Unknown` when the connection broke on the way.
+    pub async fn ask<A: Message + Default>(
+        &self,
+        path: &'static str,
+        question: &impl Message,
+        patience: Duration,
+    ) -> Result<A, Status> {
+        let body = BoxedBody::full(grpc::encode(question));
+        let asking = Box::pin(async {
+            let mut replies = self.stream(path, body).await?;
+            let answer = replies.next().await?;
+            let answer = answer.ok_or_else(|| unreadable("there is no answer"))?;
+            A::decode(answer).map_err(|error| unreadable(&error.to_string()))
+        });
+        timer::timeout(patience, asking).await.unwrap_or_else(|| {
+            Err(Status::new(Code::DeadlineExceeded, "context deadline exceeded"))
+        })
+    }
+
+    /// A call whose messages go on in both directions.
+    ///
+    /// # Errors
+    /// As [`ask`](Calls::ask), without a time limit.
+    pub async fn stream(&self, path: &'static str, body: BoxedBody) -> Result<Replies, Status> {
+        let (server, mut sender) =
+            self.connected().await.map_err(|failure| unreachable(&failure))?;
+        let url = format!("{}{path}", self.0.servers[server].url());
+        let request = Request::post(url)
+            .header(header::CONTENT_TYPE, "application/grpc")
+            .header(header::TE, "trailers")
+            .body(body)
+            .map_err(|error| unreadable(&error.to_string()))?;
+        let answer = sender.send_request(request).await.map_err(|error| {
+            self.forget(server);
+            Status::new(Code::Unknown, format!("the connection broke: {error}"))
+        })?;
+        Ok(Replies::new(answer.map(|body| BoxedBody::new(body.map_err(Into::into)))))
+    }
+
+    /// The connection, made anew when there is none or it is closed.
+    async fn connected(&self) -> Result<(usize, SendRequest<BoxedBody>), Failure> {
+        let known = self.0.connection.borrow().clone();
+        if let Some(known) = known
+            && let Ok((server, sender)) = known.await
+            && !sender.is_closed()
+        {
+            return Ok((server, sender));
+        }
+        // Whoever comes first connects, the others wait for the same.
+        let connecting = {
+            let mut slot = self.0.connection.borrow_mut();
+            match &*slot {
+                Some(other) if other.peek().is_none() => other.clone(),
+                _ => slot.insert(connect(self.0.clone()).boxed_local().shared()).clone(),
+            }
+        };
+        connecting.await
+    }
+
+    /// Has the next call go to another server.
+    fn forget(&self, server: usize) {
+        let mut slot = self.0.connection.borrow_mut();
+        let is_it = |connection: &Connection| matches!(connection.peek(), Some(Ok((known, _))) if *known == server);
+        if slot.as_ref().is_some_and(is_it) {
+            *slot = None;
+            self.0.first.set((server + 1) % self.0.servers.len());
+        }
+    }
+}
+
+/// Connects to the first server that can be reached.
+async fn connect(inner: Rc<Inner>) -> Result<(usize, SendRequest<BoxedBody>), Failure> {
+    let mut failure = None;
+    for step in 0..inner.servers.len() {
+        let server = (inner.first.get() + step) % inner.servers.len();
+        match inner.connector.connect_http2(&inner.servers[server]).await {
+            Ok(sender) => {
+                inner.first.set(server);
+                return Ok((server, sender));
+            }
+            Err(error) => drop(failure.get_or_insert(error)),
+        }
+    }
+    Err(failure.unwrap_or_else(|| Failure::Url("no server is named".to_owned())))
+}
+
+fn unreachable(failure: &Failure) -> Status {
+    Status::new(Code::Unavailable, format!("connection error: {failure}"))
+}
+
+fn unreadable(why: &str) -> Status {
+    Status::new(Code::Internal, format!("the answer can't be read: {why}"))
+}

@@ -1,0 +1,175 @@
+//! From a URL to a connection: the name, the socket, TLS, HTTP.
+
+use std::cell::RefCell;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use futures_rustls::TlsConnector;
+use http::Uri;
+use hyper::client::conn::http1::{self, SendRequest};
+use hyper::client::conn::http2;
+use mainstay_engine::runtime::net::{Stream, look_up};
+use mainstay_engine::runtime::{spawn_local, timer};
+use rustls::pki_types::ServerName;
+
+use super::tls::{Configurations, TlsOptions};
+use super::{Connection, Failure, Route};
+use crate::raw::RawStream;
+use crate::request_line::RequestLines;
+use crate::rt::{CoreTimer, HyperStream, ReadBuffer, read_buffer};
+use crate::{BoxedBody, limits};
+
+/// What two requests have in common that can go over the same connection.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub(super) struct Destination {
+    host: String,
+    port: u16,
+    address: Option<SocketAddr>,
+    /// `None` without TLS.
+    tls: Option<Arc<TlsOptions>>,
+}
+
+impl Destination {
+    pub(super) fn of(url: &Uri, route: &Route) -> Result<Destination, Failure> {
+        let (default_port, tls) = match url.scheme_str() {
+            Some("http") => (80, None),
+            Some("https") => (443, Some(route.tls.clone())),
+            other => {
+                let scheme = other.unwrap_or_default();
+                return Err(Failure::Url(format!("unsupported protocol scheme \"{scheme}\"")));
+            }
+        };
+        let host = url.host().unwrap_or_default();
+        if host.is_empty() {
+            return Err(Failure::Url("http: no Host in request URL".to_owned()));
+        }
+        let host = host.trim_start_matches('[').trim_end_matches(']').to_owned();
+        let port = url.port_u16().unwrap_or(default_port);
+        Ok(Destination { host, port, address: route.address, tls })
+    }
+
+    /// The server's root, which a request over HTTP/2 names in full.
+    pub(super) fn url(&self) -> String {
+        let scheme = if self.tls.is_some() { "https" } else { "http" };
+        match self.host.contains(':') {
+            true => format!("{scheme}://[{}]:{}", self.host, self.port),
+            false => format!("{scheme}://{}:{}", self.host, self.port),
+        }
+    }
+}
+
+/// A connection without a request yet. `connection` has to be polled.
+pub(super) struct Fresh {
+    pub(super) sender: SendRequest<BoxedBody>,
+    pub(super) connection: Connection,
+}
+
+/// Makes connections on one core.
+pub(super) struct Connector {
+    timer: CoreTimer,
+    buffer: ReadBuffer,
+    configurations: RefCell<Configurations>,
+}
+
+impl Connector {
+    pub(super) fn new() -> Connector {
+        Connector {
+            timer: CoreTimer::default(),
+            buffer: read_buffer(),
+            configurations: RefCell::default(),
+        }
+    }
+
+    pub(super) async fn connect(&self, destination: &Destination) -> Result<Fresh, Failure> {
+        let stream = self.stream(destination).await?;
+        let mut builder = http1::Builder::new();
+        builder.max_buf_size(limits::HTTP1_HEADER_BYTES);
+        let (sender, connection) =
+            builder.handshake(stream).await.map_err(|error| Failure::of_hyper(&error))?;
+        Ok(Fresh { sender, connection })
+    }
+
+    /// A connection for many requests at a time, which drives itself.
+    pub(super) async fn connect_http2(
+        &self,
+        destination: &Destination,
+    ) -> Result<http2::SendRequest<BoxedBody>, Failure> {
+        let stream = self.stream(destination).await?;
+        let mut builder = http2::Builder::new(OnThisCore);
+        builder
+            .timer(self.timer.clone())
+            .keep_alive_interval(limits::CLIENT_PING_INTERVAL)
+            .keep_alive_timeout(limits::CLIENT_PING_TIMEOUT)
+            .keep_alive_while_idle(true)
+            .initial_stream_window_size(limits::CLIENT_STREAM_BYTES)
+            .initial_connection_window_size(limits::CLIENT_CONNECTION_BYTES);
+        let (sender, connection) =
+            builder.handshake(stream).await.map_err(|error| Failure::of_hyper(&error))?;
+        spawn_local(async move {
+            // Whoever waits for an answer is told.
+            let _told = connection.await;
+        });
+        Ok(sender)
+    }
+
+    async fn stream(&self, destination: &Destination) -> Result<HyperStream<RawStream>, Failure> {
+        let stream = dial(destination).await?;
+        let stream: RawStream = match &destination.tls {
+            None => Box::new(stream),
+            Some(options) => self.encrypt(stream, options, &destination.host).await?,
+        };
+        let (buffer, timer) = (self.buffer.clone(), self.timer.clone());
+        Ok(HyperStream::new(stream, Bytes::new(), buffer, timer, RequestLines::default()))
+    }
+
+    async fn encrypt(
+        &self,
+        stream: Stream,
+        options: &Arc<TlsOptions>,
+        host: &str,
+    ) -> Result<RawStream, Failure> {
+        let config = self.configurations.borrow_mut().get(options)?;
+        let name = options.server_name.as_deref().unwrap_or(host);
+        let name = ServerName::try_from(name.to_owned())
+            .map_err(|_| Failure::Tls(format!("\"{name}\" is no name that a server can have")))?;
+        let handshake = TlsConnector::from(config).connect(name, stream);
+        match timer::timeout(limits::TLS_HANDSHAKE_TIMEOUT, handshake).await {
+            Some(stream) => Ok(Box::new(stream.map_err(|error| Failure::of_handshake(&error))?)),
+            None => Err(Failure::Tls("net/http: TLS handshake timeout".to_owned())),
+        }
+    }
+}
+
+/// Runs what hyper wants to have run beside a connection.
+#[derive(Clone, Copy)]
+struct OnThisCore;
+
+impl<F: Future + 'static> hyper::rt::Executor<F> for OnThisCore {
+    fn execute(&self, future: F) {
+        spawn_local(async move {
+            let _nothing = future.await;
+        });
+    }
+}
+
+/// Connects to the first address that answers; tells of the first one that did not.
+async fn dial(destination: &Destination) -> Result<Stream, Failure> {
+    let Destination { host, port, address, .. } = destination;
+    let addresses = match address {
+        Some(address) => vec![*address],
+        None => look_up(host, *port).await.map_err(|_| Failure::NoSuchHost(host.clone()))?,
+    };
+    let mut failure = None;
+    for address in addresses {
+        let connected =
+            Stream::connect(&address.ip().to_string(), address.port(), limits::DIAL_TIMEOUT).await;
+        match connected {
+            Ok(stream) => return Ok(stream),
+            Err(error) => {
+                failure.get_or_insert_with(|| Failure::of_dial(address, &error));
+            }
+        }
+    }
+    Err(failure.unwrap_or_else(|| Failure::NoSuchHost(host.clone())))
+}

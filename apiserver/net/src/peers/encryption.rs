@@ -1,0 +1,97 @@
+//! Which certificates members show each other, and which are good.
+
+use std::sync::Arc;
+
+use rustls::{ClientConfig, ServerConfig};
+
+use super::{PeerNetworkError, PeerTlsOptions};
+use crate::tls::{
+    AnyCertificate, Files, Material, Reloading, Rules, TlsError, client_config, server_config,
+};
+
+/// Both ends' configurations. Files are read again when they change.
+pub(super) enum Encryption {
+    Files {
+        server: Arc<Reloading>,
+        client: Arc<Reloading<ClientConfig>>,
+    },
+    /// Of a certificate that is made for this process.
+    Made {
+        server: Arc<ServerConfig>,
+        client: Arc<ClientConfig>,
+    },
+}
+
+impl Encryption {
+    /// `None` when no flag asks for any.
+    pub(super) fn of(options: &PeerTlsOptions) -> Result<Option<Encryption>, PeerNetworkError> {
+        let (Some(certificate), Some(key)) = (&options.certificate, &options.key) else {
+            return match options.auto_tls {
+                true if options.client_cert_auth => Err(PeerNetworkError::NoAuthority),
+                true => made(options).map(Some),
+                false => Ok(None),
+            };
+        };
+        let Some(authority) = &options.trusted_ca else {
+            return Err(PeerNetworkError::NoAuthority);
+        };
+        let files = Files {
+            certificate: certificate.clone(),
+            key: key.clone(),
+            client_authorities: vec![authority.clone()],
+            revoked: options.revoked.clone(),
+            named: Vec::new(),
+        };
+        let shown = Files {
+            certificate: options.client_certificate.clone().unwrap_or(certificate.clone()),
+            key: options.client_key.clone().unwrap_or(key.clone()),
+            ..files.clone()
+        };
+        // As in etcd: who names the authority wants to see certificates of it.
+        let rules = Rules {
+            policy: options.policy.clone(),
+            client_required: true,
+            allowed: options.allowed.clone(),
+            without_http2: false,
+        };
+        let server = Reloading::new("peers", files, rules.clone())?;
+        let client = Reloading::made_by(client_config, "dialed peers", shown, rules)?;
+        Ok(Some(Encryption::Files { server, client }))
+    }
+
+    /// For a handshake with a member that connects now.
+    pub(super) fn server(&self) -> Arc<ServerConfig> {
+        match self {
+            Encryption::Files { server, .. } => server.current(),
+            Encryption::Made { server, .. } => Arc::clone(server),
+        }
+    }
+
+    /// For a handshake with a member that is connected to now.
+    pub(super) fn client(&self) -> Arc<ClientConfig> {
+        match self {
+            Encryption::Files { client, .. } => client.current(),
+            Encryption::Made { client, .. } => Arc::clone(client),
+        }
+    }
+}
+
+fn made(options: &PeerTlsOptions) -> Result<Encryption, PeerNetworkError> {
+    let made = rcgen::generate_simple_self_signed(vec!["mainstay-peer".to_owned()])?;
+    let material = Material {
+        certificate: made.cert.pem().into_bytes(),
+        key: made.signing_key.serialize_pem().into_bytes(),
+        ..Material::default()
+    };
+    let rules = Rules { policy: options.policy.clone(), ..Rules::default() };
+    let server = server_config(&material, &rules)?;
+    let provider = Arc::new(options.policy.provider());
+    let client = ClientConfig::builder_with_provider(provider.clone())
+        .with_protocol_versions(&options.policy.versions()?)
+        .map_err(TlsError::from)?
+        .dangerous()
+        // As `--peer-auto-tls` asks for: there is nobody to vouch for a certificate.
+        .with_custom_certificate_verifier(Arc::new(AnyCertificate(provider)))
+        .with_no_client_auth();
+    Ok(Encryption::Made { server, client: Arc::new(client) })
+}

@@ -1,0 +1,127 @@
+//! Which certificate a client is shown, by the name that it asks for.
+
+use std::sync::Arc;
+
+use rustls::crypto::CryptoProvider;
+use rustls::pki_types::PrivateKeyDer;
+use rustls::pki_types::pem::PemObject;
+use rustls::server::{ClientHello, ResolvesServerCert};
+use rustls::sign::CertifiedKey;
+use x509_parser::extensions::GeneralName;
+use x509_parser::prelude::{FromDer, X509Certificate};
+
+use super::TlsError;
+use super::config::certificates;
+
+/// A certificate with its key, PEM, and the names that it is for.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Named {
+    pub certificate: Vec<u8>,
+    pub key: Vec<u8>,
+    /// Lower case; `*.` stands for one label. Empty: those that stand in the certificate.
+    pub names: Vec<String>,
+}
+
+/// The certificates of a door.
+#[derive(Debug)]
+pub(super) struct ByName {
+    /// For clients that ask for no name, or for one that no other certificate is for.
+    usual: Arc<CertifiedKey>,
+    named: Vec<(Vec<String>, Arc<CertifiedKey>)>,
+}
+
+impl ByName {
+    pub(super) fn new(
+        usual: CertifiedKey,
+        named: &[Named],
+        provider: &CryptoProvider,
+    ) -> Result<ByName, TlsError> {
+        let read = |one: &Named| {
+            let what = "a certificate of --tls-sni-cert-key";
+            let chain = certificates(what, &one.certificate)?;
+            let key = PrivateKeyDer::from_pem_slice(&one.key)
+                .map_err(|error| TlsError::Key { what, reason: error.to_string() })?;
+            let names = match one.names.is_empty() {
+                true => names_in(&chain[0]),
+                false => one.names.clone(),
+            };
+            Ok((names, Arc::new(CertifiedKey::from_der(chain, key, provider)?)))
+        };
+        let named = named.iter().map(read).collect::<Result<_, TlsError>>()?;
+        Ok(ByName { usual: Arc::new(usual), named })
+    }
+
+    /// A name letter by letter counts more than a pattern, and an earlier certificate more than a later.
+    fn find(&self, name: &str) -> &Arc<CertifiedKey> {
+        let name = name.trim_end_matches('.').to_ascii_lowercase();
+        let pattern = name.split_once('.').map(|(_, domain)| format!("*.{domain}"));
+        let of = |wanted: &str| {
+            self.named.iter().find(|(names, _)| names.iter().any(|one| one == wanted))
+        };
+        let found = of(&name).or_else(|| of(pattern.as_deref()?));
+        found.map_or(&self.usual, |(_, key)| key)
+    }
+}
+
+impl ResolvesServerCert for ByName {
+    fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        Some(self.find(hello.server_name().unwrap_or_default()).clone())
+    }
+}
+
+/// The DNS names of a certificate.
+fn names_in(certificate: &[u8]) -> Vec<String> {
+    let Ok((_, certificate)) = X509Certificate::from_der(certificate) else { return Vec::new() };
+    let Ok(Some(found)) = certificate.subject_alternative_name() else { return Vec::new() };
+    let names = found.value.general_names.iter().filter_map(|name| match name {
+        GeneralName::DNSName(name) => Some(name.to_ascii_lowercase()),
+        _ => None,
+    });
+    names.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tls::TlsPolicy;
+
+    fn made(names: &[&str]) -> Named {
+        let names = names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
+        let made = rcgen::generate_simple_self_signed(names).expect("a certificate");
+        Named {
+            certificate: made.cert.pem().into_bytes(),
+            key: made.signing_key.serialize_pem().into_bytes(),
+            names: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn clients_get_the_certificate_of_the_name_they_ask_for() {
+        let provider = TlsPolicy::default().provider();
+        let usual = made(&["usual.example"]);
+        let named = [
+            made(&["a.example", "*.wild.example"]),
+            Named { names: vec!["b.example".to_owned()], ..made(&["c.example"]) },
+            made(&["x.wild.example"]),
+        ];
+        let chain = certificates("it", &usual.certificate).expect("a chain");
+        let key = PrivateKeyDer::from_pem_slice(&usual.key).expect("a key");
+        let usual = CertifiedKey::from_der(chain, key, &provider).expect("a pair");
+        let all = ByName::new(usual, &named, &provider).expect("good certificates");
+        for (name, expected) in [
+            ("a.example", Some(0)),
+            ("A.Example.", Some(0)),
+            ("b.example", Some(1)),
+            ("c.example", None),
+            ("y.wild.example", Some(0)),
+            ("x.wild.example", Some(2)),
+            ("y.x.wild.example", None),
+            ("wild.example", None),
+            ("", None),
+        ] {
+            let found = all.find(name);
+            let place = all.named.iter().position(|(_, key)| Arc::ptr_eq(key, found));
+            assert_eq!(place, expected, "{name}");
+        }
+    }
+}

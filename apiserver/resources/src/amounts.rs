@@ -1,0 +1,96 @@
+//! Amounts of resources: rounding, and what all containers of a pod need together.
+
+use std::collections::BTreeMap;
+
+use mainstay_json::Value;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::schema::quantity::Quantity;
+
+/// Nothing is limited, requested or offered in smaller parts than thousandths.
+pub(super) fn round(owner: &mut Object, field: &str) {
+    let Some(Value::Object(amounts)) = owner.get_mut(field) else { return };
+    for amount in amounts.values_mut() {
+        let Some(Ok(quantity)) = amount.as_str().map(Quantity::parse) else { continue };
+        let rounded = quantity.clone().in_thousandths();
+        if rounded != quantity {
+            *amount = rounded.to_string().into();
+        }
+    }
+}
+
+/// [`round`] for several fields of an object that may not be there.
+pub(super) fn round_all(object: &mut Object, owner: &str, fields: &[&str]) {
+    if let Some(Value::Object(owner)) = object.get_mut(owner) {
+        fields.iter().for_each(|field| round(owner, field));
+    }
+}
+
+pub(super) type Amounts = BTreeMap<String, Quantity>;
+
+/// The readable amounts of a map of resources.
+pub(super) fn read(amounts: Option<&Value>) -> Amounts {
+    let entries = amounts.and_then(Value::as_object).into_iter().flatten();
+    let parse = |amount: &Value| Quantity::parse(amount.as_str()?).ok();
+    entries.filter_map(|(name, amount)| Some((name.to_string(), parse(amount)?))).collect()
+}
+
+fn add(sums: &mut Amounts, more: &Amounts) {
+    for (name, amount) in more {
+        let sum = sums.get(name).map_or_else(|| amount.clone(), |own| own.plus(amount));
+        sums.insert(name.clone(), sum);
+    }
+}
+
+fn at_least(most: &mut Amounts, other: &Amounts) {
+    for (name, amount) in other {
+        if most.get(name).is_none_or(|own| own.compare(amount).is_lt()) {
+            most.insert(name.clone(), amount.clone());
+        }
+    }
+}
+
+/// What a pod's containers have in `kind` (`requests` or `limits`) at the same time. Containers
+/// that begin the pod run one after the other, beside those of them that go on.
+pub(super) fn of_containers(spec: &Object, kind: &str) -> Amounts {
+    let own = |container: &Value| read(container.get("resources").and_then(|all| all.get(kind)));
+    let mut together = Amounts::new();
+    for container in object::list(spec, "containers") {
+        add(&mut together, &own(container));
+    }
+    let (mut going_on, mut beginning) = (Amounts::new(), Amounts::new());
+    for container in object::list(spec, "initContainers") {
+        let mut now = own(container);
+        if container.get("restartPolicy").and_then(Value::as_str) == Some("Always") {
+            add(&mut together, &now);
+            add(&mut going_on, &now);
+            now.clone_from(&going_on);
+        } else {
+            add(&mut now, &going_on);
+        }
+        at_least(&mut beginning, &now);
+    }
+    at_least(&mut together, &beginning);
+    together
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn containers_together() {
+        let one = |amount: &str, policy: Option<&str>| json!({"restartPolicy": policy, "resources": {"requests": {"cpu": amount}}});
+        for (containers, beginning, expected) in [
+            (json!([one("1", None), one("500m", None)]), json!([]), "1500m"),
+            (json!([one("1", None)]), json!([one("3", None), one("2", None)]), "3"),
+            (json!([one("1", None)]), json!([one("1", Some("Always")), one("2", None)]), "3"),
+        ] {
+            let spec = into_object(json!({"containers": containers, "initContainers": beginning}));
+            assert_eq!(of_containers(&spec, "requests")["cpu"].to_string(), expected);
+        }
+    }
+}

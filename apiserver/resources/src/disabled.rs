@@ -1,0 +1,94 @@
+//! Fields behind feature gates that are off by default: kube-apiserver reads them and lets them
+//! fall, and so do we.
+
+use mainstay_json::Value;
+use mainstay_machinery::gates::Gate;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::{gates, object};
+
+use super::pods::for_each;
+
+/// Whether fields of a feature fall.
+fn drops(gate: Gate) -> bool {
+    !gates::is_on(gate)
+}
+
+/// Takes out of a pod's spec (or of a template's) what no feature stands for.
+pub(super) fn drop_from_pod_spec(spec: &mut Object) {
+    if drops(Gate::GenericWorkload) {
+        spec.remove("schedulingGroup");
+    }
+    for field in ["containers", "initContainers", "ephemeralContainers"] {
+        for_each(spec, field, |container| {
+            if drops(Gate::ContainerStopSignals)
+                && let Some(Value::Object(lifecycle)) = container.get_mut("lifecycle")
+                && lifecycle.remove("stopSignal").is_some()
+                && lifecycle.is_empty()
+            {
+                container.remove("lifecycle");
+            }
+        });
+    }
+    for_each(spec, "volumes", |volume| {
+        if let Some(Value::Object(projected)) = volume.get_mut("projected") {
+            for_each(projected, "sources", |source| {
+                if drops(Gate::ClusterTrustBundleProjection) {
+                    source.remove("clusterTrustBundle");
+                }
+                if drops(Gate::PodCertificateRequest) {
+                    source.remove("podCertificate");
+                }
+            });
+        }
+    });
+}
+
+/// The same for the template of a workload, which lies at this path.
+pub(super) fn drop_from_template(object: &mut Object, path: &[&str]) {
+    let mut place = object;
+    for name in path.iter().chain(&["spec"]) {
+        match place.get_mut(name) {
+            Some(Value::Object(next)) => place = next,
+            _ => return,
+        }
+    }
+    drop_from_pod_spec(place);
+}
+
+/// Takes fields out of a structure, if it is there.
+pub(super) fn drop_fields(object: &mut Object, owner: &str, fields: &[&str]) {
+    if let Some(Value::Object(owner)) = object.get_mut(owner) {
+        fields.iter().for_each(|field| drop(owner.remove(field)));
+    }
+}
+
+/// Whether a field at this path is there: then it is in use and stays.
+pub(super) fn in_use(old: &Object, path: &[&str]) -> bool {
+    object::at(old, path).is_some_and(|value| !value.is_null())
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn what_is_off_falls() {
+        let mut job = into_object(json!({"spec": {"template": {"spec": {
+            "schedulingGroup": {"podGroupName": "g"},
+            "containers": [{"name": "c", "lifecycle": {"stopSignal": "SIGTERM"}}],
+            "volumes": [{"projected": {"sources": [{"podCertificate": {}}]}}],
+        }}}}));
+        drop_from_template(&mut job, &["spec", "template"]);
+        assert_eq!(
+            job["spec"]["template"]["spec"],
+            json!({
+                "containers": [{"name": "c"}],
+                "volumes": [{"projected": {"sources": [{}]}}],
+            })
+        );
+        drop_from_template(&mut Object::new(), &["spec", "template"]);
+    }
+}

@@ -1,0 +1,321 @@
+//! Expressions of webhooks and policies: what they can name, and what they have to give.
+
+use std::fmt;
+use std::sync::{Arc, OnceLock};
+
+use mainstay_cel::types::Named;
+use mainstay_cel::{Declared, Environment, Program, Structure, Type};
+
+/// A question about what the request is about.
+pub const REQUEST_RESOURCE: &str = "authorizer.requestResource";
+
+/// What an expression has to give.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Wanted {
+    Anything,
+    Bool,
+    Text,
+    TextOrNull,
+    /// An apply configuration.
+    Object,
+    /// A JSON patch.
+    Patches,
+}
+
+/// What expressions of one webhook or policy can name.
+#[derive(Debug, Clone)]
+pub struct Language {
+    has_params: bool,
+    has_authorizer: bool,
+    has_patches: bool,
+    /// `variables` with these fields; none where there are no variables.
+    variables: Option<Vec<(String, Type)>>,
+    /// What is known of the objects, where expressions are checked against it.
+    object: Option<Arc<Declared>>,
+    params: Option<Arc<Declared>>,
+}
+
+/// An expression, compiled once.
+#[derive(Debug)]
+pub struct Expression {
+    text: String,
+    program: Result<Program, String>,
+}
+
+/// Why an expression has no value.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Problem {
+    Failed(String),
+    /// Nothing further of the same policy is evaluated.
+    OutOfBudget,
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(match self {
+            Problem::Failed(why) => why,
+            Problem::OutOfBudget => {
+                "validation failed due to running out of cost budget, no further validation rules will be run"
+            }
+        })
+    }
+}
+
+impl Expression {
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// What is wrong with it, in the words of kube-apiserver.
+    pub fn problem(&self) -> Option<&str> {
+        self.program.as_ref().err().map(String::as_str)
+    }
+
+    pub fn program(&self) -> Result<&Program, &str> {
+        self.program.as_ref().map_err(String::as_str)
+    }
+}
+
+impl Language {
+    /// Of a webhook's `matchConditions`.
+    pub fn of_webhook() -> Language {
+        Language {
+            has_params: false,
+            has_authorizer: true,
+            has_patches: false,
+            variables: None,
+            object: None,
+            params: None,
+        }
+    }
+
+    /// Of a policy whose objects are of one kind. `params` is there when it takes parameters, and in it
+    /// what is known of them.
+    pub fn typed(object: Arc<Declared>, params: Option<Option<Arc<Declared>>>) -> Language {
+        Language {
+            object: Some(object),
+            params: params.clone().flatten(),
+            ..Language::of_policy(params.is_some())
+        }
+    }
+
+    /// Of a policy.
+    pub fn of_policy(has_params: bool) -> Language {
+        Language { has_params, variables: Some(Vec::new()), ..Language::of_webhook() }
+    }
+
+    /// Without `variables`, as conditions are checked.
+    pub fn without_variables(&self) -> Language {
+        Language { variables: None, ..self.clone() }
+    }
+
+    /// As messages are written.
+    pub fn without_authorizer(&self) -> Language {
+        Language { has_authorizer: false, ..self.clone() }
+    }
+
+    /// As mutations are written.
+    pub fn with_patches(&self) -> Language {
+        Language { has_patches: true, ..self.clone() }
+    }
+
+    /// Lets later expressions use this one as `variables.NAME`.
+    pub fn add_variable(&mut self, name: &str, expression: &Expression) {
+        let of = expression.program().map_or(Type::Dyn, |program| program.of().clone());
+        self.variables.get_or_insert_default().push((name.to_owned(), of));
+    }
+
+    fn environment(&self) -> Environment {
+        let add = |environment: Environment, name: &str, declared: &Option<Arc<Declared>>| {
+            let of = declared.as_ref().map_or(Type::Dyn, |declared| declared.of().clone());
+            environment.variable(name, of)
+        };
+        let mut environment = Environment::new()
+            .variable("namespaceObject", namespace_type())
+            .variable("request", request_type());
+        for name in ["object", "oldObject"] {
+            environment = add(environment, name, &self.object);
+        }
+        if self.has_params {
+            environment = add(environment, "params", &self.params);
+        }
+        if self.has_authorizer {
+            environment = environment
+                .variable("authorizer", Type::Named(Named::Authorizer))
+                .variable(REQUEST_RESOURCE, Type::Named(Named::ResourceCheck));
+        }
+        if let Some(fields) = &self.variables {
+            let of = Structure::new("kubernetes.variables", fields.iter().cloned());
+            environment = environment.variable("variables", Type::Structure(Arc::new(of)));
+        }
+        if self.has_patches { environment.with_patches() } else { environment }
+    }
+
+    pub fn compile(&self, text: &str, wanted: Wanted) -> Expression {
+        let compiled = mainstay_cel::compile(text, &self.environment());
+        let program = match compiled {
+            Err(errors) => Err(format!("compilation failed: {errors}")),
+            Ok(program) => wanted.check(program.of()).map(|()| program),
+        };
+        Expression { text: text.to_owned(), program }
+    }
+}
+
+impl Wanted {
+    fn check(self, found: &Type) -> Result<(), String> {
+        let name = type_name(found);
+        let wanted = match self {
+            Wanted::Anything => return Ok(()),
+            Wanted::Bool => "bool",
+            Wanted::Text => "string",
+            Wanted::Object => "Object",
+            Wanted::Patches => "list(JSONPatch)",
+            Wanted::TextOrNull if matches!(found, Type::String | Type::Null) => return Ok(()),
+            Wanted::TextOrNull => {
+                return Err(format!("must evaluate to one of [string null_type] but got {name}"));
+            }
+        };
+        match name == wanted {
+            true => Ok(()),
+            false => Err(format!("must evaluate to {wanted} but got {name}")),
+        }
+    }
+}
+
+/// The name of a type as cel-go gives it where it is not part of a message of its own.
+fn type_name(of: &Type) -> String {
+    match of {
+        Type::Null => "null_type".to_owned(),
+        Type::Timestamp => "google.protobuf.Timestamp".to_owned(),
+        Type::Duration => "google.protobuf.Duration".to_owned(),
+        other => other.to_string(),
+    }
+}
+
+fn structure(name: &str, fields: &[(&str, Type)]) -> Type {
+    let fields = fields.iter().map(|(name, of)| ((*name).to_owned(), of.clone()));
+    Type::Structure(Arc::new(Structure::new(name, fields)))
+}
+
+/// `AdmissionRequest` without what has variables of its own.
+fn request_type() -> Type {
+    static REQUEST: OnceLock<Type> = OnceLock::new();
+    let make = || {
+        let text = || Type::String;
+        let kind = structure(
+            "kubernetes.GroupVersionKind",
+            &[("group", text()), ("version", text()), ("kind", text())],
+        );
+        let resource = structure(
+            "kubernetes.GroupVersionResource",
+            &[("group", text()), ("version", text()), ("resource", text())],
+        );
+        let user = structure(
+            "kubernetes.UserInfo",
+            &[
+                ("username", text()),
+                ("uid", text()),
+                ("groups", Type::list(text())),
+                ("extra", Type::map(text(), Type::list(text()))),
+            ],
+        );
+        structure(
+            "kubernetes.AdmissionRequest",
+            &[
+                ("kind", kind.clone()),
+                ("resource", resource.clone()),
+                ("subResource", text()),
+                ("requestKind", kind),
+                ("requestResource", resource),
+                ("requestSubResource", text()),
+                ("name", text()),
+                ("namespace", text()),
+                ("operation", text()),
+                ("userInfo", user),
+                ("dryRun", Type::Bool),
+                ("options", Type::Dyn),
+            ],
+        )
+    };
+    REQUEST.get_or_init(make).clone()
+}
+
+/// As much of a namespace as expressions see.
+fn namespace_type() -> Type {
+    static NAMESPACE: OnceLock<Type> = OnceLock::new();
+    let make = || {
+        let text = || Type::String;
+        let texts = || Type::map(Type::String, Type::String);
+        let spec = structure("kubernetes.NamespaceSpec", &[("finalizers", Type::list(text()))]);
+        let condition = structure(
+            "kubernetes.NamespaceCondition",
+            &[
+                ("status", text()),
+                ("type", text()),
+                ("lastTransitionTime", Type::Timestamp),
+                ("message", text()),
+                ("reason", text()),
+            ],
+        );
+        let status = structure(
+            "kubernetes.NamespaceStatus",
+            &[("conditions", Type::list(condition)), ("phase", text())],
+        );
+        let metadata = structure(
+            "kubernetes.NamespaceMetadata",
+            &[
+                ("name", text()),
+                ("generateName", text()),
+                ("namespace", text()),
+                ("labels", texts()),
+                ("annotations", texts()),
+                ("UID", text()),
+                ("creationTimestamp", Type::Timestamp),
+                ("deletionGracePeriodSeconds", Type::Int),
+                ("deletionTimestamp", Type::Timestamp),
+                ("generation", Type::Int),
+                ("resourceVersion", text()),
+                ("finalizers", Type::list(text())),
+            ],
+        );
+        structure(
+            "kubernetes.Namespace",
+            &[("metadata", metadata), ("spec", spec), ("status", status)],
+        )
+    };
+    NAMESPACE.get_or_init(make).clone()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn problems_are_told_as_kube_apiserver_does() {
+        let language = Language::of_policy(false);
+        for (text, wanted, expected) in [
+            ("object.metadata.name == 'a'", Wanted::Bool, None),
+            ("1", Wanted::Bool, Some("must evaluate to bool but got int")),
+            ("request.userInfo.username", Wanted::Text, None),
+            (
+                "1",
+                Wanted::TextOrNull,
+                Some("must evaluate to one of [string null_type] but got int"),
+            ),
+            ("authorizer.group('').resource('pods').check('get').allowed()", Wanted::Bool, None),
+            ("authorizer.requestResource.check('x').allowed()", Wanted::Bool, None),
+            ("namespaceObject.metadata.labels['a'] == 'b'", Wanted::Bool, None),
+        ] {
+            assert_eq!(language.compile(text, wanted).problem(), expected, "{text}");
+        }
+        let unknown = language.compile("params.x", Wanted::Anything);
+        assert!(unknown.problem().unwrap().starts_with("compilation failed: ERROR: <input>:1:1"));
+        let language = language.with_patches();
+        for (text, wanted) in [
+            ("Object{spec: Object.spec{replicas: 1}}", Wanted::Object),
+            ("[JSONPatch{op: 'add', path: '/a', value: 'b'}]", Wanted::Patches),
+        ] {
+            assert_eq!(language.compile(text, wanted).problem(), None, "{text}");
+        }
+    }
+}

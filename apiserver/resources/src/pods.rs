@@ -1,0 +1,420 @@
+//! Pods and the pod templates of workloads.
+
+use mainstay_json::{Value, json};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::schema::quantity::Quantity;
+
+use super::{Strategy, amounts, disabled, selecting, volumes};
+
+const DEFAULT_GRACE_SECONDS: i64 = 30;
+
+pub(super) fn strategy() -> Strategy {
+    Strategy {
+        defaults: default_pod,
+        prepare_create: prepare_pod,
+        prepare_update: |pod, _| disabled::drop_from_pod_spec(object::map_mut(pod, "spec")),
+        prepare_subresource: keep_other_parts,
+        generation: true,
+        returns_deleted: true,
+        grace_seconds: |pod, asked| Some(grace_seconds(pod, asked)),
+        ..Strategy::default()
+    }
+}
+
+/// How long a pod may take to end: a pod that runs nowhere ends at once.
+fn grace_seconds(pod: &Object, asked: Option<i64>) -> i64 {
+    let own = object::at(pod, &["spec", "terminationGracePeriodSeconds"]).and_then(Value::as_i64);
+    let ended = matches!(object::text_at(pod, &["status", "phase"]), "Failed" | "Succeeded");
+    if object::text_at(pod, &["spec", "nodeName"]).is_empty() || ended {
+        return 0;
+    }
+    match asked.or(own).unwrap_or(DEFAULT_GRACE_SECONDS) {
+        negative if negative < 0 => 1,
+        seconds => seconds,
+    }
+}
+
+fn default_pod(pod: &mut Object) {
+    if let Some(Value::Object(status)) = pod.get_mut("status") {
+        mirror_address(status);
+    }
+    let spec = object::map_mut(pod, "spec");
+    object::default(spec, "enableServiceLinks", true);
+    default_pod_spec(spec);
+    let host_network = spec.get("hostNetwork") == Some(&Value::Bool(true));
+    for field in ["initContainers", "containers"] {
+        for_each(spec, field, default_requests);
+        if host_network {
+            for_each(spec, field, |container| for_each(container, "ports", default_host_port));
+        }
+    }
+    default_pod_amounts(spec);
+}
+
+/// What a whole pod may use and asks for follows its containers where it says nothing itself.
+fn default_pod_amounts(spec: &mut Object) {
+    const SHARED: [&str; 2] = ["cpu", "memory"];
+    const HUGE_PAGES: &str = "hugepages-";
+    let Some(resources) = object::map(spec, "resources") else { return };
+    let mut limits = amounts::read(resources.get("limits"));
+    let mut requests = amounts::read(resources.get("requests"));
+    if limits.is_empty() && requests.is_empty() {
+        return;
+    }
+    for (name, amount) in amounts::of_containers(spec, "limits") {
+        if name.starts_with(HUGE_PAGES) && !requests.contains_key(&name) {
+            limits.entry(name).or_insert(amount);
+        }
+    }
+    if !limits.is_empty() {
+        let asked = amounts::of_containers(spec, "requests");
+        for (name, amount) in asked.into_iter().filter(|(name, _)| SHARED.contains(&name.as_str()))
+        {
+            requests.entry(name).or_insert(amount);
+        }
+        for (name, amount) in &limits {
+            if SHARED.contains(&name.as_str()) || name.starts_with(HUGE_PAGES) {
+                requests.entry(name.clone()).or_insert_with(|| amount.clone());
+            }
+        }
+    }
+    let resources = object::map_mut(spec, "resources");
+    for (field, amounts) in [("limits", limits), ("requests", requests)] {
+        if !amounts.is_empty() {
+            let texts = amounts.into_iter().map(|(name, amount)| (name, amount.to_string().into()));
+            resources.insert(field, Value::Object(texts.collect()));
+        }
+    }
+}
+
+/// Defaults of `template` in a workload.
+pub(super) fn default_pod_template(template: &mut Object) {
+    default_pod_spec(object::map_mut(template, "spec"));
+}
+
+/// Changes every structure of a list.
+pub(super) fn for_each(object: &mut Object, field: &str, change: fn(&mut Object)) {
+    if let Some(Value::Array(elements)) = object.get_mut(field) {
+        elements.iter_mut().filter_map(Value::as_object_mut).for_each(change);
+    }
+}
+
+fn default_pod_spec(spec: &mut Object) {
+    object::default_text(spec, "dnsPolicy", "ClusterFirst");
+    object::default_text(spec, "restartPolicy", "Always");
+    object::default_text(spec, "schedulerName", "default-scheduler");
+    object::default(spec, "terminationGracePeriodSeconds", DEFAULT_GRACE_SECONDS);
+    object::default(spec, "securityContext", json!({}));
+    mirror_service_account(spec);
+    for field in ["initContainers", "containers", "ephemeralContainers"] {
+        for_each(spec, field, default_container);
+    }
+    for_each(spec, "volumes", volumes::default_pod_volume);
+    amounts::round(spec, "overhead");
+    amounts::round_all(spec, "resources", &["limits", "requests"]);
+}
+
+/// `serviceAccount` is the old name of `serviceAccountName`.
+fn mirror_service_account(spec: &mut Object) {
+    let name = match object::text(spec, "serviceAccountName") {
+        "" => object::text(spec, "serviceAccount").to_owned(),
+        name => name.to_owned(),
+    };
+    if !name.is_empty() {
+        spec.insert("serviceAccount", name.clone().into());
+        spec.insert("serviceAccountName", name.into());
+    }
+}
+
+/// `podIP` is the first of `podIPs`. Where they differ, the old field counts: a writer that knows only
+/// that one has left the others as they were.
+fn mirror_address(status: &mut Object) {
+    let first = object::list(status, "podIPs").first();
+    let first = first.and_then(|address| address["ip"].as_str()).unwrap_or("").to_owned();
+    let own = object::text(status, "podIP").to_owned();
+    if own.is_empty() && !first.is_empty() {
+        status.insert("podIP", first.into());
+    } else if own != first {
+        status.insert("podIPs", json!([{"ip": own}]));
+    }
+}
+
+fn default_host_port(port: &mut Object) {
+    if object::integer_at(port, &["hostPort"]) == 0
+        && let Some(container_port) = port.get("containerPort").cloned()
+    {
+        port.insert("hostPort", container_port);
+    }
+}
+
+fn default_container(container: &mut Object) {
+    let policy =
+        if is_latest(object::text(container, "image")) { "Always" } else { "IfNotPresent" };
+    object::default_text(container, "imagePullPolicy", policy);
+    amounts::round_all(container, "resources", &["limits", "requests"]);
+    object::default_text(container, "terminationMessagePath", "/dev/termination-log");
+    object::default_text(container, "terminationMessagePolicy", "File");
+    for_each(container, "ports", |port| object::default_text(port, "protocol", "TCP"));
+    for_each(container, "env", |variable| {
+        if let Some(Value::Object(source)) = variable.get_mut("valueFrom") {
+            volumes::default_field_reference(source);
+            if let Some(Value::Object(file)) = source.get_mut("fileKeyRef") {
+                object::default(file, "optional", false);
+            }
+        }
+    });
+    for probe in ["livenessProbe", "readinessProbe", "startupProbe"] {
+        if let Some(Value::Object(probe)) = container.get_mut(probe) {
+            default_probe(probe);
+        }
+    }
+    if let Some(Value::Object(lifecycle)) = container.get_mut("lifecycle") {
+        for hook in ["postStart", "preStop"] {
+            if let Some(Value::Object(hook)) = lifecycle.get_mut(hook) {
+                default_http_get(hook);
+            }
+        }
+    }
+}
+
+/// A longer name is none of an image.
+const MOST_IMAGE_BYTES: usize = 255;
+
+/// Whether an image's tag is `latest`, named or not. A text that names no image has no tag.
+pub(super) fn is_latest(image: &str) -> bool {
+    let (named, digest) = image.split_once('@').map_or((image, None), |(a, b)| (a, Some(b)));
+    let last = named.rfind('/').map_or(0, |slash| slash + 1);
+    let (name, tag) = match named[last..].split_once(':') {
+        Some((_, tag)) => (&named[..named.len() - tag.len() - 1], Some(tag)),
+        None => (named, None),
+    };
+    let path = match name.split_once('/') {
+        Some((host, path)) if host.contains(['.', ':']) || host == "localhost" => path,
+        _ => name,
+    };
+    let fits =
+        |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"._-/".contains(&byte);
+    // Between letters and digits there is a point, one or two underscores, or dashes.
+    let is_word = |part: &str| {
+        let ends = [part.bytes().next(), part.bytes().last()];
+        let is_bounded =
+            ends.iter().all(|byte| byte.is_some_and(|byte| byte.is_ascii_alphanumeric()));
+        let mixed = ["..", "___", "._", "_.", ".-", "-.", "_-", "-_"];
+        is_bounded && !mixed.iter().any(|sequence| part.contains(sequence))
+    };
+    let is_good = path.bytes().all(fits) && path.split('/').all(is_word);
+    if !is_good || name.len() > MOST_IMAGE_BYTES {
+        return false;
+    }
+    tag.map_or(digest.is_none(), |tag| tag == "latest")
+}
+
+fn default_probe(probe: &mut Object) {
+    for (field, seconds) in [
+        ("timeoutSeconds", 1),
+        ("periodSeconds", 10),
+        ("successThreshold", 1),
+        ("failureThreshold", 3),
+    ] {
+        if object::integer_at(probe, &[field]) == 0 {
+            probe.insert(field, seconds.into());
+        }
+    }
+    if let Some(Value::Object(grpc)) = probe.get_mut("grpc") {
+        object::default(grpc, "service", "");
+    }
+    default_http_get(probe);
+}
+
+fn default_http_get(handler: &mut Object) {
+    if let Some(Value::Object(get)) = handler.get_mut("httpGet") {
+        object::default_text(get, "path", "/");
+        object::default_text(get, "scheme", "HTTP");
+    }
+}
+
+/// What is limited is requested, unless another request is given.
+fn default_requests(container: &mut Object) {
+    let Some(Value::Object(resources)) = container.get_mut("resources") else { return };
+    let Some(Value::Object(limits)) = resources.get("limits").cloned() else { return };
+    let requests = object::map_mut(resources, "requests");
+    for (name, quantity) in limits {
+        object::default(requests, &name, quantity);
+    }
+}
+
+fn prepare_pod(pod: &mut Object) {
+    disabled::drop_from_pod_spec(object::map_mut(pod, "spec"));
+    selecting::select_by_own_labels(pod);
+    let class = quality_of_service(pod);
+    let mut status = json!({"phase": "Pending", "qosClass": class});
+    if !object::list_at(pod, &["spec", "schedulingGates"]).is_empty() {
+        status["conditions"] = json!([{
+            "type": "PodScheduled", "status": "False", "reason": "SchedulingGated",
+            "message": "Scheduling is blocked due to non-empty scheduling gates",
+            "lastProbeTime": null, "lastTransitionTime": object::meta_text(pod, "creationTimestamp"),
+        }]);
+    }
+    pod.insert("status", status);
+}
+
+/// Of a pod that is resized only resources change, of one that is debugged only the containers for
+/// that.
+fn keep_other_parts(subresource: &str, new: &mut Object, old: &Object) {
+    let wanted = object::map(new, "spec").cloned().unwrap_or_default();
+    let mut spec = object::map(old, "spec").cloned().unwrap_or_default();
+    if subresource == "ephemeralcontainers" {
+        object::copy_field(&wanted, &mut spec, "ephemeralContainers");
+    } else {
+        for field in ["initContainers", "containers"] {
+            let resized = object::list(&wanted, field);
+            for_each_named(&mut spec, field, resized, |container, resized| {
+                for part in ["resources", "resizePolicy"] {
+                    object::copy_field(resized, container, part);
+                }
+            });
+        }
+    }
+    new.insert("spec", Value::Object(spec));
+    object::copy_field(old, new, "status");
+}
+
+/// Calls `change` for every element that another list has, too, by name.
+fn for_each_named(
+    object: &mut Object,
+    field: &str,
+    others: &[Value],
+    change: impl Fn(&mut Object, &Object),
+) {
+    let Some(Value::Array(elements)) = object.get_mut(field) else { return };
+    for element in elements.iter_mut().filter_map(Value::as_object_mut) {
+        let name = object::text(element, "name").to_owned();
+        let other = others.iter().filter_map(Value::as_object);
+        if let Some(other) = other.clone().find(|other| object::text(other, "name") == name) {
+            change(element, other);
+        }
+    }
+}
+
+/// Guaranteed when every container's limits of processor and memory are its requests, BestEffort
+/// when there are none of either, else Burstable.
+pub fn quality_of_service(pod: &Object) -> &'static str {
+    const COUNTED: [&str; 2] = ["cpu", "memory"];
+    let mut any = false;
+    let mut guaranteed = true;
+    let fields = [["spec", "containers"], ["spec", "initContainers"]];
+    for container in fields.iter().flat_map(|path| object::list_at(pod, path)) {
+        let quantity = |kind: &str, name: &str| {
+            let value = container.get("resources")?.get(kind)?.get(name)?;
+            Quantity::parse(value.as_str()?).ok().filter(|quantity| !quantity.is_zero())
+        };
+        for name in COUNTED {
+            let (limit, request) = (quantity("limits", name), quantity("requests", name));
+            any |= limit.is_some() || request.is_some();
+            let same = |limit: &Quantity| {
+                request.as_ref().is_some_and(|request| limit.compare(request).is_eq())
+            };
+            guaranteed &= limit.as_ref().is_some_and(same);
+        }
+    }
+    match (any, guaranteed) {
+        (false, _) => "BestEffort",
+        (true, true) => "Guaranteed",
+        (true, false) => "Burstable",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn images_without_tag_are_pulled_always() {
+        for (image, expected) in [
+            ("nginx", true),
+            ("nginx:latest", true),
+            ("nginx:1.25", false),
+            ("registry.example:5000/app", true),
+            ("registry.example:5000/app:1", false),
+            ("app@sha256:0123", false),
+            ("app:latest@sha256:0123", true),
+            ("No Image", false),
+            ("", false),
+        ] {
+            assert_eq!(is_latest(image), expected, "{image}");
+        }
+    }
+
+    #[test]
+    fn a_pod_gets_its_defaults() {
+        let mut pod = into_object(json!({"spec": {
+            "serviceAccountName": "s",
+            "containers": [{"name": "c", "image": "i", "ports": [{"containerPort": 80}], "livenessProbe": {"httpGet": {"port": 80}}, "resources": {"limits": {"cpu": "1"}}}],
+            "volumes": [{"name": "v"}, {"name": "c", "configMap": {"name": "m"}}],
+        }}));
+        default_pod(&mut pod);
+        let spec = &pod["spec"];
+        assert_eq!(spec["restartPolicy"], "Always");
+        assert_eq!(spec["serviceAccount"], "s");
+        assert_eq!(spec["containers"][0]["imagePullPolicy"], "Always");
+        assert_eq!(spec["containers"][0]["ports"][0]["protocol"], "TCP");
+        assert_eq!(spec["containers"][0]["livenessProbe"]["periodSeconds"], 10);
+        assert_eq!(spec["containers"][0]["resources"]["requests"]["cpu"], "1");
+        assert_eq!(spec["volumes"][0]["emptyDir"], json!({}));
+        assert_eq!(spec["volumes"][1]["configMap"]["defaultMode"], 420);
+        let once = pod.clone();
+        default_pod(&mut pod);
+        assert_eq!(pod, once, "defaults are set once");
+    }
+
+    #[test]
+    fn a_pod_has_the_same_address_in_both_fields() {
+        let ips = |first| json!([{"ip": first}]);
+        for (status, expected) in [
+            (json!({}), json!({})),
+            (json!({"podIP": "10.0.0.1"}), json!({"podIP": "10.0.0.1", "podIPs": ips("10.0.0.1")})),
+            (
+                json!({"podIPs": ips("10.0.0.1")}),
+                json!({"podIP": "10.0.0.1", "podIPs": ips("10.0.0.1")}),
+            ),
+            (
+                json!({"podIP": "10.0.0.2", "podIPs": ips("10.0.0.1")}),
+                json!({"podIP": "10.0.0.2", "podIPs": ips("10.0.0.2")}),
+            ),
+        ] {
+            let mut status = into_object(status);
+            mirror_address(&mut status);
+            assert_eq!(Value::Object(status), expected);
+        }
+    }
+
+    #[test]
+    fn classes_of_service() {
+        for (resources, expected) in [
+            (json!({}), "BestEffort"),
+            (json!({"requests": {"cpu": "1"}}), "Burstable"),
+            (
+                json!({"limits": {"cpu": "1", "memory": "1Gi"}, "requests": {"cpu": "1", "memory": "1Gi"}}),
+                "Guaranteed",
+            ),
+        ] {
+            let pod = into_object(json!({"spec": {"containers": [{"resources": resources}]}}));
+            assert_eq!(quality_of_service(&pod), expected);
+        }
+    }
+
+    #[test]
+    fn grace() {
+        for (pod, asked, expected) in [
+            (json!({"spec": {}}), None, 0),
+            (json!({"spec": {"nodeName": "n", "terminationGracePeriodSeconds": 7}}), None, 7),
+            (json!({"spec": {"nodeName": "n"}}), Some(-5), 1),
+            (json!({"spec": {"nodeName": "n"}, "status": {"phase": "Failed"}}), Some(5), 0),
+        ] {
+            assert_eq!(grace_seconds(&into_object(pod), asked), expected);
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! DeviceTaintRules (KEP-5055), and questions about pools of devices (KEP-5677).
+
+use mainstay_json::Value;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::{names, object};
+
+use crate::rules::place::{Errors, Place};
+use crate::rules::{common, statuses, storage};
+
+const EFFECTS: [&str; 3] = ["NoExecute", "NoSchedule", "None"];
+const MOST_POOLS: usize = 1000;
+const MOST_CONDITIONS: usize = 10;
+const MOST_ERROR_BYTES: usize = 256;
+
+fn taint(rule: &mut Object) -> &mut Object {
+    object::map_mut(object::map_mut(rule, "spec"), "taint")
+}
+
+/// A taint knows when it was added.
+pub(super) fn stamp_taint(rule: &mut Object) {
+    let now = object::meta_text(rule, "creationTimestamp").to_owned();
+    object::default(taint(rule), "timeAdded", now.as_str());
+}
+
+/// ... which an update that says nothing of it does not change.
+pub(super) fn stamp_change(new: &mut Object, old: &Object) {
+    if let Some(before) = object::at(old, &["spec", "taint", "timeAdded"]) {
+        object::default(taint(new), "timeAdded", before.clone());
+    }
+}
+
+pub(super) fn taint_rule(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let spec = Place::of(object, "spec");
+    let selector = spec.child("deviceSelector");
+    let (driver, pool, device) =
+        (selector.child("driver"), selector.child("pool"), selector.child("device"));
+    if driver.is_set() {
+        storage::driver_name(&driver, &mut errors);
+    }
+    if pool.is_set() {
+        common::required(&pool, &mut errors);
+        for part in pool.text().split('/').filter(|_| !pool.is_empty()) {
+            let why = names::dns_subdomain(part).into_iter();
+            errors.extend(why.map(|why| pool.invalid_as(part, why)));
+        }
+    }
+    if device.is_set() {
+        common::named(&device, names::dns_label, &mut errors);
+    }
+    let taint = spec.child("taint");
+    common::named(&taint.child("key"), names::qualified_name, &mut errors);
+    common::named(&taint.child("value"), names::label_value, &mut errors);
+    common::one_of(&taint.child("effect"), &EFFECTS, &mut errors);
+    errors
+}
+
+pub(super) fn taint_rule_status(new: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let conditions = Place::of(new, "status").child("conditions");
+    statuses::conditions(&conditions, &mut errors);
+    if conditions.len() > MOST_CONDITIONS {
+        errors.push(conditions.too_many(MOST_CONDITIONS));
+    }
+    errors
+}
+
+pub(super) fn pool_request(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let spec = Place::of(object, "spec");
+    common::required_name(&spec.child("driver"), caseless, &mut errors);
+    let (pool, limit) = (spec.child("poolName"), spec.child("limit"));
+    if pool.is_set() {
+        pool_name(&pool, &mut errors);
+    }
+    at_least(&limit, 1, &mut errors);
+    if limit.number_or_zero() > 1000 {
+        errors.push(limit.invalid("must be less than or equal to 1000"));
+    }
+    errors
+}
+
+fn caseless(name: &str) -> Vec<String> {
+    names::dns_subdomain(&name.to_lowercase())
+}
+
+fn pool_name(place: &Place<'_>, errors: &mut Errors) {
+    for (index, part) in place.text().split('/').enumerate() {
+        let why = names::dns_subdomain(part).into_iter();
+        errors.extend(why.map(|why| place.invalid_text(format!("segment {index}: {why}"))));
+    }
+}
+
+fn at_least(place: &Place<'_>, least: i64, errors: &mut Errors) {
+    if place.number().is_some_and(|number| number < least) {
+        errors.push(place.invalid(format!("must be greater than or equal to {least}")));
+    }
+}
+
+/// An answer is given once.
+pub(super) fn pool_status(new: &Object, old: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let [now, before] = [new, old].map(|object| Place::of(object, "status"));
+    if before.is_set() {
+        let kind = "?resource.ResourcePoolStatusRequestStatus";
+        common::immutable_shown(kind, &now, &before, &mut errors);
+        return errors;
+    }
+    if !now.is_set() {
+        return errors;
+    }
+    statuses::conditions(&now.child("conditions"), &mut errors);
+    let (count, pools) = (now.child("poolCount"), now.child("pools"));
+    common::required_value(&count, &mut errors);
+    at_least(&count, 0, &mut errors);
+    if pools.len() > MOST_POOLS {
+        errors.push(pools.too_many(MOST_POOLS));
+        return errors;
+    }
+    pools.items().iter().for_each(|pool| pool_answer(pool, &mut errors));
+    errors
+}
+
+fn pool_answer(pool: &Place<'_>, errors: &mut Errors) {
+    common::required_name(&pool.child("driver"), caseless, errors);
+    let name = pool.child("poolName");
+    match name.is_empty() {
+        true => errors.push(name.required("")),
+        false => pool_name(&name, errors),
+    }
+    let generation = pool.child("generation");
+    match generation.value() {
+        Value::Number(number) if number.as_i64() != Some(0) => at_least(&generation, 0, errors),
+        _ => errors.push(generation.required("")),
+    }
+    at_least(&pool.child("resourceSliceCount"), 1, errors);
+    for field in ["totalDevices", "allocatedDevices", "availableDevices", "unavailableDevices"] {
+        at_least(&pool.child(field), 0, errors);
+    }
+    common::named_if_set(&pool.child("nodeName"), names::dns_subdomain, errors);
+    let problem = pool.child("validationError");
+    if problem.text().len() > MOST_ERROR_BYTES {
+        errors.push(problem.too_long(MOST_ERROR_BYTES));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn questions_are_answered_once() {
+        let answer = |count: i64| {
+            let pool = json!({"driver": "d.example.com", "poolName": "p", "generation": 1});
+            into_object(json!({"status": {"poolCount": count, "pools": [pool]}}))
+        };
+        let nothing = Object::new();
+        for (new, old, expected) in [
+            (answer(1), &nothing, 0),
+            (answer(-1), &nothing, 1),
+            (answer(1), &answer(1), 0),
+            (answer(2), &answer(1), 1),
+        ] {
+            assert_eq!(pool_status(&new, old).len(), expected);
+        }
+    }
+}

@@ -1,0 +1,150 @@
+//! ClusterTrustBundles: certificates that pods trust, in the name of a signer or of nobody (KEP-3257).
+
+use std::collections::BTreeMap;
+
+use mainstay_machinery::object::Object;
+use mainstay_machinery::{names, object};
+use x509_parser::pem::Pem;
+
+use crate::rules::certificates::signer_name;
+use crate::rules::common;
+use crate::rules::place::{Errors, Place};
+
+const MOST_BUNDLE_BYTES: usize = 1024 * 1024;
+
+/// The rules of a bundle. Certificates that stay as they are are not looked at again.
+pub(super) fn bundle(bundle: &Object, old: Option<&Object>) -> Errors {
+    let mut errors = Errors::new();
+    let spec = Place::of(bundle, "spec");
+    let (signer, text) = (spec.child("signerName"), spec.child("trustBundle"));
+    let metadata = Place::of(bundle, "metadata");
+    let name = metadata.child("name");
+    errors.extend(
+        wrong_name(name.text(), signer.text()).into_iter().map(|why| name.invalid_text(why)),
+    );
+    if !signer.is_empty() {
+        signer_name(&signer, &mut errors);
+    }
+    let before = old.map(|old| object::text_at(old, &["spec", "trustBundle"]));
+    if before != Some(text.text()) {
+        certificates(&text, &mut errors);
+    }
+    errors
+}
+
+pub(super) fn bundle_change(new: &Object, old: &Object) -> Errors {
+    let mut errors = bundle(new, Some(old));
+    let [now, before] = [new, old].map(|object| Place::of(object, "spec").child("signerName"));
+    common::immutable(&now, &before, &mut errors);
+    errors
+}
+
+/// A bundle of a signer has the signer's name before its own.
+fn wrong_name(name: &str, signer: &str) -> Vec<String> {
+    if signer.is_empty() {
+        return match name.contains(':') {
+            true => {
+                vec![
+                    "ClusterTrustBundle without signer name must not have \":\" in its name"
+                        .to_owned(),
+                ]
+            }
+            false => names::dns_subdomain(name),
+        };
+    }
+    let prefix = format!("{}:", signer.replace('/', ":"));
+    match name.strip_prefix(&prefix) {
+        Some(rest) => names::dns_subdomain(rest),
+        None => vec![format!(
+            "ClusterTrustBundle for signerName {signer} must be named with prefix {prefix}"
+        )],
+    }
+}
+
+fn certificates(place: &Place<'_>, errors: &mut Errors) {
+    if place.text().len() > MOST_BUNDLE_BYTES {
+        errors.push(place.too_long(MOST_BUNDLE_BYTES));
+        return;
+    }
+    let before = errors.len();
+    let mut seen: BTreeMap<Vec<u8>, Vec<usize>> = BTreeMap::new();
+    // What is no block at all is passed over.
+    let blocks = Pem::iter_from_buffer(place.text().as_bytes()).filter_map(Result::ok);
+    for (index, block) in blocks.enumerate() {
+        match wrong_block(&block) {
+            Some(why) => {
+                errors.push(place.invalid_as("<value omitted>", format!("entry {index} {why}")));
+            }
+            None => seen.entry(block.contents).or_default().push(index),
+        }
+    }
+    if errors.len() > before {
+        return;
+    }
+    if seen.is_empty() {
+        let why = "at least one trust anchor must be provided";
+        errors.push(place.invalid_as("<value omitted>", why));
+    }
+    for places in seen.values().filter(|places| places.len() > 1) {
+        let places: Vec<String> = places.iter().map(usize::to_string).collect();
+        let why = format!("duplicate trust anchor (indices [{}])", places.join(" "));
+        errors.push(place.invalid_as("<value omitted>", why));
+    }
+}
+
+fn wrong_block(block: &Pem) -> Option<String> {
+    if block.label != "CERTIFICATE" {
+        return Some(format!("has bad block type: {}", block.label));
+    }
+    let Ok(certificate) = block.parse_x509() else {
+        return Some("does not parse as X.509".to_owned());
+    };
+    match certificate.basic_constraints() {
+        Err(_) => Some("does not parse as X.509".to_owned()),
+        Ok(Some(constraints)) if constraints.value.ca => None,
+        Ok(_) => Some("does not have the CA bit set".to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bundles_are_named_after_their_signers() {
+        for (name, signer, is_good) in [
+            ("b", "", true),
+            ("a:b", "", false),
+            ("example.com:s:b", "example.com/s", true),
+            ("b", "example.com/s", false),
+        ] {
+            assert_eq!(wrong_name(name, signer).is_empty(), is_good, "{name} {signer}");
+        }
+    }
+
+    #[test]
+    fn authorities_are_trusted_once_and_others_not() {
+        let key = rcgen::KeyPair::generate().unwrap();
+        let pem = |is_ca: bool| {
+            let mut parameters =
+                rcgen::CertificateParams::new(vec!["a.example".to_owned()]).unwrap();
+            if is_ca {
+                parameters.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+            }
+            parameters.self_signed(&key).unwrap().pem()
+        };
+        let authority = pem(true);
+        for (text, expected) in [
+            (authority.clone(), ""),
+            (pem(false), "entry 0 does not have the CA bit set"),
+            (format!("{authority}{authority}"), "duplicate trust anchor (indices [0 1])"),
+            ("nothing".to_owned(), "at least one trust anchor must be provided"),
+        ] {
+            let value = mainstay_json::Value::from(text);
+            let mut errors = Errors::new();
+            certificates(&Place::at("f", &value), &mut errors);
+            let told = errors.iter().map(|error| error.message()).collect::<String>();
+            assert!(told.ends_with(expected) && told.is_empty() == expected.is_empty(), "{told}");
+        }
+    }
+}

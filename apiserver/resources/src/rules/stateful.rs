@@ -1,0 +1,178 @@
+//! Rules of stateful sets.
+
+use mainstay_json::{Value, json};
+use mainstay_machinery::object::Object;
+use mainstay_machinery::{names, object};
+
+use super::place::{Errors, Place};
+use super::{annotations, common, pods, selectors, storage, workloads};
+
+pub fn new_stateful_set(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    spec_rules(&Place::of(object, "spec"), true, &mut errors);
+    errors
+}
+
+/// What of a stateful set may change, and the rules of what it becomes.
+pub fn change(new: &Object, old: &Object) -> Errors {
+    const CHANGEABLE: [&str; 7] = [
+        "minReadySeconds",
+        "ordinals",
+        "persistentVolumeClaimRetentionPolicy",
+        "replicas",
+        "revisionHistoryLimit",
+        "template",
+        "updateStrategy",
+    ];
+    let mut errors = Errors::new();
+    let spec = Place::of(new, "spec");
+    spec_rules(&spec, false, &mut errors);
+    if !super::same_but_for(new, old, &CHANGEABLE) {
+        let why = "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden";
+        errors.push(spec.forbidden(why));
+    }
+    errors
+}
+
+fn spec_rules(spec: &Place<'_>, is_new: bool, errors: &mut Errors) {
+    let policy = spec.child("podManagementPolicy");
+    match policy.text() {
+        "" => errors.push(policy.required("")),
+        "OrderedReady" | "Parallel" => {}
+        _ => errors.push(policy.invalid("must be 'OrderedReady' or 'Parallel'")),
+    }
+    strategy(&spec.child("updateStrategy"), errors);
+    let retention = spec.child("persistentVolumeClaimRetentionPolicy");
+    for field in ["whenDeleted", "whenScaled"].iter().filter(|_| retention.is_set()) {
+        common::listed(&retention.child(field), &["Retain", "Delete"], errors);
+    }
+    // Claims and the name of the service never change: old ones may break rules that came later.
+    for claim in spec.child("volumeClaimTemplates").items().iter().filter(|_| is_new) {
+        storage::claim_spec(&claim.child("spec"), errors);
+    }
+    common::non_negative(&spec.child("replicas"), errors);
+    common::non_negative(&spec.child("minReadySeconds"), errors);
+    common::non_negative(&spec.below(&["ordinals", "start"]), errors);
+    if is_new {
+        common::named_if_set(&spec.child("serviceName"), names::dns_label, errors);
+    }
+    workloads::selector(spec, "statefulset", errors);
+    let selector = spec.child("selector");
+    if selectors::is_broken(&selector) {
+        errors.push(selector.invalid_shown("metav1.LabelSelector", ""));
+    } else {
+        let checked = as_of_a_pod(spec);
+        let place = Place::at(spec.child("template").path(), &checked);
+        workloads::matching_labels(&selector, &place, errors);
+        pods::template(&place, errors);
+        metadata_again(&place, errors);
+    }
+    pods::restarted(&spec.child("template").child("spec"), "StatefulSet", errors);
+}
+
+/// The template as the set's pods have it: their names and claims are given by the set.
+fn as_of_a_pod(spec: &Place<'_>) -> Value {
+    let mut template = spec.child("template").value().clone();
+    let Some(pod) = template.get_mut("spec").and_then(Value::as_object_mut) else {
+        return template;
+    };
+    pod.remove("hostname");
+    pod.remove("subdomain");
+    let claims = spec.child("volumeClaimTemplates").items();
+    if claims.is_empty() {
+        return template;
+    }
+    let names: Vec<&str> =
+        claims.iter().map(|claim| claim.below(&["metadata", "name"]).text()).collect();
+    let mut volumes: Vec<Value> = names
+        .iter()
+        .map(|name| json!({"name": name, "persistentVolumeClaim": {"claimName": name}}))
+        .collect();
+    let own = object::list(pod, "volumes").iter();
+    volumes.extend(own.filter(|volume| !names.iter().any(|name| volume["name"] == *name)).cloned());
+    pod.insert("volumes", volumes.into());
+    template
+}
+
+/// kube-apiserver looks at the template's labels and annotations twice, and tells all twice.
+fn metadata_again(template: &Place<'_>, errors: &mut Errors) {
+    let [labels, own] = ["labels", "annotations"].map(|name| {
+        template.child("metadata").child(name).called(format!("{}.{name}", template.path()))
+    });
+    selectors::labels(&labels, errors);
+    selectors::annotations(&own, errors);
+    annotations::pod(&own, &template.child("spec"), errors);
+}
+
+fn strategy(place: &Place<'_>, errors: &mut Errors) {
+    let rolling = place.child("rollingUpdate");
+    match place.child("type").text() {
+        "" => errors.push(place.required("")),
+        "OnDelete" if rolling.is_set() => {
+            let why = "only allowed for updateStrategy 'RollingUpdate'";
+            errors.push(rolling.invalid_shown("apps.RollingUpdateStatefulSetStrategy", why));
+        }
+        "OnDelete" => {}
+        "RollingUpdate" => {
+            common::non_negative(&rolling.child("partition"), errors);
+            let most = rolling.child("maxUnavailable");
+            if most.is_set() {
+                common::amount_or_percentage(&most, errors);
+                if common::amount(most.value()) == 0 {
+                    errors.push(most.invalid("cannot be 0"));
+                }
+                common::at_most_all(&most, errors);
+            }
+        }
+        _ => {
+            let why = "must be 'RollingUpdate' or 'OnDelete'";
+            errors.push(place.invalid_shown("apps.StatefulSetUpdateStrategy", why));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn stateful_sets_are_checked() {
+        let container = json!({
+            "name": "c", "image": "i", "imagePullPolicy": "Always",
+            "terminationMessagePolicy": "File", "volumeMounts": [{"name": "data", "mountPath": "/d"}],
+        });
+        let set = |more: Value| {
+            let mut spec = into_object(json!({
+                "selector": {"matchLabels": {"a": "b"}},
+                "template": {"metadata": {"labels": {"a": "b"}}, "spec": {
+                    "restartPolicy": "Always", "dnsPolicy": "Default", "containers": [container],
+                    "terminationGracePeriodSeconds": 30, "hostname": "No_Matter",
+                }},
+                "updateStrategy": {"type": "OnDelete"}, "podManagementPolicy": "OrderedReady",
+                "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": {
+                    "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1"}},
+                }}],
+            }));
+            spec.extend(into_object(more));
+            into_object(json!({"spec": spec}))
+        };
+        for (more, expected) in [
+            (json!({}), &[][..]),
+            (json!({"ordinals": {"start": -1}}), &["spec.ordinals.start"]),
+            (json!({"podManagementPolicy": "X"}), &["spec.podManagementPolicy"]),
+            (json!({"serviceName": "A"}), &["spec.serviceName"]),
+            (
+                json!({"volumeClaimTemplates": []}),
+                &["spec.template.spec.containers[0].volumeMounts[0].name"],
+            ),
+        ] {
+            let errors = new_stateful_set(&set(more.clone()));
+            let fields: Vec<&str> = errors.iter().map(|error| error.field.as_str()).collect();
+            assert_eq!(fields, expected, "{more}");
+        }
+        let errors = change(&set(json!({"serviceName": "b"})), &set(json!({"serviceName": "a"})));
+        assert_eq!(errors[0].field, "spec");
+    }
+}

@@ -1,0 +1,205 @@
+//! Rules of the system that a pod is for: what Windows has and Linux has not, and the other way.
+
+use mainstay_machinery::names;
+
+use super::containers::all_containers;
+use super::place::{Errors, Place};
+
+const NOT_FOR_WINDOWS: &str = "cannot be set for a windows pod";
+/// Fields of the pod itself, and of its security context, in the order of the checks.
+const OF_PODS: [&str; 15] = [
+    "securityContext.appArmorProfile",
+    "securityContext.seLinuxOptions",
+    "hostUsers",
+    "hostPID",
+    "hostIPC",
+    "securityContext.seccompProfile",
+    "securityContext.fsGroup",
+    "securityContext.fsGroupChangePolicy",
+    "securityContext.sysctls",
+    "shareProcessNamespace",
+    "securityContext.runAsUser",
+    "securityContext.runAsGroup",
+    "securityContext.supplementalGroups",
+    "securityContext.supplementalGroupsPolicy",
+    "securityContext.seLinuxChangePolicy",
+];
+const OF_CONTAINERS: [&str; 10] = [
+    "appArmorProfile",
+    "seLinuxOptions",
+    "seccompProfile",
+    "capabilities",
+    "readOnlyRootFilesystem",
+    "privileged",
+    "allowPrivilegeEscalation",
+    "procMount",
+    "runAsUser",
+    "runAsGroup",
+];
+const MOST_SPEC_BYTES: usize = 64 * 1024;
+const MOST_DOMAIN_BYTES: usize = 255;
+const MOST_USER_BYTES: usize = 104;
+
+/// What a pod for `os` can't have.
+pub fn system(spec: &Place<'_>, os: &str, errors: &mut Errors) {
+    if os == "linux" {
+        let why = "windows options cannot be set for a linux pod";
+        for owner in [vec![spec.clone()], all_containers(spec)].concat() {
+            let options = owner.below(&["securityContext", "windowsOptions"]);
+            if options.is_set() {
+                errors.push(options.forbidden(why));
+            }
+        }
+        return;
+    }
+    for path in OF_PODS {
+        let place = spec.below(&path.split('.').collect::<Vec<_>>());
+        let is_unset_flag = path.starts_with("host") && path != "hostUsers" && !place.is_true();
+        let is_empty_list = path.ends_with("sysctls") && place.is_empty();
+        if place.is_set() && !is_unset_flag && !is_empty_list {
+            errors.push(place.forbidden(NOT_FOR_WINDOWS));
+        }
+    }
+    for container in all_containers(spec) {
+        for field in OF_CONTAINERS {
+            let place = container.below(&["securityContext", field]);
+            if place.is_set() {
+                errors.push(place.forbidden(NOT_FOR_WINDOWS));
+            }
+        }
+    }
+}
+
+/// `windowsOptions` of a security context.
+pub fn options(place: &Place<'_>, errors: &mut Errors) {
+    let [name, text, user] = ["gmsaCredentialSpecName", "gmsaCredentialSpec", "runAsUserName"]
+        .map(|own| place.child(own));
+    if name.is_set() {
+        errors.extend(names::dns_subdomain(name.text()).into_iter().map(|why| name.invalid(why)));
+    }
+    if text.is_set() && text.is_empty() {
+        errors.push(text.invalid("gmsaCredentialSpec cannot be an empty string"));
+    } else if text.text().len() > MOST_SPEC_BYTES {
+        errors.push(text.invalid("gmsaCredentialSpec size must be under 64 KiB"));
+    }
+    if user.is_set() {
+        for why in user_name_problems(user.text()) {
+            errors.push(user.invalid(format!("runAsUserName{why}")));
+        }
+    }
+}
+
+fn user_name_problems(name: &str) -> Vec<String> {
+    if name.is_empty() {
+        return vec![" cannot be an empty string".to_owned()];
+    }
+    if name.contains(|character: char| character.is_ascii_control()) {
+        return vec![" cannot contain control characters".to_owned()];
+    }
+    if name.matches('\\').count() > 1 {
+        return vec![" cannot contain more than one backslash".to_owned()];
+    }
+    let (domain, user) = name.split_once('\\').map_or((None, name), |(a, b)| (Some(a), b));
+    let mut problems = Vec::new();
+    if domain.is_some_and(|domain| domain.len() > MOST_DOMAIN_BYTES) {
+        problems.push("'s Domain length must be under 256 characters".to_owned());
+    }
+    if domain.is_some_and(|domain| !is_net_bios_name(domain) && !is_domain(domain)) {
+        problems.push("'s Domain doesn't match the NetBios nor the DNS format".to_owned());
+    }
+    if user.is_empty() {
+        problems.push("'s User cannot be empty".to_owned());
+    } else if user.len() > MOST_USER_BYTES {
+        problems
+            .push(format!("'s User length must not be longer than {MOST_USER_BYTES} characters"));
+    }
+    if !user.is_empty() && user.chars().all(|character| matches!(character, '.' | ' ')) {
+        problems.push("'s User cannot contain only periods or spaces".to_owned());
+    }
+    if user
+        .contains(['"', '/', '\\', ':', ';', '|', '=', ',', '+', '*', '?', '<', '>', '@', '[', ']'])
+    {
+        let why = "'s User cannot contain the following characters: \"/\\:;|=,+*?<>@[]";
+        problems.push(why.to_owned());
+    }
+    problems
+}
+
+fn is_net_bios_name(name: &str) -> bool {
+    let bad = ['\\', '/', ':', '*', '?', '"', '<', '>', '|'];
+    (1..=15).contains(&name.chars().count()) && !name.contains(bad) && !name.starts_with('.')
+}
+
+fn is_domain(name: &str) -> bool {
+    name.split('.').all(|label| names::dns_label(&label.to_lowercase()).is_empty())
+}
+
+/// Containers that run as processes of the host: all or none.
+pub fn host_processes(spec: &Place<'_>, errors: &mut Errors) {
+    const WISH: [&str; 3] = ["securityContext", "windowsOptions", "hostProcess"];
+    let (whole, containers) = (spec.below(&WISH), all_containers(spec));
+    let mut count = 0;
+    for own in containers.iter().map(|container| container.below(&WISH)) {
+        if whole.is_set() && own.is_set() && own.value() != whole.value() {
+            let why = format!(
+                "pod hostProcess value must be identical if both are specified, was {}",
+                whole.value()
+            );
+            errors.push(own.invalid(why));
+        }
+        count += usize::from(if own.is_set() { own.is_true() } else { whole.is_true() });
+    }
+    if count == 0 {
+        return;
+    }
+    if count != containers.len() {
+        let why = "If pod contains any hostProcess containers then all containers must be HostProcess containers";
+        errors.push(spec.invalid_as("", why));
+    }
+    if !spec.child("hostNetwork").is_true() {
+        let why = "hostNetwork must be true if pod contains any hostProcess containers";
+        errors.push(spec.child("hostNetwork").invalid_as(false, why));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+
+    use super::*;
+
+    #[test]
+    fn names_of_users() {
+        for (name, expected) in [
+            ("ContainerUser", 0),
+            (r"NT AUTHORITY\SYSTEM", 0),
+            (r"corp.example\me", 0),
+            ("", 1),
+            (r"a\b\c", 1),
+            (r"a\", 1),
+            ("a:b", 1),
+            (". .", 1),
+        ] {
+            assert_eq!(user_name_problems(name).len(), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn pods_for_one_system() {
+        let context = json!({"runAsUser": 1, "windowsOptions": {"hostProcess": true}});
+        let spec = json!({"hostPID": false, "containers": [{"securityContext": context}]});
+        let spec = Place::at("spec", &spec);
+        for (os, expected) in [
+            ("linux", "spec.containers[0].securityContext.windowsOptions"),
+            ("windows", "spec.containers[0].securityContext.runAsUser"),
+        ] {
+            let mut errors = Errors::new();
+            system(&spec, os, &mut errors);
+            let fields: Vec<String> = errors.into_iter().map(|error| error.field).collect();
+            assert_eq!(fields, [expected], "{os}");
+        }
+        let mut errors = Errors::new();
+        host_processes(&spec, &mut errors);
+        assert_eq!(errors[0].field, "spec.hostNetwork");
+    }
+}

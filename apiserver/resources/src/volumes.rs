@@ -1,0 +1,115 @@
+//! Defaults of volumes: those of pods, and those that are there on their own.
+
+use mainstay_json::{Value, json};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+
+use super::amounts;
+use super::pods::{for_each, is_latest};
+
+/// The mode of files in volumes, 0644.
+const DEFAULT_FILE_MODE: i64 = 420;
+
+/// Texts that sources of volumes have when nobody says otherwise.
+const TEXTS: [(&str, &str, &str); 10] = [
+    ("iscsi", "iscsiInterface", "default"),
+    ("rbd", "pool", "rbd"),
+    ("rbd", "user", "admin"),
+    ("rbd", "keyring", "/etc/ceph/keyring"),
+    ("scaleIO", "storageMode", "ThinProvisioned"),
+    ("scaleIO", "fsType", "xfs"),
+    ("azureDisk", "cachingMode", "ReadWrite"),
+    ("azureDisk", "fsType", "ext4"),
+    ("azureDisk", "kind", "Shared"),
+    ("hostPath", "type", ""),
+];
+/// Of these the empty text is a value like any other.
+const MAY_BE_EMPTY: [&str; 2] = ["azureDisk", "hostPath"];
+
+/// Defaults of what a volume's content comes from.
+pub(super) fn default_source(volume: &mut Object) {
+    for (kind, field, text) in TEXTS {
+        let Some(Value::Object(source)) = volume.get_mut(kind) else { continue };
+        match MAY_BE_EMPTY.contains(&kind) {
+            true => object::default(source, field, text),
+            false => object::default_text(source, field, text),
+        }
+    }
+    if let Some(Value::Object(disk)) = volume.get_mut("azureDisk") {
+        object::default(disk, "readOnly", false);
+    }
+}
+
+/// Defaults of a claim's spec.
+pub(super) fn default_claim_spec(spec: &mut Object) {
+    object::default(spec, "volumeMode", "Filesystem");
+    amounts::round_all(spec, "resources", &["limits", "requests"]);
+}
+
+/// Defaults of a volume of a pod.
+pub(super) fn default_pod_volume(volume: &mut Object) {
+    if volume.iter().all(|(name, value)| name == "name" || value.is_null()) {
+        volume.insert("emptyDir", json!({}));
+    }
+    default_source(volume);
+    for source in ["secret", "configMap", "downwardAPI", "projected"] {
+        if let Some(Value::Object(source)) = volume.get_mut(source) {
+            object::default(source, "defaultMode", DEFAULT_FILE_MODE);
+            for_each(source, "items", default_field_reference);
+            for_each(source, "sources", default_projection);
+        }
+    }
+    if let Some(Value::Object(image)) = volume.get_mut("image") {
+        let latest = is_latest(object::text(image, "reference"));
+        object::default_text(image, "pullPolicy", if latest { "Always" } else { "IfNotPresent" });
+    }
+    if let Some(Value::Object(ephemeral)) = volume.get_mut("ephemeral")
+        && let Some(Value::Object(template)) = ephemeral.get_mut("volumeClaimTemplate")
+    {
+        default_claim_spec(object::map_mut(template, "spec"));
+    }
+}
+
+pub(super) fn default_field_reference(source: &mut Object) {
+    if let Some(Value::Object(reference)) = source.get_mut("fieldRef") {
+        object::default_text(reference, "apiVersion", "v1");
+    }
+}
+
+fn default_projection(projection: &mut Object) {
+    if let Some(Value::Object(token)) = projection.get_mut("serviceAccountToken") {
+        object::default(token, "expirationSeconds", 3600);
+    }
+    if let Some(Value::Object(downward)) = projection.get_mut("downwardAPI") {
+        for_each(downward, "items", default_field_reference);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn volumes_are_completed() {
+        for (volume, expected) in [
+            (json!({"name": "a"}), json!({"name": "a", "emptyDir": {}})),
+            (json!({"hostPath": {"path": "/"}}), json!({"hostPath": {"path": "/", "type": ""}})),
+            (
+                json!({"image": {"reference": "a:1"}}),
+                json!({"image": {"reference": "a:1", "pullPolicy": "IfNotPresent"}}),
+            ),
+            (
+                json!({"projected": {"sources": [{"serviceAccountToken": {"path": "t"}}]}}),
+                json!({"projected": {"defaultMode": 420, "sources": [
+                    {"serviceAccountToken": {"path": "t", "expirationSeconds": 3600}},
+                ]}}),
+            ),
+        ] {
+            let mut volume = into_object(volume);
+            default_pod_volume(&mut volume);
+            assert_eq!(Value::Object(volume), expected);
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! Warnings about ports of containers that stand in each other's way.
+
+use crate::rules::containers::all_containers;
+use crate::rules::place::Place;
+
+pub(super) fn of_containers(spec: &Place<'_>) -> Vec<String> {
+    let containers = all_containers(spec);
+    let ports: Vec<Place<'_>> =
+        containers.iter().flat_map(|container| container.child("ports").items()).collect();
+    let mut warnings = Vec::new();
+    for (index, port) in ports.iter().enumerate() {
+        if !port.child("hostIP").is_empty() && host_port(port) == 0 {
+            warnings.push(format!("{}: hostIP set without hostPort: {}", port.path(), shown(port)));
+        }
+        for other in ports[..index].iter().filter(|other| same_port(other, port)) {
+            if let Some(why) = clash(port, other) {
+                let (path, other) = (port.path(), other.path());
+                warnings.push(format!("{path}: {why} port definition with {other}"));
+            }
+        }
+    }
+    for (index, port) in ports.iter().enumerate() {
+        let name = port.child("name").text();
+        let earlier = ports[..index].iter().find(|other| other.child("name").text() == name);
+        if let Some(earlier) = earlier.filter(|_| !name.is_empty()) {
+            let (path, earlier) = (port.path(), earlier.path());
+            warnings.push(format!(
+                "{path}: duplicate port name {name:?} with {earlier}, services and probes that select ports by name will use {earlier}"
+            ));
+        }
+    }
+    warnings
+}
+
+fn host_port(port: &Place<'_>) -> i64 {
+    port.child("hostPort").number_or_zero()
+}
+
+fn same_port(left: &Place<'_>, right: &Place<'_>) -> bool {
+    left.child("containerPort").number_or_zero() == right.child("containerPort").number_or_zero()
+        && left.child("protocol").text() == right.child("protocol").text()
+}
+
+fn clash(port: &Place<'_>, other: &Place<'_>) -> Option<&'static str> {
+    let (here, there) = (port.child("hostIP").text(), other.child("hostIP").text());
+    let same_host_port = host_port(port) == host_port(other);
+    if here == there && same_host_port {
+        Some("duplicate")
+    } else if host_port(port) == 0 || host_port(other) == 0 {
+        Some("overlapping")
+    } else if same_host_port && here.is_empty() != there.is_empty() {
+        Some("dangerously ambiguous")
+    } else {
+        None
+    }
+}
+
+/// The port as kube-apiserver shows it in this one place.
+fn shown(port: &Place<'_>) -> String {
+    let text = |name: &str| port.child(name).text();
+    format!(
+        "{{Name:{} HostPort:{} ContainerPort:{} Protocol:{} HostIP:{}}}",
+        text("name"),
+        host_port(port),
+        port.child("containerPort").number_or_zero(),
+        text("protocol"),
+        text("hostIP")
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+
+    use super::*;
+
+    #[test]
+    fn ports_that_clash() {
+        let port = |name: &str, ip: &str, host: i64| json!({"name": name, "hostIP": ip, "hostPort": host, "containerPort": 80, "protocol": "TCP"});
+        let spec = json!({"containers": [
+            {"ports": [port("a", "", 0), port("a", "", 0)]},
+            {"ports": [port("", "1.2.3.4", 0)]},
+        ]});
+        assert_eq!(
+            of_containers(&Place::at("spec", &spec)),
+            [
+                "spec.containers[0].ports[1]: duplicate port definition with spec.containers[0].ports[0]",
+                "spec.containers[1].ports[0]: hostIP set without hostPort: {Name: HostPort:0 ContainerPort:80 Protocol:TCP HostIP:1.2.3.4}",
+                "spec.containers[1].ports[0]: overlapping port definition with spec.containers[0].ports[0]",
+                "spec.containers[1].ports[0]: overlapping port definition with spec.containers[0].ports[1]",
+                "spec.containers[0].ports[1]: duplicate port name \"a\" with spec.containers[0].ports[0], services and probes that select ports by name will use spec.containers[0].ports[0]",
+            ]
+        );
+    }
+}

@@ -1,0 +1,207 @@
+//! Warnings about volumes: kinds that are gone, and files that hide each other.
+
+use super::templates;
+use crate::rules::place::Place;
+
+const STORAGE_CLASS: &str = "volume.beta.kubernetes.io/storage-class";
+const MOUNT_OPTIONS: &str = "volume.beta.kubernetes.io/mount-options";
+const USE_CLASS_NAME: &str = "deprecated since v1.8; use \"storageClassName\" attribute instead";
+const USE_MOUNT_OPTIONS: &str = "deprecated since v1.31; use \"mountOptions\" attribute instead";
+
+/// Kinds of volumes that no kubelet mounts any more.
+const OLD_KINDS: [(&str, &str); 9] = [
+    ("photonPersistentDisk", "deprecated in v1.11, non-functional in v1.16+"),
+    ("gitRepo", "deprecated in v1.11, and disabled by default in v1.33+"),
+    ("scaleIO", "deprecated in v1.16, non-functional in v1.22+"),
+    ("flocker", "deprecated in v1.22, non-functional in v1.25+"),
+    ("storageos", "deprecated in v1.22, non-functional in v1.25+"),
+    ("quobyte", "deprecated in v1.22, non-functional in v1.25+"),
+    ("glusterfs", "deprecated in v1.25, non-functional in v1.26+"),
+    ("cephfs", "deprecated in v1.28, non-functional in v1.31+"),
+    ("rbd", "deprecated in v1.28, non-functional in v1.31+"),
+];
+
+/// ... of which persistent volumes are warned, in this order.
+const OLD_PERSISTENT_KINDS: [&str; 6] =
+    ["cephfs", "photonPersistentDisk", "scaleIO", "storageos", "glusterfs", "rbd"];
+
+fn old_kind(volume: &Place<'_>, kind: &str) -> Option<String> {
+    let (_, why) = OLD_KINDS.iter().find(|(name, _)| *name == kind)?;
+    // Messages write this one name otherwise than the field.
+    let shown = if kind == "storageos" { "storageOS" } else { kind };
+    let path = volume.path();
+    volume.child(kind).is_set().then(|| format!("{path}.{shown}: {why}"))
+}
+
+pub(super) fn of_pod(volumes: &Place<'_>) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for volume in volumes.items() {
+        let (before, after) = OLD_KINDS.split_at(7);
+        warnings.extend(before.iter().filter_map(|(kind, _)| old_kind(&volume, kind)));
+        let template = volume.below(&["ephemeral", "volumeClaimTemplate", "spec"]);
+        warnings.extend(claim_spec(&template));
+        warnings.extend(after.iter().filter_map(|(kind, _)| old_kind(&volume, kind)));
+    }
+    warnings.extend(volumes.items().iter().flat_map(overlaps));
+    warnings
+}
+
+pub(super) fn persistent(metadata: &Place<'_>, spec: &Place<'_>) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for (name, why) in [(STORAGE_CLASS, USE_CLASS_NAME), (MOUNT_OPTIONS, USE_MOUNT_OPTIONS)] {
+        if metadata.child("annotations").child(name).is_set() {
+            warnings.push(format!("metadata.annotations[{name}]: {why}"));
+        }
+    }
+    if spec.child("persistentVolumeReclaimPolicy").text() == "Recycle" {
+        warnings.push("spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.".to_owned());
+    }
+    for term in spec.below(&["nodeAffinity", "required", "nodeSelectorTerms"]).items() {
+        warnings.extend(templates::old_keys(&term, false));
+    }
+    warnings.extend(OLD_PERSISTENT_KINDS.iter().filter_map(|kind| old_kind(spec, kind)));
+    warnings
+}
+
+pub(super) fn claim(metadata: &Place<'_>, spec: &Place<'_>) -> Vec<String> {
+    let mut warnings = Vec::new();
+    if metadata.child("annotations").child(STORAGE_CLASS).is_set() {
+        warnings.push(format!("metadata.annotations[{STORAGE_CLASS}]: {USE_CLASS_NAME}"));
+    }
+    warnings.extend(claim_spec(spec));
+    warnings
+}
+
+pub(super) fn claim_spec(spec: &Place<'_>) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for amounts in ["requests", "limits"] {
+        let amounts = spec.child("resources").child(amounts);
+        templates::warn_of_part(&amounts, "storage", &mut warnings);
+    }
+    warnings
+}
+
+/// A file in a volume, and what it comes from when the volume has several sources.
+#[derive(Clone, PartialEq)]
+struct File {
+    path: String,
+    source: String,
+}
+
+impl File {
+    fn shown(&self) -> String {
+        match self.source.as_str() {
+            "" => format!("{:?}", self.path),
+            source => format!("{:?} ({source})", self.path),
+        }
+    }
+
+    /// Whether one lies where the other does, or below it.
+    fn overlaps(&self, other: &File) -> bool {
+        let (here, there) = (format!("{}/", self.path), format!("{}/", other.path));
+        !self.path.is_empty()
+            && !other.path.is_empty()
+            && (here.starts_with(&there) || there.starts_with(&here))
+    }
+}
+
+fn files(items: &Place<'_>, source: &str) -> Vec<File> {
+    let places = items.items();
+    let paths = places.iter().map(|item| item.child("path").text());
+    paths.map(|path| file(path, source)).collect()
+}
+
+fn file(path: &str, source: &str) -> File {
+    File { path: path.trim_end_matches('/').to_owned(), source: source.to_owned() }
+}
+
+fn overlaps(volume: &Place<'_>) -> Vec<String> {
+    let name = volume.child("name").text();
+    let warning =
+        |kind: &str, what: String| format!("volume {name:?} ({kind}): overlapping paths: {what}");
+    let mut warnings = Vec::new();
+    for (field, title, name_field) in [
+        ("configMap", "ConfigMap", "name"),
+        ("secret", "Secret", "secretName"),
+        ("downwardAPI", "DownwardAPI", ""),
+    ] {
+        let source = volume.child(field);
+        let kind = match name_field {
+            "" => title.to_owned(),
+            _ => format!("{title} {:?}", source.child(name_field).text()),
+        };
+        let mut seen = Vec::new();
+        for what in collisions(files(&source.child("items"), ""), &mut seen) {
+            warnings.push(warning(&kind, what));
+        }
+    }
+    let mut seen = Vec::new();
+    for source in volume.below(&["projected", "sources"]).items() {
+        if source.is_empty() {
+            warnings.push(format!("volume {name:?} (Projected) has no sources provided"));
+            continue;
+        }
+        for what in collisions(projected_files(&source), &mut seen) {
+            warnings.push(warning("Projected", what));
+        }
+    }
+    warnings
+}
+
+fn projected_files(source: &Place<'_>) -> Vec<File> {
+    for (field, title) in [("configMap", "ConfigMap"), ("secret", "Secret")] {
+        let items = source.child(field).child("items");
+        if items.is_set() {
+            let name = source.child(field).child("name").text();
+            return files(&items, &format!("{title} {name:?}"));
+        }
+    }
+    if source.child("downwardAPI").child("items").is_set() {
+        return files(&source.child("downwardAPI").child("items"), "DownwardAPI");
+    }
+    let token = source.child("serviceAccountToken");
+    match token.is_set() {
+        true => vec![file(token.child("path").text(), "ServiceAccountToken")],
+        false => Vec::new(),
+    }
+}
+
+/// Which of these files overlap with earlier ones; they join them.
+fn collisions(new: Vec<File>, seen: &mut Vec<File>) -> Vec<String> {
+    let mut found = Vec::new();
+    for file in new {
+        let others = seen.iter().filter(|other| other.overlaps(&file));
+        found.extend(others.map(|other| format!("{} with {}", file.shown(), other.shown())));
+        seen.push(file);
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+
+    use super::*;
+
+    #[test]
+    fn volumes_of_pods() {
+        let volumes = json!([
+            {"name": "a", "gitRepo": {"repository": "r"}},
+            {"name": "b", "configMap": {"name": "m", "items": [{"path": "x"}, {"path": "x/y"}]}},
+            {"name": "c", "projected": {"sources": [
+                {},
+                {"secret": {"name": "s", "items": [{"path": "token"}]}},
+                {"serviceAccountToken": {"path": "token"}},
+            ]}},
+        ]);
+        assert_eq!(
+            of_pod(&Place::at("spec.volumes", &volumes)),
+            [
+                "spec.volumes[0].gitRepo: deprecated in v1.11, and disabled by default in v1.33+",
+                "volume \"b\" (ConfigMap \"m\"): overlapping paths: \"x/y\" with \"x\"",
+                "volume \"c\" (Projected) has no sources provided",
+                "volume \"c\" (Projected): overlapping paths: \"token\" (ServiceAccountToken) with \"token\" (Secret \"s\")",
+            ]
+        );
+    }
+}
