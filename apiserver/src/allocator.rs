@@ -1,7 +1,8 @@
-//! mimalloc, asked for an alignment only where its pieces don't have it anyway.
+//! mimalloc, using the aligned entry points only for alignments above one word.
 //!
-//! The `mimalloc` crate always asks for one, and mimalloc 3 then adds it to the size. A piece that has just the
-//! size of a class, as all that are recycled have, lands in the next one: up to a quarter more memory.
+//! The `mimalloc` crate always passes an alignment, and mimalloc 3 then adds it to the size. A
+//! block of exactly a class size, as all recycled blocks are, then falls into the next class and
+//! uses up to 25% more memory.
 
 #![allow(unsafe_code)] // an allocator is made of nothing else
 
@@ -9,15 +10,16 @@ use std::alloc::{GlobalAlloc, Layout};
 
 use libmimalloc_sys as mi;
 
-/// The alignment of every piece.
+/// The alignment that every mimalloc block has.
 const WORD: usize = align_of::<usize>();
 
-/// The allocator of the server.
+/// The server's global allocator.
 pub struct Mimalloc;
 
-// SAFETY: each function gives null, or a piece that is nobody else's, of the size and alignment asked for.
+// SAFETY: each function returns null or an exclusively owned block of the requested size and
+// alignment.
 unsafe impl GlobalAlloc for Mimalloc {
-    // SAFETY: any size will do, and a layout's alignment is a power of two.
+    // SAFETY: mimalloc accepts any size, and a layout's alignment is a power of two.
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         // SAFETY: as above.
         unsafe {
@@ -39,15 +41,16 @@ unsafe impl GlobalAlloc for Mimalloc {
         }
     }
 
-    // SAFETY: the caller promises that the piece came from here.
+    // SAFETY: the caller guarantees that the block came from this allocator.
     unsafe fn dealloc(&self, piece: *mut u8, _layout: Layout) {
-        // SAFETY: this takes pieces back whichever function gave them out.
+        // SAFETY: `mi_free` accepts blocks from any mimalloc allocation function.
         unsafe { mi::mi_free(piece.cast()) }
     }
 
     // SAFETY: as in `dealloc`.
     unsafe fn realloc(&self, piece: *mut u8, layout: Layout, bytes: usize) -> *mut u8 {
-        // SAFETY: the same. This one passes over the alignment of a word by itself.
+        // SAFETY: as above. This function skips the alignment handling for word alignment by
+        // itself.
         unsafe { mi::mi_realloc_aligned(piece.cast(), bytes, layout.align()).cast() }
     }
 }
@@ -60,14 +63,14 @@ mod tests {
     fn pieces_are_aligned_and_no_larger_than_their_class() {
         for (bytes, align) in [(48, 8), (640, 8), (2560, 1), (4096, 4096)] {
             let layout = Layout::from_size_align(bytes, align).unwrap();
-            // SAFETY: it is not empty.
+            // SAFETY: the layout has a non-zero size.
             let mut pieces = [(); 64].map(|()| unsafe { Mimalloc.alloc(layout) });
             pieces.sort_unstable();
             let distances = pieces.windows(2).map(|two| two[1].addr() - two[0].addr());
             assert_eq!(distances.min(), Some(bytes));
             for piece in pieces {
                 assert!(piece.addr().is_multiple_of(align));
-                // SAFETY: it came from there with this layout.
+                // SAFETY: the block came from this allocator with this layout.
                 unsafe { Mimalloc.dealloc(piece, layout) };
             }
         }

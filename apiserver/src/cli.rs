@@ -42,10 +42,10 @@ pub use remote::{ApiserverFlags, ServersOverride};
 pub use requests::RequestFlags;
 pub use tls::TlsFlags;
 
-/// What `--version` prints after the name. etcd's tools look for the second line.
+/// Printed by `--version` after the name. etcd's tools parse the second line.
 const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "\netcd Version: 3.6.13");
 
-/// Kubernetes' memory and front desk in one process: an etcd v3 store and an API server.
+/// An etcd v3 store and a Kubernetes API server in one process.
 #[derive(Debug, Parser)]
 #[command(name = "mainstay", version = VERSION, args_conflicts_with_subcommands = true)]
 pub struct Cli {
@@ -56,7 +56,7 @@ pub struct Cli {
 }
 
 impl Cli {
-    /// What the command line of this process asks for; ends it when that can't be understood.
+    /// Parses this process's command line, and exits if it is invalid.
     pub fn read() -> Command {
         let arguments: Vec<OsString> = std::env::args_os().collect();
         read_quickly(&arguments).unwrap_or_else(|| {
@@ -68,7 +68,7 @@ impl Cli {
         self.command.unwrap_or_else(|| Command::Serve(Box::new(self.serve)))
     }
 
-    /// Reads these arguments; the environment has etcd's variables.
+    /// Parses `arguments` and the `ETCD_*` environment variables.
     pub fn try_read(
         arguments: impl IntoIterator<Item = impl Into<OsString> + Clone>,
     ) -> Result<Cli, clap::Error> {
@@ -79,7 +79,7 @@ impl Cli {
         Cli::from_arg_matches(&matches)
     }
 
-    /// The commands and flags with their variables: those of `store` wherever they occur.
+    /// All commands and flags, with environment variables attached to the store's flags.
     pub fn full_command() -> clap::Command {
         let names = names_of_store();
         etcd::with_environment(Cli::command(), &names).mut_subcommands(|command| {
@@ -96,8 +96,8 @@ fn names_of_store() -> Vec<String> {
     store.get_arguments().filter_map(|one| one.get_long().map(str::to_owned)).collect()
 }
 
-/// Reads the flags of `serve` or `store` without setting up those of all commands, which takes
-/// milliseconds of a start. `None` for everything else, mistakes and `--help` included.
+/// Parses the flags of `serve` or `store` without building the other commands, which saves
+/// milliseconds at startup. Returns `None` for anything else, including errors and `--help`.
 fn read_quickly(arguments: &[OsString]) -> Option<Command> {
     fn flags<T: Args>(arguments: &[OsString]) -> Option<Box<T>> {
         let command = T::augment_args(clap::Command::new("mainstay"));
@@ -111,7 +111,7 @@ fn read_quickly(arguments: &[OsString]) -> Option<Command> {
     }
 }
 
-/// Hides the flags of a store and its etcd door, but for those that all doors share.
+/// Hides the flags of the store and the etcd API, except those shared by all listeners.
 fn without_store(command: clap::Command, names: &[String]) -> clap::Command {
     let is_idle =
         |one: &str| !remote::OF_USE.contains(&one) && names.iter().any(|name| name == one);
@@ -121,7 +121,7 @@ fn without_store(command: clap::Command, names: &[String]) -> clap::Command {
     })
 }
 
-/// Refuses flags of a store where there is none: who gives one expects something of it.
+/// Rejects store flags under `apiserver`, which has no store, instead of ignoring them.
 fn refuse_idle(given: &clap::ArgMatches) -> Result<(), clap::Error> {
     let store = StoreFlags::augment_args(clap::Command::new("store"));
     for flag in store.get_arguments() {
@@ -139,73 +139,72 @@ fn refuse_idle(given: &clap::ArgMatches) -> Result<(), clap::Error> {
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Serve etcd v3 and Kubernetes (what `mainstay` alone does)
+    /// Serve the etcd v3 and Kubernetes APIs (the default command)
     Serve(Box<ServeFlags>),
-    /// Serve etcd v3 alone
+    /// Serve only the etcd v3 API
     Store(Box<StoreFlags>),
-    /// Serve Kubernetes alone, with its objects in an etcd cluster that runs elsewhere
+    /// Serve only the Kubernetes API, backed by an external etcd cluster
     Apiserver(Box<ApiserverFlags>),
 }
 
-/// What the store and its etcd door need to know.
+/// Flags of the store and the etcd API.
 #[derive(Debug, Clone, Args)]
 pub struct StoreFlags {
-    /// Directory for everything durable; made when it is not there
+    /// Data directory; created if missing
     #[arg(long, value_name = "DIR", default_value = "./mainstay-data")]
     pub data_dir: PathBuf,
     /// Name of this member
     #[arg(long, default_value = "default")]
     pub name: String,
-    /// URLs to serve etcd clients on, comma-separated: http, https, unix (a path) or unixs
+    /// Comma-separated URLs to listen on for etcd clients: http, https, unix or unixs
     #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = parse_url,
           default_value = "http://127.0.0.1:2379")]
     pub listen_client_urls: Vec<ListenUrl>,
-    /// URLs to tell clients, comma-separated; those listened on unless given
+    /// Comma-separated client URLs to advertise [default: --listen-client-urls]
     #[arg(long, value_name = "URLS", value_delimiter = ',')]
     pub advertise_client_urls: Vec<String>,
-    /// URLs to serve HTTP (the JSON gateway, /health, /metrics, /version) on, comma-separated;
-    /// --listen-client-urls serves gRPC alone then
+    /// Comma-separated URLs for HTTP traffic (JSON gateway, /health, /metrics, /version). If set,
+    /// --listen-client-urls serves only gRPC
     #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = parse_url)]
     pub listen_client_http_urls: Vec<ListenUrl>,
-    /// Permissions of the files of unix:// and unixs:// URLs, octal: to connect takes the right to
-    /// write
+    /// Octal file mode of unix:// and unixs:// sockets. Connecting requires write permission
     #[arg(long, value_name = "MODE", default_value = "0600", value_parser = parse_mode)]
     pub unix_socket_mode: u32,
     #[command(flatten)]
     pub tls: TlsFlags,
     #[command(flatten)]
     pub bounds: BoundFlags,
-    /// How often a silent watcher that asked for it hears how far it has come
+    /// Interval between progress notifications to idle watchers that request them
     #[arg(long, value_name = "DURATION", default_value = "10m", alias = etcd::PROGRESS_ALIAS,
           value_parser = etcd::parse_interval)]
     pub watch_progress_notify_interval: Duration,
-    /// How etcd users show who they are after a login: 'simple', or
-    /// 'jwt,sign-method=RS256,priv-key=FILE' with pub-key=FILE and ttl=10m if wanted
+    /// Type of etcd auth token: 'simple', or 'jwt,sign-method=RS256,priv-key=FILE' with optional
+    /// pub-key=FILE and ttl=10m
     #[arg(long, value_name = "KIND", default_value = "simple")]
     pub auth_token: String,
-    /// Seconds that a simple token is good for after its last use
+    /// Lifetime of a simple token after its last use, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 300,
           value_parser = clap::value_parser!(u64).range(1..=31_536_000))]
     pub auth_token_ttl: u64,
-    /// Strength of bcrypt when it hashes passwords of etcd users, from 4 to 31
+    /// bcrypt cost for hashing etcd passwords, from 4 to 31
     #[arg(long, value_name = "COST", default_value_t = 10,
           value_parser = clap::value_parser!(u32).range(4..=31))]
     pub bcrypt_cost: u32,
-    /// Cores to use; 0 for all that this process may, but one
+    /// Number of cores to use; 0 for all available cores but one
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub cores: usize,
-    /// What answers to writes wait for, by prefix of the keys, as in
-    /// '/registry/leases/=memory,/registry/events/=replicated': fsync (any other key), replicated
-    /// (written by the system, perhaps not on the disk yet) or memory. docs/durability.md says what
-    /// that loses
+    /// Durability class by key prefix, such as
+    /// '/registry/leases/=memory,/registry/events/=replicated'. Classes: fsync (the default),
+    /// replicated (written to the OS, possibly not yet on disk) and memory. See docs/durability.md
+    /// for what each can lose
     #[arg(long, value_name = "PREFIX=CLASS,...", default_value = "", hide_default_value = true,
           value_parser = Classes::parse)]
     pub durability: Classes,
-    /// Least severity of what is written to standard error
+    /// Minimum severity to log
     #[arg(long, value_name = "LEVEL", default_value = "info")]
     pub log_level: LogLevel,
-    /// Features of Kubernetes to switch on, comma-separated; docs/features.md names those that can be.
-    /// etcd's have no switches here
+    /// Comma-separated Kubernetes feature gates; see docs/features.md. etcd's feature gates have no
+    /// effect
     #[arg(long, value_name = "NAME=BOOL", value_delimiter = ',')]
     pub feature_gates: Vec<String>,
     #[command(flatten)]
@@ -214,34 +213,35 @@ pub struct StoreFlags {
     pub etcd: EtcdFlags,
 }
 
-/// What the Kubernetes door needs to know besides.
+/// The store's flags plus those of the Kubernetes API.
 #[derive(Debug, Clone, Args)]
 pub struct ServeFlags {
     #[command(flatten)]
     pub store: StoreFlags,
-    /// Address to serve Kubernetes on
+    /// IP address to listen on for Kubernetes clients
     #[arg(long, value_name = "IP", default_value_t = IpAddr::V4(Ipv4Addr::LOCALHOST))]
     pub bind_address: IpAddr,
-    /// Address to tell clients and to reach the service `kubernetes` at; that served on unless given
+    /// IP address advertised to clients and used as the endpoint of the `kubernetes` Service
+    /// [default: --bind-address]
     #[arg(long, value_name = "IP")]
     pub advertise_address: Option<IpAddr>,
-    /// Port to serve Kubernetes on
+    /// Port to listen on for Kubernetes clients
     #[arg(long, value_name = "PORT", default_value_t = 6443)]
     pub secure_port: u16,
-    /// Certificate of the Kubernetes server, PEM; Mainstay's own unless given
+    /// PEM serving certificate for the Kubernetes API [default: a generated one]
     #[arg(long, value_name = "FILE", requires = "tls_private_key_file")]
     pub tls_cert_file: Option<PathBuf>,
-    /// Key of --tls-cert-file, PEM
+    /// PEM private key for --tls-cert-file
     #[arg(long, value_name = "FILE", requires = "tls_cert_file")]
     pub tls_private_key_file: Option<PathBuf>,
-    /// CA that vouches for Kubernetes clients, PEM, besides Mainstay's own
+    /// PEM CA bundle for verifying Kubernetes client certificates, in addition to the generated CA
     #[arg(long, value_name = "FILE")]
     pub client_ca_file: Option<PathBuf>,
-    /// Addresses for services: one range, or an IPv4 and an IPv6 one, the preferred first
+    /// CIDR for Service cluster IPs: one range, or an IPv4 and an IPv6 range with the primary first
     #[arg(long, value_name = "CIDR", default_value = "10.0.0.0/24", value_delimiter = ',',
           value_parser = parse_range)]
     pub service_cluster_ip_range: Vec<AddressRange>,
-    /// Versions and resources of the API to serve, or not to, comma-separated: GROUP/VERSION=true,
+    /// Comma-separated API versions and resources to enable or disable: GROUP/VERSION=true,
     /// GROUP/VERSION/RESOURCE=false, api/beta=true
     #[arg(long, value_name = "KEY=BOOL", value_delimiter = ',')]
     pub runtime_config: Vec<String>,
@@ -263,9 +263,9 @@ pub struct ServeFlags {
     pub audit: AuditFlags,
     #[command(flatten)]
     pub encryption: EncryptionFlags,
-    /// Controllers to run, comma-separated, by kube-controller-manager's names: '*' for all, '-NAME'
-    /// without this one, '-*' none. They rest while a kube-controller-manager works.
-    /// docs/controllers.md lists them
+    /// Comma-separated built-in controllers to run, by kube-controller-manager name: '*' for all,
+    /// '-NAME' to disable one, '-*' for none. They pause while a kube-controller-manager is active.
+    /// See docs/controllers.md
     #[arg(
         long,
         value_name = "LIST",
@@ -276,16 +276,16 @@ pub struct ServeFlags {
     pub controllers: Vec<String>,
 }
 
-/// Addresses with a common prefix.
+/// A CIDR range.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AddressRange {
-    /// With the bits behind the prefix cleared.
+    /// The network address, with host bits cleared.
     pub network: IpAddr,
     pub prefix: u8,
 }
 
 impl AddressRange {
-    /// The first address that may be given out: the service `kubernetes`.
+    /// The first usable address, which belongs to the `kubernetes` Service.
     pub fn first(&self) -> IpAddr {
         match self.network {
             IpAddr::V4(network) => IpAddr::V4((u32::from(network) + 1).into()),
@@ -305,7 +305,7 @@ fn parse_range(text: &str) -> Result<AddressRange, String> {
     let (network, prefix) = text.split_once('/').ok_or_else(refuse)?;
     let (network, prefix): (IpAddr, u8) =
         (network.parse().map_err(|_| refuse())?, prefix.parse().map_err(|_| refuse())?);
-    // As in kube-apiserver: room for a few services, and an IPv6 range that can be kept track of.
+    // As in kube-apiserver: large enough for a few Services, and for IPv6 small enough to track.
     let (least, most) = if network.is_ipv4() { (8, 30) } else { (64, 126) };
     if !(least..=most).contains(&prefix) {
         return Err(format!("the prefix length must be from {least} to {most}"));

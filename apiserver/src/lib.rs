@@ -1,4 +1,4 @@
-//! The doors of Mainstay: etcd v3 and Kubernetes.
+//! Mainstay's etcd v3 and Kubernetes API servers.
 
 pub mod allocator;
 pub mod cli;

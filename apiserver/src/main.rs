@@ -10,13 +10,15 @@ use mainstay_engine::runtime::{barriers, huge_pages};
 
 #[global_allocator]
 #[allow(unsafe_code)]
-// SAFETY: it is the only one.
+// SAFETY: this is the only `Recycling` instance in the process.
 static ALLOCATOR: Recycling<Mimalloc> = unsafe { Recycling::new(Mimalloc) };
 
-/// Runs before mimalloc's constructor (priority 101), which would get two huge pages for a few kilobytes.
+/// Runs before mimalloc's constructor (priority 101), which would otherwise fault in two huge pages
+/// for a few kilobytes.
 #[used]
 #[allow(unsafe_code)]
-// SAFETY: the section holds pointers to such functions, and this one needs nothing set up: it makes one system call.
+// SAFETY: the section holds pointers to `extern "C"` functions, and this one needs no
+// initialization: it makes one system call.
 #[unsafe(link_section = ".init_array.00100")]
 static BEFORE_THE_ALLOCATOR: extern "C" fn() = {
     extern "C" fn put_off_huge_pages() {

@@ -1,4 +1,4 @@
-//! Starts everything: certificates, the store, and the doors on every core.
+//! Startup: certificates, the store, and the listeners on every core.
 
 mod access;
 mod cluster;
@@ -50,10 +50,10 @@ use time::OffsetDateTime;
 
 use crate::cli::{EtcdFlags, ServeFlags, StoreFlags};
 
-/// How often certificates of our own are looked at: they are renewed a month before their end.
+/// How often generated certificates are checked. They are renewed a month before they expire.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(3600);
 
-/// Why nothing could be served.
+/// Why the server could not start.
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
     #[error("{0}")]
@@ -90,7 +90,7 @@ pub enum ServeError {
     Door(String),
 }
 
-/// What every core needs to open its doors.
+/// What every core needs to start its listeners.
 #[derive(Clone)]
 struct Doors {
     plan: Arc<Plan>,
@@ -101,12 +101,12 @@ struct Doors {
     banner: Arc<Banner>,
 }
 
-/// `mainstay store`: the etcd door alone.
+/// `mainstay store`: the etcd API only.
 pub fn store(flags: &StoreFlags) -> Result<(), ServeError> {
     run(flags, None)
 }
 
-/// `mainstay serve`: the etcd door and the Kubernetes door.
+/// `mainstay serve`: the etcd and Kubernetes APIs.
 pub fn serve(flags: &ServeFlags) -> Result<(), ServeError> {
     let address = SocketAddr::new(flags.bind_address, flags.secure_port);
     let address = ports::check_free(&ListenAddress::Tcp(address))?;
@@ -139,7 +139,8 @@ fn run(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Result<(), ServeE
     let options = Options {
         data_dir: flags.data_dir.clone(),
         cores: flags.cores,
-        // The etcd door looks at it first, and raises an alarm; the store itself refuses everyone.
+        // The etcd API checks the quota first and raises the alarm. The store enforces it for all
+        // writers.
         settings: Settings {
             quota_bytes: flags.etcd.quota().bytes(),
             durability: flags.durability.clone(),
@@ -147,7 +148,8 @@ fn run(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Result<(), ServeE
         },
     };
     let failed = |error| ServeError::Store { data_dir: flags.data_dir.clone(), error };
-    // Before the certificates: they may be those of a server that runs.
+    // Lock the data directory before touching the certificates, which may belong to a running
+    // server.
     let opened = runtime::open(&options).map_err(failed)?;
     let company = cluster::company(flags, &opened)?;
     let door = door_options(flags, company.is_some())?;
@@ -164,7 +166,7 @@ fn run(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Result<(), ServeE
     let recovered = if door.election.is_none() && !opened.has_data().map_err(failed)? {
         begin_alone(opened, &plan, failed)?
     } else {
-        // Members of a cluster sign with the same key: one that has none asks the others first.
+        // Cluster members share one CA, so a member without one fetches it from the others first.
         if door.election.is_none() || !plan.lacks_authority()? {
             plan.make()?;
         }
@@ -186,8 +188,8 @@ fn run(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Result<(), ServeE
     }
 }
 
-/// A first start makes certificates and a log side by side: both wait for the disk. With data it is one
-/// after the other, so that nobody waits for a replay to hear of a wrong flag.
+/// The first start creates the certificates and the log concurrently, since both wait for the disk.
+/// Later starts are sequential, so that a bad flag is reported before a long replay.
 fn begin_alone(
     opened: Opened,
     plan: &Plan,
@@ -209,12 +211,12 @@ fn all_urls(flags: &StoreFlags) -> impl Iterator<Item = &ListenUrl> {
     clients(flags).chain(&flags.etcd.listen_metrics_urls)
 }
 
-/// Those by which keys can be read and written.
+/// The URLs that serve reads and writes.
 fn clients(flags: &StoreFlags) -> impl Iterator<Item = &ListenUrl> {
     flags.listen_client_urls.iter().chain(&flags.listen_client_http_urls)
 }
 
-/// Certificates protect no http:// port: tells who thinks so.
+/// Warns when client certificates are required but some client URLs have no TLS.
 fn warn_of_open_doors(flags: &StoreFlags) {
     let open: Vec<String> =
         clients(flags).filter(|url| !url.tls).map(ListenUrl::to_string).collect();
@@ -241,12 +243,12 @@ fn pki_request(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> pki::Requ
         names,
         service_address: service_range.map_or_else(|| [10, 0, 0, 1].into(), |range| range.first()),
         server_url: server.map(|address| format!("https://{}", reachable(address))),
-        // A certificate of one's own may be its own authority; a chain ends with it.
+        // A supplied certificate may be self-signed, or a chain that ends with its CA.
         server_authority: kubernetes.and_then(|flags| flags.tls_cert_file.clone()),
     }
 }
 
-/// Renews certificates of our own that near their end; doors find the new files by themselves.
+/// Renews generated certificates that are about to expire. Listeners reload the files on their own.
 async fn renew(request: Arc<pki::Request>) {
     loop {
         timer::sleep(RENEWAL_INTERVAL).await;
@@ -256,7 +258,7 @@ async fn renew(request: Arc<pki::Request>) {
     }
 }
 
-/// Says which features and versions of Kubernetes are on, and begins to read their schema.
+/// Applies the feature gates and `--runtime-config`, and starts loading the schema.
 fn choose_api(flags: &ServeFlags) -> Result<(), ServeError> {
     let (gates, unknown) =
         Gates::parse(&flags.store.feature_gates).map_err(ServeError::FeatureGates)?;
@@ -266,7 +268,7 @@ fn choose_api(flags: &ServeFlags) -> Result<(), ServeError> {
     }
     gates.choose();
     Schema::choose(Choice::parse(&flags.runtime_config).map_err(ServeError::RuntimeConfig)?);
-    // It is read while the log is; who wants it before that waits.
+    // Loads concurrently with log recovery. An earlier user blocks until it is done.
     let reading = thread::Builder::new().name("schema".to_owned());
     let _detached = reading.spawn(|| {
         let _read = Schema::builtin();
@@ -373,7 +375,7 @@ fn door_options(flags: &StoreFlags, has_company: bool) -> Result<DoorOptions, Se
     })
 }
 
-/// What clients are told: where they reach this member.
+/// The client URLs that this member advertises.
 fn client_urls(flags: &StoreFlags) -> Vec<String> {
     match flags.advertise_client_urls.is_empty() {
         true => flags.listen_client_urls.iter().map(ListenUrl::to_string).collect(),
@@ -381,7 +383,7 @@ fn client_urls(flags: &StoreFlags) -> Vec<String> {
     }
 }
 
-/// Opens the doors on one core and serves until shutdown.
+/// Starts the listeners on one core and serves until shutdown.
 async fn open(core: Core, doors: Doors) {
     if let Some(flags) = &doors.plan.kubernetes {
         requests::set_end(&core.shutdown, &flags.requests);
@@ -461,18 +463,18 @@ async fn open(core: Core, doors: Doors) {
     }
 }
 
-/// Who is told that everything is served should not meet a `/livez` that says otherwise. When the
-/// system's own objects can't be created (on a full disk, say) the rest is served nevertheless.
+/// Delays the ready message until `/livez` passes. If the system objects cannot be created (on a
+/// full disk, for example), the server starts anyway.
 async fn wait_for_bootstrap(kube: &Kube) {
     if !kube.wait_for_bootstrap().await {
         log::write(
             LogLevel::Warn,
-            format_args!("the system's own objects are not there yet, and /livez and /readyz fail"),
+            format_args!("the system objects have not been created yet; /livez and /readyz fail until they are"),
         );
     }
 }
 
-/// What one core does for the ports of all.
+/// Background tasks that core 0 runs for all listeners.
 fn start_background_of_all(core: &Core, doors: &Doors) {
     if let Some(request) = &doors.plan.pki {
         runtime::spawn_local(renew(request.clone()));
@@ -483,7 +485,7 @@ fn start_background_of_all(core: &Core, doors: &Doors) {
     }
 }
 
-/// What one core does for the etcd door of all.
+/// Background tasks that core 0 runs for the etcd API.
 fn start_etcd_background(core: &Core, doors: &Doors) {
     let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
     let alarms = doors.options.alarms.clone();
@@ -504,12 +506,12 @@ fn start_etcd_background(core: &Core, doors: &Doors) {
     }
 }
 
-/// Listens on this core; a failure ends all cores.
+/// Listens on this core. A failure shuts down all cores.
 fn listen(shutdown: &Shutdown, banner: &Banner, place: &Place) -> Option<Listener> {
     match place.listen() {
         Ok(listener) => Some(listener),
         Err(error) => {
-            // Another core may have failed first, in the same way.
+            // Another core may already have recorded the same failure.
             let _first = banner.failure.set(error.to_string());
             shutdown.request();
             None
@@ -517,7 +519,7 @@ fn listen(shutdown: &Shutdown, banner: &Banner, place: &Place) -> Option<Listene
     }
 }
 
-/// What is printed once all cores serve.
+/// Prints the startup banner once all cores are serving.
 struct Banner {
     ready_cores: AtomicUsize,
     failure: OnceLock<String>,
@@ -526,7 +528,7 @@ struct Banner {
 impl Banner {
     fn core_is_ready(&self, cores: usize, text: &str) {
         if self.ready_cores.fetch_add(1, Ordering::AcqRel) + 1 == cores {
-            // A closed standard output is no reason not to serve.
+            // A closed standard output must not stop the server.
             let mut output = std::io::stdout().lock();
             let _lost = output.write_all(text.as_bytes()).and_then(|()| output.flush());
         }
@@ -569,7 +571,7 @@ fn banner(flags: &StoreFlags, kubernetes: Option<(&KubePort, &Pki)>) -> String {
     text
 }
 
-/// An address that a client on this machine can use.
+/// Maps a wildcard address to loopback, for use by local clients.
 fn reachable(address: SocketAddr) -> SocketAddr {
     let ip = match address.ip() {
         ip if !ip.is_unspecified() => ip,
@@ -579,7 +581,7 @@ fn reachable(address: SocketAddr) -> SocketAddr {
     SocketAddr::new(ip, address.port())
 }
 
-/// The address as a name in a certificate, unless it stands for all.
+/// The address as a certificate SAN, unless it is a wildcard.
 fn specific(address: SocketAddr) -> Option<String> {
     (!address.ip().is_unspecified()).then(|| address.ip().to_string())
 }

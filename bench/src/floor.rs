@@ -1,5 +1,5 @@
-//! `mainstay-bench floor`: what this machine charges for a durable write, an answer over TLS, an event and memory,
-//! when nothing else is done for them. Beside it a server's processor time tells how much of that is its own.
+//! `mainstay-bench floor`: this machine's minimum CPU cost of a durable write, a TLS response, a
+//! watch event and new memory. It is the baseline for a server's CPU time per operation.
 
 use std::fs::OpenOptions;
 use std::hint::black_box;
@@ -26,7 +26,7 @@ type Failure = Box<dyn std::error::Error>;
 
 const RUNS: usize = 5;
 const BLOCK_BYTES: usize = 4096;
-/// About a Lease with its header fields.
+/// About the size of a Lease with its HTTP headers.
 const REQUEST_BYTES: usize = 1024;
 
 /// Options of `mainstay-bench floor`.
@@ -72,8 +72,8 @@ fn each_us(count: usize, work: impl FnMut(usize) -> io::Result<()>) -> io::Resul
     Ok((taken.tv_sec as f64 * 1e6 + taken.tv_nsec as f64 / 1e3) / count as f64)
 }
 
-/// Touches each page once. They are not given back, or the next run would get the same: all runs together take
-/// what a million Leases do.
+/// Touches each page once. The memory is leaked so that the next run gets new pages; all runs
+/// together use as much as a million Leases.
 fn new_memory_us(megabytes: usize) -> Result<f64, Failure> {
     const MEGABYTE: usize = 1_000_000;
     let memory = Vec::<u8>::with_capacity(megabytes * MEGABYTE);
@@ -87,7 +87,7 @@ fn new_memory_us(megabytes: usize) -> Result<f64, Failure> {
     })?)
 }
 
-/// Past the page cache, into blocks that were written before: the file system has nothing to note.
+/// Direct writes into allocated blocks, which need no file system metadata update.
 fn write_us(path: &Path, blocks: usize, count: usize) -> Result<f64, Failure> {
     let bytes = blocks * BLOCK_BYTES;
     let memory = vec![1u8; count * bytes + BLOCK_BYTES];
@@ -103,7 +103,7 @@ fn write_us(path: &Path, blocks: usize, count: usize) -> Result<f64, Failure> {
     Ok(each_us(count, |number| file.write_all_at(&all[..bytes], (number * bytes) as u64))?)
 }
 
-/// Reads a request of each connection in turn, and answers with bytes that are there already.
+/// Reads a request from each connection in turn and responds with prepared bytes.
 fn answer_us(connections: usize, bytes: usize, rounds: usize) -> Result<f64, Failure> {
     let (mut servers, mut clients) = connect(connections)?;
     let asking = std::thread::spawn(move || -> io::Result<()> {
@@ -122,14 +122,14 @@ fn answer_us(connections: usize, bytes: usize, rounds: usize) -> Result<f64, Fai
     let taken_us = each_us(rounds * connections, |number| {
         let server = &mut servers[number % connections];
         server.read_exact(&mut [0; REQUEST_BYTES])?;
-        // Pieces that are one packet on loopback.
+        // Each piece is one packet on loopback.
         answer.chunks(63 << 10).try_for_each(|piece| server.write_all(piece))
     })?;
     asking.join().map_err(|_| "the client panicked")??;
     Ok(taken_us)
 }
 
-/// Copies an event behind the head of a frame for each watcher, and writes once to each connection. No TLS.
+/// Copies a frame header and an event for each watcher, and writes once per connection. No TLS.
 fn event_us(connections: usize, watchers: usize, rounds: usize) -> Result<f64, Failure> {
     let (head, event) = ([0; 9], [1; 1024]);
     let bytes = watchers * (head.len() + event.len());

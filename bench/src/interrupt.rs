@@ -1,11 +1,10 @@
-//! Ctrl-C and SIGTERM: the first asks everything to stop (and children to be ended), the second
-//! ends the process at once.
+//! Ctrl-C and SIGTERM. The first signal requests an orderly stop; the second exits at once.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
 static REQUESTED: AtomicBool = AtomicBool::new(false);
 
-/// True once the person asked to stop.
+/// Whether a stop has been requested.
 #[must_use]
 pub fn requested() -> bool {
     REQUESTED.load(Ordering::Relaxed)

@@ -1,7 +1,7 @@
 //! Load generation and side-by-side measurement of etcd v3 servers and Kubernetes API servers.
 //!
-//! Everything here speaks public protocols only (gRPC and HTTP over HTTP/2, and what Linux tells
-//! about a process in `/proc`), so the same measurement works on any server that speaks them.
+//! It uses only public protocols (gRPC and HTTP/2) and `/proc`, so the same measurement works on
+//! any compatible server.
 
 pub mod catchup;
 pub mod cli;

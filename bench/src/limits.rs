@@ -1,4 +1,4 @@
-//! Every bound of the measuring tool, with its reason.
+//! The limits of the benchmark, with their reasons.
 
 use std::time::Duration;
 
@@ -44,11 +44,11 @@ pub const RATE_MAX: f64 = 1_000_000.0;
 
 const _: () = assert!(STREAM_WINDOW_BYTES <= CONNECTION_WINDOW_BYTES);
 
-/// Time for a server under comparison to answer its first read.
+/// Timeout for a started server's first read.
 pub const SERVER_READY_TIMEOUT: Duration = Duration::from_secs(60);
-/// Time for one attempt of it.
+/// Timeout of one readiness probe.
 pub const SERVER_PROBE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Pause between attempts: the grain of the measured start time.
+/// Pause between probes: the resolution of the measured start time.
 pub const SERVER_PROBE_PAUSE: Duration = Duration::from_millis(2);
 /// Time for a server to end on SIGTERM before it is killed.
 pub const SERVER_STOP_TIMEOUT: Duration = Duration::from_secs(20);
@@ -62,20 +62,20 @@ pub const PEERS_MAX: usize = 4;
 pub const RUNS_MAX: usize = 2_000;
 /// Members of a cluster under measurement: more than anybody runs.
 pub const MEMBERS_MAX: usize = 7;
-/// Ports for servers: below those that outgoing connections take theirs from, so that a member
-/// that starts again finds its own free, and nobody who dials it meets himself.
+/// Ports for servers. They lie below the ephemeral range, so that a restarted member finds its port
+/// free and no connection attempt connects to itself.
 pub const SERVER_PORTS: std::ops::Range<u16> = 20_000..32_000;
 /// Time for the members of a cluster to agree on a leader.
 pub const LEADER_TIMEOUT: Duration = Duration::from_secs(60);
-/// Pause between two looks at a member's status.
+/// Pause between status requests to a member.
 pub const STATUS_PAUSE: Duration = Duration::from_millis(20);
-/// Pause before a member that was not taken in is offered again.
+/// Pause before a rejected MemberAdd is retried.
 pub const MEMBER_ADD_PAUSE: Duration = Duration::from_millis(500);
 /// Kills of a fail-over measurement.
 pub const KILLS_MAX: usize = 1_000;
-/// Tried writes of a fail-over measurement on their way at once.
+/// Probe writes in flight during a failover measurement.
 pub const PROBES_MAX: usize = 4_096;
-/// The longest that a cluster may answer no write after its leader was killed.
+/// The longest accepted write outage after a leader is killed.
 pub const GAP_MAX: Duration = Duration::from_secs(60);
-/// How long writes are watched after the first one that was answered again.
+/// How long writes are observed after the first acknowledgement that follows a kill.
 pub const GAP_TAIL: Duration = Duration::from_secs(1);

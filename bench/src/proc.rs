@@ -1,4 +1,4 @@
-//! What Linux tells about a process in `/proc`: processor time, memory, bytes written.
+//! Process statistics from `/proc`: CPU time, memory and bytes written.
 
 use std::io;
 use std::time::Duration;
@@ -18,10 +18,10 @@ pub struct Sample {
     pub written_bytes: u64,
 }
 
-/// Looks at process `pid`.
+/// Samples process `pid`.
 ///
 /// # Errors
-/// When the process has ended or is not ours to look at.
+/// The process has exited or belongs to another user.
 pub fn sample(pid: u32) -> io::Result<Sample> {
     let read = |name: &str| std::fs::read_to_string(format!("/proc/{pid}/{name}"));
     let (stat, status, io) = (read("stat")?, read("status")?, read("io")?);
@@ -29,7 +29,7 @@ pub fn sample(pid: u32) -> io::Result<Sample> {
         .ok_or_else(|| io::Error::other(format!("/proc/{pid} has an unknown form")))
 }
 
-/// Looks at several processes and adds them up.
+/// Samples several processes and sums them.
 ///
 /// # Errors
 /// As [`sample`].
@@ -45,8 +45,8 @@ pub fn sample_all(pids: &[u32]) -> io::Result<Sample> {
     Ok(sum)
 }
 
-/// Starts the peak of resident memory anew. Where the kernel refuses, the peak is the one since
-/// the process began, which is still true, only less precise.
+/// Resets the peak of resident memory. If the kernel refuses, the peak covers the whole life of the
+/// process.
 pub fn reset_resident_peak(pid: u32) {
     let _ = std::fs::write(format!("/proc/{pid}/clear_refs"), "5");
 }

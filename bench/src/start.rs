@@ -16,7 +16,7 @@ use crate::kube::objects::{self, LEASES};
 use crate::load::run::{self, Observer};
 use crate::{limits, proc};
 
-/// Before memory is looked at: controllers begin when the server is ready.
+/// The pause before memory is sampled: controllers start once the server is ready.
 const SETTLING: Duration = Duration::from_secs(1);
 
 /// Options of `mainstay-bench start`.
@@ -98,7 +98,7 @@ fn tell(what: &str, starts: &[Start]) {
     );
 }
 
-/// A load of heartbeats begins by making their Leases.
+/// Creates the Leases by running the setup of the lease mix.
 fn fill(door: &Door, leases: u64) -> Result<(), String> {
     struct Nobody;
     impl Observer for Nobody {}

@@ -1,4 +1,5 @@
-//! The few system calls that std does not wrap: a precise timer, and children that end with us.
+//! System calls that std does not wrap: a precise timer, and child processes that die with their
+//! parent.
 #![allow(unsafe_code)] // libc calls; each with its reason
 
 use std::io;
@@ -36,7 +37,7 @@ pub fn timer_arm(timer: &OwnedFd, delay: Duration) -> io::Result<()> {
             tv_nsec: libc::c_long::from(delay.subsec_nanos()),
         },
     };
-    // SAFETY: `spec` lives through the call and the old value is not asked for.
+    // SAFETY: `spec` outlives the call, and the pointer for the old value is null.
     let result = unsafe {
         libc::timerfd_settime(timer.as_raw_fd(), 0, &raw const spec, std::ptr::null_mut())
     };

@@ -81,14 +81,14 @@ fn errors_are_counted_by_kind_and_make_the_exit_code() {
     let endpoint = format!("http://{}", server.endpoint().authority());
     let arguments =
         format!("etcd --endpoints {endpoint} --total 20 --clients 2 --request-timeout 50ms");
-    // A stopped process still has its connections accepted by the kernel, but never answers.
+    // The kernel accepts connections for a stopped process, which never responds.
     signal(&server, "-STOP");
     let output = bench(&arguments);
     let said = String::from_utf8_lossy(&output.stdout).into_owned();
     assert!(!output.status.success() && said.contains("20 x no answer within"), "{said}");
     let forgiven = bench(&format!("{arguments} --allow-errors --no-prepare --workload range"));
     signal(&server, "-CONT");
-    // All failed, so there is nothing to forgive them for.
+    // A run without any success fails even with --allow-errors.
     assert!(!forgiven.status.success());
     server.stop();
 

@@ -1,6 +1,6 @@
-//! Measures the state of one core: keys, leases, watchers. No disk, no sockets.
+//! Benchmarks one core's in-memory state: keys, leases and watchers.
 //!
-//! `cargo bench -p mainstay-engine --bench state [keys]`; a million keys unless told otherwise.
+//! `cargo bench -p mainstay-engine --bench state [keys]`; the default is a million keys.
 
 use std::hint::black_box;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ const VALUE: [u8; 512] = [b'v'; 512];
 
 type Section = (&'static str, fn(usize));
 
-/// Each runs in a process of its own, so that one does not use memory that another gave back.
+/// Each runs in its own process, so that it does not reuse another's freed memory.
 const SECTIONS: [Section; 6] = [
     ("ascending", ascending),
     ("shuffled", shuffled_and_read),
@@ -46,7 +46,7 @@ fn main() {
     }
 }
 
-/// 48 bytes, as a node's Lease has.
+/// 48 bytes, like the key of a node's Lease.
 fn key(number: usize) -> Bytes {
     Bytes::from(format!("/registry/leases/kube-node-lease/node-{number:010}"))
 }
@@ -68,8 +68,7 @@ fn resident_bytes() -> usize {
     resident.expect("a number of pages") * 4096
 }
 
-/// Times `step` for every item (not the making of the items): the mean, the slowest of ten
-/// thousand, and the slowest of all, which on a busy machine is one that was interrupted.
+/// Times `step` per item and prints the mean, p99.99 and maximum.
 fn each<T>(what: &str, items: impl Iterator<Item = T>, mut step: impl FnMut(T)) {
     let mut times_ns: Vec<u32> = Vec::with_capacity(items.size_hint().1.unwrap_or(1 << 20));
     for item in items {
@@ -151,7 +150,7 @@ fn update(number: usize, mod_revision: Revision) -> Transaction {
     }
 }
 
-/// What the API server does: compares a revision, writes or reads.
+/// The API server's pattern: compare the revision, then write or read.
 fn transactions(keys: usize) {
     let mut shard = Shard::default();
     let mut revision = 1;

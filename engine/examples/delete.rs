@@ -1,4 +1,4 @@
-//! Deletes very many keys in one request while others write, and tells how long those waited.
+//! Measures write latency during a bulk deletion.
 //!
 //! `cargo run --release -p mainstay-engine --example delete -- DIRECTORY [KEYS] [CORES]`; the
 //! directory is emptied first.
@@ -15,7 +15,7 @@ use mainstay_engine::request::{
 use mainstay_engine::runtime::{Core, Options, run, spawn_local, timer};
 use mainstay_engine::{Record, Store};
 
-/// Writers beside the deletion, and how long each rests between two writes.
+/// Concurrent writers, and each one's pause between writes.
 const WRITERS: usize = 4;
 const REST: Duration = Duration::from_micros(500);
 

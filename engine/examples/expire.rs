@@ -1,5 +1,4 @@
-//! Lets very many leases run out at once, each with a key, while others write, and tells how long
-//! those waited.
+//! Measures write latency while many leases, each with a key, expire at once.
 //!
 //! `cargo run --release -p mainstay-engine --example expire -- DIRECTORY [LEASES] [CORES]`; the
 //! directory is emptied first.
@@ -14,7 +13,7 @@ use mainstay_engine::Store;
 use mainstay_engine::request::{KeyRange, Operation, Put, RangeRequest, Transaction};
 use mainstay_engine::runtime::{Core, Options, run, spawn_local, timer};
 
-/// Seconds: long enough to grant them all, and then they run out within a second or two.
+/// Seconds; long enough to grant all leases first.
 const TTL: i64 = 60;
 const WRITERS: usize = 4;
 const REST: Duration = Duration::from_micros(500);
@@ -77,7 +76,7 @@ async fn measure(store: &Store, leases: i64) {
     while open.get() > 0 {
         timer::sleep(Duration::from_millis(1)).await;
     }
-    // They all get their time anew, so that they run out together.
+    // Renew all, so that they expire together.
     for id in 1..=leases {
         store.lease_keep_alive(id).await.expect("it is in force");
     }

@@ -1,12 +1,10 @@
-//! Measures the write-ahead log alone: how many durable records a second, how soon, and how
-//! fast a start reads them back.
+//! Measures the WAL in isolation: durable records per second, latency and recovery speed.
 //!
 //! `cargo run --release -p mainstay-engine --example log -- DIRECTORY COMMITTERS SECONDS [VARIANT]`
 //!
-//! COMMITTERS write one record of 1 KiB each and the next one as soon as that is durable; all that
-//! wait travel in one frame. VARIANT: `synced` (O_DSYNC), `datasync`, `measured` (the default);
-//! with `-shy` behind it the threads get no real-time priority. DIRECTORY must not exist, and is
-//! removed at the end.
+//! Each committer writes 1 KiB records back to back, and all waiting records share a frame. VARIANT
+//! is `synced` (O_DSYNC), `datasync` or `measured` (the default); the suffix `-shy` disables
+//! real-time priority. DIRECTORY must not exist and is removed afterwards.
 
 use std::collections::VecDeque;
 use std::error::Error;
@@ -23,7 +21,7 @@ use mainstay_engine::log::replay::Commitment;
 use mainstay_engine::record::Record;
 use mainstay_engine::runtime::disk::{DataDirectory, Durability, LogOptions, LogWriter};
 
-/// Entries that stay when segments are released, as a snapshot would have it.
+/// Entries retained when segments are released, as if by a snapshot.
 const ENTRIES_KEPT: u64 = 20_000;
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -70,7 +68,7 @@ fn write(
     );
     let mut writer = log.writer;
     let mut latencies_us = Vec::new();
-    // When each committer that is waiting began to wait, and the frames on their way.
+    // The start time of each waiting committer, and the frames in flight.
     let mut queue: Vec<Instant> = vec![Instant::now(); committers];
     let mut frames: VecDeque<(u64, Vec<Instant>)> = VecDeque::new();
     let (mut durable, mut index, mut revision) = (0, 0, 1);

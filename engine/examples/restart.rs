@@ -1,12 +1,11 @@
-//! Measures a start alone: how long it takes until a store of many keys answers, and how much
-//! memory it has then.
+//! Measures the start-up time and memory of a store with many keys.
 //!
 //! `cargo run --release -p mainstay-engine --example restart -- fill DIRECTORY KEYS BYTES`
+//!
 //! `cargo run --release -p mainstay-engine --example restart -- start DIRECTORY CORES [COUNT]`
 //!
-//! `fill` writes KEYS keys with values of BYTES bytes and waits until a snapshot holds them all
-//! (for `fill-log`, without one). `start` tells when every core has answered, from the start of the
-//! process; with COUNT it also counts the keys.
+//! `fill` writes KEYS keys with values of BYTES bytes and waits for a snapshot of them; `fill-log`
+//! takes no snapshot. `start` prints when each core is ready; with COUNT it also counts the keys.
 
 use std::error::Error;
 use std::fs;
@@ -23,7 +22,7 @@ use mainstay_engine::snapshot::policy::Pace;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Writes under way at once.
+/// Concurrent writes.
 const WRITERS: usize = 512;
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -79,7 +78,7 @@ fn fill(directory: &Path, keys: usize, bytes: usize, snapshot: bool) -> Result<(
 }
 
 async fn put(store: &Store, number: usize, bytes: usize) {
-    // Not in order, as keys of many writers are not.
+    // Scrambled, like the keys of many writers.
     let name = (number as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     let key = format!("/registry/pods/namespace-{:03}/pod-{name:016x}", number % 1000);
     let value = vec![number as u8; bytes];

@@ -1,5 +1,5 @@
-//! Who makes up a cluster, as operators and doors see it. Raft's own part of it, who votes, is in
-//! [`mainstay_raft::Membership`]; names and addresses are documents.
+//! Cluster members as the APIs see them. Voting roles are in [`mainstay_raft::Membership`]; names
+//! and URLs are stored as documents.
 
 mod encoding;
 
@@ -9,13 +9,13 @@ use mainstay_raft::Membership;
 use crate::limits;
 use crate::log::frame::BLOCK_BYTES;
 
-/// Documents with the facts of members have names that begin with this.
+/// Name prefix of the documents that hold member attributes.
 pub const MEMBER_PREFIX: &[u8] = b"member/";
 
 /// One member.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MemberInfo {
-    /// Raft's id of it, too. Not 0.
+    /// Also its Raft id. Never 0.
     pub id: u64,
     /// Empty until it has started for the first time.
     pub name: String,
@@ -23,11 +23,11 @@ pub struct MemberInfo {
     pub peer_urls: Vec<String>,
     /// Where clients reach it. Empty until it has started for the first time.
     pub client_urls: Vec<String>,
-    /// It has no vote. Raft's membership decides that, whatever a document says.
+    /// Derived from Raft's membership, not from the document.
     pub is_learner: bool,
 }
 
-/// A step in who is a member.
+/// A membership change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum MemberChange {
     Add {
@@ -38,13 +38,13 @@ pub enum MemberChange {
     Remove {
         id: u64,
     },
-    /// Gives a learner its vote, once it has caught up.
+    /// Makes a learner a voter, once it has caught up.
     Promote {
         id: u64,
     },
 }
 
-/// New facts about a member; what is `None` stays.
+/// New attributes of a member; `None` leaves one unchanged.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MemberUpdate {
     pub id: u64,
@@ -53,7 +53,7 @@ pub struct MemberUpdate {
     pub client_urls: Option<Vec<String>>,
 }
 
-/// What one member knows of its cluster at this moment.
+/// One member's current view of its cluster.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct ClusterStatus {
     pub member_id: u64,
@@ -67,7 +67,7 @@ pub struct ClusterStatus {
     pub is_learner: bool,
 }
 
-/// How a member that is not alone behaves.
+/// Configuration of a cluster member.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClusterOptions {
     pub name: String,
@@ -75,30 +75,30 @@ pub struct ClusterOptions {
     pub peer_urls: Vec<String>,
     /// Where clients reach this one.
     pub client_urls: Vec<String>,
-    /// Milliseconds between two of a leader's signs of life.
+    /// Milliseconds between a leader's heartbeats.
     pub heartbeat_ms: u64,
-    /// Milliseconds without one, after which there is an election.
+    /// Milliseconds without a heartbeat before an election.
     pub election_ms: u64,
-    /// Ask before a campaign whether it could be won.
+    /// Run a pre-vote before each election.
     pub pre_vote: bool,
-    /// Refuse changes of members that would leave too few of them at work.
+    /// Reject membership changes that would leave the cluster without an active quorum.
     pub strict_reconfig: bool,
-    /// Learners at once.
+    /// The maximum number of learners.
     pub max_learners: usize,
-    /// Begin a cluster of this member alone, with the data that it has.
+    /// Start a one-member cluster from this member's data.
     pub force_new_cluster: bool,
-    /// Looked at by a member that has no identity yet.
+    /// Used only by a member that has no identity yet.
     pub initial: Initial,
 }
 
-/// How a member begins.
+/// How a member bootstraps.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum Initial {
     #[default]
     Alone,
-    /// With others, all of which begin now and know the same.
+    /// Forms a new cluster with members that have the same configuration.
     New { cluster_id: u64, member_id: u64, members: Vec<MemberInfo> },
-    /// Its cluster exists and has it for a member: one of these knows everything.
+    /// Joins an existing cluster that has added it, through one of these peers.
     Join { peer_urls: Vec<String> },
 }
 
@@ -120,7 +120,7 @@ impl Default for ClusterOptions {
 }
 
 impl ClusterOptions {
-    /// Raft's options: its tick is a heartbeat's interval.
+    /// Raft's options, with one tick per heartbeat interval.
     pub fn raft_options(&self) -> mainstay_raft::Options {
         let ticks = self.election_ms.div_ceil(self.heartbeat_ms.max(1)).clamp(2, 1000);
         mainstay_raft::Options {
@@ -135,7 +135,7 @@ impl ClusterOptions {
 }
 
 impl MemberInfo {
-    /// The name of the document that holds the facts of member `id`.
+    /// The name of the document that holds the attributes of member `id`.
     pub fn document_name(id: u64) -> Bytes {
         let mut name = MEMBER_PREFIX.to_vec();
         name.extend_from_slice(format!("{id:016x}").as_bytes());
@@ -149,7 +149,7 @@ impl MemberInfo {
     }
 }
 
-/// Everybody who is a member, in order of id: `facts` gives the content of a document by its name.
+/// All members in order of id. `facts` looks up a document by name.
 pub fn members<'a>(
     membership: &Membership,
     facts: impl Fn(&[u8]) -> Option<&'a Bytes>,

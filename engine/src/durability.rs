@@ -1,17 +1,18 @@
-//! What an answer waits for, by the prefix of the keys written. See docs/durability.md.
+//! Durability classes: what a write waits for before it is acknowledged, by key prefix. See
+//! docs/durability.md.
 
 use bytes::Bytes;
 
 use crate::effect::{Control, Effect};
 use crate::record::Revision;
 
-/// The ceiling is kept as a document of this name: it is in snapshots, too, then.
+/// Name of the document that holds the revision ceiling, so that snapshots include it.
 pub const CEILING: &[u8] = b"revision-ceiling";
 
-/// When a write may be shown and answered; from the loosest to the strictest.
+/// When a write becomes visible and is acknowledged, from loosest to strictest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Class {
-    /// When it has its place in the order.
+    /// When it has been ordered.
     Memory,
     /// When a quorum has it in memory, and here its write was handed to the kernel.
     Replicated,
@@ -26,7 +27,7 @@ pub struct Classes {
     prefixes: Vec<(Bytes, Class)>,
 }
 
-/// Prefixes that can have a class: each is looked at for each change.
+/// Limit on prefixes with a class, because every change is compared with each.
 const PREFIXES_MAX: usize = 32;
 
 impl Classes {
@@ -89,14 +90,14 @@ impl Classes {
     }
 }
 
-/// Where a store has to go on whose log ends at `reached` with this `ceiling`; `None` for right
-/// there. One more than the ceiling is left out, as who has seen the ceiling's revision resumes a
-/// watch behind it and has to be told, too.
+/// The revision at which a store resumes whose log ends at `reached`; `None` if none need be
+/// skipped. It skips one past the ceiling, because a client that saw the ceiling's revision resumes
+/// its watch at the next one and must get an error too.
 pub(crate) fn skip(reached: Revision, ceiling: Revision) -> Option<Revision> {
     (ceiling > reached).then_some(ceiling + 2)
 }
 
-/// The control that makes a ceiling durable: revisions up to it may have been shown.
+/// The control that persists a ceiling: revisions up to it may have been visible.
 pub(crate) fn ceiling(revision: Revision) -> Control {
     let content = Bytes::copy_from_slice(&revision.to_le_bytes());
     Control::Document { name: Bytes::from_static(CEILING), content }

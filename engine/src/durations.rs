@@ -1,9 +1,9 @@
-//! How long things took: counts in buckets, for metrics.
+//! Latency histograms for metrics.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Upper ends of the buckets, microseconds: doubling from 50 microseconds to 3.3 seconds. What takes
-/// longer is in none of them and in the count.
+/// Upper bounds of the buckets in microseconds, doubling from 50 microseconds to 3.3 seconds.
+/// Longer durations appear only in the count and sum.
 pub const BUCKETS_US: [u64; BUCKETS] = {
     let mut ends = [50; BUCKETS];
     let mut bucket = 1;
@@ -16,7 +16,7 @@ pub const BUCKETS_US: [u64; BUCKETS] = {
 
 const BUCKETS: usize = 17;
 
-/// Durations, counted by any core.
+/// A histogram that any core may update.
 #[derive(Debug)]
 pub struct Durations {
     buckets: [AtomicU64; BUCKETS],
@@ -24,7 +24,7 @@ pub struct Durations {
     sum_us: AtomicU64,
 }
 
-/// What has been counted so far. Buckets do not include those before.
+/// A copy of a histogram's counters. Buckets are not cumulative.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct DurationCounts {
     pub buckets: [u64; BUCKETS],
@@ -41,7 +41,7 @@ impl Durations {
         }
     }
 
-    /// Something took so many microseconds.
+    /// Records a duration in microseconds.
     pub fn record(&self, us: u64) {
         let bucket = BUCKETS_US.partition_point(|end| *end < us);
         if let Some(bucket) = self.buckets.get(bucket) {
@@ -67,7 +67,7 @@ impl Default for Durations {
 }
 
 impl DurationCounts {
-    /// Both together.
+    /// The sum of both histograms.
     pub fn and(mut self, other: DurationCounts) -> DurationCounts {
         self.buckets.iter_mut().zip(other.buckets).for_each(|(sum, more)| *sum += more);
         self.count += other.count;

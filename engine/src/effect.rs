@@ -1,7 +1,7 @@
-//! What a request did: the only thing that is logged, replicated and watched.
+//! The effects of requests: the only thing that is logged, replicated and watched.
 //!
-//! A request is evaluated once, by the core that owns its keys; what travels from there is its
-//! effect, complete with revisions. Followers, watchers and recovery have nothing to evaluate.
+//! A request is evaluated once, by the core that owns its keys. Only its effect, with final
+//! revisions, is passed on, so followers, watchers and recovery evaluate nothing.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::request::KeyRange;
 pub struct Change {
     /// The new version, or a tombstone.
     pub record: Record,
-    /// The live version before. Known to the evaluating core and to watchers, never logged.
+    /// The previous live version. Known to the evaluating core and to watchers; never logged.
     pub previous: Option<Record>,
 }
 
@@ -31,7 +31,7 @@ pub struct Effect {
 }
 
 impl Effect {
-    /// About what it takes in memory together with what it replaces.
+    /// Approximate size in memory, including the previous versions.
     pub fn bytes_with_previous(&self) -> usize {
         const OVERHEAD: usize = 64;
         let previous = self.changes.iter().filter_map(|change| change.previous.as_ref());
@@ -39,7 +39,7 @@ impl Effect {
         self.bytes() + previous.map(bytes).sum::<usize>()
     }
 
-    /// About what it takes in memory and in the log.
+    /// Approximate size in memory and in the log.
     pub fn bytes(&self) -> usize {
         const OVERHEAD: usize = 64;
         let payload = |change: &Change| change.record.key().len() + change.record.value().len();
@@ -47,27 +47,27 @@ impl Effect {
     }
 }
 
-/// The end of very many keys at one revision: an effect of as many tombstones, as far as the log
-/// and watchers are concerned. It is shared instead of copied, and its tombstones are made where
-/// somebody looks at them, because nobody can do anything a million times in one turn.
+/// A bulk deletion at one revision. To the log and to watchers it is an effect with one tombstone
+/// per key. It is shared rather than copied and its tombstones are created on demand, so that no
+/// core handles a million keys in one turn.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Deletion {
-    /// Taken from the store's counter when everything else was ready.
+    /// Taken from the store's counter after everything else was prepared.
     pub revision: Revision,
     pub deleted: Arc<Deleted>,
 }
 
-/// What lived until a [`Deletion`].
+/// The records that a [`Deletion`] removed.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Deleted {
-    /// By key.
+    /// Sorted by key.
     records: Vec<Record>,
-    /// About what they take in memory.
+    /// Approximate size in memory.
     bytes: usize,
 }
 
 impl Deleted {
-    /// In any order, no key twice.
+    /// Takes records with distinct keys, in any order.
     pub fn new(mut records: Vec<Record>) -> Deleted {
         records.sort_by(|left, right| left.key().cmp(right.key()));
         let bytes = records.iter().map(|record| record.key().len() + record.value().len() + 64);
@@ -90,13 +90,13 @@ impl Deleted {
         &rest[..rest.partition_point(|record| range.contains(record.key()))]
     }
 
-    /// The records, to be let go of a few at a time.
+    /// Returns the records, so that the caller can drop them in slices.
     pub fn into_records(self) -> Vec<Record> {
         self.records
     }
 }
 
-/// What took one revision.
+/// A batch item that consumed one revision.
 #[derive(Debug, Clone, Copy)]
 pub enum Revised<'a> {
     Effect(&'a Effect),
@@ -112,26 +112,26 @@ impl Revised<'_> {
     }
 }
 
-/// What is ordered and logged with the effects but takes no revision.
+/// A batch item that is ordered and logged with the effects but consumes no revision.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Control {
     LeaseGrant {
         id: LeaseId,
         ttl: i64,
     },
-    /// The attached keys' deletions are an effect of their own, just before it in the same batch.
+    /// The deletion of the attached keys is a separate effect just before it in the same batch.
     LeaseRevoke {
         id: LeaseId,
     },
-    /// The remaining seconds of leases, so that a restart does not give them their whole time again.
+    /// The remaining seconds of leases, so that a restart does not reset them to their full TTL.
     LeaseCheckpoint {
         remaining: Vec<(LeaseId, i64)>,
     },
-    /// History up to and including this revision may be forgotten (newest versions stay).
+    /// History up to and including this revision may be discarded; the newest versions stay.
     Compact {
         revision: Revision,
     },
-    /// State of a door, opaque to the engine (the cluster's identity, auth, ...), by name.
+    /// Named state of an API layer (cluster identity, auth and so on), opaque to the engine.
     Document {
         name: Bytes,
         content: Bytes,
@@ -139,7 +139,7 @@ pub enum Control {
 }
 
 impl Control {
-    /// About what it takes in memory and in the log.
+    /// Approximate size in memory and in the log.
     pub fn bytes(&self) -> usize {
         const OVERHEAD: usize = 64;
         OVERHEAD
@@ -154,18 +154,18 @@ impl Control {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Item {
     Effect(Effect),
-    /// Alone in its batch.
+    /// Always the only item of its batch.
     Deletion(Deletion),
     Control(Control),
 }
 
-/// The unit of the log: what was written, and became durable, together.
+/// The content of one log entry: items that are written and committed together.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Batch {
     /// Raft's index and term of the entry that carried it.
     pub index: u64,
     pub term: u64,
-    /// The store's revision before and after; equal when the batch held controls alone.
+    /// The store's revision before and after; equal if the batch holds only controls.
     pub revision_before: Revision,
     pub revision_after: Revision,
     pub items: Vec<Item>,
@@ -180,7 +180,7 @@ impl Batch {
         })
     }
 
-    /// Everything that took a revision, in order and without a gap.
+    /// All items that consumed a revision, in order and without gaps.
     pub fn revised(&self) -> impl Iterator<Item = Revised<'_>> {
         self.items.iter().filter_map(|item| match item {
             Item::Effect(effect) => Some(Revised::Effect(effect)),
@@ -189,11 +189,11 @@ impl Batch {
         })
     }
 
-    /// Whether it allows history to be forgotten.
+    /// Whether the batch contains a compaction.
     pub fn compacts(&self) -> bool {
         self.items.iter().any(|item| matches!(item, Item::Control(Control::Compact { .. })))
     }
 }
 
-/// A committed batch on its way to every core.
+/// A committed batch, shared by all cores.
 pub type SharedBatch = Arc<Batch>;

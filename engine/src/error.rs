@@ -1,8 +1,8 @@
-//! Why the store refused a request.
+//! Errors returned by the store.
 
 use crate::record::{LeaseId, Revision};
 
-/// A refusal. The texts are the engine's; doors translate variants into their protocol's words.
+/// Why a request failed. The API layers translate variants into their protocol's errors.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum StoreError {
@@ -24,33 +24,32 @@ pub enum StoreError {
     /// More than [`DELETE_KEY_BYTES`](crate::limits::DELETE_KEY_BYTES) in one transaction.
     #[error("the keys to delete are too many for one request; delete them in several ranges")]
     TooLarge,
-    /// Nothing may grow until there is room again, on the disk or below the quota; deleting and
-    /// compacting stay possible.
+    /// The disk or the quota is full. Deletes and compactions are still accepted.
     #[error("the disk or the quota is full: free space, delete keys or compact")]
     NoSpace,
-    /// Somebody found out that the data is not what it should be: nothing is written any more.
+    /// The CORRUPT alarm is raised, so writes are rejected.
     #[error("the data is said to be corrupt: the alarm CORRUPT keeps every write away")]
     Corrupt,
-    /// A document is not (any more) what the one who changes it takes it for.
+    /// A document's content differs from what the writer expected.
     #[error("the document has changed meanwhile; read it again")]
     DocumentChanged,
     #[error("too many requests are waiting for the disk")]
     TooManyRequests,
-    /// An older version could not be read back. Names file, place and remedy.
+    /// An older version could not be read. The text names the file, offset and remedy.
     #[error("{0}")]
     HistoryUnreadable(String),
     #[error("the store is stopping")]
     Stopped,
-    /// Nobody leads, as far as this member knows: nothing was done.
+    /// No leader is known. The request had no effect.
     #[error("no leader")]
     NoLeader,
-    /// Somebody else leads: nothing was done.
+    /// Another member is leader. The request had no effect.
     #[error("not leader")]
     NotLeader,
-    /// Whether it was done is unknown: it may be, or may yet be.
+    /// The outcome is unknown: the request may have taken effect, or still may.
     #[error("leader changed")]
     LeaderChanged,
-    /// Nothing was heard in time of whoever had to decide; it may be done, or may yet be.
+    /// The leader did not respond in time. The request may have taken effect, or still may.
     #[error("request timed out")]
     TimedOut,
     #[error("request timed out, leader transfer took too long")]

@@ -1,19 +1,19 @@
-//! From a key's hash to the number under which a [`Slab`](crate::slab::Slab) holds what it names.
+//! A hash index from keys to slot numbers of a [`Slab`](crate::slab::Slab).
 
 use hashbrown::HashTable;
 
-/// Tables that share the numbers. Each grows alone, so the longest pause is the re-hash of one
-/// table's share (4,000 of a million) and not of all.
+/// Number of tables. Each grows separately, so the longest pause is the rehash of one table (4,000
+/// of a million keys).
 const TABLES: usize = 256;
 
-/// Numbers by hash: of keys as [`placement::hash`](crate::placement::hash) gives it.
+/// Slot numbers by [`placement::hash`](crate::placement::hash) of their key.
 #[derive(Debug)]
 pub(crate) struct HashIndex(Vec<HashTable<Entry>>);
 
 #[derive(Debug)]
 struct Entry {
     number: u32,
-    /// With it a table grows, and passes over the entries of other keys, without fetching any key.
+    /// Lets a table rehash, and skip other entries, without loading their keys.
     short_hash: u32,
 }
 
@@ -30,22 +30,22 @@ impl HashIndex {
         self.0[table].find(widened(short_hash), is_it).map(|entry| entry.number)
     }
 
-    /// Adds a number that is not there.
+    /// Adds a slot number that is not in the index.
     pub(crate) fn insert(&mut self, hash: u64, number: u32) {
         let (table, short_hash) = parts(hash);
         let entry = Entry { number, short_hash };
         self.0[table].insert_unique(widened(short_hash), entry, |other| widened(other.short_hash));
     }
 
-    /// Makes room for about so many numbers.
+    /// Reserves capacity for about `numbers` entries.
     pub(crate) fn reserve(&mut self, numbers: usize) {
-        // Shares differ a little: what a table lacks it gets when it is full.
+        // Tables that get more than their share grow on demand.
         for table in &mut self.0 {
             table.reserve(numbers / TABLES, |other| widened(other.short_hash));
         }
     }
 
-    /// Removes a number that is there.
+    /// Removes a slot number that is in the index.
     pub(crate) fn remove(&mut self, hash: u64, number: u32) {
         let (table, short_hash) = parts(hash);
         let entry = self.0[table].find_entry(widened(short_hash), |other| other.number == number);
@@ -53,13 +53,13 @@ impl HashIndex {
     }
 }
 
-/// The table, and the hash to use in it. Not of the highest bits: they have placed the key on this shard,
-/// so that all its keys have them in common.
+/// The table, and the hash to use in it. The highest bits are unused: they select the shard, so all
+/// its keys share them.
 fn parts(hash: u64) -> (usize, u32) {
     (hash as usize % TABLES, (hash / TABLES as u64) as u32)
 }
 
-/// hashbrown takes the place from the lowest bits, and a tag from the highest.
+/// hashbrown takes the bucket from the lowest bits and a tag from the highest.
 fn widened(short_hash: u32) -> u64 {
     u64::from(short_hash) << 32 | u64::from(short_hash)
 }

@@ -1,8 +1,8 @@
-//! The memory of Mainstay: write-ahead log, MVCC, leases, watch, sharding, replication.
+//! Mainstay's storage engine: write-ahead log, MVCC, leases, watch, sharding and replication.
 //!
-//! Everything outside [`runtime`] is plain data in, plain data out: no clock, no I/O, no threads.
-//! `runtime` is the only module that knows glommio, io_uring, files, sockets and the time of day,
-//! and [`Store`] is the handle by which a door asks for anything.
+//! Everything outside [`runtime`] is a pure state machine, without clock, I/O or threads. Only
+//! `runtime` uses glommio, io_uring, files, sockets and the clock. [`Store`] is the handle through
+//! which the API layers send requests.
 
 pub mod cluster;
 pub mod durability;

@@ -1,4 +1,4 @@
-//! What doors ask a replica, what it answers, and what the cores of one store tell each other.
+//! Requests to a replica, its responses, and the messages between the cores of one store.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasherDefault, Hasher};
@@ -18,13 +18,13 @@ use crate::request::{
 use crate::shard::Shard;
 use crate::snapshot::{self, Part};
 
-/// Names a request of one core, until it is answered.
+/// Identifies a pending request on one core.
 pub type Token = u64;
 
-/// Things by token.
+/// A map keyed by token.
 pub(crate) type ByToken<T> = HashMap<Token, T, BuildHasherDefault<TokenHasher>>;
 
-/// Nobody outside chooses tokens, which are counted: no more is needed than to spread them.
+/// Tokens are sequential and never chosen by clients, so a multiplicative hash suffices.
 #[derive(Default)]
 pub(crate) struct TokenHasher(u64);
 
@@ -38,26 +38,27 @@ impl Hasher for TokenHasher {
     }
 
     fn write_u64(&mut self, token: u64) {
-        // 2^64 divided by the golden ratio: whatever is counted differs in the highest bits, too.
+        // 2^64 divided by the golden ratio, so that consecutive tokens also differ in the highest
+        // bits.
         self.0 = token.wrapping_mul(0x9e37_79b9_7f4a_7c15);
     }
 }
 
-/// What a door may ask.
+/// A request from an API layer.
 #[derive(Debug, Clone)]
 pub enum Request {
     Range(RangeRequest),
     Transact(Transaction),
-    /// Hash what lived at `revision`; 0 (or less) for the newest committed one.
+    /// Hash the live records at `revision`; 0 (or less) for the newest committed one.
     HashKv {
         revision: Revision,
     },
-    /// Which prefixes of `depth` levels take most now, the `top` largest of them.
+    /// The `top` largest key prefixes of `depth` levels.
     Usage {
         depth: usize,
         top: usize,
     },
-    /// Forget history up to `revision`; with `physical`, answer when its memory is free.
+    /// Discard history up to `revision`. With `physical`, respond once its memory is freed.
     Compact {
         revision: Revision,
         physical: bool,
@@ -85,28 +86,29 @@ pub enum Request {
     PutDocument {
         name: Bytes,
         content: Bytes,
-        /// Refuse unless this is what is there (`Some(None)`: nothing at all).
+        /// Fail unless the document has this content (`Some(None)`: does not exist).
         expected: Option<Option<Bytes>>,
     },
-    /// For a snapshot, of core 0 alone.
+    /// A slice of state for a snapshot. Core 0 only.
     SnapshotSlice(Part),
-    /// Answered once this member has everything that was committed when it was asked.
+    /// A read barrier: completes once this member has applied everything that was committed when it
+    /// was sent.
     Confirm,
-    /// Who is a member: as everybody knows by now, or as far as this one knows.
+    /// The member list, linearizable or from local state.
     Members {
         linearizable: bool,
     },
-    /// Answered once the change is committed.
+    /// Completes once the change is committed.
     ChangeMember(MemberChange),
     UpdateMember(MemberUpdate),
-    /// Asks the leader, and nobody else, to hand over to this member.
+    /// Transfers leadership to this member. Only the leader accepts it.
     MoveLeader {
         to: u64,
     },
     ClusterStatus,
 }
 
-/// What comes back, variant for variant.
+/// The response to a [`Request`].
 #[derive(Debug, Clone)]
 pub enum Answer {
     Range(RangeResponse),
@@ -131,21 +133,21 @@ pub enum Answer {
     ClusterStatus(Box<ClusterStatus>),
 }
 
-/// An answer or a refusal.
+/// A response or an error.
 pub type Outcome = Result<Answer, StoreError>;
 
-/// Counts the times when this member began or ceased to lead: odd while it leads. Whatever was
-/// decided in one reign is worth nothing in the next.
+/// Counts how often this member gained or lost leadership; odd while it leads. Uncommitted results
+/// of one epoch are void in the next. It is not a Raft term.
 pub type Reign = u32;
 
-/// What has to be so before an answer may be shown.
+/// The conditions for releasing a response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Due {
     /// Everything up to this revision is committed.
     pub visible_at: Revision,
-    /// This member has led all the time since it was decided; in which reign that was.
+    /// The member must still be in the leadership epoch in which it evaluated the request.
     pub reign: Reign,
-    /// And a quorum has confirmed so, as nothing that it changed will be committed.
+    /// A quorum must confirm its leadership, because the request has no effect whose commit would.
     pub confirm: bool,
 }
 
@@ -154,18 +156,18 @@ pub struct Due {
 pub struct Slice {
     pub range: KeyRange,
     pub revision: Revision,
-    /// Begin behind this key.
+    /// Start after this key.
     pub after: Option<Bytes>,
-    /// Look at no more than so many keys.
+    /// Examine at most this many keys.
     pub max_keys: usize,
 }
 
-/// What the coordinator wants of a shard.
+/// The coordinator's request to a shard.
 #[derive(Debug, Clone, Default)]
 pub struct Gather {
     pub job: u64,
-    /// Hold back, until the job's [`Message::Install`], every request that touches what is
-    /// gathered; and for `leases`, until their revocation is committed.
+    /// Defer every request that touches the gathered keys until the job's [`Message::Install`] or,
+    /// for `leases`, until their revocation is committed.
     pub hold: bool,
     /// Leases that the job may attach keys to.
     pub attaching: Vec<LeaseId>,
@@ -175,7 +177,7 @@ pub struct Gather {
     pub leases: Vec<LeaseId>,
 }
 
-/// A shard's answer to [`Gather`], list for list.
+/// A shard's response to [`Gather`].
 #[derive(Debug, Clone, Default)]
 pub struct Gathered {
     /// Of all `ranges`, tombstones that are not committed included, in no particular order.
@@ -184,20 +186,20 @@ pub struct Gathered {
 }
 
 impl Gathered {
-    /// How many records there are for a transaction to look at.
+    /// The number of records that the transaction has to examine.
     pub fn records(&self) -> usize {
         self.newest.len()
     }
 }
 
-/// The end, at one revision, of everything that lives in some frozen ranges.
+/// The deletion, at one revision, of all live keys in some frozen ranges.
 #[derive(Debug, Clone)]
 pub struct Ended {
     pub revision: Revision,
     pub ranges: Vec<KeyRange>,
 }
 
-/// What one core tells another.
+/// A message between cores.
 #[derive(Debug)]
 pub enum Message {
     /// To the owner of all keys of the transaction.
@@ -212,7 +214,7 @@ pub enum Message {
         due: Due,
     },
 
-    /// To core 0: a request that it decides.
+    /// To core 0: a request that it handles for all cores.
     Forward {
         token: Token,
         request: Request,
@@ -240,7 +242,7 @@ pub enum Message {
         token: Token,
         result: Result<Chunk, StoreError>,
     },
-    /// To a shard: how many keys of the range lived at the revision, a slice of it.
+    /// To a shard: one slice of counting the live keys of the range at the revision.
     Count {
         token: Token,
         range: KeyRange,
@@ -269,17 +271,17 @@ pub enum Message {
         job: u64,
         gathered: Gathered,
     },
-    /// From the coordinator: what the job does to this shard. Ends the holding of its keys.
+    /// From the coordinator: the job's changes to this shard. Unfreezes its keys.
     Install {
         job: u64,
         changes: Vec<Change>,
     },
-    /// The same, for the end of very many keys. They stay held until each of them is marked.
+    /// Like `Install`, for a bulk deletion. The keys stay frozen until each has its tombstone.
     End {
         job: u64,
         ended: Box<Ended>,
     },
-    /// Of Install and End: whoever reads here from now on sees what the job did.
+    /// Response to Install and End: reads on this shard see the job's changes.
     Installed {
         job: u64,
     },
@@ -289,13 +291,13 @@ pub enum Message {
         revision: Revision,
     },
 
-    /// To a shard: what an entry of another leader does to it. It is committed by raft, and shown
-    /// with its batch.
+    /// To a shard: its records from a committed entry of another leader. They become visible with
+    /// their batch.
     Replicate {
         job: u64,
         records: Vec<Record>,
     },
-    /// What lived before each of these records.
+    /// The previous version of each of those records.
     Replicated {
         job: u64,
         previous: Vec<Option<Record>>,
@@ -304,24 +306,24 @@ pub enum Message {
     TakeLead {
         reign: Reign,
     },
-    /// To every core: it leads no more. What is not committed is undone.
+    /// To every core: leadership is lost; roll back uncommitted changes.
     StepDown {
         reign: Reign,
     },
-    /// To core 0: that is done.
+    /// To core 0: the rollback is complete.
     SteppedDown {
         reign: Reign,
     },
-    /// To core 0: is everything known here that is committed by now?
+    /// To core 0: a read index request.
     Confirm {
         number: u64,
     },
-    /// It is, or can't be found out.
+    /// The read index is applied, or could not be obtained.
     Confirmed {
         number: u64,
         result: Result<(), StoreError>,
     },
-    /// To every core: the state of another member takes the place of this one's.
+    /// To every core: replace the state with a snapshot from another member.
     Replace(Box<Replacement>),
 }
 
@@ -333,5 +335,5 @@ pub struct Replacement {
     pub reached: Reached,
 }
 
-// The rings between cores hold so many of these that their size is memory (see RING_SLOTS).
+// The rings between cores hold many messages, so their size matters (see RING_SLOTS).
 const _: () = assert!(size_of::<Message>() <= 136);

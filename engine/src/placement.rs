@@ -2,7 +2,7 @@
 
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The hash that places a key, and that the owner's index reuses.
+/// The hash that selects a key's shard, and that the shard's index reuses.
 pub fn hash(key: &[u8]) -> u64 {
     xxh3_64(key)
 }

@@ -1,12 +1,12 @@
-//! Asks for memory that is going to be read soon. Records lie all over it, so whoever goes through many of
-//! them waits for each in turn, unless the next ones are on their way meanwhile.
+//! Memory prefetching. Records are scattered over the heap, so a scan stalls on each unless the
+//! next ones are prefetched.
 
 #![allow(unsafe_code)] // one instruction, which has no safe name yet
 
-/// Bytes that a processor fetches at once.
+/// The size of a cache line.
 const LINE_BYTES: usize = 64;
 
-/// Begins to fetch so many bytes into the cache. Changes nothing but time, and that only on x86-64.
+/// Prefetches `bytes` bytes into the cache. Affects only timing, and only on x86-64.
 #[cfg_attr(not(target_arch = "x86_64"), expect(unused_variables))]
 pub(crate) fn from(start: *const u8, bytes: usize) {
     for offset in (0..bytes).step_by(LINE_BYTES) {

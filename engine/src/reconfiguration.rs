@@ -1,19 +1,18 @@
-//! Whether members may change: etcd's rules, as the leader applies them before it proposes anything.
+//! etcd's checks on membership changes, which the leader applies before it proposes one.
 //!
-//! Plain data in, a verdict out. A rule protects either the cluster (a quorum must stay) or its
-//! operator (no URL twice, no member that there is not).
+//! They protect the quorum, and reject duplicate URLs and unknown members.
 
 use std::collections::BTreeSet;
 
 use crate::cluster::{ClusterOptions, MemberChange, MemberInfo, MemberUpdate};
 use crate::error::StoreError;
 
-/// How changes are checked, as the operator wants it.
+/// The configured checks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Reconfiguration {
-    /// Refuse what could cost the quorum.
+    /// Reject changes that could lose the quorum.
     pub strict: bool,
-    /// Learners that there may be.
+    /// The maximum number of learners.
     pub learners_max: usize,
 }
 
@@ -30,13 +29,13 @@ impl Default for Reconfiguration {
     }
 }
 
-/// What the leader knows when a change is asked for.
+/// The leader's view of the cluster when a change is requested.
 pub struct Situation<'a> {
-    /// Everybody, this member included.
+    /// All members, including this one.
     pub members: &'a [MemberInfo],
     /// This member, which leads.
     pub own_id: u64,
-    /// Other members that have been heard of lately.
+    /// Other members from which a message arrived recently.
     pub heard_lately: BTreeSet<u64>,
     pub rules: Reconfiguration,
 }
@@ -50,7 +49,7 @@ impl Situation<'_> {
         self.members.iter().filter(|member| !member.is_learner)
     }
 
-    /// Voters that can be talked to, this member included.
+    /// Reachable voters, including this member.
     fn connected_voters(&self) -> usize {
         let connected = |member: &&MemberInfo| {
             member.id == self.own_id || self.heard_lately.contains(&member.id)
@@ -64,7 +63,7 @@ impl Situation<'_> {
     }
 }
 
-/// As in etcd: a member has started once it has told its name.
+/// As in etcd, a member has started once it has published its name.
 fn has_started(member: &MemberInfo) -> bool {
     !member.name.is_empty()
 }
@@ -99,7 +98,7 @@ pub fn check_change(situation: &Situation<'_>, change: &MemberChange) -> Result<
             situation.find(*id).map(|_| ()).ok_or(StoreError::MemberNotFound(*id))
         }
         MemberChange::Promote { id } => {
-            // Whether it has caught up, raft knows.
+            // Raft checks whether it has caught up.
             let member = situation.find(*id).ok_or(StoreError::MemberNotFound(*id))?;
             if !member.is_learner {
                 return Err(StoreError::MemberNotLearner(*id));
@@ -109,7 +108,7 @@ pub fn check_change(situation: &Situation<'_>, change: &MemberChange) -> Result<
     }
 }
 
-/// Whether what is known of a member may change so.
+/// Whether a member's attributes may be updated.
 ///
 /// # Errors
 /// `MemberNotFound`, `PeerUrlExists`.
@@ -124,10 +123,10 @@ pub fn check_update(situation: &Situation<'_>, update: &MemberUpdate) -> Result<
     }
 }
 
-/// A voter that is added counts at once, and can't agree to anything before it has started.
+/// An added voter counts towards the quorum size at once, but cannot vote before it has started.
 fn check_quorum_of_addition(situation: &Situation<'_>, learner: bool) -> Result<(), StoreError> {
     let voters = situation.voters().count();
-    // A member that is alone must be allowed to get company.
+    // A single node must be able to add a second member.
     if !situation.rules.strict || voters == 1 {
         return Ok(());
     }
@@ -141,7 +140,7 @@ fn check_quorum_of_addition(situation: &Situation<'_>, learner: bool) -> Result<
     }
 }
 
-/// What stays has to be able to agree without the one that goes.
+/// The remaining voters must form a quorum.
 fn check_quorum_of_removal(situation: &Situation<'_>, id: u64) -> Result<(), StoreError> {
     let member = situation.find(id);
     if !situation.rules.strict || member.is_some_and(|member| member.is_learner) {
@@ -152,7 +151,7 @@ fn check_quorum_of_removal(situation: &Situation<'_>, id: u64) -> Result<(), Sto
     if started < quorum(rest().count()) {
         return Err(StoreError::NotEnoughStartedMembers);
     }
-    // One that is down takes no part in any quorum: it may go.
+    // A member that is down contributes to no quorum, so it may be removed.
     if id != situation.own_id && !situation.heard_lately.contains(&id) {
         return Ok(());
     }

@@ -45,7 +45,7 @@ impl Record {
         )
     }
 
-    /// The mark that `key` was deleted at `mod_revision`.
+    /// A tombstone: `key` was deleted at `mod_revision`.
     pub fn tombstone(key: &[u8], mod_revision: Revision) -> Record {
         Record::build(
             Header {
@@ -60,7 +60,7 @@ impl Record {
         )
     }
 
-    /// [`new`](Record::new) from key and value in one piece: nothing is copied twice.
+    /// Like [`new`](Record::new), from key and value already concatenated, which saves a copy.
     pub(crate) fn from_joined(
         joined: &[u8],
         key_length: usize,
@@ -76,7 +76,7 @@ impl Record {
         Record(ThinArc::from_header_and_slice(header, joined))
     }
 
-    /// The key, and behind it the value.
+    /// The key followed by the value.
     pub(crate) fn key_and_value(&self) -> &[u8] {
         &self.0.slice
     }
@@ -89,12 +89,13 @@ impl Record {
         Record(ThinArc::from_header_and_slice(header, &joined))
     }
 
-    /// Begins to fetch its numbers, and a key of usual length.
+    /// Prefetches the header and a key of typical length.
     pub(crate) fn prefetch(&self) {
         crate::prefetch::from(self.0.heap_ptr().cast(), 192);
     }
 
-    /// Whether one is a clone of the other. Records that were made apart are not, even if they are equal.
+    /// Whether both share one allocation. Separately created records do not, even if they are
+    /// equal.
     pub fn is(&self, other: &Record) -> bool {
         self.0.heap_ptr() == other.0.heap_ptr()
     }
@@ -120,7 +121,7 @@ impl Record {
         Bytes::from_owner(Value(self.clone()))
     }
 
-    /// The revision at which the key was created, last time it was; 0 for a tombstone.
+    /// The revision at which the key was last created; 0 for a tombstone.
     pub fn create_revision(&self) -> Revision {
         self.0.header.header.create_revision
     }
@@ -140,7 +141,7 @@ impl Record {
         self.0.header.header.lease
     }
 
-    /// Whether this is the mark of a deletion.
+    /// Whether this record marks a deletion.
     pub fn is_tombstone(&self) -> bool {
         self.0.header.header.version == 0
     }

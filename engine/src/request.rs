@@ -1,4 +1,4 @@
-//! What can be asked of the store, and what it answers: plain data, no protocol.
+//! The store's key-value requests and responses, independent of any protocol.
 
 use bytes::Bytes;
 
@@ -63,7 +63,7 @@ impl KeyRange {
     }
 }
 
-/// The order of a range's answer. etcd sorts first and applies the limit then.
+/// The sort key of a range response. etcd sorts first and then applies the limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SortTarget {
     Key,
@@ -83,9 +83,10 @@ pub struct RangeRequest {
     pub limit: usize,
     /// `None`: by key, ascending.
     pub sort: Option<(SortTarget, SortDirection)>,
-    /// Leave values out of the answer. (The records keep theirs: the door must not send them.)
+    /// Omit values from the response. The records still hold them; the API layer must not send
+    /// them.
     pub keys_only: bool,
-    /// Answer with the count alone.
+    /// Return only the count.
     pub count_only: bool,
     /// Revision filters, inclusive; 0 for none. They do not change `count`.
     pub min_mod_revision: Revision,
@@ -119,12 +120,12 @@ impl RangeRequest {
 pub enum SortDirection {
     Ascend,
     Descend,
-    /// Ascending, but of a limited answer no more is sorted than its records and one: which those
-    /// are, the keys decide. What etcd makes of a target without an order.
+    /// Ascending, but with a limit only the first `limit + 1` records by key are sorted. This is
+    /// etcd's behaviour for a sort target without an order.
     AscendWithinLimit,
 }
 
-/// The answer to a [`RangeRequest`].
+/// The response to a [`RangeRequest`].
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct RangeResponse {
     /// The store's revision when it was read (etcd's `header.revision`).
@@ -143,7 +144,7 @@ pub struct Put {
     pub value: Bytes,
     /// Attach to this lease; 0 for none.
     pub lease: LeaseId,
-    /// Answer with the version that was there before.
+    /// Return the previous version.
     pub previous: bool,
     /// Keep the value that is there (error when there is none).
     pub ignore_value: bool,
@@ -155,7 +156,7 @@ pub struct Put {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DeleteRange {
     pub range: KeyRange,
-    /// Answer with the versions that were deleted.
+    /// Return the deleted versions.
     pub previous: bool,
 }
 
@@ -167,7 +168,7 @@ pub enum Comparison {
     NotEqual,
 }
 
-/// What a compare looks at, and the value to hold against it.
+/// The field that a compare tests, and the value to compare it with.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CompareTarget {
     Version(i64),
@@ -194,17 +195,17 @@ pub enum Operation {
     Put(Put),
     DeleteRange(DeleteRange),
     Transaction(Transaction),
-    /// A range at an older revision that has been read already, as nothing can change it. The
-    /// store makes these of the ranges in a request; doors have no use for them.
+    /// The result of a range at an older revision, read ahead because it cannot change. The store
+    /// substitutes these for such ranges; API layers never create them.
     Past(Past),
 }
 
-/// What a range at an older revision gave.
+/// The result of a range at an older revision.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Past {
-    /// The one that was asked for.
+    /// The requested revision.
     pub revision: Revision,
-    /// The answer's `revision` is that of the transaction, in the end.
+    /// The response's `revision` is later set to that of the transaction.
     pub outcome: Result<RangeResponse, StoreError>,
 }
 
@@ -240,7 +241,7 @@ pub struct TransactionResponse {
     pub revision: Revision,
 }
 
-/// Who wants to see which events.
+/// Selects the events of a watch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WatchRequest {
     pub range: KeyRange,
@@ -257,20 +258,20 @@ pub struct WatchRequest {
 pub struct Event {
     /// The new version; a tombstone for a deletion.
     pub record: Record,
-    /// The version before, when there was one and the watcher asked for it and it is not compacted.
+    /// The previous version, if it exists, was requested and is not compacted.
     pub previous: Option<Record>,
 }
 
 /// Events in revision order. Events of one revision are never split over two batches.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct WatchBatch {
-    /// Everything up to this revision that the watcher asked for has now been delivered.
+    /// All matching events up to this revision have been delivered.
     pub revision: Revision,
-    /// May be empty when many revisions passed that the watcher did not ask for.
+    /// May be empty after many revisions without a matching event.
     pub events: Vec<Event>,
 }
 
-/// One number for everything that lived at a revision.
+/// A hash of all live records at a revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct HashKv {
     /// Over keys, values, revisions, versions and leases; the same for any number of cores.
@@ -283,7 +284,7 @@ pub struct HashKv {
     pub current_revision: Revision,
 }
 
-/// What the live keys under one prefix take.
+/// The size of the live keys under one prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PrefixUsage {
     pub prefix: Vec<u8>,
@@ -300,7 +301,7 @@ pub struct LeaseStatus {
     pub granted_ttl: i64,
     /// Seconds left.
     pub remaining_ttl: i64,
-    /// Attached keys in order, when asked for.
+    /// Attached keys in order, if requested.
     pub keys: Vec<Bytes>,
 }
 

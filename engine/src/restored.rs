@@ -1,4 +1,4 @@
-//! What was in a store when it stopped, as a snapshot and the log behind it tell.
+//! A store's state as recovered from a snapshot and the log after it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ pub struct State {
     pub rest: Rest,
 }
 
-/// What belongs to no shard.
+/// State that belongs to no shard.
 #[derive(Default)]
 pub struct Rest {
     pub leases: LeaseTable,
@@ -40,7 +40,8 @@ impl State {
         State { shards: (0..cores).map(|_| Shard::default()).collect(), rest: Rest::default() }
     }
 
-    /// Takes what a snapshot holds besides its records, which are in the shards already.
+    /// Loads a snapshot's leases, documents and compaction revision. Its records are already in the
+    /// shards.
     ///
     /// # Errors
     /// The snapshot is damaged.
@@ -68,7 +69,7 @@ impl State {
         Ok(())
     }
 
-    /// Nothing is known of what was before `revision`, but what lived then.
+    /// Marks history before `revision` as compacted.
     pub fn forget_history_before(&mut self, revision: Revision) {
         if revision > self.rest.compacted {
             self.control(&Control::Compact { revision });
@@ -82,18 +83,18 @@ impl State {
 }
 
 impl Rest {
-    /// A document that doors, or the engine itself, keep beside the keys.
+    /// A document that an API layer or the engine stores beside the keys.
     pub fn document(&self, name: &[u8]) -> Option<&Bytes> {
         self.documents.get(name)
     }
 
-    /// Applies what a batch of the log says of it.
+    /// Applies the controls of a logged batch.
     pub fn follow_batch(&mut self, batch: &RawBatch) {
         batch.controls().for_each(|control| self.follow(control));
     }
 
     fn follow(&mut self, control: &Control) {
-        // Leases get their time when the member starts.
+        // Lease timers begin when the member starts.
         self.leases.apply(control, 0);
         match control {
             Control::Compact { revision } => self.compacted = self.compacted.max(*revision),
@@ -104,8 +105,7 @@ impl Rest {
         }
     }
 
-    /// Core 0's part of a store that is its own only voter and goes on behind `reached`, having
-    /// `promised` this before.
+    /// Core 0's state for a single node whose log ends at `reached`, with the given hard state.
     pub fn into_lone_member(
         self,
         cores: usize,
@@ -126,7 +126,7 @@ impl Rest {
         self.into_member(cores, Restart { config, revision, pending: Vec::new() })
     }
 
-    /// Core 0's part of a member that goes on, with others or alone.
+    /// Core 0's state for a restarting member, clustered or not.
     pub fn into_member(self, cores: usize, restart: Restart) -> Member {
         let Restart { config, revision, pending } = restart;
         let (applied, seed) = (config.applied, config.seed);
@@ -138,7 +138,7 @@ impl Rest {
         if !alone {
             sequencer = sequencer.with_others(applied, revision, pending, &damaged);
         } else {
-            assert!(pending.is_empty(), "whatever a lone member's log holds is committed");
+            assert!(pending.is_empty(), "a single node's whole log is committed");
         }
         let mut member = Member::new(cores, sequencer, self.leases, self.documents, self.compacted);
         member.number_requests_from(seed);
@@ -146,19 +146,20 @@ impl Rest {
     }
 }
 
-/// What raft and the order of entries go on from.
+/// The recovered state from which Raft and the sequencer continue.
 #[derive(Debug, Default)]
 pub struct Restart {
     pub config: Config,
     /// The store's revision after the entry `config.applied`.
     pub revision: Revision,
-    /// The entries behind it, in order, without a payload where it is damaged. None for a member that is alone: all of them are applied.
+    /// The entries after it, in order; damaged ones have no payload. Empty on a single node, which
+    /// has applied them all.
     pub pending: Vec<LogEntry>,
 }
 
 impl Restart {
-    /// What member `id` in its life `incarnation` goes on from after its log was replayed. `known`: what
-    /// a snapshot says was promised, for when the log does not say it any more.
+    /// The restart state of member `id` with `incarnation` after log replay. `known` is the
+    /// snapshot's hard state, used if the log no longer has one.
     pub fn behind(
         (id, incarnation): (u64, u64),
         replayed: &Replayed,
@@ -170,7 +171,7 @@ impl Restart {
         let mut memberships = replayed.memberships.clone();
         let before = memberships.iter().filter(|(index, _)| *index <= base_index).count();
         memberships.drain(..before.saturating_sub(1));
-        // Those of the log are newer, if there are any behind the snapshot.
+        // The log's hard state is newer, if there is one after the snapshot.
         let promised = match replayed.hard_state {
             log::HardState { term: 0, commit, .. } => log::HardState { commit, ..known },
             promised => promised,
@@ -180,7 +181,7 @@ impl Restart {
             incarnation,
             hard_state: HardState {
                 term: promised.term.max(reached.term),
-                // A member that has no company was number 1 once; nobody else was.
+                // Only a single node ever had the placeholder id 1.
                 vote: if promised.vote == 1 { id } else { promised.vote },
                 commit: promised.commit.max(applied.index).min(reached.index),
             },

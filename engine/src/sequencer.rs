@@ -1,8 +1,8 @@
-//! One total order: effects from all cores become batches, batches become log entries.
+//! The total order: effects from all cores become batches, and batches become log entries.
 //!
-//! Revisions are taken where a request is evaluated, so effects arrive here from several cores
-//! slightly out of order. The sequencer restores the order without gaps, packs what is queued
-//! into one batch, and tells in order which batches are committed.
+//! Revisions are assigned where a request is evaluated, so effects arrive from several cores
+//! slightly out of order. The sequencer restores the order without gaps, packs queued effects into
+//! batches, and reports committed batches in order.
 
 mod alone;
 mod clustered;
@@ -24,11 +24,11 @@ use crate::effect::{Batch, Control, Deletion, Effect, Item, SharedBatch};
 use crate::limits;
 use crate::record::Revision;
 
-/// What the log is to hold of a batch, made ahead.
+/// A batch's log payload, encoded in advance.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Payload {
     pub data: Bytes,
-    /// The number under which the log has written it already.
+    /// The staging number, if the log has already written it.
     pub staged: Option<u64>,
 }
 
@@ -39,7 +39,7 @@ pub struct Append {
     pub write: LogWrite,
 }
 
-/// A control that waits for its place, and who wants to know of its commit.
+/// A control that waits to be ordered, with the ticket of its waiter.
 #[derive(Debug)]
 struct QueuedControl {
     control: Control,
@@ -65,7 +65,7 @@ struct InFlight {
 /// The ticket of controls that nobody waits for.
 pub const NOBODY: u64 = 0;
 
-/// What the log's progress led to.
+/// The result of a log write completing.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Progress {
     /// In order.
@@ -74,7 +74,7 @@ pub struct Progress {
     pub durable_bytes: usize,
 }
 
-/// What became committed.
+/// A committed batch.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Committed {
     pub batch: SharedBatch,
@@ -82,19 +82,19 @@ pub struct Committed {
     pub tickets: Vec<u64>,
 }
 
-/// What took a revision, in its place.
+/// An item that consumed a revision.
 #[derive(Debug)]
 enum Queued {
     Effect(Effect),
-    /// With what the log is to hold of it.
+    /// With its encoded log payload.
     Deletion(Deletion, Payload),
 }
 
-/// The order of one store. Lives on one core.
+/// The sequencer of one store. It runs on core 0.
 #[derive(Debug)]
 pub struct Sequencer {
     node: Node,
-    /// What the log is to hold of a batch.
+    /// Encodes a batch's log payload.
     encode: fn(&Batch) -> Bytes,
     /// The first revision that is not in a batch yet.
     next_revision: Revision,
@@ -103,32 +103,32 @@ pub struct Sequencer {
     controls: VecDeque<QueuedControl>,
     /// Appended, not yet durable; oldest first.
     in_flight: VecDeque<InFlight>,
-    /// So many of these are committed already.
+    /// How many of these are already committed.
     committed: usize,
-    /// Bytes that those hold and replace.
+    /// Bytes of those batches and of the versions that they replace.
     relaxed_bytes: usize,
     classes: Classes,
     /// The log is durable up to this index.
     durable_index: u64,
-    /// Its writes were handed to the kernel up to this index.
+    /// Writes were submitted to the kernel up to this index.
     submitted_index: u64,
     /// The newest ceiling that is on its way or durable.
     ceiling_ordered: Revision,
-    /// Relaxed batches may be shown up to here.
+    /// Relaxed batches may become visible up to this revision.
     ceiling_durable: Revision,
     /// The revision before those that are skipped by the first entry of the term.
     skipped_after: Option<Revision>,
     /// A lower ceiling is to be logged: nothing relaxed was written for a while.
     ceiling_closes: bool,
     relaxed_batches: u64,
-    /// Nothing is appended: a change waits for everything to be durable.
+    /// Appends are paused: a membership change waits for everything to be durable.
     held: bool,
-    /// The entries that are not applied, of a member that has others, or had since the start.
+    /// The unapplied entries of a member that is, or has been since its start, clustered.
     tail: Option<Tail>,
 }
 
 impl Sequencer {
-    /// Goes on behind `revision`, the newest that the log holds.
+    /// Continues after `revision`, the newest in the log.
     pub fn new(node: Node, revision: Revision, encode: fn(&Batch) -> Bytes) -> Sequencer {
         Sequencer {
             node,
@@ -152,7 +152,7 @@ impl Sequencer {
         }
     }
 
-    /// Answers writes as early as their keys' classes allow.
+    /// Sets the durability classes of key prefixes.
     pub fn set_classes(&mut self, classes: Classes) {
         self.classes = classes;
     }
@@ -161,16 +161,15 @@ impl Sequencer {
         &self.classes
     }
 
-    /// Revisions up to this one may have been shown by a process that crashed, and are not in the
-    /// log: the term begins with an entry that skips them. To be called before anything else.
+    /// Makes the term begin with an entry that skips revisions up to `revision`, which a crashed
+    /// process may have exposed without logging them. Must be called before anything else.
     pub fn skip_to(&mut self, revision: Revision) {
         assert!(self.effects.is_empty() && revision >= self.next_revision);
         self.skipped_after = Some(self.next_revision - 1);
         self.next_revision = revision + 1;
     }
 
-    /// Whether relaxed writes may have been shown that the log does not hold durably yet, or could
-    /// be without another ceiling.
+    /// Whether the ceiling allows revisions to be visible that are not durable.
     pub fn has_open_ceiling(&self) -> bool {
         self.ceiling_ordered >= self.next_revision
     }
@@ -180,7 +179,7 @@ impl Sequencer {
         self.relaxed_batches
     }
 
-    /// Takes the ceiling back: the next batch says that nothing was shown beyond it.
+    /// Lowers the ceiling: the next batch records that no later revision was visible.
     pub fn close_ceiling(&mut self) {
         self.ceiling_closes = self.has_open_ceiling();
     }
@@ -189,7 +188,7 @@ impl Sequencer {
         &self.node
     }
 
-    /// Stands for election at once, for a member that is alone.
+    /// Makes a single node campaign at once.
     pub fn campaign(&mut self) {
         self.node.campaign();
     }
@@ -208,12 +207,12 @@ impl Sequencer {
         self.tail.as_ref().map_or(self.in_flight.len(), Tail::in_flight)
     }
 
-    /// An effect takes its place.
+    /// Queues an effect at its revision.
     pub fn effect(&mut self, effect: Effect) {
         self.queue(effect.revision, Queued::Effect(effect));
     }
 
-    /// A deletion takes its place, with its [payload](crate::log::encode::encode_deletion).
+    /// Queues a deletion with its [payload](crate::log::encode::encode_deletion).
     pub fn deletion(&mut self, deletion: Deletion, payload: Payload) {
         self.queue(deletion.revision, Queued::Deletion(deletion, payload));
     }
@@ -231,7 +230,7 @@ impl Sequencer {
         *slot = Some(queued);
     }
 
-    /// A control takes its place: behind the effect of revision `after` (0: anywhere).
+    /// Queues a control after the effect of revision `after` (0: anywhere).
     pub fn control(&mut self, control: Control, after: Revision, ticket: u64) {
         self.controls.push_back(QueuedControl { control, after, ticket });
     }
@@ -246,8 +245,8 @@ impl Sequencer {
             || self.controls.front().is_some_and(|control| control.after < self.next_revision)
     }
 
-    /// Everything queued without a gap, as the next batch, up to a limit of bytes. Of a member that
-    /// is alone.
+    /// Packs the gapless prefix of the queue into the next batch, up to a byte limit. Single node
+    /// only.
     pub fn pack(&mut self) -> Option<Append> {
         if let Some(append) = self.term_start() {
             return Some(append);
@@ -257,7 +256,7 @@ impl Sequencer {
         Some(self.append_batch(revision_before, contents, payload))
     }
 
-    /// What the next batch is made of.
+    /// Takes the contents of the next batch.
     fn take_batch(&mut self) -> Option<(Contents, Option<Payload>)> {
         if self.held && !self.ceiling_closes {
             return None;
@@ -272,7 +271,7 @@ impl Sequencer {
         let (mut items, mut tickets) = (Vec::new(), Vec::new());
         let mut bytes = 0;
         self.take_controls(&mut items, &mut tickets, &mut bytes);
-        // Without anything to wait for, what is relaxed goes ahead of what is not.
+        // If no batch is pending, relaxed effects get a batch of their own ahead of stricter ones.
         let relaxed_alone = items.is_empty() && self.in_flight.len() == self.committed;
         let mut strictest = if items.is_empty() { Class::Memory } else { Class::Fsync };
         while let Some(Some(Queued::Effect(_))) = self.effects.front()
@@ -323,7 +322,7 @@ impl Sequencer {
         }
         if std::mem::take(&mut self.ceiling_closes) && self.has_open_ceiling() {
             self.ceiling_ordered = newest;
-            // From this moment on nothing beyond it is shown.
+            // From here on no later revision becomes visible early.
             self.ceiling_durable = self.ceiling_durable.min(newest);
             return Some(newest);
         }
@@ -342,7 +341,6 @@ impl Sequencer {
     }
 }
 
-/// What a batch is made of.
 struct Contents {
     items: Vec<Item>,
     tickets: Vec<u64>,

@@ -1,4 +1,4 @@
-//! One core's share of the keys: their versions, their leases, and who may not touch them now.
+//! One core's keys, with their versions, leases and freezes.
 
 mod ending;
 mod footprint;
@@ -22,53 +22,53 @@ use crate::mvcc::{Evaluation, Mvcc, Seen, View, evaluate};
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{KeyRange, Transaction, TransactionResponse};
 
-/// The caller's name for a request that may have to wait.
+/// The caller's id of a request that may be deferred.
 pub type RequestId = u64;
 
-/// The coordinator's name for a freeze.
+/// The coordinator's id of a freeze.
 pub type Token = u64;
 
-/// How the shards learn the revision counter: called once per transaction that changes something.
+/// Assigns the next revision. Called once per transaction that changes something.
 pub type TakeRevision<'a> = &'a mut dyn FnMut() -> Revision;
 
-/// What became of a request.
+/// The outcome of a request.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Outcome {
     Done(Done),
-    /// It waits behind a freeze; [`Shard::release`] will give its outcome.
+    /// It waits for a freeze; [`Shard::release`] returns its outcome.
     Deferred,
-    /// It names a lease that this shard does not know. Once the shard has applied all that is
-    /// committed now, evaluate again; if the lease is still unknown then, it does not exist.
+    /// It names a lease unknown to this shard. Evaluate again once the shard has applied everything
+    /// committed by now; if the lease is still unknown, it does not exist.
     UnknownLease {
         lease: LeaseId,
         transaction: Transaction,
-        /// That answer, too, is to be given when this is committed.
+        /// The error, too, must wait until this revision is committed.
         visible_at: Revision,
     },
-    /// Too many wait already.
+    /// The wait queue is full.
     Refused(StoreError),
 }
 
 /// A request that was evaluated, and whose changes are installed.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Done {
-    /// To be given when `visible_at` is committed, an error too.
+    /// The response or error, to be sent once `visible_at` is committed.
     pub result: Result<TransactionResponse, StoreError>,
     /// For the sequencer.
     pub effect: Option<Effect>,
     pub visible_at: Revision,
 }
 
-/// What goes on after a freeze was released.
+/// What resumes when a freeze is released.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Resumed {
     /// A deferred request; never with the outcome `Deferred`.
     Request { request: RequestId, outcome: Outcome },
-    /// A deferred freeze is in force now.
+    /// A deferred freeze was granted.
     Frozen(Token),
 }
 
-/// One core's share. Requests are evaluated against its newest state, committed or not.
+/// One core's keys. Requests are evaluated against the newest state, committed or not.
 #[derive(Debug, Default)]
 pub struct Shard {
     mvcc: Mvcc,
@@ -129,9 +129,8 @@ impl Shard {
         Outcome::Done(Done { result, effect, visible_at })
     }
 
-    /// Makes `record` the newest version of its key: of a coordinated transaction, from the log or
-    /// from another member. Gives the version that lived before the record's revision, as watchers
-    /// want it.
+    /// Installs `record`, from a coordinated transaction, the WAL or the leader, as its key's
+    /// newest version. Returns the live version before the record's revision, for watchers.
     pub fn install(&mut self, record: Record) -> Option<Record> {
         let before = self.mvcc.install(record.clone());
         self.attachments.follow(record.key(), before.as_ref(), Some(&record));
@@ -146,7 +145,7 @@ impl Shard {
         (!before.is_tombstone()).then_some(before)
     }
 
-    /// Puts a key back as a snapshot holds it; see [`Mvcc::restore`].
+    /// Restores a key from a snapshot; see [`Mvcc::restore`].
     pub fn restore(&mut self, record: Record, previous: Revision) {
         self.attachments.follow(record.key(), None, Some(&record));
         self.mvcc.restore(record, previous);
@@ -158,13 +157,12 @@ impl Shard {
         self.mvcc.restore_hashed(hash, record, previous);
     }
 
-    /// Makes room for so many keys at once, rather than bit by bit.
+    /// Reserves index capacity for `keys` keys.
     pub(crate) fn reserve(&mut self, keys: usize) {
         self.mvcc.reserve(keys);
     }
 
-    /// Follows a control that was committed. A lease's freeze may be released after its revocation
-    /// was applied here, not before.
+    /// Applies a committed control. Release a lease's freeze only after its revocation is applied.
     pub fn apply_control(&mut self, control: &Control) {
         self.attachments.apply_control(control);
         if let Control::Compact { revision } = control {
@@ -172,18 +170,18 @@ impl Shard {
         }
     }
 
-    /// History before `revision` is not to be had: it was another member's.
+    /// Compacts history before `revision`, which a received snapshot does not include.
     pub fn compact_to(&mut self, revision: Revision) {
         self.mvcc.compact(revision);
     }
 
-    /// Notes what is committed: it is never rolled back.
+    /// Marks revisions up to `committed` as committed.
     pub fn settle(&mut self, committed: Revision) {
         self.mvcc.settle(committed);
     }
 
-    /// Removes everything newer than `revision`, freezes too, and gives the requests that waited:
-    /// leadership was lost. Keys that ended at that revision or before are still to be marked by
+    /// After leadership is lost, removes everything newer than `revision` and all freezes, and
+    /// returns the waiting requests. Bulk deletions up to that revision still need
     /// [`end_slice`](Shard::end_slice).
     pub fn rollback(&mut self, revision: Revision) -> Vec<RequestId> {
         for (removed, now) in self.mvcc.rollback(revision) {
@@ -193,35 +191,35 @@ impl Shard {
         self.gate.clear()
     }
 
-    /// Lets go of versions that no read at `floor` or later sees, of up to `max_keys` keys: the log
-    /// has them. Gives whether that was all.
+    /// Evicts versions invisible at `floor` and later from up to `max_keys` keys. Returns whether
+    /// it is done.
     pub fn evict(&mut self, floor: Revision, max_keys: usize) -> bool {
         self.mvcc.evict(floor);
         self.mvcc.evict_slice(max_keys)
     }
 
-    /// Forgets compacted versions of up to `max_keys` keys; whether that was all.
+    /// Compacts up to `max_keys` keys. Returns whether it is done.
     pub fn compact_slice(&mut self, max_keys: usize) -> bool {
         self.mvcc.compact_slice(max_keys)
     }
 
-    /// Keeps `ranges` as they are, for a transaction over several shards that will only read and
-    /// change keys in them and attach keys to `leases`. Gives whether that is so already; otherwise
-    /// it waits for other freezes, and [`release`](Self::release) will say when.
+    /// Freezes `ranges` for a cross-shard transaction that accesses only them and attaches keys
+    /// only to `leases`. Returns whether the freeze is granted; otherwise
+    /// [`release`](Self::release) reports when it is.
     ///
     /// There is no deadlock as long as freezes reach all shards in the same order.
     pub fn freeze(&mut self, token: Token, ranges: Vec<KeyRange>, leases: Vec<LeaseId>) -> bool {
         self.enter(token, Footprint { ranges, leases, ..Footprint::default() })
     }
 
-    /// Keeps everything as it is that is attached to `leases`, and keeps keys from being attached.
+    /// Freezes all keys attached to `leases` and blocks new attachments.
     pub fn freeze_leases(&mut self, token: Token, leases: &[LeaseId]) -> bool {
         let mut whole_leases = leases.to_vec();
         whole_leases.sort_unstable();
         self.enter(token, Footprint { whole_leases, ..Footprint::default() })
     }
 
-    /// What is held of leases at this moment.
+    /// The current lease attachments.
     fn held(&self) -> Held<'_> {
         Held { mvcc: &self.mvcc, attachments: &self.attachments }
     }
@@ -235,7 +233,7 @@ impl Shard {
         true
     }
 
-    /// Ends a freeze, or gives up waiting for it, and goes on with what waited, in order.
+    /// Releases or cancels a freeze and resumes unblocked waiters in order.
     pub fn release(
         &mut self,
         token: Token,

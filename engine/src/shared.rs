@@ -1,4 +1,4 @@
-//! The few numbers that all cores of one store share.
+//! The atomic counters that all cores of one store share.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering};
 
@@ -12,19 +12,19 @@ use crate::record::Revision;
 pub struct Shared {
     /// The newest revision that an evaluation has taken.
     taken: AtomicI64,
-    /// Everything up to here is committed: what a linearizable read has to show.
+    /// Everything up to here is committed, and visible to reads.
     committed: AtomicI64,
     /// Raft's index of the newest committed batch.
     committed_index: AtomicU64,
     committed_term: AtomicU64,
     compacted: AtomicI64,
-    /// Counts the changes of documents, so that a door can keep what it made of one.
+    /// Counts document changes, so that an API layer can cache a decoded document.
     documents_version: AtomicU64,
     /// Bytes of effects taken and not yet committed.
     uncommitted_bytes: AtomicUsize,
     /// There is no room for another segment of the log.
     disk_is_full: AtomicBool,
-    /// Bytes of live keys and values from which on nothing may be added; 0 for no limit.
+    /// The quota on bytes of live keys and values; 0 for none.
     quota_bytes: AtomicU64,
     is_corrupt: AtomicBool,
     /// The member that leads, as far as this one knows; 0 for none.
@@ -41,7 +41,7 @@ pub struct Shared {
     logged_bytes: AtomicU64,
     /// By core: whether it wants to be woken for a committed batch.
     interested: Vec<AtomicBool>,
-    /// By core: facts for status pages, refreshed at leisure.
+    /// By core: statistics for status pages, refreshed lazily.
     facts: Vec<CoreFacts>,
 }
 
@@ -55,7 +55,7 @@ pub struct CoreFacts {
 }
 
 impl CoreFacts {
-    /// Takes note of what the core's keys take.
+    /// Records the core's key count and size.
     pub fn note(&self, usage: Usage) {
         self.keys.store(usage.live_keys as u64, Ordering::Relaxed);
         self.live_bytes.store(usage.live_bytes as u64, Ordering::Relaxed);
@@ -63,7 +63,7 @@ impl CoreFacts {
 }
 
 impl Shared {
-    /// For `cores` cores, behind what the log held.
+    /// Counters for `cores` cores, continuing from the recovered state.
     pub fn new(cores: usize, revision: Revision, compacted: Revision, index: u64) -> Shared {
         Shared {
             taken: AtomicI64::new(revision),
@@ -92,7 +92,7 @@ impl Shared {
         self.facts.len()
     }
 
-    /// Goes on behind a later revision than the log's last one.
+    /// Raises the newest assigned revision to `revision`.
     pub fn skip_to(&self, revision: Revision) {
         self.taken.fetch_max(revision, Ordering::SeqCst);
     }
@@ -122,8 +122,8 @@ impl Shared {
         self.compacted.load(Ordering::SeqCst)
     }
 
-    /// A batch is committed. Before any core hears of it, so that whoever reads after an answer
-    /// reads at a revision that includes it.
+    /// Publishes a committed batch. Called before any core is notified, so that a read after a
+    /// response includes the write.
     pub fn set_committed(&self, revision: Revision, index: u64, term: u64) {
         let before = self.committed.swap(revision, Ordering::SeqCst);
         assert!(before <= revision && revision <= self.taken_revision());
@@ -135,13 +135,13 @@ impl Shared {
         self.compacted.fetch_max(revision, Ordering::SeqCst);
     }
 
-    /// A number that is another one after any document has changed.
+    /// A counter that changes whenever a document does.
     pub fn documents_version(&self) -> u64 {
         self.documents_version.load(Ordering::SeqCst)
     }
 
-    /// A change of a document is committed, and core 0 gives out the new content. Before the change
-    /// is acknowledged: whoever hears of it finds every core knowing.
+    /// Publishes a committed document change. Called before the change is acknowledged, so that
+    /// every core sees it by then.
     pub fn document_changed(&self) {
         self.documents_version.fetch_add(1, Ordering::SeqCst);
     }
@@ -162,18 +162,18 @@ impl Shared {
             || self.uncommitted_bytes.load(Ordering::Relaxed) > limits::UNCOMMITTED_BYTES
     }
 
-    /// Whether the disk has no room for more, so that whatever adds to the store is refused.
+    /// Whether the disk is full, so that requests that add data are rejected.
     pub fn disk_is_full(&self) -> bool {
         self.disk_is_full.load(Ordering::Relaxed)
     }
 
-    /// Gives what it was before.
+    /// Returns the previous value.
     pub fn set_disk_is_full(&self, full: bool) -> bool {
         self.disk_is_full.swap(full, Ordering::Relaxed)
     }
 
-    /// Bytes of live keys and values from which on whatever adds to the store is refused; 0 for no
-    /// limit.
+    /// The quota on bytes of live keys and values, at which requests that add data are rejected; 0
+    /// for none.
     pub fn quota_bytes(&self) -> u64 {
         self.quota_bytes.load(Ordering::Relaxed)
     }
@@ -182,7 +182,7 @@ impl Shared {
         self.quota_bytes.store(bytes, Ordering::Relaxed);
     }
 
-    /// Whether nothing may be written, because the data is said not to be what it should be.
+    /// Whether the CORRUPT alarm blocks writes.
     pub fn is_corrupt(&self) -> bool {
         self.is_corrupt.load(Ordering::Relaxed)
     }
@@ -217,7 +217,7 @@ impl Shared {
         self.is_learner.load(Ordering::Relaxed)
     }
 
-    /// Whether there are other members, or were since the start: reads have to ask around.
+    /// Whether there are, or were since the start, other members, so that reads need a read index.
     pub fn is_clustered(&self) -> bool {
         self.is_clustered.load(Ordering::SeqCst)
     }
@@ -226,7 +226,7 @@ impl Shared {
         self.is_clustered.store(true, Ordering::SeqCst);
     }
 
-    /// Who is who now.
+    /// Publishes this member's id, the leader and the learner flag.
     pub(crate) fn set_roles(&self, member: u64, leader: u64, learner: bool) {
         self.member.store(member, Ordering::Relaxed);
         self.is_learner.store(learner, Ordering::Relaxed);
@@ -235,7 +235,7 @@ impl Shared {
         }
     }
 
-    /// What was taken and not committed is undone on all cores, none of which takes any more.
+    /// Resets the revision counter after all cores have rolled back and stopped evaluating.
     pub(crate) fn take_back(&self) {
         self.taken.store(self.committed_revision(), Ordering::SeqCst);
         self.uncommitted_bytes.store(0, Ordering::Relaxed);
@@ -246,16 +246,16 @@ impl Shared {
         self.facts.iter().map(|facts| facts.live_bytes.load(Ordering::Relaxed)).sum()
     }
 
-    /// Whether there is no room for more, on the disk or below the quota. It is again as soon as
-    /// something was deleted, or the quota raised.
+    /// Whether the disk or the quota is full. It clears as soon as keys are deleted or the quota is
+    /// raised.
     pub fn no_space(&self) -> bool {
         let quota = self.quota_bytes();
         self.disk_is_full() || (quota > 0 && self.live_bytes() >= quota)
     }
 
-    /// Says whether `core` waits for commits. Sequentially consistent with
-    /// [`set_committed`](Shared::set_committed): a core that says so and then looks at the
-    /// committed revision misses nothing.
+    /// Sets whether `core` waits for commits. Sequentially consistent with
+    /// [`set_committed`](Shared::set_committed), so a core that sets it and then reads the
+    /// committed revision misses no commit.
     pub fn set_interested(&self, core: usize, interested: bool) {
         self.interested[core].store(interested, Ordering::SeqCst);
     }

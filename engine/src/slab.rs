@@ -1,9 +1,9 @@
-//! Things under numbers that stay the same, as indexes hold them.
+//! A slab: values in numbered slots that indexes can refer to.
 
-/// Things per chunk. Chunks never move, so growing copies nothing, however many there are.
+/// Slots per chunk. Chunks never move, so growing copies nothing.
 const CHUNK: usize = 4096;
 
-/// Holds things under numbers. A number is used again once its thing was removed.
+/// Values in stable, numbered slots. A slot is reused after its value is removed.
 #[derive(Debug)]
 pub(crate) struct Slab<T> {
     chunks: Vec<Vec<Option<T>>>,
@@ -30,28 +30,27 @@ impl<T> Slab<T> {
         let last = self.chunks.len() - 1;
         let number = last * CHUNK + self.chunks[last].len();
         self.chunks[last].push(Some(thing));
-        u32::try_from(number).expect("memory is full long before 2^32 things are in it")
+        u32::try_from(number).expect("memory is full long before 2^32 values are in it")
     }
 
-    /// Takes a thing out that must be there.
+    /// Removes a value that must exist.
     pub(crate) fn remove(&mut self, number: u32) -> T {
-        let thing = self.slot(number).take().expect("a thing is removed once");
+        let thing = self.slot(number).take().expect("a value is removed once");
         self.free.push(number);
         thing
     }
 
-    /// The thing under a number that may be out of date.
+    /// The value in a slot that may have been vacated.
     pub(crate) fn find(&self, number: u32) -> Option<&T> {
         let index = number as usize;
         self.chunks[index / CHUNK][index % CHUNK].as_ref()
     }
 
-    /// The thing under a number that an index holds.
+    /// The value in a slot that must be occupied.
     pub(crate) fn get(&self, number: u32) -> &T {
         self.find(number).expect("indexes hold numbers of things that exist")
     }
 
-    /// The same, to change it.
     pub(crate) fn get_mut(&mut self, number: u32) -> &mut T {
         self.slot(number).as_mut().expect("indexes hold numbers of things that exist")
     }
@@ -61,24 +60,22 @@ impl<T> Slab<T> {
         &mut self.chunks[index / CHUNK][index % CHUNK]
     }
 
-    /// All things, with their numbers.
+    /// All values with their slot numbers.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (u32, &T)> {
         let slots = self.chunks.iter().flatten().zip(0..);
         slots.filter_map(|(thing, number)| Some((number, thing.as_ref()?)))
     }
 
-    /// The same, to change them.
     pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = (u32, &mut T)> {
         let slots = self.chunks.iter_mut().flatten().zip(0..);
         slots.filter_map(|(thing, number)| Some((number, thing.as_mut()?)))
     }
 
-    /// Whether the things have the numbers from 0 on, and the next one gets the number behind them.
+    /// Whether no slot is vacant, so that the next value gets the next number.
     pub(crate) fn is_dense(&self) -> bool {
         self.free.is_empty()
     }
 
-    /// How many things there are.
     pub(crate) fn len(&self) -> usize {
         let full = self.chunks.len().saturating_sub(1) * CHUNK;
         full + self.chunks.last().map_or(0, Vec::len) - self.free.len()

@@ -1,12 +1,11 @@
-//! Data directories of every format that was ever written, as the program of that time left them:
-//! they have to open for ever.
+//! Data directories of every released format, which must always open.
 //!
-//! `fixtures/format-1` has a log alone, `fixtures/format-2` a snapshot, a log that begins behind the
-//! store's beginning, and history before and behind the compaction. `expected.txt` is what the
-//! store held. `fixtures/format-3` is of a member that has company: a log that begins anew behind a snapshot
-//! with members, entries that replace others, and some that nobody has committed.
-//! They were written by `write_fixtures` and `write_members_fixture`, and are never written again; a new format
-//! gets a directory of its own.
+//! `fixtures/format-1` has only a log. `fixtures/format-2` has a snapshot, a log whose start was
+//! released, and history on both sides of the compaction. `fixtures/format-3` is a cluster
+//! member's: a log that restarts after a snapshot with a membership, replaced entries and
+//! uncommitted ones. `expected.txt` is what each store held.
+//!
+//! `write_fixtures` and `write_members_fixture` wrote them once. A new format gets a new directory.
 
 use std::fmt::Write;
 use std::fs;
@@ -190,7 +189,7 @@ async fn fill(store: &Store, data: &Path, snapshots: bool) {
                     assert!(started.elapsed() < Duration::from_secs(20), "no snapshot");
                     timer::sleep(Duration::from_millis(10)).await;
                 }
-                // Whatever is taken ends before this.
+                // Wait for a running snapshot to finish.
                 timer::sleep(Duration::from_secs(1)).await;
             }
             store.compact(revision - 2, true).await.expect("a compaction");
@@ -202,7 +201,7 @@ async fn fill(store: &Store, data: &Path, snapshots: bool) {
     }
 }
 
-/// What is in the directory of a member with company.
+/// Describes a cluster member's data directory.
 fn describe_member(directory: &Path) -> String {
     let mut text = String::new();
     let opened = DataDirectory::open(directory).expect("it opens");
@@ -263,7 +262,7 @@ fn the_directory_of_a_member_opens() {
     let scratch = Path::new(env!("CARGO_TARGET_TMPDIR")).join("format-3");
     fs::remove_dir_all(&scratch).ok();
     copy(&fixture.join("data"), &scratch);
-    // What a start does to it changes nothing of what it means.
+    // A start does not change the directory's meaning.
     for _ in 0..2 {
         assert_eq!(describe_member(&scratch), expected);
     }
@@ -327,7 +326,7 @@ fn write_members_fixture() {
     (0..5).for_each(|_| put(writer, &mut reached, 1));
     writer.append_hard_state(promise(1, 3)).expect("it is written");
     writer.wait_blocking(writer.appended()).expect("it is written");
-    // A snapshot of another member takes the place of all that.
+    // A snapshot from another member replaces all of that.
     reached = Reached { index: 100, term: 3, revision: 500 };
     let (index, term, revision) = (reached.index, reached.term, reached.revision);
     let header = Header { index, term, revision, runs: 1, cluster_id: 0xc1, ..Header::default() };

@@ -1,4 +1,4 @@
-//! Old revisions of a store in a temporary directory: what memory has let go of comes from the log.
+//! Reads and watches at old revisions, whose evicted versions come from the log.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -158,7 +158,7 @@ async fn check_watch(store: &Store, model: &Model) {
             let live = Some(&event.record).filter(|record| !record.is_tombstone());
             assert!(live == at(model, revision, &range).first(), "at {revision}");
             let before = at(model, revision - 1, &range).pop();
-            // What is compacted may still be at hand.
+            // A compacted previous version may still be in memory.
             let compacted = revision - 1 < store.status().compacted_revision;
             let previous = event.previous;
             let right = previous == before || (compacted && previous.is_none());

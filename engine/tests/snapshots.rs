@@ -12,7 +12,7 @@ use mainstay_engine::runtime::{Options, StartError, Tuning, open, timer};
 use mainstay_engine::snapshot::policy::Pace;
 use mainstay_engine::{Record, Store};
 
-/// Patience with a busy machine.
+/// Long enough for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A directory that is removed at the end.
@@ -65,7 +65,7 @@ const NEVER: Pace = Pace {
     bytes_per_second: 1 << 30,
 };
 
-/// Runs `door` on core 0 of a store, and stops when it is done.
+/// Runs `work` on core 0 of a store, then stops it.
 fn try_on_core_0<D, F>(
     directory: &Scratch,
     cores: usize,

@@ -34,7 +34,7 @@ impl Drop for Scratch {
     }
 }
 
-/// Runs `door` on every core of a store in `directory`, and stops when core 0's is done.
+/// Runs `work` on every core of a store in `directory`, and stops when core 0's is done.
 fn with_store<D, F>(directory: &Scratch, cores: usize, door: D)
 where
     D: Fn(Core) -> F + Clone + Send + 'static,
@@ -165,7 +165,7 @@ fn writers_on_all_cores_take_every_revision_once() {
                     for write_number in 0..WRITES {
                         let key = format!("/{number}/{task}/{}", write_number % 7);
                         let revision = write(&store, &key, "x").await;
-                        // What is answered is visible, everywhere, at once.
+                        // An acknowledged write is visible on every core at once.
                         assert!(store.revision() >= revision);
                         let record = store.range(RangeRequest::new(single(&key))).await;
                         let record = record.expect("a range").records.pop().expect("written");
@@ -341,7 +341,7 @@ fn the_time_that_leases_have_left_survives_a_restart() {
         let left = store.lease_time_to_live(2, false).await.expect("a status");
         assert!((99..=100).contains(&left.remaining_ttl), "{left:?}");
     });
-    // What is too short for a checkpoint, or had none, starts anew.
+    // A lease that had no checkpoint restarts with its full TTL.
     on_core_0(&directory, 1, |store| async move {
         timer::sleep(Duration::from_millis(1500)).await;
         let left = store.lease_time_to_live(1, false).await.expect("a status");
@@ -438,7 +438,7 @@ fn a_quota_refuses_what_adds_until_there_is_room() {
 
 #[test]
 fn very_many_keys_end_at_one_revision_while_others_go_on() {
-    // Enough to be written to the disk before the deletion has its place in the log.
+    // Enough keys for the deletion's payload to be written ahead.
     const KEYS: usize = 45_000;
     let directory = Scratch::new("bulk");
     let bulk = || KeyRange::prefix(b"/bulk/");

@@ -8,8 +8,8 @@ use crate::quorum::{self, Tally};
 use crate::types::{EntryKind, Role};
 
 impl Node {
-    /// Stands for election now. A sole voter has won with its own vote. No effect on a leader, nor
-    /// on a member that may not lead.
+    /// Starts an election. A sole voter wins at once. No effect on a leader or on a member that may
+    /// not lead.
     pub fn campaign(&mut self) {
         if self.role == Role::Leader || !self.may_campaign() {
             return;
@@ -19,8 +19,8 @@ impl Node {
             return;
         }
         if self.alone {
-            // Nobody hears of this term before the entry that begins it is durable, and it is in
-            // one write with the vote.
+            // The term and vote share one write with the term's first entry, and nothing is sent
+            // before that write is durable.
             self.become_candidate(false);
             self.become_leader();
         } else if self.options.pre_vote {
@@ -30,10 +30,10 @@ impl Node {
         }
     }
 
-    /// The connection to the leader broke, as it does when its process ends: stops sticking to it, and
-    /// campaigns within a few ticks unless it speaks up. Voters do so one after the other, so that
-    /// they need not split their votes. If the leader is well, the others stick to it and refuse.
-    /// No effect with leases: they rest on voters that wait for an election timeout.
+    /// Reports that the connection to the leader broke, as when its process exits. The member ends
+    /// the leader's lease and campaigns within a few ticks unless the leader is heard again. Voters
+    /// are staggered to avoid a split vote. If the leader is healthy, the other voters reject the
+    /// campaign. No effect with lease reads, which need voters to wait a full election timeout.
     pub fn suspect_leader(&mut self) {
         const TICKS_BETWEEN: u32 = 2;
         if self.role == Role::Leader || self.leader == 0 || self.options.lease_reads {
@@ -47,8 +47,8 @@ impl Node {
         self.elapsed = self.elapsed.max(self.timeout.saturating_sub(patience));
     }
 
-    /// A voter may. So may one whose removal is not known to be committed: its vote may be what the
-    /// others lack (dissertation, 4.2.2).
+    /// Whether this member may campaign: a voter may, and so may one whose removal is not known to
+    /// be committed, because the others may need its vote (dissertation, 4.2.2).
     pub(crate) fn may_campaign(&self) -> bool {
         let removed_perhaps = self.history.index() > self.hard_state.commit
             && self.history.previous().is_some_and(|membership| self.votes_in(membership));
@@ -59,14 +59,14 @@ impl Node {
 
     pub(crate) fn draw_timeout(&mut self) {
         let ticks = self.options.election_ticks;
-        // Who has something to be repaired lets others go first.
+        // A member with damaged entries lets the others campaign first.
         let patience = if self.log.damaged.is_empty() { 0 } else { ticks };
-        // Alone, there is nobody to collide with.
+        // A single node needs no jitter.
         let chance = if self.alone { 0 } else { self.random.below(ticks) };
         self.timeout = ticks + patience + chance;
     }
 
-    /// Follows `leader` (0: nobody yet) in `term`.
+    /// Becomes a follower of `leader` (0: unknown) in `term`.
     pub(crate) fn become_follower(&mut self, term: u64, leader: u64) {
         assert!(term >= self.hard_state.term, "terms never go back");
         let led = self.role == Role::Leader;
@@ -132,7 +132,7 @@ impl Node {
         }
     }
 
-    /// Term and vote are durable, perhaps: then the own vote counts.
+    /// Counts the member's own vote once its term and vote are durable.
     pub(crate) fn count_own_vote(&mut self) {
         if self.hard_state_is_durable() {
             self.vote_for_self();
@@ -158,7 +158,7 @@ impl Node {
         let answer = |id| self.votes.iter().find(|vote| vote.0 == id).map(|vote| vote.1);
         match (quorum::tally(self.history.membership(), answer), self.role) {
             (Tally::Won, Role::PreCandidate) => self.become_candidate(false),
-            // Without a vote of one's own, too: term and vote have to be durable.
+            // Term and vote must be durable even if the member's own vote was not needed.
             (Tally::Won, Role::Candidate) if self.hard_state_is_durable() => self.become_leader(),
             (Tally::Lost, _) => self.become_follower(self.hard_state.term, 0),
             _ => {}
@@ -182,7 +182,7 @@ impl Node {
             && (self.role == Role::Leader || self.heard < self.options.election_ticks)
     }
 
-    /// Compares terms (Raft paper, 5.1). Whether there is anything left to do with the message.
+    /// Compares terms (Raft paper, 5.1). Returns whether the message needs further handling.
     pub(crate) fn accept_term(&mut self, message: &Message) -> bool {
         if let Body::VoteRequest { transfer: false, .. } = message.body
             && message.term >= self.hard_state.term
@@ -213,7 +213,7 @@ impl Node {
         self.send(message.from, body);
     }
 
-    /// Only this term's leader speaks so.
+    /// Handles a message of a kind that only the current term's leader sends.
     pub(crate) fn hear_leader(&mut self, from: u64) {
         assert_ne!(self.role, Role::Leader, "one leader in a term (Election Safety)");
         assert!(self.leader == 0 || self.leader == from, "one leader in a term (Election Safety)");
@@ -264,7 +264,7 @@ impl Node {
         }
     }
 
-    /// The leader asks this member to take over (dissertation, 3.10).
+    /// The leader transfers leadership to this member (dissertation, 3.10).
     pub(crate) fn handle_timeout_now(&mut self) {
         if self.role != Role::Leader && self.may_campaign() {
             self.become_candidate(true);

@@ -1,9 +1,9 @@
-//! Why something was not taken.
+//! Errors returned by a node.
 
-/// Why a proposal was not taken.
+/// Why a proposal was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
-    /// [`Node::leader`](crate::Node::leader) says who is, if anybody.
+    /// [`Node::leader`](crate::Node::leader) returns the leader, if one is known.
     #[error("not leader")]
     NotLeader,
     #[error("leadership is being transferred to member {to:x}: ask it in a moment")]
@@ -12,7 +12,7 @@ pub enum ProposeError {
     TooManyUncommitted { entries: u64, bytes: u64 },
 }
 
-/// Why a change of members was not taken.
+/// Why a membership change was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {
     #[error(transparent)]
@@ -39,7 +39,7 @@ pub enum ChangeError {
     TooMany,
 }
 
-/// Why a read can't even wait.
+/// Why a read index request was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
     #[error("no leader is known: try again later")]
@@ -57,7 +57,7 @@ pub enum TransferError {
     NotVoter { to: u64 },
 }
 
-/// Why a message was dropped. The sender is broken, or not of this cluster.
+/// Why a message was dropped: the sender is faulty or belongs to another cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum StepError {
     #[error("the message is for member {to:x}, not for this one")]

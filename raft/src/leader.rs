@@ -1,5 +1,5 @@
-//! What only a leader has and does: peers, heartbeats, the check for a quorum, transfer of
-//! leadership (Raft paper, 5.2; dissertation, 3.10 and 6.2).
+//! Leader-only state and behaviour: peer tracking, heartbeats, check-quorum and leadership transfer
+//! (Raft paper, 5.2; dissertation, 3.10 and 6.2).
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,19 +11,18 @@ use crate::quorum;
 use crate::replication::UNANSWERED;
 use crate::types::Role;
 
-/// The part of a node's state that begins and ends with its leadership.
+/// State that exists only while the node is leader.
 #[derive(Debug, Default)]
 pub(crate) struct Leading {
     pub(crate) peers: BTreeMap<u64, Progress>,
     pub(crate) transfer: Option<Handover>,
-    /// Somebody may be campaigning with the leader's blessing until this term ends, so voters don't
-    /// stick to it, and there are no leases any more (dissertation, 6.4.1).
+    /// `TimeoutNow` was sent in this term. Voters ignore the lease for such a campaign, so lease
+    /// reads are off until the term ends (dissertation, 6.4.1).
     pub(crate) blessed_another: bool,
     ticks_since_heartbeat: u32,
     ticks_since_check: u32,
-    /// A heartbeat is due.
     pub(crate) beat: bool,
-    /// Bytes of each entry that is not committed, and their sum.
+    /// Size of each uncommitted entry, and their sum.
     uncommitted: VecDeque<usize>,
     uncommitted_bytes: u64,
 }
@@ -32,7 +31,6 @@ pub(crate) struct Leading {
 pub(crate) struct Handover {
     to: u64,
     tick: u64,
-    /// It was told to begin.
     told: bool,
 }
 
@@ -42,7 +40,7 @@ impl Leading {
         self.uncommitted_bytes += bytes as u64;
     }
 
-    /// So many entries are still not committed.
+    /// Releases committed entries from the accounting; `remaining` entries are still uncommitted.
     pub(crate) fn note_committed(&mut self, remaining: u64) {
         while self.uncommitted.len() as u64 > remaining
             && let Some(bytes) = self.uncommitted.pop_front()
@@ -63,7 +61,7 @@ impl Node {
         self.leading = Leading::default();
         self.repairs.forget_answers();
         self.fail_pending_reads();
-        // A leader heard itself; now it is free to vote.
+        // A former leader holds no lease and may vote at once.
         self.heard = self.options.election_ticks;
     }
 
@@ -82,8 +80,8 @@ impl Node {
         Ok(())
     }
 
-    /// Makes the list of peers that of the membership in force. Who is no member any more is served
-    /// until it knows.
+    /// Aligns the tracked peers with the current membership. A removed member is still replicated
+    /// to until it has learned of its removal.
     pub(crate) fn sync_peers(&mut self) {
         let membership = self.history.membership();
         let members = membership.members();
@@ -129,7 +127,7 @@ impl Node {
         }
     }
 
-    /// Whether a quorum was heard from since the last time (dissertation, 6.2).
+    /// Whether a quorum responded since the last check (dissertation, 6.2).
     fn has_quorum(&mut self) -> bool {
         let peers = &self.leading.peers;
         let heard = |id| id == self.id || peers.get(&id).is_some_and(|progress| progress.active);
@@ -140,7 +138,7 @@ impl Node {
         held
     }
 
-    /// Peers that are no members any more and know it, or had time enough to.
+    /// Stops tracking removed peers that have learned of their removal or have timed out.
     fn drop_departed(&mut self) {
         let (commit, now) = (self.hard_state.commit, self.now);
         let patience = 2 * u64::from(self.options.election_ticks);
@@ -154,7 +152,7 @@ impl Node {
         });
     }
 
-    /// Everything there is to say to peers now: heartbeats, entries.
+    /// Sends due heartbeats and entries.
     pub(crate) fn speak(&mut self) {
         if self.leading.beat {
             self.leading.beat = false;
@@ -204,19 +202,19 @@ impl Node {
         progress.matched_at_heartbeat = progress.matched;
         match &mut progress.state {
             State::Probe { sent } if sent.is_some_and(|sent| round > sent) => *sent = None,
-            // It started anew, and knows of no agreement in this term.
+            // The peer restarted and has verified nothing in this term.
             State::Replicate if verified < progress.matched => {
                 progress.become_probe(progress.matched + 1);
             }
-            // The newest messages were lost, or are slow: see whether the end is there.
+            // The latest appends were lost or are slow: probe for the end of the log.
             State::Replicate if stalled => self.send_empty_append(from),
             State::Probe { .. } | State::Replicate | State::Snapshot(_) => {}
         }
         self.confirm_reads();
     }
 
-    /// Hands leadership over to `to`, as soon as it has the whole log. Proposals are refused
-    /// meanwhile, for an election timeout at most (dissertation, 3.10).
+    /// Transfers leadership to `to` once it has the whole log. Proposals are rejected meanwhile,
+    /// for at most one election timeout (dissertation, 3.10).
     pub fn transfer_leader(&mut self, to: u64) -> Result<(), TransferError> {
         if self.role != Role::Leader {
             return Err(TransferError::NotLeader);
@@ -228,26 +226,26 @@ impl Node {
         self.leading.transfer = (to != self.id).then_some(handover);
         self.hand_over();
         if self.leading.transfer.is_some_and(|handover| !handover.told) {
-            // Whether it lacks anything is found out now, not by the next heartbeat.
+            // Probe now instead of waiting for the next heartbeat.
             self.send_empty_append(to);
         }
         Ok(())
     }
 
-    /// Gives up leading: its owner knows that no quorum can be reached, which the check for one would
-    /// find out later. No effect on others, nor on a sole voter.
+    /// Steps down because the owner knows that no quorum is reachable, before check-quorum would
+    /// notice. No effect on a non-leader or a single node.
     pub fn give_up_leading(&mut self) {
         if self.role == Role::Leader && !self.alone {
             self.become_follower(self.hard_state.term, 0);
         }
     }
 
-    /// Whether those for whom `is_one` holds are enough to agree on something.
+    /// Whether the members selected by `is_one` form a quorum.
     pub fn is_quorum(&self, is_one: impl Fn(u64) -> bool) -> bool {
         quorum::holds(self.history.membership(), is_one)
     }
 
-    /// Tells the one who is to lead to begin, when it has everything.
+    /// Sends `TimeoutNow` to the transfer target once it has the whole log.
     pub(crate) fn hand_over(&mut self) {
         let Some(handover) = &mut self.leading.transfer else { return };
         let to = handover.to;
@@ -258,7 +256,7 @@ impl Node {
         }
     }
 
-    /// Invites `to` to campaign against this leader.
+    /// Makes `to` campaign immediately.
     pub(crate) fn bless(&mut self, to: u64) {
         self.leading.blessed_another = true;
         self.send(to, Body::TimeoutNow);

@@ -1,28 +1,24 @@
-//! What a node knows of its log: the term of every entry, the content of recent ones, and how much
-//! of it is durable (Raft paper, 5.3).
+//! The node's view of its log: the term of every entry, the content of recent ones, and the durable
+//! index (Raft paper, 5.3).
 //!
-//! ```text
-//!        base            handed            last
-//!  ...----+-----------------+---------------+
-//!  compacted  durable ..>   |    unsent     |      what the owner was given, and what is to come
-//!                 [      recent, cached     ]      bounded in bytes, for peers
-//! ```
+//! Entries up to `base_index` are compacted. Those in `unsent` have not been handed to the owner
+//! yet. A suffix of the log, bounded in bytes, is cached for peers.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::types::{Damage, Entry};
 
-/// What can be had of the log from some index on.
+/// The result of reading the log from an index.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Slice {
     Entries(Vec<Entry>),
-    /// Only the owner has these, up to this index.
+    /// Entries up to this index must be read by the owner.
     Stored {
         to: u64,
     },
-    /// Nothing behind the end.
+    /// The index is past the end of the log.
     End,
-    /// Damaged here, or on its way to the disk and not in the cache.
+    /// The entry is damaged, or is neither cached nor durable yet.
     Blocked,
 }
 
@@ -30,7 +26,7 @@ pub(crate) enum Slice {
 pub(crate) struct Log {
     pub(crate) base_index: u64,
     base_term: u64,
-    /// First index behind the base of each term, and the term.
+    /// The first index after the base of each term, and the term.
     terms: VecDeque<(u64, u64)>,
     pub(crate) last_index: u64,
     pub(crate) last_term: u64,
@@ -53,7 +49,7 @@ impl Log {
         last: (u64, u64),
         cache_bytes: usize,
     ) -> Log {
-        // Without word of older terms, all but the newest entry counts as compacted.
+        // Without term history, all entries count as compacted.
         let base = if terms.is_empty() { last } else { base };
         assert!(terms.is_sorted_by(|left, right| left.0 < right.0 && left.1 < right.1));
         assert!(terms.first().is_none_or(|first| first.0 == base.0 + 1 && first.1 >= base.1));
@@ -74,7 +70,7 @@ impl Log {
         }
     }
 
-    /// `None` behind the end and before the base.
+    /// `None` past the end and before the base.
     pub(crate) fn term_at(&self, index: u64) -> Option<u64> {
         if index == self.last_index {
             return Some(self.last_term);
@@ -89,8 +85,8 @@ impl Log {
         Some(run.expect("runs begin right behind the base").1)
     }
 
-    /// The newest index up to `index` whose term is not greater than `term`, and its term: all
-    /// behind it can't be in a log whose entry at `index` has `term` (Raft paper, end of 5.3).
+    /// The newest index up to `index` whose term is at most `term`, and its term. No later entry
+    /// can match a log whose entry at `index` has `term` (Raft paper, end of 5.3).
     pub(crate) fn newest_before(&self, index: u64, term: u64) -> (u64, u64) {
         let index = index.min(self.last_index);
         if index <= self.base_index || self.base_term > term {
@@ -109,7 +105,7 @@ impl Log {
         (self.base_index, self.base_term)
     }
 
-    /// Appends one entry; `cache`: somebody else will want it.
+    /// Appends one entry, and caches it for peers if `cache` is set.
     pub(crate) fn append(&mut self, entry: Entry, cache: bool) {
         assert_eq!(entry.index, self.last_index + 1, "no gaps");
         assert!(entry.term >= self.last_term, "terms never go back");
@@ -133,7 +129,7 @@ impl Log {
         self.unsent.push(entry);
     }
 
-    /// Drops `index` and everything behind it.
+    /// Removes the entries from `index` on.
     pub(crate) fn truncate(&mut self, index: u64) {
         assert!(index > self.base_index && index <= self.last_index);
         while self.terms.back().is_some_and(|run| run.0 >= index) {
@@ -177,12 +173,12 @@ impl Log {
         self.damaged = self.damaged.split_off(&(index + 1));
     }
 
-    /// Begins anew behind a snapshot.
+    /// Restarts the log after a snapshot.
     pub(crate) fn reset(&mut self, index: u64, term: u64) {
         *self = Log::new((index, term), Vec::new(), (index, term), self.cache_bytes);
     }
 
-    /// Durable and intact without a gap up to here.
+    /// The last index of the durable, undamaged prefix.
     pub(crate) fn intact(&self) -> u64 {
         match self.damaged.first_key_value() {
             Some((index, _)) => self.durable.min(index - 1),
@@ -190,8 +186,8 @@ impl Log {
         }
     }
 
-    /// Entries from `from` on, at least one and as many as fit in `max_bytes`, where each takes
-    /// `entry_bytes` besides its content.
+    /// Entries from `from` on: at least one, and as many as fit in `max_bytes`, counting
+    /// `entry_bytes` of overhead for each.
     pub(crate) fn slice(&self, from: u64, max_bytes: usize, entry_bytes: usize) -> Slice {
         assert!(from > self.base_index);
         if from > self.last_index {
@@ -215,7 +211,7 @@ impl Log {
         Slice::Entries(taken.cloned().collect())
     }
 
-    /// One entry, if its content is at hand.
+    /// One entry, if it is cached and not damaged.
     pub(crate) fn cached(&self, index: u64) -> Option<&Entry> {
         let first = self.recent.front()?.index;
         let place = usize::try_from(index.checked_sub(first)?).ok()?;

@@ -1,8 +1,8 @@
-//! Who is a member, in which role; how one set of members becomes another; and which memberships
-//! the log has seen (Raft paper, 6; dissertation, 4).
+//! Cluster configurations, their transitions, and their history in the log (Raft paper, 6;
+//! dissertation, 4).
 //!
-//! A membership is in force from the moment its entry is in the log, committed or not, and stops
-//! being so when the entry is replaced. Its entry carries all of it, so nothing has to be replayed.
+//! A membership takes effect when its entry is appended, committed or not, and is reverted if the
+//! entry is replaced. The entry holds the whole membership, so nothing has to be replayed.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
@@ -12,28 +12,29 @@ use crate::options::MEMBERS;
 /// The first byte of an encoded membership.
 const FORMAT: u8 = 1;
 
-/// Who is a member, in which role. Lists are sorted.
+/// The members and their roles. Lists are sorted.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Membership {
     pub voters: Vec<u64>,
-    /// While members change: the voters before. Both sets have to agree on everything.
+    /// The previous voters during joint consensus. Decisions need a majority of both sets.
     pub outgoing: Vec<u64>,
-    /// Receive the log, count for nothing.
+    /// Receive the log but do not vote.
     pub learners: Vec<u64>,
     /// Still voters among the outgoing; learners afterwards.
     pub learners_next: Vec<u64>,
-    /// Those learners that lost their disk as voters: promoted as soon as they have caught up.
+    /// Learners that were voters until they lost their disk. They are promoted once caught up.
     pub returning: Vec<u64>,
-    /// The lives of members that lost their disk at some time; 0 for all others.
+    /// Member id and incarnation, for members that have lost a disk; it is 0 for all others.
     pub incarnations: Vec<(u64, u64)>,
-    /// The leader ends the state of two sets by itself.
+    /// The leader leaves joint consensus automatically.
     pub auto_leave: bool,
 }
 
-/// One step of a change of members.
+/// One step of a membership change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Change {
-    /// A new member, or a learner, that votes at once. It should have caught up: see `Promote`.
+    /// Makes a new member or a learner a voter at once. `Promote` also checks that it has caught
+    /// up.
     AddVoter(u64),
     AddLearner(u64),
     /// Makes a learner a voter, if it has caught up.
@@ -46,12 +47,12 @@ pub enum Change {
 /// How to get from one set of voters to the next.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Transition {
-    /// Straight if at most one voter differs, else through both sets, which the leader then leaves.
+    /// Directly if at most one voter differs, otherwise like `Joint`.
     #[default]
     Auto,
-    /// Through both sets, which the leader leaves.
+    /// Through joint consensus, which the leader leaves automatically.
     Joint,
-    /// Through both sets, until the owner leaves that state.
+    /// Through joint consensus, until the owner proposes to leave it.
     JointUntilLeft,
 }
 
@@ -66,7 +67,7 @@ fn remove(list: &mut Vec<u64>, id: u64) -> bool {
 }
 
 impl Membership {
-    /// These vote, and there is nobody else.
+    /// A membership of only these voters.
     pub fn of_voters(voters: &[u64]) -> Membership {
         let mut membership = Membership::default();
         for voter in voters {
@@ -84,7 +85,7 @@ impl Membership {
         self.learners.contains(&id) && !self.is_voter(id)
     }
 
-    /// In any role.
+    /// Whether `id` is a member in any role.
     pub fn contains(&self, id: u64) -> bool {
         self.is_voter(id) || self.learners.contains(&id)
     }
@@ -97,13 +98,13 @@ impl Membership {
         self.voters.is_empty()
     }
 
-    /// Which life of this member belongs to the cluster.
+    /// The incarnation of member `id` that belongs to the cluster.
     pub fn incarnation(&self, id: u64) -> u64 {
         let entry = self.incarnations.iter().find(|(member, _)| *member == id);
         entry.map_or(0, |(_, incarnation)| *incarnation)
     }
 
-    /// Everybody, each once, in order.
+    /// All member ids, sorted and unique.
     pub fn members(&self) -> Vec<u64> {
         let mut all = self.voters.clone();
         for id in self.outgoing.iter().chain(&self.learners) {
@@ -184,7 +185,7 @@ impl Membership {
         Ok(next)
     }
 
-    /// The membership after that of two sets.
+    /// The membership after leaving joint consensus.
     pub fn left(&self) -> Result<Membership, ChangeError> {
         if !self.is_joint() {
             return Err(ChangeError::NotJoint);
@@ -198,10 +199,10 @@ impl Membership {
         Ok(next)
     }
 
-    /// The membership once member `id` has come back without its disk, in a new life: a learner
-    /// that owes its place among the voters to its new copy of the log.
+    /// The membership after member `id` returned without its disk as a new incarnation: it is a
+    /// learner until it has caught up.
     pub(crate) fn readmitted(&self, id: u64, incarnation: u64) -> Result<Membership, ChangeError> {
-        assert!(incarnation > self.incarnation(id), "a life is lived once");
+        assert!(incarnation > self.incarnation(id), "incarnations only increase");
         if self.is_joint() {
             return Err(ChangeError::Joint);
         }
@@ -216,7 +217,7 @@ impl Membership {
         self.transition_to(next, Transition::Auto)
     }
 
-    /// As the data of an entry.
+    /// Encodes the membership as the data of an entry.
     pub fn encode(&self) -> Bytes {
         let mut bytes = BytesMut::new();
         bytes.put_u8(FORMAT);
@@ -237,14 +238,14 @@ impl Membership {
         [&self.voters, &self.outgoing, &self.learners, &self.learners_next, &self.returning]
     }
 
-    /// From the data of an entry; `None` if it makes no sense.
+    /// Decodes the data of an entry; `None` if it is malformed.
     pub fn decode(mut bytes: &[u8]) -> Option<Membership> {
         if bytes.try_get_u8().ok()? != FORMAT {
             return None;
         }
         let auto_leave = bytes.try_get_u8().ok()? == 1;
         let mut numbers = |each: usize| -> Option<Vec<u64>> {
-            // A member that was removed leaves its life behind, so lives may outnumber members.
+            // Incarnations of removed members stay, so they may outnumber the members.
             let count = bytes.try_get_u32_le().ok().filter(|count| *count <= 1 << 16)?;
             (0..count as usize * each).map(|_| bytes.try_get_u64_le().ok()).collect()
         };
@@ -273,7 +274,7 @@ impl Membership {
     }
 }
 
-/// The memberships that the log holds: that in force at its beginning, and every one behind.
+/// The memberships in the log: the one in effect at its base, and all later ones.
 #[derive(Debug, Clone)]
 pub(crate) struct History {
     /// In order of index; never empty.
@@ -290,23 +291,23 @@ impl History {
         self.entries.last().expect("never empty")
     }
 
-    /// In force.
+    /// The membership in effect.
     pub(crate) fn membership(&self) -> &Membership {
         &self.newest().1
     }
 
-    /// Where the one in force stands in the log.
+    /// The log index of the membership in effect.
     pub(crate) fn index(&self) -> u64 {
         self.newest().0
     }
 
-    /// In force before the newest, if that is known.
+    /// The previous membership, if known.
     pub(crate) fn previous(&self) -> Option<&Membership> {
         let place = self.entries.len().checked_sub(2)?;
         Some(&self.entries[place].1)
     }
 
-    /// Who was a member in what is known, and is none any more.
+    /// Members of an earlier known membership that are not in the current one.
     pub(crate) fn former_members(&self) -> Vec<u64> {
         let mut former = Vec::new();
         for id in self.entries.iter().flat_map(|(_, membership)| membership.members()) {
@@ -317,7 +318,7 @@ impl History {
         former
     }
 
-    /// In force at `index`.
+    /// The membership in effect at `index`.
     pub(crate) fn at(&self, index: u64) -> Option<&Membership> {
         let entry = self.entries.iter().rev().find(|entry| entry.0 <= index);
         entry.map(|(_, membership)| membership)
@@ -328,7 +329,7 @@ impl History {
         self.entries.push((index, membership));
     }
 
-    /// A membership whose entry had been damaged.
+    /// Inserts a membership whose damaged entry was repaired.
     pub(crate) fn restore(&mut self, index: u64, membership: Membership) {
         let place = self.entries.partition_point(|entry| entry.0 < index);
         if self.entries.get(place).is_none_or(|entry| entry.0 != index) {
@@ -336,7 +337,7 @@ impl History {
         }
     }
 
-    /// Entries from `index` on are replaced. Whether that changed the membership in force.
+    /// Drops memberships from `index` on. Returns whether the one in effect changed.
     pub(crate) fn truncate(&mut self, index: u64) -> bool {
         let before = self.entries.len();
         self.entries.retain(|entry| entry.0 < index);
@@ -344,7 +345,7 @@ impl History {
         self.entries.len() != before
     }
 
-    /// Nobody will ask for what was in force before `index`.
+    /// Drops memberships that were superseded at or before `index`.
     pub(crate) fn compact(&mut self, index: u64) {
         let older = self.entries.iter().filter(|entry| entry.0 <= index).count();
         self.entries.drain(..older.saturating_sub(1));

@@ -1,15 +1,15 @@
-//! What members tell each other.
+//! Messages between members.
 
 use crate::types::{Entry, Snapshot, SnapshotPart};
 
-/// From one member to another. Any message may be lost, repeated, late or out of order.
+/// A message between members. It may be lost, duplicated, delayed or reordered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Message {
     pub from: u64,
     pub to: u64,
     /// The sender's term; a pre-vote is about the term after it.
     pub term: u64,
-    /// Which life of the sender speaks.
+    /// The sender's incarnation.
     pub incarnation: u64,
     pub body: Body,
 }
@@ -21,14 +21,15 @@ pub enum Body {
         pre: bool,
         last_index: u64,
         last_term: u64,
-        /// The leader itself asked for this election: do not stick to it (dissertation, 3.10).
+        /// The election is a leadership transfer, so voters ignore the leader's lease
+        /// (dissertation, 3.10).
         transfer: bool,
     },
     VoteResponse {
         pre: bool,
         granted: bool,
     },
-    /// Raft paper, 5.3. Without entries: a probe, or news of `commit`.
+    /// Raft paper, 5.3. Without entries it is a probe or a commit notification.
     Append {
         prev_index: u64,
         prev_term: u64,
@@ -40,14 +41,15 @@ pub enum Body {
         verified: u64,
         durable: u64,
     },
-    /// The entry before those sent is not there. What is: `hint_term` at `hint_index`, the newest
-    /// place where the logs could agree.
+    /// The entry at `prev_index` does not match. `hint_index` is the newest index where the logs
+    /// could match, and `hint_term` its term.
     AppendRejected {
         prev_index: u64,
         hint_index: u64,
         hint_term: u64,
     },
-    /// `round` and `tick` come back as they are; of round 0 (news of what is committed) nothing does.
+    /// The response echoes `round` and `tick`. Round 0 is a commit notification and gets no
+    /// response.
     Heartbeat {
         round: u64,
         tick: u64,
@@ -58,9 +60,9 @@ pub enum Body {
         tick: u64,
         verified: u64,
     },
-    /// Campaign at once: the leader hands over (dissertation, 3.10).
+    /// Leadership transfer: campaign immediately (dissertation, 3.10).
     TimeoutNow,
-    /// The leader's term is over: says so by its own term alone.
+    /// Rejects a leader of an earlier term; the message's term is its only content.
     StaleTerm,
     ReadRequest {
         context: u64,
@@ -70,12 +72,12 @@ pub enum Body {
         index: u64,
     },
     SnapshotPart(SnapshotPart),
-    /// So many bytes are durable: go on from there.
+    /// This many bytes are durable; the sender resumes there.
     SnapshotResponse {
         snapshot: Snapshot,
         received: u64,
     },
-    /// Who has this entry intact?
+    /// Requests an intact copy of a damaged entry.
     RepairRequest {
         index: u64,
         entry_term: u64,
@@ -90,16 +92,16 @@ pub enum Body {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RepairAnswer {
     Intact(Entry),
-    /// Was never here, or another entry has taken its place.
+    /// The sender never had the entry, or has replaced it.
     Absent,
-    /// Damaged here too, or not durable yet: ask again.
+    /// The sender's copy is damaged or not durable yet; retry.
     Unknown,
     /// Part of a snapshot.
     Compacted,
 }
 
 impl Body {
-    /// Only a leader says this.
+    /// Whether only a leader sends this kind of message.
     pub(crate) fn is_leaders(&self) -> bool {
         matches!(self, Body::Append { .. } | Body::Heartbeat { .. } | Body::SnapshotPart(_))
     }

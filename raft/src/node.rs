@@ -1,4 +1,4 @@
-//! One member's state: what it knows, what it has promised, what it wants done.
+//! One member's state and its inputs.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ use crate::snapshot::Receiving;
 use crate::types::{Config, Entry, EntryKind, HardState, Peer, Ready, Role};
 use crate::writes::Writes;
 
-/// Terms grow by one per election, so greater ones are nonsense; below, there is no overflow.
+/// Terms grow by one per election, so a greater term is malformed. The bound rules out overflow.
 const TERM_MAX: u64 = u64::MAX >> 1;
 
 /// A member of a cluster.
@@ -30,38 +30,38 @@ pub struct Node {
     pub(crate) random: Random,
     pub(crate) role: Role,
     pub(crate) hard_state: HardState,
-    /// Of this term; 0 if unknown.
+    /// The leader of this term; 0 if unknown.
     pub(crate) leader: u64,
     pub(crate) log: Log,
     pub(crate) history: History,
-    /// The only voter, and nobody else to talk to.
+    /// This member is the only voter and has no peers.
     pub(crate) alone: bool,
     pub(crate) applied: u64,
-    /// Ticks since the start, and a bit: 0 stands for never.
+    /// Ticks since the start, plus an offset so that 0 means never.
     pub(crate) now: u64,
-    /// Ticks since a leader spoke.
+    /// Ticks since the last message from a leader.
     pub(crate) heard: u32,
-    /// Ticks since a leader spoke, a vote was given, or a campaign began.
+    /// Ticks since a leader's message, a granted vote or the start of a campaign.
     pub(crate) elapsed: u32,
-    /// How many of those make a campaign.
+    /// The randomized election timeout, compared with `elapsed`.
     pub(crate) timeout: u32,
-    /// Who answered this campaign, and what.
+    /// Votes received in this campaign.
     pub(crate) votes: Vec<(u64, bool)>,
-    /// Own log equals the log of this term's leader up to here.
+    /// The log matches the current leader's up to this index.
     pub(crate) verified: u64,
-    /// What the leader was told to be durable.
+    /// The durable index last reported to the leader.
     pub(crate) acknowledged: u64,
     pub(crate) leading: Leading,
     pub(crate) reads: Reads,
     pub(crate) receiving: Option<Receiving>,
     pub(crate) repairs: Repairs,
     pub(crate) writes: Writes,
-    /// Collected until the owner takes it.
+    /// Output accumulated until the owner calls `ready`.
     pub(crate) out: Ready,
 }
 
 impl Node {
-    /// A member that starts, or starts again, with what its disk holds.
+    /// Creates a node from the state on its disk.
     pub fn new(config: Config) -> Node {
         assert!(config.id != 0, "0 means nobody");
         assert!(config.hard_state.commit <= config.last_index);
@@ -89,7 +89,7 @@ impl Node {
             alone: false,
             applied: config.applied,
             now: u64::from(config.options.election_ticks) + 1,
-            // A leader may still rely on what this member promised before it stopped.
+            // A leader may still hold a lease that this member granted before it stopped.
             heard: match config.options.lease_reads && hard_state.term > 0 {
                 true => 0,
                 false => config.options.election_ticks,
@@ -130,12 +130,12 @@ impl Node {
         self.hard_state.term
     }
 
-    /// Whether this member is the only one and has nobody to talk to.
+    /// Whether this member is the only one in its cluster.
     pub fn is_alone(&self) -> bool {
         self.alone
     }
 
-    /// Whether [`propose`](Node::propose) would take something now.
+    /// Whether [`propose`](Node::propose) would accept a proposal.
     pub fn may_propose(&self) -> Result<(), ProposeError> {
         self.check_proposal()
     }
@@ -158,17 +158,17 @@ impl Node {
         self.hard_state.commit
     }
 
-    /// In force: the newest in the log, committed or not.
+    /// The membership in effect: the newest in the log, committed or not.
     pub fn membership(&self) -> &Membership {
         self.history.membership()
     }
 
-    /// Those that were members in what the log still knows, and are none any more.
+    /// Removed members, as far as the uncompacted log shows.
     pub fn former_members(&self) -> Vec<u64> {
         self.history.former_members()
     }
 
-    /// In force at an entry; `None` for one before all that is known.
+    /// The membership in effect at `index`; `None` before the known history.
     pub fn membership_at(&self, index: u64) -> Option<&Membership> {
         self.history.at(index)
     }
@@ -178,7 +178,7 @@ impl Node {
         self.log.term_at(index)
     }
 
-    /// A unit of time passed; how long it is, is the owner's business.
+    /// Advances logical time by one tick. The owner chooses its length.
     pub fn tick(&mut self) {
         self.now += 1;
         self.heard = self.heard.saturating_add(1);
@@ -193,7 +193,7 @@ impl Node {
         }
     }
 
-    /// A message from `from`, as the connection that brought it says.
+    /// Handles a message. `from` is the sender as identified by the connection.
     pub fn step(&mut self, from: u64, message: Message) -> Result<(), StepError> {
         if message.to != self.id {
             return Err(StepError::WrongRecipient { to: message.to });
@@ -220,7 +220,7 @@ impl Node {
                 self.handle_vote_request(from, message.term, pre, (last_index, last_term));
             }
             Body::VoteResponse { pre, granted } => {
-                // Old answers to other questions do not count.
+                // Ignore grants for an earlier pre-vote.
                 if !pre || !granted || message.term == self.hard_state.term + 1 {
                     self.handle_vote_response(from, message.incarnation, pre, granted);
                 }
@@ -232,7 +232,7 @@ impl Node {
                 self.handle_heartbeat(from, round, tick, commit);
             }
             Body::TimeoutNow => self.handle_timeout_now(),
-            // The term was all it had to say.
+            // `accept_term` has handled the term.
             Body::StaleTerm => {}
             Body::ReadRequest { context } => self.handle_read_request(from, context),
             Body::ReadResponse { context, index } => self.handle_read_response(context, index),
@@ -253,7 +253,7 @@ impl Node {
         Ok(())
     }
 
-    /// Appends `data` to the log, to be committed. Gives its index.
+    /// Appends `data` to the log and returns its index.
     pub fn propose(&mut self, data: Bytes) -> Result<u64, ProposeError> {
         self.check_proposal()?;
         assert!(!data.is_empty(), "empty entries are raft's own");
@@ -276,9 +276,9 @@ impl Node {
         self.applied = self.applied.max(index);
     }
 
-    /// The owner has a snapshot of everything up to `index`, and would like to drop the log up to
-    /// there. Whether it may: a member that joined does not know who its cluster was before the
-    /// entry that it was added by, and could give nobody a snapshot from before that.
+    /// Compacts the log up to `index`, which the owner's snapshot covers. Returns false, and does
+    /// nothing, if the membership at `index` is unknown: a member that joined later could not
+    /// describe such a snapshot to a peer.
     #[must_use]
     pub fn compact(&mut self, index: u64) -> bool {
         assert!(index <= self.hard_state.commit, "only what is committed is part of a snapshot");
@@ -294,7 +294,7 @@ impl Node {
     pub(crate) fn set_term(&mut self, term: u64, vote: u64) {
         assert!(term > self.hard_state.term || self.hard_state.vote == 0, "one vote in a term");
         if term > self.hard_state.term {
-            // Another term's leader has another log; what is committed is in all of them.
+            // Only committed entries are known to match the next leader's log.
             self.verified = self.hard_state.commit;
             self.acknowledged = 0;
         }
@@ -311,7 +311,7 @@ impl Node {
         }
     }
 
-    /// Drops `index` and everything behind it: a leader had others (Raft paper, 5.3).
+    /// Removes the entries from `index` on, which conflict with the leader's (Raft paper, 5.3).
     pub(crate) fn truncate(&mut self, index: u64) {
         assert_ne!(self.role, Role::Leader, "a leader only appends");
         assert!(index > self.hard_state.commit, "a committed entry would be replaced");
@@ -324,7 +324,6 @@ impl Node {
         }
     }
 
-    /// The membership in force is another one.
     pub(crate) fn note_membership(&mut self) {
         let membership = self.history.membership();
         self.alone = membership.members() == [self.id]
@@ -333,13 +332,13 @@ impl Node {
         self.out.membership = Some(Box::new(membership.clone()));
     }
 
-    /// Whether this member, in this life, votes according to `membership`.
+    /// Whether this incarnation of the member is a voter in `membership`.
     pub(crate) fn votes_in(&self, membership: &Membership) -> bool {
         membership.is_voter(self.id) && membership.incarnation(self.id) == self.incarnation
     }
 
-    /// The greatest index that a quorum holds. A leader's own disk is one voter among the others
-    /// (dissertation, 10.2.1), and counts for nothing if it is none.
+    /// The greatest index that a quorum holds. The leader's own disk counts as one voter, if the
+    /// leader is a voter (dissertation, 10.2.1).
     pub(crate) fn quorum_index(&self) -> u64 {
         if self.alone {
             return self.log.intact();
@@ -353,7 +352,7 @@ impl Node {
         })
     }
 
-    /// What a leader knows of its peers, by id.
+    /// The leader's progress for each peer, by id.
     pub fn peers(&self) -> BTreeMap<u64, Peer> {
         self.leading.peers.iter().map(|(id, progress)| (*id, progress.summary())).collect()
     }

@@ -1,45 +1,48 @@
-//! Every bound and switch of a node, with its reason.
+//! A node's limits and switches.
 
-/// At most this many members, so that counting a quorum needs no memory from the heap.
+/// The maximum cluster size. It lets quorums be computed without allocation.
 pub const MEMBERS: usize = 32;
 
-/// Rules of time and bounds of memory. The same on all members, as far as time is concerned.
+/// Timing and memory limits. The timing must be the same on all members.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
-    /// A follower that heard nothing for this many ticks campaigns (up to twice as many, by chance).
+    /// A follower campaigns after a random time between this many and twice as many ticks without a
+    /// leader.
     pub election_ticks: u32,
-    /// A leader speaks up every so many ticks.
+    /// Ticks between a leader's heartbeats.
     pub heartbeat_ticks: u32,
-    /// Ask before a campaign whether it could be won (dissertation, 9.6).
+    /// Run a pre-vote before each election (dissertation, 9.6).
     pub pre_vote: bool,
     /// A leader that hears from no quorum steps down, and a follower that hears from its leader
     /// votes for nobody (dissertation, 6.2 and 4.2.3).
     pub check_quorum: bool,
-    /// Serve reads without asking around while the lease holds. Off by default, because it trusts
-    /// clocks; see [`crate::read_index`] for what it assumes.
+    /// Serve reads without a quorum round while the lease holds. Off by default because it trusts
+    /// clocks; see [`crate::read_index`].
     pub lease_reads: bool,
-    /// How much shorter than `election_ticks` a lease is. One tick covers the graininess of ticks,
-    /// the others how much faster than the leader's a voter's clock may run.
+    /// How much shorter than `election_ticks` a lease is. One tick covers tick granularity; the
+    /// rest covers a voter's clock running faster than the leader's.
     pub lease_drift_ticks: u32,
-    /// Entries per message to a peer; a bigger single entry goes alone.
+    /// Bytes of entries per append message. A larger entry is sent by itself.
     pub message_bytes: usize,
-    /// What each entry counts for besides its content, in messages and in flight: what a peer needs for it
-    /// at least. Without it a window full of small entries would be more than a peer can hold.
+    /// Overhead counted per entry, in messages and in flight: the least that a peer needs to store
+    /// one. Without it, a window of small entries could exceed the peer's capacity.
     pub entry_bytes: usize,
-    /// Messages to one peer that wait for an answer: what pipelining needs to hide a round trip.
+    /// Unacknowledged append messages per peer; enough to hide a round trip.
     pub inflight_messages: usize,
-    /// The same in bytes: what a slow peer can pin in memory.
+    /// Unacknowledged bytes per peer, which bounds the memory that a slow peer can pin.
     pub inflight_bytes: usize,
-    /// Recent entries kept for peers. Older ones are asked for. Unused by a member that is alone.
+    /// Bytes of recent entries cached for peers; older ones are read by the owner. Unused on a
+    /// single node.
     pub cache_bytes: usize,
-    /// Proposals that are not committed yet: beyond, the cluster is slower than its clients.
+    /// Limits on uncommitted proposals. Reaching them means that the cluster is slower than its
+    /// clients.
     pub uncommitted_entries: u64,
     pub uncommitted_bytes: u64,
     /// Reads that wait for a quorum, per member.
     pub pending_reads: usize,
-    /// A part of a snapshot in one message.
+    /// Bytes of a snapshot per message.
     pub snapshot_part_bytes: usize,
-    /// Damaged entries looked after at a time by requests to peers.
+    /// Damaged entries requested from peers at a time.
     pub repairs_at_once: usize,
 }
 

@@ -1,12 +1,8 @@
-//! What a leader knows of one peer, and how much it may send to it (dissertation, 10.2.1).
+//! The leader's replication progress and flow control for one peer (dissertation, 10.2.1).
 //!
-//! ```text
-//!            accepted                   fallen behind the log's beginning
-//!   Probe ------------> Replicate   Probe, Replicate -------------------> Snapshot
-//!     ^                     |                                                |
-//!     |  rejected, restarted|                    installed, or not available |
-//!     +---------------------+------------------------------------------------+
-//! ```
+//! A peer moves from `Probe` to `Replicate` when it accepts an append, and back when it rejects one
+//! or restarts. It moves to `Snapshot` when it needs compacted entries, and leaves that state when
+//! the snapshot is installed or is not available.
 
 use std::collections::VecDeque;
 
@@ -14,28 +10,28 @@ use crate::types::{Peer, PeerState, Snapshot};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum State {
-    /// Where the logs agree is being found out: one message at a time. The round of heartbeats in
-    /// which it was sent; an answer to a later one means that it was lost.
+    /// Searching for the matching index, one message at a time. `sent` is the heartbeat round of
+    /// the probe; a response to a later round means that the probe was lost.
     Probe {
         sent: Option<u64>,
     },
-    /// Messages are sent ahead of the answers.
+    /// Appends are pipelined.
     Replicate,
     Snapshot(Box<Transfer>),
 }
 
-/// A snapshot on its way to a peer.
+/// A snapshot transfer to a peer.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Transfer {
     /// Known once the owner has delivered a first part.
     pub(crate) snapshot: Option<Snapshot>,
-    /// The peer has this much.
+    /// Bytes that the peer has received.
     pub(crate) received: u64,
     /// Its size, once the last part was sent.
     pub(crate) end: Option<u64>,
-    /// The owner was asked and has not answered.
+    /// A part was requested from the owner and has not been delivered.
     pub(crate) asked: bool,
-    /// When there was last a sign of life.
+    /// The tick of the last activity.
     pub(crate) tick: u64,
 }
 
@@ -46,23 +42,23 @@ pub(crate) struct Progress {
     pub(crate) matched: u64,
     /// To send next.
     pub(crate) next: u64,
-    /// Last index and bytes of messages without an answer.
+    /// Last index and size of each unacknowledged message.
     in_flight: VecDeque<(u64, usize)>,
     in_flight_bytes: usize,
-    /// The greatest commit index the peer was told.
+    /// The greatest commit index sent to the peer.
     pub(crate) commit_sent: u64,
     /// Heard from since the last check for a quorum.
     pub(crate) active: bool,
-    /// The newest heartbeat that was answered, and when it was sent.
+    /// The newest acknowledged heartbeat round, and the tick when it was sent.
     pub(crate) round: u64,
     pub(crate) tick: u64,
-    /// `matched` at the last heartbeat answered: what has moved since needs no probe.
+    /// `matched` at the last heartbeat response. A peer that has advanced since needs no probe.
     pub(crate) matched_at_heartbeat: u64,
-    /// Which life of the peer this is about.
+    /// The peer's incarnation.
     pub(crate) incarnation: u64,
-    /// Waits for old entries from the owner, from here on.
+    /// The owner is reading entries from this index for the peer.
     pub(crate) reading: Option<u64>,
-    /// No member any more since this entry; served until it knows.
+    /// Set when the peer is removed; replication continues until it has learned of that.
     pub(crate) departed: Option<Departure>,
     /// How fast a learner catches up.
     pub(crate) catch_up: CatchUp,
@@ -74,8 +70,9 @@ pub(crate) struct Departure {
     pub(crate) tick: u64,
 }
 
-/// Rounds of catching up: each brings what was appended during the one before. When a round takes
-/// less than an election timeout, the learner won't hold up anybody (dissertation, 4.2.1).
+/// Catch-up rounds: each replicates what was appended during the previous one. Once a round takes
+/// less than an election timeout, the learner would not delay commits as a voter (dissertation,
+/// 4.2.1).
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct CatchUp {
     target: u64,
@@ -92,7 +89,7 @@ impl Progress {
             in_flight: VecDeque::new(),
             in_flight_bytes: 0,
             commit_sent: 0,
-            // Nobody is given up before it could answer.
+            // A new peer counts as active until the first quorum check.
             active: true,
             round: 0,
             tick: 0,
@@ -145,8 +142,8 @@ impl Progress {
         }
     }
 
-    /// Whether nothing is owed: all that was sent is known to be durable. (A probe is not in flight
-    /// any more once it was taken, though it may not have been durable then.)
+    /// Whether everything sent is known to be durable. An accepted probe is no longer in flight,
+    /// but may not be durable yet.
     pub(crate) fn is_idle(&self) -> bool {
         self.in_flight.is_empty() && self.matched + 1 >= self.next
     }
@@ -183,7 +180,7 @@ impl Progress {
         self.next = verified + 1;
     }
 
-    /// Looks for where the logs agree, from `next` on downwards.
+    /// Starts probing downwards from `next`.
     pub(crate) fn become_probe(&mut self, next: u64) {
         self.clear();
         self.state = State::Probe { sent: None };
@@ -202,7 +199,7 @@ impl Progress {
         self.reading = None;
     }
 
-    /// Whether a rejection of what followed `prev_index` is news, not an echo of old times.
+    /// Whether a rejection of the append after `prev_index` is current rather than stale.
     pub(crate) fn is_news(&self, prev_index: u64) -> bool {
         match self.state {
             State::Probe { .. } => prev_index + 1 == self.next && prev_index > self.matched,
@@ -211,7 +208,7 @@ impl Progress {
         }
     }
 
-    /// Judges how a learner catches up, given the leader's newest entry.
+    /// Ends a catch-up round if the peer has reached its target.
     pub(crate) fn judge_catch_up(&mut self, last_index: u64, now: u64, election_ticks: u64) {
         if self.matched < self.catch_up.target {
             return;

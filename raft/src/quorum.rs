@@ -1,9 +1,9 @@
-//! Majorities, and two of them at a time (Raft paper, 5.3 and 6).
+//! Simple and joint majorities (Raft paper, 5.3 and 6).
 
 use crate::membership::Membership;
 use crate::options::MEMBERS;
 
-/// How an election stands.
+/// The state of an election.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Tally {
     Won,
@@ -11,8 +11,7 @@ pub(crate) enum Tally {
     Open,
 }
 
-/// The greatest number that a majority of `voters` has reached, given what each has reached.
-/// Nobody is no obstacle: an empty set has reached everything.
+/// The greatest value that a majority of `voters` has reached; `u64::MAX` for an empty set.
 fn majority_reached(voters: &[u64], reached: impl Fn(u64) -> u64) -> u64 {
     if voters.is_empty() {
         return u64::MAX;
@@ -26,7 +25,7 @@ fn majority_reached(voters: &[u64], reached: impl Fn(u64) -> u64) -> u64 {
     numbers[numbers.len() / 2]
 }
 
-/// The greatest number that a quorum has reached: of both sets while members change.
+/// The greatest value that a quorum has reached, in both sets during joint consensus.
 pub(crate) fn reached(membership: &Membership, reached: impl Fn(u64) -> u64) -> u64 {
     let incoming = majority_reached(&membership.voters, &reached);
     incoming.min(majority_reached(&membership.outgoing, &reached))
@@ -45,7 +44,7 @@ fn majority_tally(voters: &[u64], vote: impl Fn(u64) -> Option<bool>) -> Tally {
     }
 }
 
-/// How an election stands, given who answered what.
+/// Counts the votes of an election.
 pub(crate) fn tally(membership: &Membership, vote: impl Fn(u64) -> Option<bool>) -> Tally {
     match (majority_tally(&membership.voters, &vote), majority_tally(&membership.outgoing, &vote)) {
         (Tally::Won, Tally::Won) => Tally::Won,

@@ -1,4 +1,4 @@
-//! The only randomness: a sequence that a seed decides (splitmix64).
+//! A seeded generator (splitmix64), the node's only source of randomness.
 
 #[derive(Debug, Clone)]
 pub(crate) struct Random(u64);

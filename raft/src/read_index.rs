@@ -1,17 +1,17 @@
 //! Linearizable reads without a log entry (dissertation, 6.4).
 //!
-//! **By asking around** (6.4): the leader notes its commit index, and once a quorum has answered a
-//! heartbeat sent afterwards, it was still the leader when it noted it. All reads that come between
-//! two calls of `ready` share one round of heartbeats. Followers ask the leader for an index.
+//! **Read index** (6.4): the leader records its commit index. Once a quorum has acknowledged a
+//! later heartbeat, it was still leader at that time. All reads between two calls of `ready` share
+//! one heartbeat round. Followers request the index from the leader.
 //!
-//! **By lease** (6.4.1), if [`Options::lease_reads`] says so: a quorum that answered a heartbeat
-//! will vote for nobody for `election_ticks` of its own ticks after receiving it, so the leader may
-//! answer at once for `election_ticks - lease_drift_ticks` of its own ticks after sending it. This
-//! assumes that no voter's clock gains more than `lease_drift_ticks - 1` ticks in `election_ticks` on
-//! the leader's, and that a process that was stopped ticks for the time it missed before it answers
-//! anything. If clocks break that promise, reads may be stale; nothing else depends on it. A member
-//! that starts again votes for nobody for `election_ticks`, as it can't know what it promised. A
-//! leader that has invited another one to campaign has no lease until its term ends.
+//! **Lease** (6.4.1), with [`Options::lease_reads`]: a voter that acknowledged a heartbeat grants
+//! no vote for `election_ticks` of its own ticks, so the leader may respond at once for
+//! `election_ticks - lease_drift_ticks` ticks after sending it. This assumes that no voter's clock
+//! gains more than `lease_drift_ticks - 1` ticks on the leader's within `election_ticks`, and that
+//! a paused process catches up on its ticks before it responds. If clocks violate this, reads may
+//! be stale; nothing else depends on it. A restarted member grants no vote for `election_ticks`,
+//! because it may have granted a lease. A leader that has sent `TimeoutNow` has no lease for the
+//! rest of its term.
 //!
 //! [`Options::lease_reads`]: crate::Options::lease_reads
 
@@ -29,7 +29,7 @@ use crate::types::{ReadState, Role};
 struct Pending {
     asker: Asker,
     index: u64,
-    /// The heartbeat that has to be answered.
+    /// The heartbeat round that a quorum must acknowledge.
     round: u64,
 }
 
@@ -43,7 +43,7 @@ enum Asker {
 struct Forwarded {
     number: u64,
     context: u64,
-    /// When it was sent: it may be lost.
+    /// The tick when it was sent, for expiry.
     tick: u64,
 }
 
@@ -52,12 +52,12 @@ pub(crate) struct Reads {
     /// The newest heartbeat of this term.
     round: u64,
     pending: VecDeque<Pending>,
-    /// Those that came before the leader had committed anything in its term.
+    /// Reads that arrived before the leader committed an entry of its term.
     waiting: Vec<Asker>,
     /// Sent to the leader, oldest first.
     forwarded: VecDeque<Forwarded>,
-    /// Every forwarded read has a number of its own, also across restarts: a late answer to an old
-    /// one must not be taken for an answer to a new one.
+    /// Forwarded reads have unique numbers, also across restarts, so that a late response cannot
+    /// match a newer read.
     next_number: u64,
 }
 
@@ -86,8 +86,8 @@ impl Reads {
 }
 
 impl Node {
-    /// Asks for an index to read at; the answer comes in [`Ready::reads`] under the same `context`,
-    /// or in [`Ready::failed_reads`].
+    /// Requests a read index. The result appears under the same `context` in [`Ready::reads`] or
+    /// [`Ready::failed_reads`].
     ///
     /// [`Ready::reads`]: crate::Ready::reads
     /// [`Ready::failed_reads`]: crate::Ready::failed_reads
@@ -113,7 +113,7 @@ impl Node {
 
     fn begin_read(&mut self, asker: Asker) {
         if !self.has_committed_in_term() {
-            // Whether the commit index is the newest is not known before (6.4, step 1).
+            // Until then the commit index may be stale (6.4, step 1).
             self.reads.waiting.push(asker);
         } else if self.is_sole_voter() || self.holds_lease() {
             self.answer_read(asker, self.hard_state.commit);
@@ -129,7 +129,7 @@ impl Node {
         membership.voters == [self.id] && !membership.is_joint() && self.votes_in(membership)
     }
 
-    /// The first entry of this term is committed.
+    /// Called when the first entry of this term commits.
     pub(crate) fn release_waiting_reads(&mut self) {
         for asker in std::mem::take(&mut self.reads.waiting) {
             self.begin_read(asker);
@@ -145,7 +145,7 @@ impl Node {
         }
     }
 
-    /// Answers what a quorum has confirmed by now.
+    /// Responds to the reads that a quorum has confirmed.
     pub(crate) fn confirm_reads(&mut self) {
         if self.reads.pending.is_empty() {
             return;
@@ -157,7 +157,7 @@ impl Node {
         }
     }
 
-    /// The greatest number that a quorum has, of heartbeat rounds or of ticks.
+    /// The greatest heartbeat round or tick that a quorum has acknowledged.
     fn quorum_of(&self, own: u64, number: impl Fn(u64, u64) -> u64) -> u64 {
         quorum::reached(self.history.membership(), |id| match self.leading.peers.get(&id) {
             _ if id == self.id => own,
@@ -187,13 +187,13 @@ impl Node {
         }
     }
 
-    /// Another leader, or none: what was asked of the last one will not be answered.
+    /// Fails the reads forwarded to the previous leader.
     pub(crate) fn fail_forwarded_reads(&mut self) {
         let failed = self.reads.forwarded.drain(..).map(|read| read.context);
         self.out.failed_reads.extend(failed);
     }
 
-    /// What the leader has not answered for two election timeouts, it never will.
+    /// Fails forwarded reads that got no response for two election timeouts.
     pub(crate) fn expire_forwarded_reads(&mut self) {
         let patience = 2 * u64::from(self.options.election_ticks);
         let now = self.now;
@@ -203,7 +203,7 @@ impl Node {
         }
     }
 
-    /// This member leads no more.
+    /// Fails the pending reads when this member stops leading.
     pub(crate) fn fail_pending_reads(&mut self) {
         let pending = self.reads.pending.drain(..).map(|read| read.asker);
         for asker in pending.chain(self.reads.waiting.drain(..)) {

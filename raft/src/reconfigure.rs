@@ -1,7 +1,7 @@
-//! Changes of members, as the leader makes them (dissertation, 4).
+//! The leader's side of membership changes (dissertation, 4).
 //!
-//! One at a time: the next begins when the entry of the one before is committed, and the leader has
-//! committed an entry of its own term.
+//! A change may begin only when the previous one is committed and the leader has committed an entry
+//! of its own term.
 
 use crate::error::ChangeError;
 use crate::membership::{Change, Membership, Transition};
@@ -9,9 +9,8 @@ use crate::node::Node;
 use crate::types::{EntryKind, Role};
 
 impl Node {
-    /// Begins a change of members. Gives the index of its entry; it is in force at once, and done
-    /// when that (and, if it goes through two sets of voters, the entry that leaves them) is
-    /// committed.
+    /// Proposes a membership change and returns its index. It takes effect at once, and is complete
+    /// when that entry (and, for joint consensus, the entry that leaves it) is committed.
     pub fn propose_change(
         &mut self,
         changes: &[Change],
@@ -27,7 +26,7 @@ impl Node {
         Ok(self.append_membership(next))
     }
 
-    /// Ends the state of two sets of voters.
+    /// Proposes to leave joint consensus.
     pub fn propose_leave(&mut self) -> Result<u64, ChangeError> {
         self.check_change()?;
         let next = self.history.membership().left()?;
@@ -69,7 +68,8 @@ impl Node {
         index
     }
 
-    /// The membership in force is committed: goes on to the next, or leaves.
+    /// Called when the current membership commits: leaves joint consensus, or resigns if this
+    /// member was removed.
     pub(crate) fn membership_committed(&mut self) {
         assert_eq!(self.role, Role::Leader);
         let membership = self.history.membership();
@@ -81,8 +81,8 @@ impl Node {
         }
     }
 
-    /// A leader that is no voter any more has led until that was committed (dissertation, 4.2.2).
-    /// It says so to all, and names the one that has most.
+    /// A leader that is no longer a voter leads until that change is committed (dissertation,
+    /// 4.2.2). It then announces the commit and transfers leadership to the most up-to-date voter.
     fn resign(&mut self) {
         self.speak();
         let voters = self.history.membership().voters.iter();
@@ -93,11 +93,11 @@ impl Node {
         self.become_follower(self.hard_state.term, 0);
     }
 
-    /// A member speaks in a new life: it lost its disk, and with it its votes and what it had
-    /// acknowledged. It counts for nothing until it has a copy again: it goes on as a learner.
+    /// Handles a new incarnation of a member, which has lost its disk with its votes and
+    /// acknowledged entries. It continues as a learner until it has caught up.
     pub(crate) fn readmit(&mut self, id: u64, incarnation: u64) {
         let membership = self.history.membership();
-        // An older life is over for good; its last words may still arrive.
+        // Ignore late messages from an earlier incarnation.
         if incarnation <= membership.incarnation(id) || self.check_change().is_err() {
             return;
         }

@@ -1,33 +1,32 @@
-//! Disks that lie and disks that are lost.
+//! Recovery from damaged entries and lost disks.
 //!
-//! **A damaged entry** is one that the disk still names (index and term) and can't give back. It was
-//! possibly acknowledged, so it is never treated as absent (Alagappan et al., "Protocol-Aware
-//! Recovery for Consensus-Based Storage", FAST 2018):
+//! **A damaged entry** has a known index and term but unreadable content. It may have been
+//! acknowledged, so it is never treated as absent (Alagappan et al., "Protocol-Aware Recovery for
+//! Consensus-Based Storage", FAST 2018):
 //!
-//! * It counts in elections: the member votes for nobody whose log ends before its own does.
-//! * It is not acknowledged: what a member calls durable ends right before it, until it is mended.
-//! * Nothing from it on is applied, and it is sent to nobody.
-//! * A follower asks its leader for it. A leader asks everybody, for it may be the only one whose
-//!   log is long enough to lead. A copy with the same index and term is the same entry.
-//! * A leader that hears from a quorum that they never had it, knows that it is not committed, and
-//!   that those can elect one of themselves; one that hears that it is part of a snapshot needs
-//!   that. In both cases it gives way: it steps down and lets others go first. The next leader's
-//!   entries or its snapshot take the damaged one's place. It never cuts its log by itself.
-//! * If nobody has it, the cluster waits: for a member that is down, not for luck.
+//! * It counts in elections: the member grants no vote to a shorter log.
+//! * It is not acknowledged: the reported durable index ends before it until it is repaired.
+//! * It is not sent, and nothing from it on is applied.
+//! * A follower requests it from the leader. A leader requests it from all peers, because it may be
+//!   the only member whose log is long enough to lead. A copy with the same index and term is the
+//!   same entry.
+//! * If a quorum never had it, it is not committed and they can elect one of themselves. If a peer
+//!   has compacted it, the leader needs that snapshot. In both cases the leader steps down and
+//!   delays its next campaign, and the next leader's entries or snapshot replace the entry. A
+//!   leader never truncates its own log.
+//! * If no reachable member has it, the cluster waits for one that does.
 //!
-//! If a disk can't even name what it lost, it is a lost disk.
+//! A disk that cannot identify the entries that it lost counts as a lost disk.
 //!
-//! **A lost disk** takes a member's promises along: its votes, and every entry that it had
-//! acknowledged. If it came back empty under its old name, it could vote twice in a term, and help to
-//! elect a leader without entries that were committed thanks to it. So it comes back in a new life
-//! ([`Config::incarnation`], greater than ever before), and that is another voter as far as counting
-//! is concerned: every message carries the life of its sender, every membership names the life of
-//! those members that have had more than one, and answers and votes count only if the two agree. The
-//! leader that hears from a new life replaces the voter by a learner of that life. That is a change
-//! of members like any other: committed by a majority of the others, who have everything. When the
-//! learner has caught up, the leader makes it a voter. Until then it neither votes, nor campaigns,
-//! nor counts. Old messages of its former life stay what they are: the last words of a member that is
-//! gone for good.
+//! **A lost disk** loses the member's votes and acknowledged entries. If the member returned empty
+//! under its old identity, it could vote twice in a term or help elect a leader that lacks
+//! committed entries. So it returns with a greater [`Config::incarnation`], which counts as a
+//! different voter: every message carries the sender's incarnation, every membership lists the
+//! nonzero incarnations, and votes and acknowledgements count only if the two match. A leader that
+//! sees a new incarnation replaces the voter with a learner, in an ordinary membership change
+//! committed by a majority of the others, and promotes it once it has caught up. Until then the
+//! member does not vote, campaign or count towards a quorum. Late messages of the old incarnation
+//! are treated like those of a removed member.
 //!
 //! [`Config::incarnation`]: crate::Config::incarnation
 
@@ -43,20 +42,20 @@ use crate::types::{Damage, EntriesWanted, Entry, EntryKind, Role};
 /// Entries read for peers at a time.
 const LENDING: usize = 64;
 
-/// Election timeouts for which a leader that gave way lets others go first.
+/// Election timeouts for which a leader that stepped down for a repair does not campaign.
 const PATIENCE: u64 = 4;
 
 #[derive(Debug, Default)]
 pub(crate) struct Repairs {
-    /// When peers were last asked.
+    /// The tick of the last repair request.
     asked: u64,
-    /// Who never had a damaged entry, by index, as this leader was told.
+    /// For each damaged index, the peers that reported the entry absent.
     absent: BTreeMap<u64, Vec<u64>>,
-    /// On their way to the disk.
+    /// Indexes of repairs that are being written.
     under_way: BTreeSet<u64>,
-    /// Peer and index: entries that are being read for them.
+    /// Peer and index of the entries that the owner is reading for repairs.
     lending: Vec<(u64, u64)>,
-    /// Others go first until then.
+    /// The member does not campaign before this tick.
     patient_until: u64,
 }
 
@@ -72,7 +71,8 @@ impl Repairs {
 }
 
 impl Node {
-    /// An entry on this member's disk can't be read. No effect if it was compacted or replaced.
+    /// Reports an unreadable entry on this member's disk. No effect if it was compacted or
+    /// replaced.
     pub fn damaged(&mut self, damage: Damage) {
         let index = damage.index;
         self.forget_reading(index);
@@ -87,19 +87,19 @@ impl Node {
         }
     }
 
-    /// Damaged entries that are not mended yet.
+    /// Damaged entries that are not repaired yet.
     pub fn damages(&self) -> impl Iterator<Item = &Damage> {
         self.log.damaged.values()
     }
 
-    /// Whether this member should not lead now: it can't tell who its cluster is, or has just found
-    /// out that another one should.
+    /// Whether this member must not campaign: a membership entry is damaged, or it has just stepped
+    /// down for a repair.
     pub(crate) fn knows_too_little(&self) -> bool {
         let blind = |damage: &Damage| damage.kind == EntryKind::Membership;
         self.now < self.repairs.patient_until || self.log.damaged.values().any(blind)
     }
 
-    /// Asks for what is damaged: the leader, or everybody if this is the leader.
+    /// Requests the damaged entries from the leader or, on the leader, from all peers.
     pub(crate) fn request_repairs(&mut self) {
         if self.log.damaged.is_empty() || self.now < self.repairs.asked + 2 {
             return;
@@ -142,7 +142,7 @@ impl Node {
         self.send(to, Body::RepairResponse { index, entry_term, answer });
     }
 
-    /// An entry was read that somebody asked for.
+    /// Sends an entry that the owner has read to the peers that requested it for repair.
     pub(crate) fn lend(&mut self, entry: &Entry) {
         let lending = std::mem::take(&mut self.repairs.lending);
         for (peer, index) in lending {
@@ -181,7 +181,8 @@ impl Node {
         Ok(())
     }
 
-    /// Somebody never had a damaged entry. A quorum of them means that it was never committed.
+    /// Records that a peer never had a damaged entry. If a quorum never had it, it is not
+    /// committed.
     fn note_absent(&mut self, from: u64, index: u64) {
         let absent = self.repairs.absent.entry(index).or_default();
         if !absent.contains(&from) {
@@ -202,7 +203,7 @@ impl Node {
         self.become_follower(self.hard_state.term, 0);
     }
 
-    /// An intact copy of an entry that may be damaged here.
+    /// Uses `entry` to repair the local copy, if that is damaged.
     pub(crate) fn offer_repair(&mut self, entry: &Entry) {
         let damage = self.log.damaged.get(&entry.index);
         if damage.is_none_or(|damage| damage.term != entry.term)
@@ -225,7 +226,7 @@ impl Node {
         self.log.damaged.remove(&index);
     }
 
-    /// The log is cut before `index`: what was to be mended behind it is gone.
+    /// Drops pending repairs from `index` on after a truncation.
     pub(crate) fn cut_repairs(&mut self, index: u64) {
         self.repairs.under_way.split_off(&index);
         self.out.repairs.retain(|entry| entry.index < index);

@@ -1,4 +1,4 @@
-//! From the leader's log to everybody's, and to commitment (Raft paper, 5.3 and 5.4.2).
+//! Log replication and commitment (Raft paper, 5.3 and 5.4.2).
 
 use crate::error::StepError;
 use crate::log::Slice;
@@ -8,18 +8,18 @@ use crate::node::Node;
 use crate::progress::State;
 use crate::types::{EntriesWanted, Entry, EntryKind, Role};
 
-/// The round of a heartbeat that nobody has to answer. Others count from 1.
+/// The round of a heartbeat that needs no response. Other rounds count from 1.
 pub(crate) const UNANSWERED: u64 = 0;
 
 impl Node {
-    /// Sends `peer` what it lacks, as far as it may have it now.
+    /// Sends `peer` the entries that it lacks, within the flow control limits.
     pub(crate) fn replicate(&mut self, peer: u64) {
         while self.send_next(peer) {}
         self.send_commit(peer);
     }
 
-    /// Sends one message with entries, or asks the owner for what belongs in it. Whether another
-    /// one could follow.
+    /// Sends one append, or requests its entries from the owner. Returns whether another could
+    /// follow.
     fn send_next(&mut self, peer: u64) -> bool {
         let (messages, bytes) = (self.options.inflight_messages, self.options.inflight_bytes);
         let (max_bytes, entry_bytes) = (self.options.message_bytes, self.options.entry_bytes);
@@ -68,13 +68,13 @@ impl Node {
         self.send(peer, Body::Append { prev_index, prev_term, entries, commit });
     }
 
-    /// Asks whether the peer has everything that was sent; tells it of `commit`.
+    /// Probes whether the peer has everything sent so far, and carries the commit index.
     pub(crate) fn send_empty_append(&mut self, peer: u64) {
         let commit = self.hard_state.commit;
         let Some(progress) = self.leading.peers.get_mut(&peer) else { return };
         let prev_index = progress.next - 1;
         let Some(prev_term) = self.log.term_at(prev_index) else {
-            // What was sent is not in the log any more, and it is not known to have arrived.
+            // The entries sent are compacted and not known to have arrived.
             self.begin_snapshot(peer);
             return;
         };
@@ -82,8 +82,8 @@ impl Node {
         self.send(peer, Body::Append { prev_index, prev_term, entries: Vec::new(), commit });
     }
 
-    /// Tells a peer that has nothing else to hear what is committed now. It need not answer: that would wake this
-    /// leader once more for every write of a client that is alone.
+    /// Sends the commit index to an otherwise idle peer. It gets no response, which would wake the
+    /// leader once more per write of a single client.
     fn send_commit(&mut self, peer: u64) {
         let (tick, commit) = (self.now, self.hard_state.commit);
         let Some(progress) = self.leading.peers.get_mut(&peer) else { return };
@@ -94,10 +94,10 @@ impl Node {
         }
     }
 
-    /// Entries that were asked for, from the first on; as many as the owner liked to read at once.
+    /// Delivers entries that were requested through `entries_wanted`; any prefix will do.
     pub fn entries_read(&mut self, entries: Vec<Entry>) {
         let Some(first) = entries.first().map(|entry| entry.index) else { return };
-        // The log may be another one by now, or begin so late that nobody knows what was before these.
+        // The log may have been truncated or compacted since the request.
         let follows = self.log.term_at(first - 1).is_some();
         let fits = |(place, entry): (u64, &Entry)| {
             entry.index == first + place && self.log.term_at(entry.index) == Some(entry.term)
@@ -110,7 +110,7 @@ impl Node {
         for peer in self.readers(first) {
             if let Some(progress) = self.leading.peers.get_mut(&peer) {
                 progress.reading = None;
-                // It may have got further by itself, as a late answer told.
+                // A late response may have advanced the peer meanwhile.
                 if progress.next == first {
                     self.send_entries(peer, entries.clone());
                 }
@@ -124,7 +124,7 @@ impl Node {
         waits.map(|(id, _)| *id).collect()
     }
 
-    /// Nothing will come of these reads: whoever waits asks again.
+    /// Cancels the reads from `from`; the peers that waited request them again.
     pub(crate) fn forget_reading(&mut self, from: u64) {
         for progress in self.leading.peers.values_mut() {
             if progress.reading == Some(from) {
@@ -133,8 +133,8 @@ impl Node {
         }
     }
 
-    /// Entries from `from` on were asked for, and are not in the owner's log any more: who needs
-    /// them needs a snapshot.
+    /// Reports that the requested entries from `from` on are compacted. The waiting peers get a
+    /// snapshot.
     pub fn entries_compacted(&mut self, from: u64) {
         for peer in self.readers(from) {
             self.begin_snapshot(peer);
@@ -171,7 +171,7 @@ impl Node {
         Ok(())
     }
 
-    /// Whether entries follow one another and what they say of members makes sense; and that.
+    /// Validates that the entries are consecutive, and returns the decoded memberships among them.
     fn check_entries(
         &self,
         from: u64,
@@ -196,7 +196,7 @@ impl Node {
         Ok(memberships)
     }
 
-    /// Takes what is new of `entries` in the place of what differs. Whether anything was.
+    /// Appends the new entries, replacing conflicting ones. Returns whether any was appended.
     fn take_entries(&mut self, entries: Vec<Entry>, memberships: Vec<(u64, Membership)>) -> bool {
         let before = self.log.last_index;
         let mut grown = false;
@@ -226,7 +226,7 @@ impl Node {
         grown
     }
 
-    /// A write is done: tells the leader, if that is news to it.
+    /// Acknowledges newly durable entries to the leader.
     pub(crate) fn acknowledge(&mut self) {
         let durable = self.verified.min(self.log.intact());
         if self.leader != 0 && durable > self.acknowledged {
@@ -241,14 +241,14 @@ impl Node {
         self.send(self.leader, Body::AppendResponse { verified, durable });
     }
 
-    /// What a peer answers to its leader.
+    /// Handles a peer's response to the leader.
     pub(crate) fn handle_peer(&mut self, from: u64, incarnation: u64, body: Body) {
         if self.role != Role::Leader {
             return;
         }
         let Some(progress) = self.leading.peers.get_mut(&from) else { return };
         if progress.incarnation != incarnation {
-            // It speaks for a disk that is not the one that was counted on.
+            // The peer has lost the disk that the leader counted on.
             self.readmit(from, incarnation);
             return;
         }
@@ -266,7 +266,7 @@ impl Node {
             Body::SnapshotResponse { snapshot, received } => {
                 self.handle_snapshot_response(from, &snapshot, received);
             }
-            other => unreachable!("not an answer to a leader: {other:?}"),
+            other => unreachable!("not a response to a leader: {other:?}"),
         }
     }
 
@@ -314,7 +314,7 @@ impl Node {
         }
     }
 
-    /// Before that, the leader can't know what is committed (Raft paper, 8).
+    /// Until this holds, the leader's commit index may be stale (Raft paper, 8).
     pub(crate) fn has_committed_in_term(&self) -> bool {
         self.log.term_at(self.hard_state.commit) == Some(self.hard_state.term)
     }

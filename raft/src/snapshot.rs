@@ -1,13 +1,13 @@
-//! Snapshots for peers that need what the log has no more (Raft paper, 7; dissertation, 5).
+//! Snapshot transfer to peers that need compacted entries (Raft paper, 7; dissertation, 5).
 //!
-//! The content is the owner's. It goes in parts, one at a time; the receiver says how many bytes it
-//! has on its disk, and the sender goes on from there: after a lost message, after a restart of the
-//! receiver ([`Config::partial_snapshot`]), and after a change of leaders if the new one's snapshot
-//! has the same index and fingerprint. When it is complete, [`Ready::install`] asks the receiver's
-//! owner to begin anew from it; no entries are taken meanwhile.
+//! The owner supplies the content, which is sent one part at a time. The receiver reports how many
+//! bytes are durable and the sender resumes there: after a lost message, a restart of the receiver
+//! ([`Config::partial_snapshot`]), or a leader change if the new leader's snapshot has the same
+//! index and fingerprint. When it is complete, [`Ready::install`] makes the receiver's owner
+//! install it; no entries are accepted meanwhile.
 //!
-//! A snapshot whose last entry is in the receiver's log is not needed, unless something before it is
-//! damaged; then the entries behind it stay, as they may have been acknowledged.
+//! A snapshot whose last entry is in the receiver's log is needed only if an earlier entry is
+//! damaged. The entries after it then stay, because they may have been acknowledged.
 //!
 //! [`Config::partial_snapshot`]: crate::Config::partial_snapshot
 //! [`Ready::install`]: crate::Ready::install
@@ -21,16 +21,16 @@ use crate::node::Node;
 use crate::progress::State;
 use crate::types::{Install, Snapshot, SnapshotPart, SnapshotWanted};
 
-/// A snapshot on its way to this member.
+/// A snapshot that this member is receiving.
 #[derive(Debug)]
 pub(crate) struct Receiving {
     snapshot: Snapshot,
-    /// Handed to the owner, and on its disk.
+    /// Bytes handed to the owner, and bytes that are durable.
     pub(crate) queued: u64,
     durable: u64,
-    /// Nothing follows what is queued.
+    /// The last part is queued.
     complete: bool,
-    /// The owner is at it.
+    /// The owner is installing it.
     installing: bool,
 }
 
@@ -49,7 +49,7 @@ impl Node {
         self.want_part(peer);
     }
 
-    /// Asks the owner for the part that `peer` needs next.
+    /// Requests from the owner the next part for `peer`.
     fn want_part(&mut self, peer: u64) {
         let Some(progress) = self.leading.peers.get_mut(&peer) else { return };
         let State::Snapshot(transfer) = &mut progress.state else { return };
@@ -66,8 +66,8 @@ impl Node {
         });
     }
 
-    /// Bytes of the snapshot of everything up to `index`, for `to`. They follow `offset` others,
-    /// and `done` says that they are the last. Parts that were not asked for are dropped.
+    /// Delivers the bytes at `offset` of the snapshot at `index`, for peer `to`. `done` marks the
+    /// last part. Parts that were not requested are dropped.
     pub fn snapshot_part(
         &mut self,
         to: u64,
@@ -102,7 +102,8 @@ impl Node {
         self.send(to, Body::SnapshotPart(SnapshotPart { snapshot, offset, data, done }));
     }
 
-    /// There is no snapshot for `to` now; it is asked for again when the peer next shows up.
+    /// Reports that no snapshot is available for `to`. It is requested again after the peer's next
+    /// response.
     pub fn snapshot_unavailable(&mut self, to: u64) {
         let round = self.reads.newest_round();
         let Some(progress) = self.leading.peers.get_mut(&to) else { return };
@@ -112,7 +113,7 @@ impl Node {
         }
     }
 
-    /// Sends again what was not answered for an election timeout.
+    /// Resends parts that got no response for an election timeout.
     pub(crate) fn retry_snapshots(&mut self) {
         let (now, patience) = (self.now, u64::from(self.options.election_ticks));
         let peers = self.leading.peers.iter();
@@ -135,7 +136,7 @@ impl Node {
         let now = self.now;
         let Some(progress) = self.leading.peers.get_mut(&from) else { return };
         let State::Snapshot(transfer) = &mut progress.state else { return };
-        // An answer without progress is an echo; if it is more than that, a retry will find out.
+        // A response without progress is treated as a duplicate; the retry covers other causes.
         if transfer.snapshot.as_ref() != Some(snapshot) || received == transfer.received {
             return;
         }
@@ -213,7 +214,7 @@ impl Node {
         }
     }
 
-    /// So many bytes of what is being received were on the disk when a write was done.
+    /// Records that a completed write made `bytes` of the incoming snapshot durable.
     pub(crate) fn snapshot_bytes_written(&mut self, bytes: u64) {
         let Some(receiving) = &mut self.receiving else { return };
         let was_complete = receiving.complete && receiving.durable == receiving.queued;
@@ -231,7 +232,7 @@ impl Node {
         }
     }
 
-    /// The state machine and the log begin at the snapshot that [`Ready::install`] named, durably.
+    /// Reports that the snapshot named by [`Ready::install`] is durably installed.
     ///
     /// [`Ready::install`]: crate::Ready::install
     pub fn snapshot_installed(&mut self) {

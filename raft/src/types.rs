@@ -1,4 +1,4 @@
-//! The words that a node and its owner share.
+//! Types exchanged between a node and its owner.
 
 use bytes::Bytes;
 
@@ -9,10 +9,10 @@ use crate::options::Options;
 /// What an entry means to raft.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum EntryKind {
-    /// The owner's, opaque; or the empty entry that a leader begins its term with.
+    /// The owner's opaque data, or the empty entry that begins a leader's term.
     #[default]
     Normal,
-    /// An encoded [`Membership`], in force from the moment it is in the log.
+    /// An encoded [`Membership`], in effect from the moment it is appended.
     Membership,
 }
 
@@ -28,7 +28,7 @@ pub struct Entry {
     pub data: Bytes,
 }
 
-/// What must be durable before anything that depends on it is sent or shown.
+/// State that must be durable before anything that depends on it is sent or made visible.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct HardState {
     pub term: u64,
@@ -38,35 +38,35 @@ pub struct HardState {
     pub commit: u64,
 }
 
-/// Who a node is and what its log held when it started.
+/// A node's identity and the state of its log at start.
 ///
-/// A member that is alone needs the first five fields; `..Config::default()` fills in the rest.
+/// A single node needs only the first five fields; `..Config::default()` fills in the rest.
 #[derive(Debug, Clone, Default)]
 pub struct Config {
     /// Not 0.
     pub id: u64,
-    /// The voting members the cluster began with; looked at when `memberships` is empty. Both are
-    /// empty on a member that joins: it learns of its cluster from the log.
+    /// The cluster's initial voters, used when `memberships` is empty. Both are empty on a joining
+    /// member, which learns its membership from the log.
     pub voters: Vec<u64>,
     pub hard_state: HardState,
     /// Index and term of the newest durable entry; 0 for an empty log.
     pub last_index: u64,
     pub last_term: u64,
-    /// Which life of this member this is. A member that lost its disk comes back with a greater
-    /// number than it ever had (the time will do), never with the same. See [`crate::repair`].
+    /// A member that lost its disk must return with a greater incarnation than it ever had (a
+    /// timestamp will do). See [`crate::repair`].
     pub incarnation: u64,
-    /// Index of the membership entry (0: from the beginning, or a snapshot's index), and what it
-    /// says: the newest at or before `base_index`, and all behind it, in order.
+    /// Each membership with its log index (0 for the initial one, or a snapshot's index), in order:
+    /// the newest at or before `base_index`, and all later ones.
     pub memberships: Vec<(u64, Membership)>,
     /// The entry right before the log's first: the snapshot's. Its term is `base_term`.
     pub base_index: u64,
     pub base_term: u64,
-    /// First index of each term behind `base_index`, and the term, in order. Only a member that is
-    /// alone may leave it out: everything up to the newest entry then counts as compacted.
+    /// The first index of each term after `base_index`, and the term, in order. Only a single node
+    /// may omit it; all entries then count as compacted.
     pub terms: Vec<(u64, u64)>,
     /// The state machine has applied everything up to here.
     pub applied: u64,
-    /// Entries that the disk still names but whose content is lost.
+    /// Entries whose index and term are known but whose content is lost.
     pub damaged: Vec<Damage>,
     /// A snapshot that was being received, and how many bytes of it are durable.
     pub partial_snapshot: Option<(Snapshot, u64)>,
@@ -87,7 +87,7 @@ pub struct Damage {
 pub enum Role {
     #[default]
     Follower,
-    /// Asks whether it could win, without disturbing anybody.
+    /// Running a pre-vote.
     PreCandidate,
     Candidate,
     Leader,
@@ -96,9 +96,9 @@ pub enum Role {
 /// How a leader sends to a peer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PeerState {
-    /// Finds out where the logs agree, one message at a time.
+    /// Searching for the matching index, one message at a time.
     Probe,
-    /// Sends ahead of the answers.
+    /// Appends are pipelined.
     Replicate,
     /// The peer needs a snapshot.
     Snapshot,
@@ -112,21 +112,21 @@ pub struct Peer {
     pub matched: u64,
     /// The next entry to send.
     pub next: u64,
-    /// Messages with entries that were not answered.
+    /// Unacknowledged append messages.
     pub in_flight: usize,
-    /// Catches up within less than an election timeout: fit to vote.
+    /// The peer catches up within an election timeout, so it may be promoted.
     pub caught_up: bool,
 }
 
-/// A snapshot of the state machine, known by where it stands in the log and by its bytes.
+/// Identifies a snapshot of the state machine by its log position and content.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Snapshot {
     /// It contains everything up to this entry, whose term is `term`.
     pub index: u64,
     pub term: u64,
-    /// Equal numbers promise equal bytes, so that a transfer can go on with another sender.
+    /// Equal fingerprints mean equal bytes, so a transfer can resume from another sender.
     pub fingerprint: u64,
-    /// In force at `index`.
+    /// The membership in effect at `index`.
     pub membership: Membership,
 }
 
@@ -137,11 +137,11 @@ pub struct SnapshotPart {
     /// Bytes before this part.
     pub offset: u64,
     pub data: Bytes,
-    /// Nothing follows.
+    /// This is the last part.
     pub done: bool,
 }
 
-/// Bytes of a snapshot that a peer needs. Answered by [`snapshot_part`] or
+/// A request for snapshot bytes that a peer needs. The owner calls [`snapshot_part`] or
 /// [`snapshot_unavailable`].
 ///
 /// [`snapshot_part`]: crate::Node::snapshot_part
@@ -149,26 +149,27 @@ pub struct SnapshotPart {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SnapshotWanted {
     pub to: u64,
-    /// The one that the transfer goes on with; `None`: the newest there is. If it is gone, a newer
-    /// one may be answered, from offset 0.
+    /// The snapshot being transferred; `None` for the newest. If it is gone, the owner may deliver
+    /// a newer one from offset 0.
     pub snapshot: Option<Snapshot>,
-    /// As the peer said. At the end or beyond, nothing is left: no bytes, and `done`.
+    /// The offset that the peer reported. At or past the end, the owner delivers no bytes and
+    /// `done`.
     pub offset: u64,
     pub max_bytes: usize,
 }
 
-/// A complete snapshot to begin anew from. Answered by [`snapshot_installed`].
+/// A completely received snapshot. The owner installs it and calls [`snapshot_installed`].
 ///
 /// [`snapshot_installed`]: crate::Node::snapshot_installed
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Install {
     pub snapshot: Snapshot,
-    /// The entries behind the snapshot stay; otherwise the whole log is to be dropped.
+    /// The entries after the snapshot stay; otherwise the whole log must be dropped.
     pub keeps_tail: bool,
 }
 
-/// Old entries that somebody needs and the node doesn't hold. Answered by [`entries_read`],
-/// [`entries_compacted`] or, if they can't be read, [`damaged`].
+/// A request for entries that are not cached. The owner calls [`entries_read`],
+/// [`entries_compacted`] or, if they are unreadable, [`damaged`].
 ///
 /// [`entries_read`]: crate::Node::entries_read
 /// [`entries_compacted`]: crate::Node::entries_compacted
@@ -181,10 +182,10 @@ pub struct EntriesWanted {
     pub max_bytes: usize,
 }
 
-/// A read may be answered once everything up to `index` is applied.
+/// A read may be served once everything up to `index` is applied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReadState {
-    /// What the owner called it.
+    /// The value passed to `read_index`.
     pub context: u64,
     pub index: u64,
 }
@@ -203,16 +204,16 @@ pub struct ReadState {
 /// [`Node::applied`]: crate::Node::applied
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Ready {
-    /// The number of what is to be written; 0 when there is nothing.
+    /// The number of this write; 0 if there is nothing to write.
     pub write: u64,
     /// Set when term or vote changed.
     pub hard_state: Option<HardState>,
-    /// To append, in order. One with an index that was there before replaces that one and all
-    /// behind it.
+    /// Entries to append, in order. An entry at an existing index replaces that entry and all later
+    /// ones.
     pub entries: Vec<Entry>,
-    /// Intact copies of damaged entries, to be put in their place. Nothing behind them changes.
+    /// Intact copies that replace damaged entries. Later entries stay.
     pub repairs: Vec<Entry>,
-    /// Received bytes of a snapshot, to be kept until it is complete or another one begins.
+    /// Received snapshot bytes, to be stored until the snapshot is complete or another begins.
     pub snapshot_parts: Vec<SnapshotPart>,
     /// Everything up to this index is committed, and intact here.
     pub commit: u64,
@@ -222,8 +223,8 @@ pub struct Ready {
     pub snapshots_wanted: Vec<SnapshotWanted>,
     pub install: Option<Box<Install>>,
     pub reads: Vec<ReadState>,
-    /// Contexts of reads that will not be answered: ask again.
+    /// Contexts of failed reads, which may be retried.
     pub failed_reads: Vec<u64>,
-    /// Set when the newest membership in the log is another one.
+    /// Set when the membership in effect has changed.
     pub membership: Option<Box<Membership>>,
 }

@@ -1,4 +1,4 @@
-//! What the owner was asked to make durable, and what waits for that.
+//! Pending writes, and the messages that wait for them.
 
 use std::collections::VecDeque;
 
@@ -6,19 +6,19 @@ use crate::messages::{Body, Message};
 use crate::node::Node;
 use crate::types::{Ready, Role};
 
-/// Messages that wait for term and vote to be durable. Any message may be lost, so beyond this
-/// many they are.
+/// Limit on messages that wait for term and vote to be durable. Further ones are dropped, which
+/// Raft tolerates.
 const WITHHELD: usize = 1024;
 
-/// What the owner was asked to make durable.
+/// Writes requested from the owner.
 #[derive(Debug, Default)]
 pub(crate) struct Writes {
-    /// The newest that was asked for, and the newest that is done.
+    /// Numbers of the newest requested and the newest completed write.
     pub(crate) newest: u64,
     pub(crate) done: u64,
-    /// Term or vote changed since the newest.
+    /// Term or vote changed since the newest write.
     pub(crate) hard_state_changed: bool,
-    /// The one that holds term and vote as they are.
+    /// The write that holds the current term and vote.
     hard_state: u64,
     pending: VecDeque<Write>,
     /// To be sent when the write of this number is done.
@@ -28,15 +28,15 @@ pub(crate) struct Writes {
 #[derive(Debug)]
 struct Write {
     number: u64,
-    /// The log's end with it.
+    /// The last log index covered by this write.
     last_index: u64,
     repaired: Vec<u64>,
     snapshot_bytes: u64,
 }
 
 impl Writes {
-    /// The log is cut before `index`: writes that are under way no longer say anything about what
-    /// was behind, even if other entries take its place.
+    /// After a truncation at `index`, pending writes no longer cover entries from there on, even if
+    /// others replace them.
     pub(crate) fn truncate(&mut self, index: u64) {
         for write in &mut self.pending {
             write.last_index = write.last_index.min(index - 1);
@@ -44,7 +44,7 @@ impl Writes {
         }
     }
 
-    /// Nothing that is under way says anything about the snapshot any more.
+    /// Pending writes no longer count towards the incoming snapshot.
     pub(crate) fn forget_snapshot(&mut self) {
         for write in &mut self.pending {
             write.snapshot_bytes = 0;
@@ -53,7 +53,7 @@ impl Writes {
 }
 
 impl Node {
-    /// Takes what is to be done now.
+    /// Takes the accumulated work for the owner.
     pub fn ready(&mut self) -> Ready {
         if self.role == Role::Leader && !self.leading.peers.is_empty() {
             self.speak();
@@ -86,8 +86,7 @@ impl Node {
         ready
     }
 
-    /// Everything that was asked for up to the write of this number is durable. Gives the commit
-    /// index, which may have moved.
+    /// Reports that all writes up to `number` are durable. Returns the commit index.
     pub fn written(&mut self, number: u64) -> u64 {
         assert!(number <= self.writes.newest, "durable before it was asked for");
         while self.writes.pending.front().is_some_and(|write| write.number <= number)
@@ -105,9 +104,8 @@ impl Node {
         self.hard_state.commit
     }
 
-    /// A member that is alone: its log is durable up to `index`. Gives the commit index, which may
-    /// have moved. With others, logs are cut off and written again, and only [`Node::written`] can
-    /// tell one entry from another at the same index.
+    /// Reports that a single node's log is durable up to `index`. Returns the commit index. In a
+    /// cluster an index can be overwritten, so [`Node::written`] must be used.
     pub fn persisted(&mut self, index: u64) -> u64 {
         assert!(self.alone, "with other members, report writes by their numbers");
         assert!(index <= self.log.last_index, "durable before it was appended");
@@ -127,14 +125,13 @@ impl Node {
     fn after_write(&mut self) {
         match self.role {
             Role::Leader => self.advance_commit(),
-            // A vote counts when it can't be forgotten any more, one's own too.
+            // A candidate's own vote counts only once it is durable.
             Role::Candidate => self.count_own_vote(),
             Role::Follower | Role::PreCandidate => self.acknowledge(),
         }
     }
 
-    /// Sends, as soon as term and vote are durable: whatever a member says, it says as somebody who
-    /// will remember its term.
+    /// Sends a message as soon as the current term and vote are durable.
     pub(crate) fn send(&mut self, to: u64, body: Body) {
         self.send_in_term(to, self.hard_state.term, body);
     }

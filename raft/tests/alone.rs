@@ -1,4 +1,4 @@
-//! A cluster of one: what the engine uses today.
+//! A single-node cluster.
 
 use bytes::Bytes;
 use mainstay_raft::{Config, Entry, EntryKind, HardState, Node, ProposeError, Ready, Role};

@@ -1,4 +1,4 @@
-//! A small client of the Kubernetes door: JSON over HTTP/1.1, one connection that stays open.
+//! A small Kubernetes API client: JSON over one persistent HTTP/1.1 connection.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::process::Mainstay;
 use crate::tls::{self, Identity};
 
-/// An answer, with its head as it came.
+/// A response, with its raw head.
 #[derive(Debug, Clone)]
 pub struct Answer {
     pub status: u16,
@@ -27,14 +27,14 @@ impl Answer {
         serde_json::from_slice(&self.body).unwrap_or_else(|error| panic!("{error}: {self:?}"))
     }
 
-    /// A header of the answer, by its name in lower case.
+    /// A response header, by case-insensitive name.
     pub fn header(&self, name: &str) -> Option<String> {
         let mut lines = self.head.lines().filter_map(|line| line.split_once(": "));
         lines.find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value.to_owned())
     }
 }
 
-/// Who connects, and where.
+/// The address and credentials of an API server.
 #[derive(Debug, Clone)]
 pub struct Door {
     address: String,
@@ -43,7 +43,7 @@ pub struct Door {
 }
 
 impl Door {
-    /// The Kubernetes door of a server with its data in `directory`.
+    /// The Kubernetes API of a server with its data in `directory`.
     pub fn of(server: &Mainstay, directory: &Path) -> Door {
         let url = server.banner.lines().find_map(|line| line.trim().strip_prefix("Kubernetes:"));
         let address = url.expect("the banner names the URL").trim().strip_prefix("https://");
@@ -63,7 +63,7 @@ impl Door {
         }
     }
 
-    /// A connection of the administrator, who may act as others.
+    /// Connects as the administrator, who may impersonate.
     pub fn connect(&self) -> Connection {
         let versions = rustls::ALL_VERSIONS;
         let identity = Some(&self.administrator);
@@ -74,7 +74,7 @@ impl Door {
         }
     }
 
-    /// The same, acting as this user in these groups.
+    /// Connects and impersonates this user and these groups.
     pub fn connect_as(&self, user: &str, groups: &[&str]) -> Connection {
         let mut acting = format!("Impersonate-User: {user}\r\n");
         for group in groups {
@@ -110,7 +110,7 @@ impl Connection {
         answer.json()
     }
 
-    /// Sends a request with more header lines, each with its end.
+    /// Sends a request. `lines` holds extra header lines, each ending in CRLF.
     pub fn ask(&mut self, method: &str, path: &str, lines: &str, body: Option<String>) -> Answer {
         self.exchange(method, path, lines, body.unwrap_or_default()).expect("an answer")
     }
@@ -127,7 +127,7 @@ impl Connection {
         self.answer()
     }
 
-    /// Sends the head of a request whose body has so many bytes.
+    /// Sends the head of a request with a body of `length` bytes.
     pub fn begin(
         &mut self,
         method: &str,
@@ -142,21 +142,21 @@ impl Connection {
         self.stream.get_mut().write_all(head.as_bytes())
     }
 
-    /// Sends a part of the body, or more of anything.
+    /// Sends raw bytes, such as part of the body.
     pub fn send(&mut self, bytes: impl AsRef<[u8]>) -> io::Result<()> {
         let stream = self.stream.get_mut();
         stream.write_all(bytes.as_ref())?;
         stream.flush()
     }
 
-    /// Reads so many bytes as they come, whatever they are.
+    /// Reads `length` raw bytes.
     pub fn receive(&mut self, length: usize) -> io::Result<Vec<u8>> {
         let mut bytes = Vec::new();
         self.read(length, &mut bytes)?;
         Ok(bytes)
     }
 
-    /// Reads the answer to what was sent.
+    /// Reads the next response.
     pub fn answer(&mut self) -> io::Result<Answer> {
         let mut head = String::new();
         while !head.ends_with("\r\n\r\n") {

@@ -12,7 +12,7 @@ use crate::tls::{Authority, Identity};
 /// How long a start may take on a busy machine.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Whether both `etcd` and `etcdctl` are on PATH; says loudly when they are not.
+/// Whether `etcd` and `etcdctl` are on PATH. Reports a skip otherwise.
 pub fn is_present(what: &str) -> bool {
     let etcd = Command::new("etcd").arg("--version").stdout(Stdio::null()).status();
     let present = etcd.is_ok() && crate::etcdctl::is_present();
@@ -28,7 +28,7 @@ pub struct Etcd {
     child: Child,
     /// What it serves clients on, as `127.0.0.1:PORT`.
     pub address: String,
-    /// Where it tells in plain HTTP how it is.
+    /// The address of its plain HTTP health endpoint.
     health: String,
     said: Arc<Mutex<String>>,
 }
@@ -39,7 +39,7 @@ impl Etcd {
         Etcd::launch(directory, "http", &[])
     }
 
-    /// The same, for clients that show a certificate of this authority.
+    /// A single member that requires client certificates of this authority.
     pub fn start_with_tls(directory: &Path, authority: &Authority, server: &Identity) -> Etcd {
         let file = |name: &str, content: &str| {
             let path = directory.join(name);
@@ -103,12 +103,12 @@ impl Etcd {
         }
     }
 
-    /// What it said on standard error so far.
+    /// Its standard error so far.
     pub fn stderr(&self) -> String {
         self.said.lock().expect("no panic while held").clone()
     }
 
-    /// Asks it to stop, and waits until it has.
+    /// Stops it with SIGTERM and waits for its exit.
     pub fn stop(mut self) {
         let status = Command::new("kill").arg(self.child.id().to_string()).status();
         assert!(status.expect("kill runs").success());
@@ -123,7 +123,7 @@ impl Drop for Etcd {
     }
 }
 
-/// Asks over HTTP: users and roles have no say there.
+/// Checks `/health`, which requires no authentication.
 fn is_healthy(address: &str) -> bool {
     let ask = || -> std::io::Result<String> {
         let mut stream = TcpStream::connect(address)?;

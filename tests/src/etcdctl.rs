@@ -8,7 +8,7 @@ use std::time::Duration;
 /// How long a line may take on a busy machine.
 const LINE_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Says loudly that something went untested, and why.
+/// Reports a skipped test.
 pub fn skipped(what: &str) {
     crate::skip(what, "etcdctl is not on PATH");
 }
@@ -70,7 +70,7 @@ impl Etcdctl {
         }
     }
 
-    /// Runs a command that must succeed; gives what it said.
+    /// Runs a command that must succeed, and returns its standard output.
     #[track_caller]
     pub fn ok(&self, arguments: &[&str]) -> String {
         let said = self.run_with(arguments, "");
@@ -78,7 +78,7 @@ impl Etcdctl {
         said.stdout
     }
 
-    /// Runs a command that must fail; gives what it said.
+    /// Runs a command that must fail, and returns its standard error.
     #[track_caller]
     pub fn fails(&self, arguments: &[&str]) -> String {
         let said = self.run_with(arguments, "");
@@ -86,7 +86,7 @@ impl Etcdctl {
         said.stderr
     }
 
-    /// Starts a command that goes on, such as `watch`.
+    /// Starts a long-running command, such as `watch`.
     pub fn start(&self, arguments: &[&str]) -> Running {
         let mut child = self.command(arguments).spawn().expect("etcdctl starts");
         let output = BufReader::new(child.stdout.take().expect("piped"));
@@ -102,7 +102,7 @@ impl Etcdctl {
     }
 }
 
-/// A command that goes on until it is dropped.
+/// A running command, killed on drop.
 #[derive(Debug)]
 pub struct Running {
     child: Child,

@@ -1,5 +1,5 @@
-//! A stand-in for an API server behind another one: real TLS, and a few documents. Its objects say who
-//! asked for them.
+//! A mock aggregated API server with real TLS and a few documents. Its objects name the user who
+//! requested them.
 
 use std::io::{self, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -15,7 +15,8 @@ use crate::tls::Identity;
 /// What it serves: `things` of `things.test/v1`.
 pub const GROUP: &str = "things.test";
 
-/// It listens until the test ends. `client_authority` (PEM) vouches for who may ask in others' names.
+/// Starts the server for the rest of the test. `client_authority` (PEM) is the CA of the front
+/// proxy.
 pub fn start(identity: &Identity, client_authority: &str) -> SocketAddr {
     let config = Arc::new(server_config(identity, client_authority));
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
@@ -23,7 +24,7 @@ pub fn start(identity: &Identity, client_authority: &str) -> SocketAddr {
     thread::spawn(move || {
         for stream in listener.incoming().flatten() {
             let config = config.clone();
-            // Whoever hangs up ends its connection and nothing else.
+            // A disconnect ends only that connection.
             thread::spawn(move || serve(stream, config));
         }
     });

@@ -1,4 +1,4 @@
-//! A small gRPC client over HTTP/2 that can also send what no good client would.
+//! A small gRPC client over HTTP/2 that can also send malformed requests.
 
 use std::marker::PhantomData;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use prost::Message;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, UnixStream};
 
-/// How long any one answer may take on a busy machine.
+/// The timeout of a response on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Runs an async test.
@@ -26,7 +26,7 @@ pub fn block_on<F: Future>(future: F) -> F::Output {
 async fn in_time<F: Future>(what: &str, future: F) -> F::Output {
     match tokio::time::timeout(TIMEOUT, future).await {
         Ok(output) => output,
-        Err(_) => panic!("{what}: no answer within {TIMEOUT:?}"),
+        Err(_) => panic!("{what}: no response within {TIMEOUT:?}"),
     }
 }
 
@@ -35,13 +35,13 @@ async fn in_time<F: Future>(what: &str, future: F) -> F::Output {
 pub struct Client {
     sender: SendRequest<Bytes>,
     authority: String,
-    /// Shown with every call.
+    /// Sent with every call.
     token: Option<String>,
-    /// Every call says that it is of no use without a leader.
+    /// Every call carries the `hasleader` metadata.
     requires_leader: bool,
 }
 
-/// Everything that a call gave back.
+/// A complete response.
 #[derive(Debug, Clone)]
 pub struct Answer {
     pub http_status: StatusCode,
@@ -99,7 +99,7 @@ impl Client {
         Client::try_connect(address).await.expect("the server listens")
     }
 
-    /// `None` when nobody is there.
+    /// Returns `None` if the connection fails.
     pub async fn try_connect(address: &str) -> Option<Client> {
         if address.starts_with('/') {
             let stream = UnixStream::connect(address).await.ok()?;
@@ -152,12 +152,12 @@ impl Client {
         in_time(path, self.try_raw(path, headers, body)).await.expect("an answer")
     }
 
-    /// `None` when the connection breaks before there is an answer.
+    /// Returns `None` if the connection breaks before the response.
     async fn try_raw(&self, path: &str, headers: &[(&str, &str)], body: Bytes) -> Option<Answer> {
         let mut sender = self.sender.clone().ready().await.ok()?;
         let (response, mut stream) =
             sender.send_request(self.request(path, headers), false).ok()?;
-        // The server may refuse and reset before it has everything.
+        // The server may reject and reset the stream before it has the whole body.
         let _refused = stream.send_data(body, true);
         let (parts, mut body) = response.await.ok()?.into_parts();
         let mut data = BytesMut::new();
@@ -186,7 +186,7 @@ impl Client {
         }
     }
 
-    /// A unary call; `None` when the connection breaks before the answer is complete.
+    /// A unary call. Returns `None` if the connection breaks before the response is complete.
     pub async fn try_unary<Q: Message, A: Message + Default>(
         &self,
         path: &str,
@@ -205,7 +205,7 @@ impl Client {
         })
     }
 
-    /// A call of one message there and many back.
+    /// A server-streaming call.
     pub async fn open<Q: Message, A: Message + Default>(
         &self,
         path: &str,
@@ -216,7 +216,7 @@ impl Client {
         Stream::of(path, response, sending).await
     }
 
-    /// A call of many messages each way that begins with one of ours: etcd answers nothing before.
+    /// A bidirectional call with a first message, before which etcd sends no response headers.
     pub async fn stream_with<Q: Message, A: Message + Default>(
         &self,
         path: &str,
@@ -227,7 +227,7 @@ impl Client {
         Stream::of(path, response, sending).await
     }
 
-    /// The same; `None` when the connection is broken or breaks before there is an answer.
+    /// Like `stream_with`, but returns `None` if the connection breaks before the response.
     pub async fn try_stream_with<Q: Message, A: Message + Default>(
         &self,
         path: &str,
@@ -243,7 +243,7 @@ impl Client {
         Some(Stream { sending, receiving, headers, buffer, kinds: PhantomData })
     }
 
-    /// A call of many messages each way.
+    /// A bidirectional call.
     pub async fn stream<Q: Message, A: Message + Default>(&self, path: &str) -> Stream<Q, A> {
         let (response, sending) = self.begin(path).await;
         Stream::of(path, response, sending).await
@@ -278,7 +278,7 @@ impl<Q: Message, A: Message + Default> Stream<Q, A> {
         self.sending.send_data(frame(request), false).expect("open");
     }
 
-    /// Says that nothing more will be sent.
+    /// Closes the sending half.
     pub fn finish(&mut self) {
         self.sending.send_data(Bytes::new(), true).expect("open");
     }

@@ -4,10 +4,10 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-/// How long an answer may take on a busy machine.
+/// The timeout of a response on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// An answer, with its head as it came.
+/// A response, with its raw head.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HttpAnswer {
     pub status: u16,
@@ -21,7 +21,7 @@ pub fn get(address: &str, path: &str) -> HttpAnswer {
     get_as(address, path, "")
 }
 
-/// The same with more lines in the head, each with its end.
+/// Like `get`, with extra header lines that each end in CRLF.
 #[track_caller]
 pub fn get_as(address: &str, path: &str, lines: &str) -> HttpAnswer {
     let head = format!("GET {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n{lines}\r\n");

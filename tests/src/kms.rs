@@ -1,4 +1,4 @@
-//! A key management service: KMS v2, gRPC on a Unix socket, in a thread of the test's own.
+//! A mock KMS v2 plugin: gRPC on a Unix socket, on its own thread.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -45,14 +45,14 @@ struct Answer {
     annotations: BTreeMap<String, Vec<u8>>,
 }
 
-/// What comes back with every key, and has to be shown again.
+/// The annotation returned with every encrypted key, which must be presented to decrypt it.
 const ANNOTATION: (&str, &[u8]) = ("vault.example.com", b"north");
 
-/// How the service behaves, and what it was asked.
+/// The service's configuration and request counts.
 #[derive(Debug, Clone, Default)]
 pub struct State {
     pub key_id: String,
-    /// What `Status` says; `ok` when it is well.
+    /// The `healthz` of `Status`; `ok` when healthy.
     pub healthz: String,
     pub encrypted: usize,
     pub decrypted: usize,
@@ -62,7 +62,7 @@ pub struct State {
 #[derive(Debug, Clone)]
 pub struct Vault(Arc<Mutex<State>>);
 
-/// A running service. Dropped, it is gone with its socket.
+/// A running service. Dropping it stops it and removes its socket.
 pub struct Service {
     socket: PathBuf,
     stop: Option<oneshot::Sender<()>>,
@@ -174,7 +174,7 @@ impl Vault {
     }
 }
 
-/// No cipher, but enough to tell keys apart. Done twice, it gives the text back.
+/// A self-inverse stand-in for a cipher that distinguishes keys.
 fn scramble(key_id: &str, text: &[u8]) -> Vec<u8> {
     let key = key_id.bytes().fold(0x5bu8, |key, byte| key.rotate_left(3) ^ byte) | 1;
     text.iter().map(|byte| byte ^ key).collect()

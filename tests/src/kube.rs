@@ -1,5 +1,4 @@
-//! The Kubernetes door, asked by somebody who chooses every byte: no library would send what these
-//! tests do.
+//! A Kubernetes API server with a byte-level client, for requests that no library would send.
 
 use std::io::{self, Read as _, Write as _};
 use std::path::Path;
@@ -9,25 +8,25 @@ use serde_json::{Value, json};
 use crate::process::{Directory, Mainstay};
 use crate::tls::{self, Authority, Identity};
 
-/// The last year of certificates that are good.
+/// The expiry year of valid certificates.
 pub const GOOD_YEAR: i32 = 2090;
 
 /// A server with a certificate authority of the test's own.
 pub struct Door {
     pub server: Mainstay,
     pub directory: Directory,
-    /// Vouches for the users of the test.
+    /// The CA of the test's users.
     pub authority: Authority,
     address: String,
     trusted: String,
     admin: Caller,
 }
 
-/// Who asks, and what is sent along.
+/// A client identity with its extra headers.
 #[derive(Debug, Clone, Default)]
 pub struct Caller {
     identity: Option<Identity>,
-    /// Lines of the head, each with its end.
+    /// Header lines, each ending in CRLF.
     lines: String,
 }
 
@@ -51,7 +50,7 @@ impl Caller {
     }
 }
 
-/// An answer.
+/// A response.
 #[derive(Debug, Clone)]
 pub struct Answer {
     pub code: u16,
@@ -93,8 +92,8 @@ impl Door {
         Caller::with(self.authority.sign_user(name, groups, GOOD_YEAR))
     }
 
-    /// Asks, with a body that is JSON unless the caller says otherwise. An error is a connection that
-    /// was refused or cut.
+    /// Sends a request whose body is JSON unless the caller sets a content type. An error means
+    /// that the connection was refused or cut.
     pub fn try_ask(
         &self,
         who: &Caller,
@@ -117,7 +116,7 @@ impl Door {
             who.lines,
             body.len()
         );
-        // The server may have said all that it has to say before it has heard everything.
+        // The server may respond and close before it has read the whole request.
         let sent = stream.write_all(request.as_bytes());
         let mut answer = Vec::new();
         let read = stream.read_to_end(&mut answer);
@@ -146,7 +145,7 @@ impl Door {
         self.ask(who, "GET", path, "")
     }
 
-    /// Creates something as the administrator; gives it as it is then.
+    /// Creates an object as the administrator and returns it.
     #[track_caller]
     pub fn create(&self, path: &str, object: Value) -> Value {
         let answer = self.ask(&self.admin, "POST", path, &object.to_string());
@@ -169,7 +168,7 @@ impl Door {
         &self.admin
     }
 
-    /// Lets a user do something in a namespace; in the whole cluster if that is empty.
+    /// Grants `rules` to a user in a namespace, or cluster-wide if that is empty.
     #[track_caller]
     pub fn allow(&self, user: &str, namespace: &str, rules: Value) {
         let group = "/apis/rbac.authorization.k8s.io/v1";
@@ -195,7 +194,7 @@ impl Door {
             &format!("{place}/{bindings}"),
             json!({"metadata": metadata, "roleRef": reference, "subjects": [subject]}),
         );
-        // Every core hears of it by itself.
+        // Each core's informer updates asynchronously.
         std::thread::sleep(std::time::Duration::from_millis(300));
     }
 }

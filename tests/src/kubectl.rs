@@ -11,7 +11,7 @@ use serde_json::Value;
 /// How long a line, or a state that is waited for, may take on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Says loudly that something went untested, and why.
+/// Reports a skipped test.
 pub fn skipped(what: &str) {
     crate::skip(what, "kubectl is not on PATH");
 }
@@ -26,7 +26,7 @@ pub fn is_present() -> bool {
 #[derive(Debug, Clone)]
 pub struct Kubectl {
     kubeconfig: PathBuf,
-    /// kubectl keeps discovery documents here; by server and port, so not to be shared.
+    /// kubectl's discovery cache. It is keyed by host and port, so tests must not share it.
     cache: PathBuf,
     /// More of its environment.
     environment: Vec<(String, String)>,
@@ -100,7 +100,7 @@ impl Kubectl {
         said.stdout
     }
 
-    /// What a command that is refused says.
+    /// Runs a command that must fail, and returns its standard error.
     pub fn fails(&self, arguments: &[&str], input: &str) -> String {
         let said = self.run_with(arguments, input);
         assert!(!said.success, "kubectl {arguments:?} worked: {}", said.stdout);
@@ -120,7 +120,7 @@ impl Kubectl {
         Kubectl::finish(command, "")
     }
 
-    /// Runs a command until it works; for states that come a little later.
+    /// Repeats a command until its output satisfies `condition`.
     pub fn until(&self, arguments: &[&str], wanted: impl Fn(&Said) -> bool) -> Said {
         let deadline = Instant::now() + TIMEOUT;
         loop {
@@ -133,7 +133,7 @@ impl Kubectl {
         }
     }
 
-    /// Starts a command that goes on, such as a watch.
+    /// Starts a long-running command, such as a watch.
     pub fn start(&self, arguments: &[&str]) -> Running {
         let mut child = self.command(arguments).spawn().expect("kubectl starts");
         let output = BufReader::new(child.stdout.take().expect("piped"));
@@ -149,7 +149,7 @@ impl Kubectl {
     }
 }
 
-/// A command that goes on; it ends with this value.
+/// A running command, killed on drop.
 #[derive(Debug)]
 pub struct Running {
     child: Child,

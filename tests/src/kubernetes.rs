@@ -9,10 +9,10 @@ use serde_json::Value;
 
 use crate::tls::{self, Identity};
 
-/// How long something may take that follows after a write on a busy machine.
+/// The timeout for the asynchronous effects of a write on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// One server, asked as its administrator.
+/// A server, accessed as its administrator.
 #[derive(Debug, Clone)]
 pub struct Api {
     address: String,
@@ -20,7 +20,7 @@ pub struct Api {
     identity: Identity,
 }
 
-/// What the server answered.
+/// A response.
 #[derive(Debug, Clone)]
 pub struct Reply {
     pub status: u16,
@@ -89,12 +89,12 @@ impl Api {
         );
         stream.write_all(request.as_bytes()).expect("sent");
         let mut answer = Vec::new();
-        // Not every server says goodbye.
+        // Not every server sends a TLS close_notify.
         let _ended = stream.read_to_end(&mut answer);
         read_reply(&answer)
     }
 
-    /// Asks again and again until the reply is as wanted.
+    /// Repeats a request until its reply satisfies `condition`.
     #[track_caller]
     pub fn until(&self, wanted: impl Fn(&Reply) -> bool, ask: impl Fn(&Api) -> Reply) -> Reply {
         let deadline = Instant::now() + TIMEOUT;

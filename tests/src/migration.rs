@@ -1,4 +1,4 @@
-//! What tests of moving data in and out share: data of every kind, and a look at all of it.
+//! Helpers for migration tests: they write data of every kind and read all of it back.
 
 use std::path::Path;
 use std::process::Command;
@@ -20,7 +20,7 @@ use crate::process::mainstayctl;
 
 const WATCH: &str = "/etcdserverpb.Watch/Watch";
 
-/// A lease: id, seconds granted, the keys that hang on it.
+/// A lease: its ID, granted TTL and attached keys.
 pub type Lease = (i64, i64, Vec<Bytes>);
 
 /// Everything that a client can see of a store.
@@ -130,7 +130,7 @@ pub async fn fill(client: &Client) {
     delete(client, "/empty", "").await;
 }
 
-/// Compacts in the middle, and writes on. Gives the revision compacted to.
+/// Compacts in the middle of the history and writes more. Returns the compaction revision.
 pub async fn compact_and_go_on(client: &Client) -> i64 {
     let revision = look(client).await.revision - 120;
     let request = CompactionRequest { revision, physical: true };
@@ -150,7 +150,7 @@ pub async fn delete(client: &Client, key: &'static str, range_end: &'static str)
         client.unary("/etcdserverpb.KV/DeleteRange", &request).await.expect("a deletion");
 }
 
-/// Runs mainstayctl; gives what it said on both outputs.
+/// Runs mainstayctl and returns its standard output and error.
 #[track_caller]
 pub fn tool(arguments: &[&str]) -> String {
     let output = Command::new(mainstayctl()).args(arguments).output().expect("mainstayctl runs");
@@ -160,7 +160,7 @@ pub fn tool(arguments: &[&str]) -> String {
     said + &errors
 }
 
-/// Runs mainstayctl, which must refuse; gives its words.
+/// Runs mainstayctl, which must fail, and returns its standard error.
 #[track_caller]
 pub fn refused(arguments: &[&str]) -> String {
     let output = Command::new(mainstayctl()).args(arguments).output().expect("mainstayctl runs");

@@ -10,14 +10,13 @@ use std::time::{Duration, Instant};
 
 /// How long a start may take on a busy machine.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long a stop may take: the server's own grace and some.
+/// The timeout of a stop: the server's grace period and a margin.
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The line that tells that everything is served.
+/// The line that announces readiness.
 const READY: &str = "ready to serve client requests";
 
-/// The server, built the first time that a test of this process asks for it, unless
-/// `MAINSTAY_TEST_BINARY` names one that is to be tested as it is.
+/// The server binary: `MAINSTAY_TEST_BINARY` if set, else built on first use.
 pub fn binary() -> &'static Path {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
     BINARY.get_or_init(|| match std::env::var_os("MAINSTAY_TEST_BINARY") {
@@ -38,7 +37,8 @@ pub fn mainstay_bench() -> &'static Path {
     BINARY.get_or_init(|| build("mainstay-bench"))
 }
 
-/// With the features of the whole workspace, as the tests themselves: what they have built serves here, too.
+/// Builds with the whole workspace's features, as the tests are built, so that their artifacts are
+/// reused.
 fn build(name: &str) -> PathBuf {
     let test = std::env::current_exe().expect("a test has a path");
     // target/PROFILE/deps/test
@@ -48,8 +48,8 @@ fn build(name: &str) -> PathBuf {
     if directory.ends_with("release") {
         build.arg("--release");
     }
-    // What cargo tells this test of its own package: `ring` is built anew whenever that changes, and with it all
-    // that has to do with TLS.
+    // Remove cargo's variables for the test's package: `ring` and everything that uses TLS is
+    // rebuilt when they change.
     for (name, _) in std::env::vars_os() {
         let name = name.to_string_lossy();
         if name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_") {
@@ -101,7 +101,7 @@ pub struct Mainstay {
     child: Child,
     /// What it serves etcd clients on, as `127.0.0.1:PORT`.
     pub etcd: String,
-    /// All that it said on standard output until it was ready.
+    /// Its standard output until it was ready.
     pub banner: String,
     stderr: Arc<Mutex<String>>,
 }
@@ -181,17 +181,17 @@ impl Mainstay {
         server
     }
 
-    /// What it said on standard error so far.
+    /// Its standard error so far.
     pub fn stderr(&self) -> String {
         self.stderr.lock().expect("no panic while held").clone()
     }
 
-    /// Bytes of memory that it has now.
+    /// Its resident memory.
     pub fn memory_bytes(&self) -> usize {
         self.bytes_told("status", "VmRSS:")
     }
 
-    /// Those of them that it has written to in huge pages.
+    /// Its anonymous memory in huge pages.
     pub fn huge_page_bytes(&self) -> usize {
         self.bytes_told("smaps_rollup", "AnonHugePages:")
     }
@@ -218,7 +218,7 @@ impl Mainstay {
         assert!(status.success(), "kill -{name}");
     }
 
-    /// Asks it to stop, and waits until it has.
+    /// Stops it with SIGTERM and waits for its exit.
     pub fn stop(self) -> ExitStatus {
         self.signal("TERM");
         self.end()
@@ -248,7 +248,7 @@ impl Drop for Mainstay {
         let _gone = self.child.kill();
         let _reaped = self.child.wait();
         if std::thread::panicking() {
-            eprintln!("the server said on standard error:\n{}", self.stderr());
+            eprintln!("the server's standard error:\n{}", self.stderr());
         }
     }
 }

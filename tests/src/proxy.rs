@@ -1,5 +1,6 @@
-//! A TCP proxy in front of every member's peer port. It tells who dialed by looking up whose socket that is, whatever
-//! the protocol, so each direction between two members can be held back, slowed down or broken.
+//! A TCP proxy in front of every member's peer port. It identifies the dialing member by the
+//! socket's owner, independently of the protocol, so each direction between two members can be
+//! blocked, delayed or broken.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -95,7 +96,7 @@ impl Proxy {
         &self.addresses
     }
 
-    /// This member is this process now.
+    /// Registers a member's current process.
     pub fn runs(&self, member: usize, process: u32) {
         let mut processes = self.processes.lock().expect("no panic while held");
         processes.retain(|_, of| *of != member);
@@ -127,7 +128,7 @@ impl End {
         }
     }
 
-    /// Joins a connection to the member; one whose dialer is nobody's is dropped.
+    /// Connects a dialer to the member. Connections from unknown processes are dropped.
     async fn connect(self, stream: TcpStream, dialer: SocketAddr) -> Option<()> {
         let processes = self.processes.lock().expect("no panic while held").clone();
         let from = processes.iter().find(|(process, _)| owns(**process, dialer));
@@ -162,7 +163,7 @@ async fn pump(
 ) -> Option<()> {
     let mut piece = vec![0; PIECE_BYTES];
     loop {
-        // A reset arrives like an end: what a cut holds back is the same.
+        // Treat a reset like an end of stream, which a cut holds back too.
         let length = from.read(&mut piece).await.unwrap_or(0);
         let delay = {
             let links = links.wait_for(|links| !links.cut.contains(&link)).await.ok()?;

@@ -1,10 +1,10 @@
-//! Python programs that use packages, each list of packages with an environment of its own.
+//! Runs Python test programs, with one virtual environment per requirements file.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// An interpreter with the packages that `tests/python/{name}_requirements.txt` lists, made once and kept
-/// beside the workspace's builds; or why there is none. `modules` are what has to be there, as in `import`.
+/// An interpreter with the packages of `tests/python/{name}_requirements.txt`, created once and
+/// cached in the target directory. `modules` must be importable.
 pub fn interpreter(name: &str, modules: &str) -> Result<PathBuf, String> {
     let test = std::env::current_exe().expect("a test has a path");
     let target = test.ancestors().nth(3).expect("a target directory");
@@ -31,7 +31,7 @@ pub fn interpreter(name: &str, modules: &str) -> Result<PathBuf, String> {
     if has_packages() { Ok(python) } else { Err("the packages can't be imported".to_owned()) }
 }
 
-/// Runs a program of `tests/python`, which says `ok ...` for each part that works. Gives how many did.
+/// Runs a program of `tests/python` and returns the number of `ok ...` lines, one per passed check.
 pub fn run(python: &Path, program: &str, arguments: &[&str]) -> usize {
     let output = Command::new(python)
         .arg(folder().join(program))

@@ -1,4 +1,4 @@
-//! Certificates for tests, and a small HTTPS client that shows them.
+//! Certificates for tests, and a small HTTPS client that presents them.
 
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
@@ -15,7 +15,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
 
-/// How long an answer may take on a busy machine.
+/// The timeout of a response on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A certificate authority.
@@ -55,7 +55,7 @@ impl Authority {
         Identity { certificate: certificate.pem(), key: key.serialize_pem() }
     }
 
-    /// A certificate for a user of Kubernetes, good until the end of a year.
+    /// A Kubernetes user's certificate, valid until the end of `last_year`.
     pub fn sign_user(&self, name: &str, groups: &[&str], last_year: i32) -> Identity {
         let mut parameters = CertificateParams::default();
         parameters.distinguished_name.push(DnType::CommonName, name);
@@ -69,7 +69,7 @@ impl Authority {
         Identity { certificate: certificate.pem(), key: key.serialize_pem() }
     }
 
-    /// A list of certificates that are not good any more, PEM.
+    /// A certificate revocation list, PEM.
     pub fn revoke(&self, serials: &[u64]) -> String {
         let revoked = |serial: &u64| RevokedCertParams {
             serial_number: SerialNumber::from(*serial),
@@ -97,7 +97,7 @@ pub fn replace(path: &Path, content: &str) -> PathBuf {
     path.to_owned()
 }
 
-/// GET over HTTP/1.1 and TLS; gives the answer and the server's certificate as DER.
+/// GET over HTTP/1.1 and TLS. Returns the response and the server's certificate as DER.
 pub fn get(
     address: &str,
     path: &str,
@@ -116,7 +116,7 @@ pub fn get_over<S: Read + Write>(
     stream.write_all(request.as_bytes())?;
     let mut answer = Vec::new();
     match stream.read_to_end(&mut answer) {
-        // Not every server says goodbye.
+        // Not every server sends a TLS close_notify.
         Err(error) if error.kind() == io::ErrorKind::UnexpectedEof && !answer.is_empty() => {}
         read => {
             read?;
@@ -135,13 +135,13 @@ pub fn connect(
     versions: &[&'static rustls::SupportedProtocolVersion],
 ) -> io::Result<StreamOwned<ClientConnection, TcpStream>> {
     let stream = TcpStream::connect(address)?;
-    // Head and body are written one after the other: without this the second waits for the first's receipt.
+    // Head and body are separate writes; with Nagle's algorithm the body would wait for an ACK.
     stream.set_nodelay(true)?;
     stream.set_read_timeout(Some(TIMEOUT))?;
     Ok(StreamOwned::new(session(trusted, client, versions)?, stream))
 }
 
-/// What makes TLS of a plain connection to `localhost`.
+/// A TLS client session for `localhost`.
 pub fn session(
     trusted: &str,
     client: Option<&Identity>,

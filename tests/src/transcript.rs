@@ -1,7 +1,7 @@
-//! Sessions at a command line, written down as a person would type them, with what was answered.
+//! Command-line transcripts: commands as a person would type them, with their expected output.
 //!
 //! ```text
-//! # What follows is about.
+//! # A comment.
 //! $ kubectl get configmap settings -n $NS
 //! NAME       DATA   AGE
 //! settings   1      [..]
@@ -10,14 +10,14 @@
 //! Error from server (NotFound): configmaps "absent" not found
 //! ```
 //!
-//! A command begins with `$ ` and goes on in lines with `> `; bash runs it. `? 1` is its exit status when it
-//! fails. `[..]` stands for any text in a line, `...` alone for any lines, and `$NS` for the session's own
-//! namespace. Empty lines and the widths of columns don't count.
+//! A command starts with `$ `, continues on lines with `> `, and runs in bash. `? 1` is its exit
+//! status if it fails. `[..]` matches any text in a line, a line of `...` matches any lines, and
+//! `$NS` is the session's namespace. Empty lines and column widths are ignored.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// One command and what it is to answer.
+/// One command and its expected output.
 #[derive(Debug, PartialEq)]
 pub struct Step {
     /// Its line in the file, from 1.
@@ -48,7 +48,7 @@ pub fn parse(text: &str) -> Vec<Step> {
     steps
 }
 
-/// Where a session takes place.
+/// The environment of a session.
 #[derive(Debug)]
 pub struct Place<'a> {
     /// The folder that commands run in; also their home.
@@ -59,7 +59,7 @@ pub struct Place<'a> {
 }
 
 impl Place<'_> {
-    /// Runs a command; gives its exit status, and all that it said on both outputs.
+    /// Runs a command and returns its exit status and combined output.
     pub fn run(&self, command: &str) -> (i32, String) {
         let output = Command::new("bash")
             // One pipe for both outputs keeps their order.
@@ -76,7 +76,7 @@ impl Place<'_> {
         (output.status.code().unwrap_or(-1), said)
     }
 
-    /// Runs all steps of a transcript; gives what was different, in words for a person.
+    /// Runs all steps of a transcript and describes each mismatch.
     pub fn replay(&self, name: &str, text: &str) -> Vec<String> {
         let mut differences = Vec::new();
         for step in parse(text) {
@@ -86,7 +86,7 @@ impl Place<'_> {
                 step.expected.iter().map(|line| line.replace("$NS", self.namespace)).collect();
             if status != step.status || !matches(&expected, &said) {
                 differences.push(format!(
-                    "{name}:{}: $ {}\nexpected (status {}):\n{}\nwas told (status {status}):\n{}\n",
+                    "{name}:{}: $ {}\nexpected (status {}):\n{}\ngot (status {status}):\n{}\n",
                     step.line,
                     step.command,
                     step.status,

@@ -1,4 +1,4 @@
-//! Users and roles for tests: a server with some, and clients that act for them.
+//! etcd users and roles for tests, and clients authenticated as them.
 
 use std::time::{Duration, Instant};
 
@@ -10,10 +10,10 @@ use crate::etcdctl::Etcdctl;
 use crate::grpc::{Client, Failure};
 use crate::process::Mainstay;
 
-/// Two cores, and hashes that take no time.
+/// Two cores and the cheapest password hashes.
 pub const FLAGS: [&str; 2] = ["--cores=2", "--bcrypt-cost=4"];
 
-/// A message without fields: whatever comes can be read as one.
+/// A message without fields, which any response decodes as.
 pub type Anything = proto::AuthEnableRequest;
 
 pub const DENIED: &str = "etcdserver: permission denied";
@@ -75,7 +75,7 @@ pub fn revocation(key: &str, range_end: &str) -> proto::AuthRoleRevokePermission
     proto::AuthRoleRevokePermissionRequest { role: "half".to_owned(), key, range_end }
 }
 
-/// As [`set_up`], over gRPC: clients of nobody, root and bob.
+/// As [`set_up`], over gRPC. Returns an anonymous client, root's and bob's.
 pub async fn clients(server: &Mainstay) -> (Client, Client, Client) {
     let nobody = Client::connect(&server.etcd).await;
     auth(&nobody, "UserAdd", &user("root", "rp")).await.expect("root");

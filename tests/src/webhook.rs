@@ -1,4 +1,4 @@
-//! An HTTPS server that answers what a test tells it to, honestly or not.
+//! A mock HTTPS webhook whose responses, valid or not, the test decides.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -13,25 +13,25 @@ use serde_json::{Value, json};
 
 use crate::tls::Authority;
 
-/// What a webhook does with a question.
+/// A webhook's reaction to a request.
 #[derive(Debug, Clone)]
 pub enum Act {
     Answer(Value),
-    /// A status, more lines of the head, and a body.
+    /// A status, extra header lines and a body.
     Say(u16, String, String),
-    /// Nothing, for so long; then the connection is closed.
+    /// No response for this long; then the connection is closed.
     Hang(Duration),
-    /// Bytes without end.
+    /// An endless body.
     Flood,
 }
 
-/// What decides, by path and question.
+/// Decides the reaction from the path and the request.
 type Decide = dyn Fn(&str, &Value) -> Act + Send + Sync;
 
 /// A webhook that runs until it is dropped.
 pub struct Webhook {
     pub port: u16,
-    /// Vouches for its certificate, PEM.
+    /// The CA of its certificate, PEM.
     pub authority: String,
     asked: Arc<Mutex<Vec<(String, Value)>>>,
     stopped: Arc<AtomicBool>,
@@ -78,7 +78,7 @@ impl Webhook {
         Webhook { port, authority: authority.pem, asked, stopped }
     }
 
-    /// All questions so far, each with the path that it came to.
+    /// All requests so far, each with its path.
     pub fn asked(&self) -> Vec<(String, Value)> {
         self.asked.lock().expect("no panic while held").clone()
     }
@@ -150,7 +150,7 @@ fn serve(
     }
 }
 
-/// The answer to an `AdmissionReview`, with more fields for its `response`.
+/// The response to an `AdmissionReview`, with extra fields for its `response`.
 pub fn verdict(question: &Value, allowed: bool, more: &Value) -> Act {
     let mut response = json!({"uid": question["request"]["uid"], "allowed": allowed});
     for (field, value) in more.as_object().into_iter().flatten() {

@@ -1,4 +1,4 @@
-//! `mainstayctl export`: the data as a snapshot file of etcd, for `etcdctl snapshot restore`.
+//! `mainstayctl export`: writes the data as an etcd snapshot file, for `etcdctl snapshot restore`.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -17,10 +17,10 @@ use crate::state::State;
 #[derive(Args)]
 #[group(id = "source", required = true, multiple = false)]
 pub(crate) struct Source {
-    /// The data directory of a server that does not run
+    /// Data directory of a stopped server
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
-    /// A running server, as in https://127.0.0.1:2379
+    /// URL of a running server, such as https://127.0.0.1:2379
     #[arg(long, value_name = "URL")]
     endpoints: Option<String>,
 }
@@ -31,7 +31,7 @@ pub(crate) struct Export {
     source: Source,
     #[command(flatten)]
     access: Access,
-    /// Where to write the snapshot file; nothing may be there
+    /// Snapshot file to create; it must not exist
     #[arg(long, value_name = "FILE")]
     to: PathBuf,
 }
@@ -78,7 +78,7 @@ fn facts(state: &State) -> Result<Facts, Failure> {
     let lease = |(id, ttl, left)| Lease { id, ttl, remaining_ttl: left };
     Ok(Facts {
         revision: state.reached.revision,
-        // The newest versions alone are written.
+        // Only the newest versions are written.
         compacted: state.reached.revision,
         raft_index: state.reached.index,
         raft_term: state.reached.term,

@@ -1,4 +1,4 @@
-//! Why a command did not do what it was asked for. Every text says where and what to do.
+//! The errors of all commands.
 
 use std::fmt::Display;
 use std::io;
@@ -11,10 +11,10 @@ use crate::schema::SchemaError;
 
 #[derive(Debug, Error)]
 pub(crate) enum Failure {
-    /// Something with a file that the operating system refused.
+    /// A failed file operation.
     #[error("{doing} {path}: {source}")]
     File { doing: &'static str, path: String, source: io::Error },
-    /// A database that is not as it should be.
+    /// A damaged or unsupported etcd database.
     #[error("{path}: {source}")]
     Database { path: String, source: mainstay_bbolt::Error },
     #[error(transparent)]

@@ -1,4 +1,4 @@
-//! Files that appear when they are complete, and checksums at their end.
+//! Atomically created files, and the checksum at the end of a snapshot file.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -18,13 +18,13 @@ const READ_BYTES: usize = 1 << 20;
 /// Bytes of a database made and written at once.
 const WRITE_BYTES: usize = 1 << 20;
 
-/// Bytes of the checksum that `etcdctl snapshot save` puts behind a database.
+/// Bytes of the checksum that `etcdctl snapshot save` appends to a database.
 const SUM_BYTES: u64 = 32;
 
-/// A database is a multiple of this long, so that a checksum behind it shows.
+/// A database's length is a multiple of this, which reveals an appended checksum.
 const SECTOR_BYTES: u64 = 512;
 
-/// A file that is being written under another name.
+/// A file that is written under a temporary name.
 pub(crate) struct Draft {
     path: PathBuf,
     draft: PathBuf,
@@ -32,10 +32,10 @@ pub(crate) struct Draft {
 }
 
 impl Draft {
-    /// Fails when `path` is there: nothing is overwritten.
+    /// Fails if `path` exists.
     pub(crate) fn create(path: &Path) -> Result<Draft, Failure> {
         if path.exists() {
-            return Err(Failure::other(format!("{} is there already", path.display())));
+            return Err(Failure::other(format!("{} already exists", path.display())));
         }
         let draft = beside(path, ".part");
         let file = File::create(&draft).map_err(Failure::file("creating", &draft))?;
@@ -46,7 +46,7 @@ impl Draft {
         self.file.write_all(bytes).map_err(Failure::file("writing", &self.draft))
     }
 
-    /// Makes it durable, then gives it its name.
+    /// Syncs the file and renames it to its final name.
     pub(crate) fn complete(self) -> Result<(), Failure> {
         self.file.sync_all().map_err(Failure::file("writing", &self.draft))?;
         fs::rename(&self.draft, &self.path).map_err(Failure::file("renaming", &self.draft))?;
@@ -55,7 +55,7 @@ impl Draft {
 }
 
 impl Drop for Draft {
-    /// Nobody wants half of it. There is nothing to remove once it has its name.
+    /// Removes an incomplete file. After `complete` there is nothing to remove.
     fn drop(&mut self) {
         let _gone = fs::remove_file(&self.draft);
     }
@@ -84,14 +84,14 @@ pub(crate) fn write_database<V: KeyVersion>(
     Ok(written + SUM_BYTES)
 }
 
-/// A path in the same folder, with more at the end of its name.
+/// `path` with `suffix` appended to its file name.
 pub(crate) fn beside(path: &Path, suffix: &str) -> PathBuf {
     let mut name = path.file_name().unwrap_or_default().to_owned();
     name.push(suffix);
     path.with_file_name(name)
 }
 
-/// Makes the names in the folder of `path` durable.
+/// Syncs the directory that contains `path`.
 pub(crate) fn sync_parent(path: &Path) -> Result<(), Failure> {
     let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
     let parent = parent.unwrap_or(Path::new("."));
@@ -127,7 +127,7 @@ pub(crate) fn check_sum(path: &Path, source: &FileSource) -> Result<(), Failure>
     if context.finish().as_ref() != sum {
         return Err(Failure::other(format!(
             "{}: the checksum at its end does not match: the file was damaged or cut. Save the \
-             snapshot anew; --skip-hash-check reads it as it is",
+             snapshot again; --skip-hash-check reads it as it is",
             path.display()
         )));
     }

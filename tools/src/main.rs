@@ -25,17 +25,17 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Bring an etcd's data into a new data directory.
+    /// Import an etcd's data into a new data directory.
     Import(import::Import),
-    /// Write a data directory, or a running server's data, as a snapshot file of etcd.
+    /// Export a data directory or a running server's data as an etcd snapshot file.
     Export(export::Export),
-    /// Look at the log of a data directory.
+    /// Inspect the write-ahead log of a data directory.
     #[command(subcommand)]
     Log(log::Command),
-    /// Look at the snapshots of a data directory.
+    /// Inspect the snapshots of a data directory.
     #[command(subcommand)]
     Snapshot(snapshot::Command),
-    /// The table of the built-in Kubernetes types.
+    /// Generate the schema table of the built-in Kubernetes types.
     #[command(subcommand)]
     Schema(schema::Command),
 }

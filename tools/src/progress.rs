@@ -1,4 +1,4 @@
-//! Bars for people who wait. They appear after two seconds, and only on a terminal.
+//! Progress bars. They appear after two seconds, and only on a terminal.
 
 use std::time::{Duration, Instant};
 
@@ -18,7 +18,7 @@ impl Progress {
         Progress { what, started: Instant::now(), bar: None }
     }
 
-    /// `done` of `total` bytes are behind us.
+    /// Reports that `done` of `total` bytes are processed.
     pub(crate) fn show(&mut self, done: u64, total: u64) {
         if self.bar.is_none() && self.started.elapsed() >= AFTER {
             let bar = ProgressBar::new(total).with_message(self.what);
@@ -33,7 +33,7 @@ impl Progress {
         }
     }
 
-    /// Takes the bar away. Gives the time since the beginning.
+    /// Removes the bar and returns the elapsed time.
     pub(crate) fn end(self) -> Duration {
         if let Some(bar) = self.bar {
             bar.finish_and_clear();
@@ -42,7 +42,7 @@ impl Progress {
     }
 }
 
-/// Mebibytes per second, for a report's last line.
+/// Formats a size and duration for a report's last line.
 pub(crate) fn rate(bytes: u64, time: Duration) -> String {
     let mebibytes = bytes as f64 / f64::from(1 << 20);
     format!("{mebibytes:.1} MiB in {:.1} s", time.as_secs_f64())

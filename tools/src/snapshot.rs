@@ -14,19 +14,19 @@ use crate::progress::Progress;
 
 #[derive(Subcommand)]
 pub(crate) enum Command {
-    /// List the snapshots, newest first, and read all that is in them.
+    /// List the snapshots, newest first, and verify their contents.
     Inspect(Inspect),
 }
 
 #[derive(Args)]
 pub(crate) struct Inspect {
-    /// The data directory of a server that does not run
+    /// Data directory of a stopped server
     #[arg(long, value_name = "DIR")]
     data_dir: PathBuf,
-    /// How to write it
+    /// Output format
     #[arg(long, short = 'o', value_name = "FORMAT", default_value = "text")]
     output: Output,
-    /// Look at the outlines alone
+    /// Check only headers and footers
     #[arg(long)]
     quick: bool,
 }

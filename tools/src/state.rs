@@ -65,7 +65,7 @@ impl State {
         Ok(state)
     }
 
-    /// Takes over what the newest snapshot holds, if there is one. Gives what the log goes on with.
+    /// Loads the newest readable snapshot, if any. Returns the position where log replay starts.
     fn newest_snapshot(&mut self, directory: &IdleDirectory) -> Result<Behind, Failure> {
         for index in directory.snapshots()? {
             let mut loaded = State::default();

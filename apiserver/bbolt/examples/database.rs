@@ -1,5 +1,5 @@
-//! Makes a database of an etcd and reads it back: `database KEYS VALUE_BYTES FILE`. For measuring,
-//! and as a source for `mainstayctl import`.
+//! Writes an etcd database and reads it back: `database KEYS VALUE_BYTES FILE`. Used for benchmarks
+//! and as input for `mainstayctl import`.
 
 use std::fs::File;
 use std::io::Write;
@@ -10,7 +10,7 @@ use mainstay_bbolt::etcd::read;
 use mainstay_bbolt::etcd::write::{Chunks, Contents, Facts, KeyVersion};
 use mainstay_bbolt::reader::{Database, FileSource};
 
-/// A key like those of a Kubernetes cluster, all with the same value.
+/// A Kubernetes-like key. All keys share one value.
 #[derive(Debug)]
 struct Version {
     key: String,

@@ -1,25 +1,25 @@
-//! What can be wrong with a database file.
+//! Errors for database files.
 
-/// Why a file can't be read as a database.
+/// Why a database cannot be read or written.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The operating system would not read it.
+    /// An I/O error.
     #[error("cannot read {length} bytes at byte {offset}: {source}")]
     Read { offset: u64, length: usize, source: std::io::Error },
-    /// Neither of the two pages that describe the file is intact.
+    /// Neither meta page is valid.
     #[error("this is no bbolt database, or a damaged one: {reason}")]
     NoDatabase { reason: String },
-    /// A page contradicts the format, or itself, or its place in the tree.
+    /// A page is malformed or inconsistent with its position in the tree.
     #[error("the database is damaged at page {page}: {reason}")]
     Page { page: u64, reason: String },
-    /// The pages are well, but what is in them is not what etcd writes.
+    /// The pages are valid, but their content is not in etcd's format.
     #[error("bucket {bucket:?} holds what etcd does not write, at key {key}: {reason}")]
     Content { bucket: &'static str, key: String, reason: String },
-    /// It does not fit in a database as etcd has it.
+    /// The data cannot be represented in an etcd database.
     #[error("a database can't hold {what}: {reason}")]
     Unwritable { what: String, reason: String },
-    /// There is no such bucket.
+    /// A required bucket is missing.
     #[error("the database has no bucket {name:?}: it was not written by etcd v3")]
     MissingBucket { name: &'static str },
 }

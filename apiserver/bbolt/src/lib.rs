@@ -1,7 +1,7 @@
-//! etcd's database files, for coming from etcd and going back to it.
+//! Reads and writes etcd's database files, for migrating from and to etcd.
 //!
-//! [`reader`] and [`writer`] know bbolt's pages: a B+ tree of buckets in one file. [`etcd`] knows
-//! what etcd keeps in them. Both stream; neither trusts a byte that it reads.
+//! [`reader`] and [`writer`] implement bbolt's page format: a B+ tree of buckets in one file.
+//! [`etcd`] implements etcd's schema on top. Both layers stream, and validate everything they read.
 
 mod error;
 pub mod etcd;

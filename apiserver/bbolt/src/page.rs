@@ -1,18 +1,18 @@
-//! The bytes of pages: headers, elements, and the two pages that describe the file.
+//! The bbolt page format: headers, elements and the two meta pages.
 //!
-//! All numbers are little endian. A page begins with id, kind, number of elements and the number
-//! of pages that it overflows into. Elements of a leaf are (flags, distance to the key, key
-//! length, value length), those of a branch (distance to the key, key length, child); distances
-//! count from the element itself. Keys and values follow behind the last element.
+//! All numbers are little endian. A page starts with its ID, kind, element count and overflow page
+//! count. A leaf element is (flags, key offset, key length, value length) and a branch element is
+//! (key offset, key length, child). Offsets are relative to the element. Keys and values follow the
+//! last element.
 
-/// The size of the pages that are written.
+/// The page size used when writing.
 pub const PAGE_BYTES: usize = 4096;
 
-/// Bytes of a page's header, and of an element of either kind.
+/// The size of a page header, and of a leaf or branch element.
 pub(crate) const HEADER_BYTES: usize = 16;
 pub(crate) const ELEMENT_BYTES: usize = 16;
 
-/// Bytes before the inline page in the value of a bucket: root page and sequence.
+/// The size of a bucket header (root page and sequence), which precedes an inline page.
 pub(crate) const BUCKET_BYTES: usize = 16;
 
 pub(crate) const BRANCH: u16 = 0x01;
@@ -20,15 +20,15 @@ pub(crate) const LEAF: u16 = 0x02;
 pub(crate) const META: u16 = 0x04;
 pub(crate) const FREELIST: u16 = 0x10;
 
-/// The flag of a leaf's element whose value is a bucket.
+/// Flag of a leaf element whose value is a bucket.
 pub(crate) const ELEMENT_IS_BUCKET: u32 = 1;
 
 const META_MAGIC: u32 = 0xED0C_DAED;
 const META_VERSION: u32 = 2;
-/// Bytes that the checksum of a meta page covers, behind the page's header.
+/// Bytes after the page header that the meta checksum covers.
 const META_CHECKED_BYTES: usize = 56;
 
-/// Bytes of a meta page that count.
+/// The used length of a meta page.
 pub(crate) const META_PAGE_BYTES: usize = HEADER_BYTES + META_CHECKED_BYTES + 8;
 
 /// A page's header.
@@ -41,7 +41,7 @@ pub(crate) struct PageHeader {
 }
 
 impl PageHeader {
-    /// `None` when there are too few bytes.
+    /// Returns `None` if `bytes` is too short.
     pub(crate) fn read(bytes: &[u8]) -> Option<PageHeader> {
         Some(PageHeader {
             id: u64_at(bytes, 0)?,
@@ -59,19 +59,19 @@ impl PageHeader {
     }
 }
 
-/// What a meta page says. A file has two; the valid one with the larger transaction counts.
+/// A meta page. A file has two, and the valid one with the higher transaction ID is current.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Meta {
     pub(crate) page_bytes: u32,
     pub(crate) root: u64,
     pub(crate) freelist: u64,
-    /// Pages that the file has, free ones included.
+    /// The number of pages in the file, including free ones.
     pub(crate) page_count: u64,
     pub(crate) transaction: u64,
 }
 
 impl Meta {
-    /// Reads a meta page. Total: any bytes give an answer.
+    /// Parses a meta page. Never panics.
     pub(crate) fn read(page: &[u8]) -> Result<Meta, &'static str> {
         let header = PageHeader::read(page).ok_or("it is too short")?;
         let body = page.get(HEADER_BYTES..META_PAGE_BYTES).ok_or("it is too short")?;

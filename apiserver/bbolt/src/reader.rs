@@ -1,9 +1,8 @@
-//! Reads a database from any file, without trusting it.
+//! Reads a database from an untrusted file.
 //!
-//! Every page is checked when it is met: its number, its kind, that its elements lie within it,
-//! that keys ascend, and that no more pages are met than the file has (so a tree that bites its
-//! tail ends). What is wrong is an error that names the page. Memory: the pages from the root
-//! to a leaf.
+//! Each page is validated as it is read: its ID, its kind, element bounds and key order. The number
+//! of pages read is bounded by the file's page count, so a cyclic tree terminates. Errors name the
+//! page. Only the pages from the root to one leaf are held in memory.
 
 use std::fs::File;
 use std::io;
@@ -15,23 +14,23 @@ use crate::page::{
     Meta, PageHeader, u32_at, u64_at,
 };
 
-/// Pages above each other in a tree. Two children a page would make four billion leaves of these.
+/// Maximum tree depth. Even with two children per page, this allows four billion leaves.
 const DEPTH_MAX: usize = 32;
 
-/// Buckets within each other that [`Database::check`] follows; etcd has one level.
+/// Maximum bucket nesting that [`Database::check`] follows. etcd uses one level.
 const NESTING_MAX: usize = 8;
 
-/// Bytes that the pages from a root to a leaf may take together, overflow included. etcd's
-/// requests are at most a few MiB each.
+/// Maximum total size of the pages from the root to a leaf, including overflow. etcd requests are
+/// at most a few MiB.
 const PATH_BYTES_MAX: usize = 256 << 20;
 
-/// Sizes of pages that operating systems have.
+/// The range of operating system page sizes.
 const PAGE_BYTES_LEAST: u32 = 1024;
 const PAGE_BYTES_MOST: u32 = 1 << 16;
 
-/// Where a database's bytes are.
+/// Random access to a database's bytes.
 pub trait Source {
-    /// Bytes in all.
+    /// The total length in bytes.
     fn length(&self) -> u64;
 
     /// Fills `buffer` from `offset` on.
@@ -51,7 +50,7 @@ impl Source for [u8] {
     }
 }
 
-/// A file, of the length that it had when it was opened.
+/// A file source. The length is fixed when it is opened.
 #[derive(Debug)]
 pub struct FileSource {
     file: File,
@@ -82,16 +81,16 @@ pub struct Database<'a, S: ?Sized> {
     meta: Meta,
 }
 
-/// A bucket's place.
+/// The location of a bucket.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Bucket {
-    /// The root page, or the page whose element holds the bucket itself.
+    /// The root page or, for an inline bucket, the page that contains it.
     page: u64,
-    /// The bucket's only page, when it is that small.
+    /// The page of an inline bucket.
     inline: Option<Vec<u8>>,
 }
 
-/// What a key leads to.
+/// The value of a key: bytes or a nested bucket.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Value<'a> {
     Bytes(&'a [u8]),
@@ -99,13 +98,13 @@ pub enum Value<'a> {
 }
 
 impl<'a, S: Source + ?Sized> Database<'a, S> {
-    /// Finds the newest state that the file describes.
+    /// Opens the database at its newest valid meta page.
     pub fn open(source: &'a S) -> Result<Database<'a, S>, Error> {
         let first = read_meta(source, 0);
         let sizes = (PAGE_BYTES_LEAST.ilog2()..=PAGE_BYTES_MOST.ilog2()).map(|bits| 1u64 << bits);
         let second = match &first {
             Ok(meta) => read_meta(source, u64::from(meta.page_bytes)),
-            // The other one is at the start of the second page, however large pages are.
+            // The page size is unknown, so try each size to find the second meta page.
             Err(_) => sizes
                 .map(|offset| (offset, read_meta(source, offset)))
                 .find(|(offset, meta)| {
@@ -147,17 +146,17 @@ impl<'a, S: Source + ?Sized> Database<'a, S> {
         Ok(Database { source, meta })
     }
 
-    /// Bytes of all pages. A file may be longer.
+    /// The size of all pages. The file may be longer.
     pub fn bytes(&self) -> u64 {
         self.meta.page_count * u64::from(self.meta.page_bytes)
     }
 
-    /// The bucket of all buckets.
+    /// The root bucket.
     pub fn root(&self) -> Bucket {
         Bucket { page: self.meta.root, inline: None }
     }
 
-    /// The bucket `name` of the root.
+    /// The top-level bucket `name`.
     pub fn bucket(&self, name: &[u8]) -> Result<Option<Bucket>, Error> {
         let mut cursor = self.cursor(&self.root())?;
         while let Some((key, value)) = cursor.next()? {
@@ -170,7 +169,7 @@ impl<'a, S: Source + ?Sized> Database<'a, S> {
         Ok(None)
     }
 
-    /// Walks over a bucket, in order of its keys.
+    /// A cursor over a bucket, in key order.
     pub fn cursor(&self, bucket: &Bucket) -> Result<Cursor<'a, S>, Error> {
         let page = match &bucket.inline {
             Some(bytes) => Page::parse(bucket.page, bytes.clone())?,
@@ -184,7 +183,7 @@ impl<'a, S: Source + ?Sized> Database<'a, S> {
         })
     }
 
-    /// Reads every page of every bucket; gives the number of keys.
+    /// Reads every page of every bucket and returns the number of keys.
     pub fn check(&self) -> Result<u64, Error> {
         let mut keys = 0;
         let mut open = vec![self.cursor(&self.root())?];
@@ -195,7 +194,7 @@ impl<'a, S: Source + ?Sized> Database<'a, S> {
                 None => {
                     let left = cursor.pages_left;
                     open.pop();
-                    // Buckets share nothing: what one has read is no part of another.
+                    // Buckets share no pages, so the parent inherits the reduced page budget.
                     open.last_mut().into_iter().for_each(|parent| parent.pages_left = left);
                 }
                 Some((_, Value::Bytes(_))) => keys += 1,
@@ -216,7 +215,7 @@ impl<'a, S: Source + ?Sized> Database<'a, S> {
         Ok(keys)
     }
 
-    /// Reads a page with its overflow. `held` bytes are in memory already.
+    /// Reads a page with its overflow. `held` is the number of bytes already in memory.
     fn page(&self, id: u64, held: usize) -> Result<Page, Error> {
         if id < 2 || id >= self.meta.page_count {
             let reason = format!("there is no such page: the file has {}", self.meta.page_count);
@@ -268,7 +267,7 @@ struct Page {
 }
 
 impl Page {
-    /// Checks what can be checked without looking at elements.
+    /// Validates the page header.
     fn parse(id: u64, bytes: Vec<u8>) -> Result<Page, Error> {
         let header = PageHeader::read(&bytes).ok_or_else(|| Error::page(id, "it is too short"))?;
         let is_leaf = match header.flags {
@@ -290,7 +289,7 @@ impl Page {
     }
 
     fn word(&self, element: usize, number: usize) -> u32 {
-        // `parse` has seen that all elements are there.
+        // `parse` has checked that all elements are in bounds.
         u32_at(&self.bytes, HEADER_BYTES + element * ELEMENT_BYTES + number * 4).unwrap_or_default()
     }
 
@@ -298,7 +297,7 @@ impl Page {
         u64_at(&self.bytes, HEADER_BYTES + element * ELEMENT_BYTES + 8).unwrap_or_default()
     }
 
-    /// Key and value of a leaf's element, and whether the value is a bucket.
+    /// The key and value of a leaf element, and whether the value is a bucket.
     fn entry(&self, element: usize) -> Result<(&[u8], &[u8], bool), Error> {
         let start = HEADER_BYTES + element * ELEMENT_BYTES;
         let word = |number| self.word(element, number) as usize;
@@ -316,20 +315,20 @@ impl Page {
     }
 }
 
-/// A walk over one bucket.
+/// A cursor over one bucket.
 #[derive(Debug)]
 pub struct Cursor<'a, S: ?Sized> {
     database: Database<'a, S>,
-    /// From the root: each page, and which of its elements comes next.
+    /// The pages from the root down, each with the index of its next element.
     path: Vec<(Page, usize)>,
-    /// Pages that may still be read before it is clear that some are read again and again.
+    /// How many more pages may be read before the tree must contain a cycle.
     pages_left: u64,
     last_key: Option<Vec<u8>>,
 }
 
 impl<S: Source + ?Sized> Cursor<'_, S> {
-    /// The next key with what it leads to; `None` at the end.
-    #[allow(clippy::should_implement_trait)] // what it gives borrows from it
+    /// The next key and value, or `None` at the end.
+    #[allow(clippy::should_implement_trait)] // the item borrows from the cursor
     pub fn next(&mut self) -> Result<Option<(&[u8], Value<'_>)>, Error> {
         if !self.find_leaf()? {
             return Ok(None);
@@ -351,12 +350,12 @@ impl<S: Source + ?Sized> Cursor<'_, S> {
         Ok(Some((key, value)))
     }
 
-    /// Pages that were not read yet: for a progress bar.
+    /// The number of unread pages, for progress reporting.
     pub fn pages_left(&self) -> u64 {
         self.pages_left
     }
 
-    /// Makes the last page of the path a leaf with an element left. False at the end.
+    /// Advances until the path ends in a leaf with an unread element. Returns false at the end.
     fn find_leaf(&mut self) -> Result<bool, Error> {
         while let Some((page, element)) = self.path.last_mut() {
             if *element >= page.count {

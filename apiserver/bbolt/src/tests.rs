@@ -1,4 +1,4 @@
-//! Trees of every shape are written and read back; hand-made damage is named.
+//! Round-trip tests for trees of every shape, and tests that errors name the damage.
 
 use crate::page::{BRANCH, LEAF, PAGE_BYTES};
 use crate::reader::{Database, Value};
@@ -40,7 +40,7 @@ fn read(file: &[u8], name: &str) -> Entries {
     entries
 }
 
-/// Children of every branch page, and the pages of each kind.
+/// The child count of each branch page, and the number of leaves.
 fn shape(file: &[u8]) -> (Vec<usize>, usize) {
     let pages = file.chunks_exact(PAGE_BYTES);
     let (mut children, mut leaves) = (Vec::new(), 0);
@@ -89,7 +89,7 @@ fn trees_of_every_shape_read_back() {
     }
 }
 
-/// A bucket with two levels: the branch is the page before the last, which is the root.
+/// A two-level bucket. The branch is the second-to-last page, and the root is the last.
 fn two_levels() -> (Vec<u8>, usize) {
     let entries = (0..300).map(|number: u32| (number.to_be_bytes().to_vec(), vec![1; 90]));
     let file = write(&[("b", entries.collect())]);

@@ -1,32 +1,32 @@
-//! Writes a database front to back, in one go and little memory.
+//! Writes a database sequentially, with little memory.
 //!
-//! The first pages of a file tell where its root is, and that is known last. So what goes in is
-//! gone through twice: [`Writer::measure`] counts pages and needs keys and lengths alone, and
-//! [`Writer::write`] makes the bytes. Both passes take the same decisions by the same code.
+//! The meta pages come first but name the root page, which is known last. The contents are
+//! therefore traversed twice: [`Writer::measure`] counts pages from keys and lengths, and
+//! [`Writer::write`] produces the bytes. Both passes run the same code.
 //!
-//! Buckets come in order of their names, keys in order within a bucket. A tree is built from its
-//! leaves up: a page that is full is written at once, and its first key goes into the page above.
-//! So of each level there is one page in memory.
+//! Buckets must arrive in name order, and keys in order within a bucket. Trees are built bottom-up:
+//! a full page is written immediately and its first key is added to the parent, so one page per
+//! level is in memory.
 
 use crate::page::{
     BRANCH, BUCKET_BYTES, ELEMENT_BYTES, ELEMENT_IS_BUCKET, FREELIST, HEADER_BYTES, LEAF, Meta,
     PAGE_BYTES, PageHeader,
 };
 
-/// Pages before the first of a tree: two metas and an empty freelist.
+/// The trees are preceded by two meta pages and an empty freelist.
 const FREELIST_PAGE: u64 = 2;
 const FIRST_TREE_PAGE: u64 = 3;
 
-/// Children that a branch page has at least: bbolt can't shrink a tree with fewer.
+/// Minimum children of a branch page. bbolt cannot rebalance a tree with fewer.
 const CHILDREN_MIN: usize = 2;
 
-/// A bucket whose only page is no larger than this is kept in the value of its name, as bbolt does.
+/// As in bbolt, a bucket with a single page up to this size is stored inline.
 const INLINE_BYTES: usize = PAGE_BYTES / 4;
 
-/// Bytes that bbolt accepts as a key.
+/// bbolt's maximum key length.
 pub const KEY_BYTES_MAX: usize = 32_768;
 
-/// What the first pass found out.
+/// The result of the measuring pass.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Plan {
     root: u64,
@@ -34,7 +34,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Bytes of the whole file.
+    /// The file size in bytes.
     pub fn file_bytes(&self) -> u64 {
         self.page_count * PAGE_BYTES as u64
     }
@@ -46,15 +46,15 @@ pub struct Writer {
     pages: Pages,
     plan: Option<Plan>,
     root: Tree,
-    /// The bucket that is being filled.
+    /// The current bucket.
     bucket: Option<(Vec<u8>, Tree)>,
 }
 
-/// Pages that are done.
+/// Completed pages.
 #[derive(Debug)]
 struct Pages {
     next: u64,
-    /// Their bytes, until the caller takes them; nothing in the first pass.
+    /// Output that the caller has not taken yet. Empty in the first pass.
     bytes: Vec<u8>,
     keeps_bytes: bool,
 }
@@ -65,7 +65,7 @@ impl Writer {
         Writer::new(None)
     }
 
-    /// The second pass: the same buckets, keys and values again.
+    /// The second pass, which must receive the same buckets, keys and values.
     pub fn write(plan: Plan) -> Writer {
         let mut writer = Writer::new(Some(plan));
         let bytes = &mut writer.pages.bytes;
@@ -90,35 +90,35 @@ impl Writer {
         Writer { pages, plan, root: Tree::new(), bucket: None }
     }
 
-    /// Begins a bucket; its name is larger than those before.
+    /// Starts a bucket. Names must ascend.
     pub fn begin_bucket(&mut self, name: &[u8]) {
         self.end_bucket();
         self.bucket = Some((name.to_vec(), Tree::new()));
     }
 
-    /// Adds an entry to the bucket; its key is larger than those before. `value` appends exactly
-    /// `value_bytes` bytes, and is called in the second pass only.
+    /// Adds an entry to the current bucket. Keys must ascend. `value` is called only in the second
+    /// pass and must append exactly `value_bytes` bytes.
     ///
-    /// Panics without a bucket, or when key or value are not as described.
+    /// Panics if there is no bucket or if these conditions are violated.
     pub fn put(&mut self, key: &[u8], value_bytes: usize, value: impl FnOnce(&mut Vec<u8>)) {
         let (_, tree) = self.bucket.as_mut().expect("a bucket has begun");
         tree.add(0, key, value_bytes, value, &mut self.pages);
     }
 
-    /// Takes the bytes made so far. Keep the file's memory low by taking them often.
+    /// Takes the output so far. Call it often to keep memory use low.
     pub fn take_bytes(&mut self) -> Vec<u8> {
         std::mem::take(&mut self.pages.bytes)
     }
 
-    /// How many bytes wait to be taken.
+    /// The number of output bytes not yet taken.
     pub fn bytes_waiting(&self) -> usize {
         self.pages.bytes.len()
     }
 
-    /// Ends the pass. Gives the plan for the second one, and the last bytes.
+    /// Ends the pass and returns the plan and the remaining output.
     ///
-    /// Panics when the second pass was not given what the first one was: what was written
-    /// already is wrong then.
+    /// Panics if the second pass received different input from the first, since the output is then
+    /// invalid.
     pub fn finish(mut self) -> (Plan, Vec<u8>) {
         self.end_bucket();
         let root = self.root.end(&mut self.pages);
@@ -131,7 +131,7 @@ impl Writer {
         let Some((name, tree)) = self.bucket.take() else { return };
         let mut value = Vec::with_capacity(BUCKET_BYTES);
         if tree.is_inline() {
-            value.resize(BUCKET_BYTES, 0); // root 0: it is here
+            value.resize(BUCKET_BYTES, 0); // root page 0 marks an inline bucket
             let bytes = BUCKET_BYTES + tree.leaf.bytes();
             if self.pages.keeps_bytes {
                 tree.leaf.write_leaf(0, &mut value);
@@ -148,7 +148,7 @@ impl Writer {
 }
 
 impl Pages {
-    /// Gives a page of so many bytes its number, and lets `write` make it.
+    /// Allocates an ID for a page of `bytes` bytes and calls `write` to encode it.
     fn add(&mut self, bytes: usize, write: impl FnOnce(u64, &mut Vec<u8>)) -> u64 {
         let id = self.next;
         let count = bytes.div_ceil(PAGE_BYTES);
@@ -163,7 +163,7 @@ impl Pages {
     }
 }
 
-/// One bucket's tree: of each level the page that is being filled.
+/// A bucket's tree under construction: the open page of each level.
 #[derive(Debug)]
 struct Tree {
     leaf: Leaf,
@@ -207,7 +207,7 @@ impl Tree {
         self.add_child(0, leaf.first_key, id, pages);
     }
 
-    /// Notes a page that was written in the branch page above it, `level` levels over the leaves.
+    /// Adds a written page to its parent, which is `level` levels above the leaves.
     fn add_child(&mut self, level: usize, first_key: Vec<u8>, id: u64, pages: &mut Pages) {
         if self.branches.len() == level {
             self.branches.push(Branch::default());
@@ -215,7 +215,7 @@ impl Tree {
         let branch = &mut self.branches[level];
         let bytes = branch.bytes() + ELEMENT_BYTES + first_key.len();
         if bytes > PAGE_BYTES && branch.children.len() > CHILDREN_MIN {
-            // The last child goes with the new one, so that no page ends up with a single one.
+            // Move the last child to the new page, so that no page has a single child.
             let last = branch.children.pop();
             let full = std::mem::take(branch);
             branch.children.extend(last);
@@ -226,7 +226,7 @@ impl Tree {
         self.branches[level].children.push((first_key, id));
     }
 
-    /// Writes what is left and gives the root's page.
+    /// Writes the remaining pages and returns the root page's ID.
     fn end(mut self, pages: &mut Pages) -> u64 {
         if self.branches.is_empty() {
             return pages.add(self.leaf.bytes(), |id, out| self.leaf.write_leaf(id, out));
@@ -246,7 +246,7 @@ impl Tree {
     }
 }
 
-/// A leaf that is being filled. Without bytes in the first pass.
+/// A leaf under construction. It holds no data in the first pass.
 #[derive(Debug, Default)]
 struct Leaf {
     /// Flags, key length, value length.
@@ -296,7 +296,7 @@ impl Leaf {
     }
 }
 
-/// A branch page that is being filled: the first key of each child, and its page.
+/// A branch under construction: each child's first key and page ID.
 #[derive(Debug, Default)]
 struct Branch {
     children: Vec<(Vec<u8>, u64)>,
@@ -324,6 +324,6 @@ impl Branch {
 
 fn header(id: u64, flags: u16, count: usize, bytes: usize) -> PageHeader {
     let count = u16::try_from(count).expect("a page of this size has no more elements");
-    // A page in a bucket's value has no pages behind it, and never more bytes than one.
+    // An inline page never exceeds one page, so its overflow is 0.
     PageHeader { id, flags, count, overflow: (bytes.div_ceil(PAGE_BYTES) - 1) as u32 }
 }

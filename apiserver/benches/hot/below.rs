@@ -1,4 +1,4 @@
-//! What each write takes at either door: HTTP/2, and the shard that has its key.
+//! Benchmarks for the layers that every write passes in both APIs: HTTP/2 and the shard.
 
 use std::hint::black_box;
 
@@ -11,7 +11,7 @@ use mainstay_net::http2::{Connection, Event, PREFACE};
 
 use super::work::{LEASE, Work};
 
-/// Kinds of frames, each with the flag that ends what it holds (RFC 9113, section 6).
+/// Frame types, each with its end flag (RFC 9113, section 6).
 const DATA: [u8; 2] = [0, 1];
 const HEADERS: [u8; 2] = [1, 4];
 const SETTINGS: [u8; 2] = [4, 0];
@@ -21,10 +21,10 @@ fn frame(kind: [u8; 2], stream: u32, payload: &[u8]) -> Vec<u8> {
     [&(payload.len() as u32).to_be_bytes()[1..], &kind, &stream.to_be_bytes(), payload].concat()
 }
 
-/// A Lease comes in and is sent back.
+/// Receives a Lease and echoes it back.
 pub(crate) fn http2_request() -> Work {
     let path = b"/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/node-1";
-    // `:method`, `:scheme` and `:path`, by their numbers in the static table.
+    // `:method`, `:scheme` and `:path`, by their static table indexes.
     let fields = [&b"\x02\x03PUT\x87\x04"[..], &[path.len() as u8], path].concat();
     let window = frame(WINDOW_UPDATE, 0, &(1_u32 << 30).to_be_bytes());
     let hello = [PREFACE, &frame(SETTINGS, 0, &[]), &window].concat();
@@ -47,7 +47,7 @@ pub(crate) fn http2_request() -> Work {
     })
 }
 
-/// A key is written if it is as it was, and the version before leaves memory.
+/// A compare-and-swap on one key, followed by eviction of the previous version.
 pub(crate) fn transaction() -> Work {
     let key = Bytes::from_static(b"/registry/leases/kube-node-lease/node-1");
     let (mut shard, mut revision) = (Shard::default(), 0);

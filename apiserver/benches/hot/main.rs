@@ -1,8 +1,7 @@
-//! The hot functions of the Kubernetes door, without sockets and disks.
+//! Benchmarks for the hot functions of the Kubernetes API, without sockets or disks.
 //!
-//! `cargo bench -p mainstay-apiserver --bench hot [NAME]` times them, with criterion.
-//! `hot --count NAME TIMES` does one of them so often and nothing else, for who counts instructions
-//! (`.ci/instructions`).
+//! `cargo bench -p mainstay-apiserver --bench hot [NAME]` times them with criterion. `hot --count
+//! NAME TIMES` only runs one of them TIMES times, for instruction counting (`.ci/instructions`).
 
 mod below;
 mod work;
@@ -29,7 +28,7 @@ fn main() {
         let work = work::ALL.iter().find(|(name, _)| *name == wanted);
         let (_, make) = work.expect("--count needs the name of one of the functions");
         let mut work = make(&World::new());
-        // What is made once, when it is first needed, is no part of it.
+        // Exclude lazy initialization from the count.
         work();
         return measured(&mut work, times);
     }
@@ -37,7 +36,7 @@ fn main() {
     let mut criterion = criterion.configure_from_args();
     for (name, make) in work::ALL {
         criterion.bench_function(name, |bencher| {
-            // Anew for each sample: storage in memory forgets nothing.
+            // Rebuilt for each sample, because in-memory storage never compacts.
             let mut work = make(&World::new());
             work();
             bencher.iter(work);
@@ -46,7 +45,7 @@ fn main() {
     criterion.final_summary();
 }
 
-/// The work that is counted: this function's name tells it from what is done before.
+/// The instruction counter starts and stops at this function's name.
 #[inline(never)]
 fn measured(work: &mut Work, times: usize) {
     for _ in 0..times {

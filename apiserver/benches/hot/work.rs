@@ -1,4 +1,4 @@
-//! What is measured, on storage in memory.
+//! The benchmark workloads, on in-memory storage.
 
 use std::future::Future;
 use std::hint::black_box;
@@ -31,12 +31,12 @@ use mainstay_machinery::request::query::Query;
 use mainstay_machinery::schema::Schema;
 use mainstay_resources::address_range::ServiceRanges;
 
-/// Does something once.
+/// One iteration of a workload.
 pub(crate) type Work = Box<dyn FnMut()>;
 
 type Make = fn(&World) -> Work;
 
-/// By name.
+/// All workloads by name.
 pub(crate) const ALL: [(&str, Make); 19] = [
     ("decode-lease", decode_lease),
     ("update-lease", update_lease),
@@ -67,13 +67,13 @@ pub(crate) const ALL: [(&str, Make); 19] = [
     ("transaction", |_| super::below::transaction()),
 ];
 
-/// Pods that are listed.
+/// The number of pods in list workloads.
 const PODS: usize = 100;
 
-/// A cluster of one namespace.
+/// A cluster with one namespace.
 pub(crate) struct World(Rc<Registry>);
 
-/// Nothing has to wait here.
+/// Runs a future that is always ready.
 fn done<T>(future: impl Future<Output = T>) -> T {
     future.now_or_never().expect("storage in memory is always ready")
 }
@@ -114,7 +114,7 @@ impl World {
         Target { entry, namespace: namespace.into(), name: name.into(), subresource: "".into() }
     }
 
-    /// Creates an object as a request does; gives the answer's bytes.
+    /// Creates an object as a request would, and returns the response body.
     fn create(&self, target: &Target, body: &str) -> Bytes {
         let context = context(0);
         let decoded = target.entry.decode_body(Format::Json, body.as_bytes()).expect("an object");
@@ -141,7 +141,7 @@ fn shown(registry: &Registry, target: &Target, stored: &Stored) -> Bytes {
     Bytes::copy_from_slice(answer.body().whole_bytes().expect("it is no stream"))
 }
 
-/// Sends an object back again and again, each time with another value of a member.
+/// Repeatedly updates an object, changing one field each time.
 fn update(world: &World, target: Target, first: &str, member: &str) -> Work {
     let mut last = world.create(&Target { name: "".into(), ..target.clone() }, first);
     let (registry, marker) = (world.0.clone(), format!("\"{member}\":\""));
@@ -183,7 +183,7 @@ fn update_lease(world: &World) -> Work {
     update(world, world.target("coordination.k8s.io", "leases", "node-1"), LEASE, "renewTime")
 }
 
-/// A Lease on its way to those who watch it.
+/// Encodes a Lease for watchers.
 fn lease_protobuf(world: &World) -> Work {
     world.create(&world.target("coordination.k8s.io", "leases", ""), LEASE);
     let target = world.target("coordination.k8s.io", "leases", "node-1");
@@ -204,7 +204,7 @@ fn update_config_map(world: &World) -> Work {
     update(world, world.target("", "configmaps", "map"), &first, "stamp")
 }
 
-/// The conditions of a node, as its kubelet tells them.
+/// Node conditions as a kubelet reports them.
 fn conditions(seconds: u64) -> String {
     let now = at(seconds).seconds();
     let condition = |kind: &str| {
@@ -215,7 +215,7 @@ fn conditions(seconds: u64) -> String {
     ["MemoryPressure", "DiskPressure", "PIDPressure", "Ready"].map(condition).join(",")
 }
 
-/// Patches a node's conditions by an ordinary patch.
+/// Patches a node's conditions through the general patch path.
 fn patch_node_status(world: &World) -> Work {
     patch_node(world, |registry, target, patch, context| {
         let patching = registry.patch(target, PatchKind::Strategic, patch, context);
@@ -223,7 +223,7 @@ fn patch_node_status(world: &World) -> Work {
     })
 }
 
-/// The same as a door does it, once the first patch was an ordinary one.
+/// The same patch through the heartbeat fast path, after one general patch.
 fn renew_node_status(world: &World) -> Work {
     patch_node(world, |registry, target, patch, context| {
         let renewing = registry.renew_by_patch(target, PatchKind::Strategic, patch, context);
@@ -256,7 +256,7 @@ fn patch_node(
     })
 }
 
-/// Counts an Event up, once the first patch was an ordinary one.
+/// Increments an Event's count through the fast path, after one general patch.
 fn repeat_event(world: &World) -> Work {
     let event = r#"{"metadata":{"name":"e"},"involvedObject":{"kind":"Pod","namespace":"ns","name":"one"},"reason":"BackOff","message":"again"}"#;
     world.create(&world.target("", "events", ""), event);
@@ -298,7 +298,7 @@ fn get_pod(world: &World) -> Work {
     read_pod(world, Encoding::Json)
 }
 
-/// What kubelets and controllers read.
+/// The encoding that kubelets and controllers request.
 fn get_pod_protobuf(world: &World) -> Work {
     read_pod(world, Encoding::Protobuf)
 }
@@ -345,7 +345,7 @@ fn create_pod(world: &World) -> Work {
     })
 }
 
-/// A pod changes before 1,000 nodes that watch their own, and one watch of all.
+/// Dispatches a pod change to 1,000 per-node watches and one unfiltered watch.
 fn match_event(world: &World) -> Work {
     const NODES: usize = 1000;
     let (registry, target) = (world.0.clone(), world.target("", "pods", ""));
@@ -373,7 +373,7 @@ fn match_event(world: &World) -> Work {
     })
 }
 
-/// A Lease on its way to the log.
+/// Encodes a Lease as a log entry.
 fn log_entry(_world: &World) -> Work {
     let key = b"/registry/leases/kube-node-lease/node-1";
     let record = Record::new(key, LEASE.as_bytes(), 1, 2, 2, 0);

@@ -1,5 +1,4 @@
-//! An expression as a tree. Macros are expanded already: what they leave is plain nodes and
-//! [`Comprehension`]s.
+//! The syntax tree, after macros have been expanded into plain nodes and [`Comprehension`]s.
 
 use crate::evaluate::Operation;
 use crate::functions::Overload;
@@ -10,14 +9,14 @@ pub(crate) const ACCUMULATOR: &str = "@result";
 
 #[derive(Debug, Clone)]
 pub(crate) struct Expression {
-    /// Where errors point to: characters from the start of the source.
+    /// The offset in characters from the start of the source, for errors.
     pub(crate) position: u32,
-    /// Of the tree that hangs here.
+    /// The depth of this subtree.
     pub(crate) depth: u16,
-    /// Neither variables nor anything but literals and conversions of them.
+    /// The subtree has only literals and conversions of them.
     pub(crate) is_constant: bool,
     pub(crate) kind: Kind,
-    /// What the checker found it to be.
+    /// The type inferred by the checker.
     pub(crate) of: Type,
 }
 
@@ -55,10 +54,10 @@ pub(crate) struct Select {
 #[derive(Debug, Clone)]
 pub(crate) struct Call {
     pub(crate) function: Box<str>,
-    /// The first argument stood before the dot.
+    /// The first argument is the receiver.
     pub(crate) is_member: bool,
     pub(crate) arguments: Vec<Expression>,
-    /// What the checker holds possible.
+    /// The overloads that the checker found applicable.
     pub(crate) overloads: Vec<&'static Overload>,
     pub(crate) operation: Operation,
 }
@@ -113,7 +112,7 @@ pub(crate) struct Comprehension {
 }
 
 impl Comprehension {
-    /// Whether it only gives a value a name: there is nothing to go over.
+    /// Whether this only binds a name to a value: its range is empty.
     pub(crate) fn is_binding(&self) -> bool {
         self.accumulator.as_ref() != ACCUMULATOR
             && matches!(&self.range.kind, Kind::List(elements) if elements.is_empty())
@@ -143,7 +142,7 @@ impl Expression {
         Expression::new(position, Kind::Call(Box::new(call)))
     }
 
-    /// A call whose first argument stands before the dot.
+    /// A call whose first argument is the receiver.
     pub(crate) fn member_call(
         position: u32,
         function: &str,
@@ -158,7 +157,7 @@ impl Expression {
         Expression::new(position, Kind::List(values.into_iter().map(element).collect()))
     }
 
-    /// How many nodes hang here, counted up to a bound.
+    /// The number of nodes in this subtree, counted up to `bound`.
     pub(crate) fn nodes(&self, bound: u32) -> u32 {
         let mut waiting = vec![self];
         let mut count = 0;
@@ -172,7 +171,7 @@ impl Expression {
         count
     }
 
-    /// Everything directly below, to be changed.
+    /// The direct children, mutably.
     pub(crate) fn children_mut(&mut self) -> Vec<&mut Expression> {
         match &mut self.kind {
             Kind::Literal(_) | Kind::Identifier(_) => Vec::new(),
@@ -195,7 +194,7 @@ impl Expression {
         }
     }
 
-    /// Everything directly below.
+    /// The direct children.
     pub(crate) fn children(&self) -> Vec<&Expression> {
         match &self.kind {
             Kind::Literal(_) | Kind::Identifier(_) => Vec::new(),

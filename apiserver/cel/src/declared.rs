@@ -1,5 +1,5 @@
-//! Types of objects as schemas declare them: what fields there are, how their JSON is read, and how
-//! large they can become, from which costs are estimated.
+//! CEL types derived from schemas: their fields, how their JSON is read, and their size bounds for
+//! cost estimation.
 
 use std::sync::Arc;
 
@@ -9,17 +9,17 @@ use crate::limits::REQUEST_BYTES;
 use crate::names;
 use crate::types::Type;
 
-/// What a schema says of one value.
+/// The declared type and size bounds of a value.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Declared {
     pub(crate) of: Type,
     pub(crate) reading: Reading,
     pub(crate) is_nullable: bool,
-    /// Of a list or a map.
+    /// The declaration of list items or map values.
     pub(crate) elements: Option<Arc<Declared>>,
-    /// Characters, elements or entries that it can have.
+    /// The maximum number of characters, elements or entries.
     pub(crate) max_elements: u64,
-    /// The least that it takes as JSON.
+    /// The minimum size as JSON.
     pub(crate) min_bytes: u64,
 }
 
@@ -60,7 +60,7 @@ pub struct Structure {
     name: String,
     /// By their names in expressions.
     fields: Vec<Field>,
-    /// Has any field, too.
+    /// Any field name is allowed.
     is_open: bool,
 }
 
@@ -73,7 +73,7 @@ pub(crate) struct Field {
     pub(crate) declared: Declared,
 }
 
-/// Structures are told apart by their names, as in cel-go.
+/// Structures are compared by name, as in cel-go.
 impl PartialEq for Structure {
     fn eq(&self, other: &Structure) -> bool {
         std::ptr::eq(self, other) || self.name == other.name
@@ -107,7 +107,7 @@ impl Structure {
         &self.name
     }
 
-    /// A field by its name in expressions. Reserved words can be written plainly behind a dot.
+    /// A field by its name in expressions. Reserved words need no escaping after a dot.
     pub(crate) fn field(&self, name: &str) -> Option<&Field> {
         let found = self.fields.iter().find(|field| field.name == name);
         found.or_else(|| {
@@ -155,7 +155,7 @@ impl Declared {
         &self.of
     }
 
-    /// What is said of a field, by its name in JSON. `None` when expressions can't see it.
+    /// The declaration of a field, by its JSON name. `None` if expressions cannot access it.
     pub fn property(&self, key: &str) -> Option<&Declared> {
         match &self.of {
             Type::Structure(structure) => structure.by_key(key).map(|field| &field.declared),
@@ -163,19 +163,19 @@ impl Declared {
         }
     }
 
-    /// What is said of the elements of a list, or the values of a map.
+    /// The declaration of list items or map values.
     pub fn elements(&self) -> Option<&Declared> {
         self.elements.as_deref()
     }
 
-    /// How often a value of this type can stand in a request.
+    /// The maximum number of values of this type in one request.
     pub fn max_count(&self) -> u64 {
         REQUEST_BYTES / (self.min_bytes + 1)
     }
 
-    /// What an `openAPIV3Schema` says. `None` when nothing can be known of such values, so that
-    /// expressions don't see them. `name` is that of the type in messages; `is_resource` adds the
-    /// fields that all objects have.
+    /// Derives a declaration from an `openAPIV3Schema`. `None` for untyped values, which
+    /// expressions cannot access. `name` is the type name in messages; `is_resource` adds
+    /// `apiVersion`, `kind` and `metadata`.
     pub fn from_schema(schema: &Json, name: &str, is_resource: bool) -> Option<Declared> {
         let mut declared = of_schema(schema, name, is_resource)?;
         declared.is_nullable = flag(schema, "nullable");

@@ -1,4 +1,4 @@
-//! What an expression can name besides functions.
+//! The variables and language options of an expression.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ pub struct Environment {
 pub(crate) struct Variable {
     name: String,
     pub(crate) of: Type,
-    /// How large it can be, if that is known.
+    /// The declaration with its size bounds, if it comes from a schema.
     pub(crate) declared: Option<Arc<Declared>>,
 }
 
@@ -70,7 +70,7 @@ impl Environment {
         self.variables.iter().rev().find(|variable| variable.name == name)
     }
 
-    /// The object that the variables with a schema are.
+    /// The declaration of the first variable that has a schema.
     pub(crate) fn root(&self) -> Option<&Declared> {
         self.variables.iter().find_map(|variable| variable.declared.as_deref())
     }

@@ -1,5 +1,5 @@
-//! What is wrong with an expression, and what went wrong in one. The texts are cel-go's, because
-//! clients of Kubernetes see them.
+//! Compilation and evaluation errors. Their texts are cel-go's, because Kubernetes clients see
+//! them.
 
 use std::fmt;
 
@@ -9,12 +9,12 @@ use crate::value::Value;
 /// One problem of a source.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Issue {
-    /// Characters from the start of the source; `None` when it is about all of it.
+    /// The offset in characters; `None` if the issue concerns the whole source.
     pub position: Option<u32>,
     pub message: String,
 }
 
-/// Why a source is no expression. Shows each problem with the line and a mark below its place.
+/// Why a source does not compile. `Display` shows each issue with its line and a caret.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CompileErrors {
     source: String,
@@ -32,8 +32,8 @@ impl CompileErrors {
         CompileErrors { source: source.to_owned(), issues: Vec::new(), constant: Some(why) }
     }
 
-    /// Whether the source is right, but a constant in it, like `int('a')`, has no value. Kubernetes
-    /// has other words in front of it then.
+    /// Whether the source is valid but a constant in it, such as `int('a')`, fails. Kubernetes
+    /// prefixes these errors differently.
     pub fn is_of_constant(&self) -> bool {
         self.constant.is_some()
     }
@@ -71,7 +71,7 @@ fn show(source: &str, issue: &Issue, formatter: &mut fmt::Formatter<'_>) -> fmt:
         return write!(formatter, "ERROR: <input>:-1:0: {}", issue.message);
     };
     if source.is_empty() {
-        // There is no place to show.
+        // There is no line to show.
         return write!(formatter, "ERROR: <input>:1:0: {}", issue.message);
     }
     let (line, column) = line_and_column(source, position);
@@ -101,13 +101,13 @@ fn line_and_column(source: &str, position: u32) -> (usize, usize) {
 /// Why an evaluation has no value.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum EvaluationError {
-    /// The expression asks for something that there isn't, or that can't be.
+    /// A run-time error, such as a missing key or an overflow.
     #[error("{0}")]
     Failed(String),
-    /// It cost more than it may, or made more than fits.
+    /// The evaluation exceeded its cost or memory limit.
     #[error("operation cancelled: actual cost limit exceeded")]
     CostExceeded,
-    /// The evaluations before it left too little of the budget.
+    /// Earlier evaluations left too little of the budget.
     #[error("running out of cost budget")]
     BudgetExceeded,
 }
@@ -117,13 +117,13 @@ impl EvaluationError {
         EvaluationError::Failed(message.into())
     }
 
-    /// The function has no variant for values of these types.
+    /// The function has no overload for these types.
     pub(crate) fn no_such_overload() -> EvaluationError {
         EvaluationError::new(NO_OVERLOAD)
     }
 
-    /// Names the function that has no variant, where cel-go does: not for operators, except when the
-    /// first value is nothing that has an order.
+    /// Adds the function's name to a no-such-overload error where cel-go does: for named functions,
+    /// and for ordering operators on lists and maps.
     pub(crate) fn of_function(self, function: &str, arguments: &[Value<'_>]) -> EvaluationError {
         let is_operator = function.starts_with('_') || function.ends_with('_');
         let is_order = matches!(function, "_<_" | "_<=_" | "_>_" | "_>=_");

@@ -1,22 +1,22 @@
-//! The functions that there are, as `functions.txt` declares them.
+//! The function signatures, read from `functions.txt`.
 
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
 use crate::types::{Named, Type};
 
-/// One variant of a function.
+/// One overload of a function.
 #[derive(Debug)]
 pub(crate) struct Overload {
-    /// As cel-go calls it; costs depend on it.
+    /// cel-go's overload ID, on which costs depend.
     pub(crate) id: String,
-    /// The first argument stands before a dot.
+    /// The first argument is the receiver.
     pub(crate) is_member: bool,
     pub(crate) arguments: Vec<Type>,
     pub(crate) result: Type,
 }
 
-/// All variants of a function, if there is one with this name.
+/// All overloads of a function.
 pub(crate) fn overloads(name: &str) -> Option<&'static [Overload]> {
     static TABLE: OnceLock<HashMap<&'static str, Vec<Overload>>> = OnceLock::new();
     TABLE.get_or_init(read).get(name).map(Vec::as_slice)
@@ -60,7 +60,7 @@ fn overload(text: &str) -> Overload {
     Overload { id: id.to_owned(), is_member, arguments, result: reader.of() }
 }
 
-/// Reads signatures; the table is ours, so that a mistake in it is one of the program.
+/// Parses signatures. The table is built in, so an error in it is a bug.
 struct Reader<'a>(&'a str);
 
 impl Reader<'_> {

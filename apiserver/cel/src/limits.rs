@@ -1,5 +1,4 @@
-//! Every bound of an expression, with its reason. The costs are those of Kubernetes, where a unit
-//! is about 100 nanoseconds of a slow machine.
+//! Limits on expressions. The costs are Kubernetes', whose unit is about 100 ns on a slow machine.
 
 /// What one evaluation may cost.
 pub const COST_PER_CALL: u64 = 1_000_000;
@@ -8,29 +7,29 @@ pub const COST_PER_OBJECT: u64 = 10_000_000;
 /// What all match conditions of one webhook or binding may cost for one object.
 pub const COST_OF_MATCH_CONDITIONS: u64 = 2_500_000;
 
-/// The size that objects are thought to have at most when costs are estimated.
+/// The maximum object size assumed by cost estimation.
 pub const REQUEST_BYTES: u64 = 3 * 1024 * 1024;
 
 /// Characters of an expression.
 pub(crate) const SOURCE_CHARACTERS: usize = 100_000;
-/// How deep brackets may be nested. The parser calls itself.
+/// The nesting depth of brackets, which the parser handles recursively.
 pub(crate) const NESTING: u32 = 100;
-/// How deep the tree may be: chains of operators and macros add to it. The checker and the evaluator
-/// call themselves, and threads have 2 MiB of stack.
+/// The depth of the syntax tree, including operator chains and macros. The checker and evaluator
+/// recurse on a 2 MiB stack.
 pub(crate) const DEPTH: u16 = 250;
-/// Nodes of an expression. Macros copy what they are called on, each time twice as much.
+/// The nodes of an expression. Chained macros can double the tree at each step.
 pub(crate) const NODES: u32 = 200_000;
-/// Errors that are told of one expression.
+/// The errors reported for one expression.
 pub(crate) const ERRORS: usize = 100;
-/// Parts of one type. A type can name another one several times, each time twice as many.
+/// The components of one type. Nested types can double at each level.
 pub(crate) const TYPE_PARTS: u32 = 1_000;
 
-/// The text or bytes that an evaluation may make in one piece. Costs alone would let a text grow to
-/// hundreds of megabytes, as 10 characters cost one unit.
+/// The size of one string or byte string built by an evaluation. Cost alone would allow hundreds of
+/// megabytes, at ten characters per unit.
 pub(crate) const TEXT_BYTES: usize = 16 * 1024 * 1024;
-/// Elements of a list that an evaluation makes in one piece.
+/// The elements of one list built by an evaluation.
 pub(crate) const LIST_ELEMENTS: usize = 1_000_000;
 /// Memory of one compiled pattern.
 pub(crate) const PATTERN_BYTES: usize = 1024 * 1024;
-/// How deep values may be nested that are compared, copied or shown.
+/// The nesting depth of values that are compared, copied or formatted.
 pub(crate) const VALUE_NESTING: u32 = 200;

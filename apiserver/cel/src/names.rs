@@ -1,10 +1,10 @@
-//! Fields whose names are none in expressions get others there: `a-b` is `a__dash__b`, and
-//! `namespace` can be written `__namespace__`.
+//! Escaping of field names that are not CEL identifiers: `a-b` is `a__dash__b`, and `namespace` can
+//! be written `__namespace__`.
 
-/// Words that mean something.
+/// Keywords.
 const MEANING: [&str; 4] = ["true", "false", "null", "in"];
 
-/// Words that mean nothing, and yet can't be variables or functions.
+/// Reserved words, which cannot name variables or functions.
 pub(crate) const RESERVED: [&str; 17] = [
     "as",
     "break",

@@ -1,4 +1,4 @@
-//! An expression that was checked and can be evaluated.
+//! Compiled expressions.
 
 use crate::ast::{Call, Expression, Kind, Literal};
 use crate::cost::price::Price;
@@ -53,8 +53,8 @@ impl Program {
         false
     }
 
-    /// What the expression is worth. It may cost at most [`limits::COST_PER_CALL`], and what it costs
-    /// is taken from the budget.
+    /// Evaluates the expression. Its cost is limited to [`limits::COST_PER_CALL`] and deducted from
+    /// the budget.
     pub fn evaluate<'a>(&'a self, variables: &Variables<'a>, budget: &mut Budget) -> Outcome<'a> {
         let tools = Tools::new(limits::COST_PER_CALL, &self.patterns);
         let mut evaluation = Evaluation::new(variables, tools);
@@ -63,7 +63,7 @@ impl Program {
         if is_enough { outcome } else { Err(EvaluationError::BudgetExceeded) }
     }
 
-    /// What conversions of literals give is known already, and so is that they fail.
+    /// Evaluates conversions of literals, so that their failures are compilation errors.
     fn check_constants(&self) -> Result<(), String> {
         let variables = Variables::new();
         let mut waiting = vec![&self.tree];
@@ -83,7 +83,7 @@ impl Program {
 const CONVERSIONS: [&str; 10] =
     ["bool", "bytes", "double", "duration", "dyn", "int", "string", "timestamp", "type", "uint"];
 
-/// Finds what calls do, what is worth the same every time, and patterns.
+/// Resolves operations, marks constant subtrees and compiles literal patterns.
 fn prepare(expression: &mut Expression, patterns: &mut Patterns) -> Result<(), String> {
     for child in expression.children_mut() {
         prepare(child, patterns)?;

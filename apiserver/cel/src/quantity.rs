@@ -6,7 +6,7 @@ use std::fmt;
 
 use thiserror::Error;
 
-/// Why a text is no quantity, in the words of Kubernetes.
+/// Why a string is not a quantity, with Kubernetes' texts.
 #[derive(Debug, Error, Clone, Copy, PartialEq, Eq)]
 pub enum QuantityError {
     #[error(
@@ -53,7 +53,7 @@ const DECIMAL_SUFFIXES: [(&str, i64); 10] = [
 ];
 const BINARY_SUFFIXES: [(&str, u32); 6] =
     [("Ki", 10), ("Mi", 20), ("Gi", 30), ("Ti", 40), ("Pi", 50), ("Ei", 60)];
-/// Smaller parts are rounded up to this power of ten: who asks for something gets something.
+/// Smaller fractions are rounded up to this power of ten, so that a nonzero request stays nonzero.
 const SMALLEST_EXPONENT: i64 = -9;
 /// Binary quantities are cut at the largest signed 64-bit number.
 const LARGEST_BINARY: u128 = i64::MAX as u128;
@@ -79,14 +79,14 @@ impl Quantity {
         Ok(quantity(all_digits, power - fraction_length, format))
     }
 
-    /// A quantity as Kubernetes keeps it: as it was written when that is near enough to the canonical
-    /// form, else in that one.
+    /// A quantity as Kubernetes stores it: unchanged if it is close to canonical, otherwise
+    /// canonicalized.
     pub fn kept(text: &str) -> Result<String, QuantityError> {
         let quantity = Self::parse(text)?;
         Ok(if stays_as_written(&split(text)?) { text.to_owned() } else { quantity.to_string() })
     }
 
-    /// Whether it is nothing.
+    /// Whether the quantity is zero.
     pub fn is_zero(&self) -> bool {
         self.digits.is_empty()
     }
@@ -106,12 +106,12 @@ impl Quantity {
         self.plus(&negated)
     }
 
-    /// Whether it is more than nothing.
+    /// Whether the quantity is greater than zero.
     pub fn is_positive(&self) -> bool {
         self.sign() > 0
     }
 
-    /// In billionths, as far as these can be told.
+    /// The value in billionths, saturating.
     fn nanos(&self) -> i128 {
         let power = u32::try_from(self.exponent - SMALLEST_EXPONENT).unwrap_or(0);
         let digits = self.digits.parse::<i128>();
@@ -120,7 +120,7 @@ impl Quantity {
         if self.negative { -magnitude } else { magnitude }
     }
 
-    /// Near enough for ratios.
+    /// An approximation, good enough for ratios.
     pub fn to_f64(&self) -> f64 {
         let digits = self.digits.parse::<f64>().unwrap_or(0.0);
         let value = digits * 10_f64.powi(i32::try_from(self.exponent).unwrap_or(0));
@@ -178,7 +178,7 @@ impl Quantity {
         self.rounded_up_to(SMALLEST_EXPONENT)
     }
 
-    /// The smallest quantity of thousandths that is not less.
+    /// Rounds up to thousandths.
     pub fn in_thousandths(self) -> Quantity {
         self.rounded_up_to(-3).trimmed()
     }
@@ -286,7 +286,7 @@ fn split(text: &str) -> Result<Parts<'_>, QuantityError> {
     Ok(Parts { negative, whole, fraction, suffix })
 }
 
-/// Kubernetes' quick look at a text that was read as a quantity: `+1`, `01`, `1.` and `1E3` pass too.
+/// Kubernetes' fast check for canonical form, which also accepts `+1`, `01`, `1.` and `1E3`.
 fn stays_as_written(parts: &Parts<'_>) -> bool {
     const MOST_DIGITS: usize = 18;
     const MOST_BINARY_DIGITS: u32 = 14;

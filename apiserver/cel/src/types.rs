@@ -1,4 +1,4 @@
-//! What expressions and values can be.
+//! CEL types.
 
 use std::fmt;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use crate::declared::Structure;
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 pub enum Type {
-    /// Anything; found out while it is evaluated.
+    /// Any type, checked at run time.
     Dyn,
     Null,
     Bool,
@@ -27,15 +27,15 @@ pub enum Type {
     Type(Arc<Type>),
     /// An object with declared fields.
     Structure(Arc<Structure>),
-    /// One of Kubernetes' own.
+    /// A type of the Kubernetes libraries.
     Named(Named),
-    /// Nothing that makes sense; told already.
+    /// The type of a node whose error has been reported.
     #[doc(hidden)]
     Error,
-    /// To be found out by the checker.
+    /// A type variable of the checker.
     #[doc(hidden)]
     Variable(u32),
-    /// A letter in the declaration of a function.
+    /// A type parameter in a function signature.
     #[doc(hidden)]
     Parameter(char),
 }

@@ -1,15 +1,15 @@
-//! Durations as Go programs write them: `10m`, `1h30m`, `1.5s`, `100ms`.
+//! Durations in Go's syntax: `10m`, `1h30m`, `1.5s`, `100ms`.
 
 use std::time::Duration;
 
-/// Units, with those first that others begin with.
+/// Units, ordered so that `ms` is tried before `m`.
 const UNITS: [(&str, f64); 6] =
     [("ms", 1e-3), ("us", 1e-6), ("ns", 1e-9), ("h", 3600.0), ("m", 60.0), ("s", 1.0)];
 
-/// More than anyone means, and far below what a clock can't add up.
+/// 100 years: longer than any real setting, and too short to overflow a clock.
 const MAXIMUM_SECONDS: f64 = 100.0 * 365.0 * 24.0 * 3600.0;
 
-/// Parses a duration that is not negative.
+/// Parses a non-negative duration.
 pub fn parse(text: &str) -> Result<Duration, String> {
     let refuse = || "must be a duration, as in 10m, 1h30m, 1.5s or 100ms".to_owned();
     let mut seconds = 0.0;

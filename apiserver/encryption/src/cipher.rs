@@ -1,4 +1,4 @@
-//! Ciphers with a key that the configuration holds, and the layout of what they write.
+//! Ciphers with static keys from the configuration, and their stored formats.
 
 use aws_lc_rs::aead::{self, Aad, LessSafeKey, Nonce, UnboundKey};
 use aws_lc_rs::cipher::{
@@ -14,11 +14,11 @@ const GCM_NONCE_BYTES: usize = 12;
 const BLOCK_BYTES: usize = 16;
 pub(crate) const TOO_SHORT: &str = "the stored data was shorter than the required size";
 
-/// A way to encrypt, with its key.
+/// A cipher with its key.
 pub enum Cipher {
-    /// Nonce, ciphertext, tag. The key in the store is authenticated, too.
+    /// Stored as nonce, ciphertext and tag. The storage key is the authenticated data.
     AesGcm(LessSafeKey),
-    /// Initialization vector, then blocks padded as PKCS #7 has it.
+    /// Stored as the initialization vector followed by PKCS #7 padded blocks.
     AesCbc(Vec<u8>),
     Secretbox(Secretbox),
 }
@@ -60,7 +60,7 @@ impl Cipher {
         Ok(Cipher::Secretbox(Secretbox::new(key)))
     }
 
-    /// Encrypts the value of the key `name`, behind what `out` holds.
+    /// Encrypts the value of the storage key `name` and appends it to `out`.
     pub fn seal(&self, value: &[u8], name: &[u8], chance: Chance<'_>, out: &mut Vec<u8>) {
         match self {
             Cipher::AesGcm(key) => {
@@ -182,7 +182,7 @@ mod tests {
         digits.chunks(2).map(byte).collect()
     }
 
-    /// Published vectors of the ciphers, in the layout of stored values.
+    /// Published test vectors, in the stored format.
     #[test]
     fn bytes_are_those_of_the_standards() {
         // NIST SP 800-38A, F.2.1: the first block of CBC-AES128, then the padding.

@@ -1,5 +1,5 @@
-//! The file of `--encryption-provider-config`: `EncryptionConfiguration` of
-//! `apiserver.config.k8s.io/v1`, checked as kube-apiserver does it.
+//! The `--encryption-provider-config` file: an `apiserver.config.k8s.io/v1`
+//! `EncryptionConfiguration`, validated as kube-apiserver does.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -72,29 +72,29 @@ pub struct KmsConfiguration {
     pub cachesize: Option<i64>,
     /// `unix:///run/kms.sock`
     pub endpoint: String,
-    /// As in `3s`.
+    /// A duration such as `3s`.
     pub timeout: Option<String>,
 }
 
-/// Where a service listens, and how long it may take.
+/// A KMS plugin's socket and timeout.
 #[derive(Debug, Clone)]
 pub struct Service {
     pub kms: Arc<Kms>,
     pub path: String,
-    /// Nothing: three seconds.
+    /// Defaults to three seconds.
     pub timeout: Option<String>,
 }
 
 /// The providers of all resources.
 #[derive(Debug, Default)]
 pub struct Plan {
-    /// By resource and group, as in `secrets`, `deployments.apps`, `*.` and `*.*`.
+    /// Keyed by resource and group, such as `secrets`, `deployments.apps`, `*.` and `*.*`.
     resources: BTreeMap<String, Arc<Providers>>,
     pub services: Vec<Service>,
 }
 
 impl Plan {
-    /// The providers for a resource: its own, those of its group, or those for everything.
+    /// The providers for a resource: its own, else its group's, else the global wildcard's.
     pub fn providers(&self, group: &str, resource: &str) -> Option<&Arc<Providers>> {
         let own = match group {
             "" => resource.to_owned(),
@@ -109,10 +109,10 @@ const KIND: &str = "EncryptionConfiguration";
 const VERSION: &str = "apiserver.config.k8s.io/v1";
 
 impl EncryptionConfiguration {
-    /// Makes providers of it.
+    /// Builds the providers.
     ///
     /// # Errors
-    /// All that is wrong with it, by field.
+    /// All validation errors, each with its field path.
     pub fn plan(&self) -> Result<Plan, String> {
         let errors = self.problems();
         if !errors.is_empty() {
@@ -221,7 +221,7 @@ fn check_resources(place: &str, resources: &[String], errors: &mut Vec<String>) 
     }
 }
 
-/// The keys of a provider, by its field.
+/// A provider's field name, allowed key lengths and keys.
 type Keys<'a> = (&'static str, &'static [usize], &'a Option<KeysConfiguration>);
 
 impl ProviderConfiguration {
@@ -274,7 +274,7 @@ impl ProviderConfiguration {
             }
         }
         let Some(config) = &self.kms else { return Ok(Provider::Identity) };
-        // The same entry may stand for several resources: that is one service.
+        // An entry that covers several resources uses one plugin connection.
         if let Some(known) = services.iter().find(|known| known.kms.name == config.name) {
             return Ok(Provider::Kms(known.kms.clone()));
         }
@@ -303,7 +303,7 @@ fn check_keys(place: &str, keys: &[Key], lengths: &[usize], errors: &mut Vec<Str
             errors.push(format!("{place}: Required value: secret is a mandatory field for a key"));
             continue;
         }
-        // Never the secret itself.
+        // Errors must not contain the secret.
         match STANDARD.decode(&key.secret) {
             Err(_) => errors.push(format!(
                 "{place}: Invalid value: \"REDACTED\": secrets must be base64 encoded"

@@ -1,4 +1,4 @@
-//! What is stored of a value whose key a key management service keeps: the `EncryptedObject` of KMS v2.
+//! The KMS v2 `EncryptedObject`, the stored form of an envelope-encrypted value.
 
 use std::collections::BTreeMap;
 
@@ -8,13 +8,13 @@ const KEY_ID_BYTES: usize = 1024;
 const SOURCE_BYTES: usize = 1024;
 const ANNOTATIONS_BYTES: usize = 32 * 1024;
 
-/// How the service's plaintext becomes a key.
+/// How the data encryption key is derived from the plugin's plaintext.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
 pub enum SourceKind {
-    /// It is the key.
+    /// The plaintext is the key.
     Key = 0,
-    /// It is a seed.
+    /// The plaintext is a seed for key derivation.
     Seed = 1,
 }
 
@@ -22,7 +22,7 @@ pub enum SourceKind {
 pub struct EncryptedObject {
     #[prost(bytes = "vec", tag = "1")]
     pub encrypted_data: Vec<u8>,
-    /// The service's name of the key that it encrypted the source with.
+    /// The plugin's ID of the key that encrypted the source.
     #[prost(string, tag = "2")]
     pub key_id: String,
     #[prost(bytes = "vec", tag = "3")]
@@ -34,7 +34,7 @@ pub struct EncryptedObject {
 }
 
 impl EncryptedObject {
-    /// Refuses what no kube-apiserver would read.
+    /// Rejects objects that kube-apiserver would reject.
     pub fn check(&self) -> Result<(), CipherError> {
         if SourceKind::try_from(self.source_kind).is_err() {
             let why = format!("unknown encryptedDEKSourceType: {}", self.source_kind);

@@ -1,8 +1,7 @@
-//! Keys at a key management service (KMS v2): the seed that new values are sealed with, and those that
-//! were asked for to read old ones.
+//! KMS v2 state: the current seed for new values, and a cache of decrypted seeds for reading.
 //!
-//! The service encrypts a seed once, and again whenever it has another key; it is asked to decrypt only
-//! seeds that are not known any more, as after a start.
+//! The plugin encrypts a seed once per key ID. It is called to decrypt only seeds that are not
+//! cached, as after a restart.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -15,15 +14,15 @@ use crate::providers::Opened;
 use crate::seed::{SEED_BYTES, Seed};
 use crate::{Chance, CipherError};
 
-/// How long a seed may be used after the service was seen to work, milliseconds.
+/// How long a seed may be used after the last successful health check, in milliseconds.
 const SEED_LIFE_MS: u64 = 3 * 60 * 1000;
-/// How long it is believed that a service works, or that it does not, milliseconds.
+/// How long a positive or negative health result is cached, in milliseconds.
 const GOOD_HEALTH_MS: u64 = 5_000;
 const BAD_HEALTH_MS: u64 = 3_000;
-/// Keys that are remembered for reading.
+/// The maximum number of cached decryption keys.
 const KNOWN_KEYS: usize = 1000;
 
-/// What the service made of a seed.
+/// A seed as encrypted by the plugin.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Encrypted {
     pub ciphertext: Vec<u8>,
@@ -43,12 +42,12 @@ struct Current {
     good_until_ms: u64,
 }
 
-/// How a service is, as far as that is known.
+/// The cached health of a plugin.
 #[derive(Debug, Default)]
 struct Health {
-    /// The last that was found out, until when that counts, and what was wrong.
+    /// The last result: its expiry time and the error, if any.
     found: Option<(u64, Option<String>)>,
-    /// Somebody is asking it, and gives up by then.
+    /// The deadline of the probe in flight.
     asked_until_ms: u64,
 }
 
@@ -56,11 +55,11 @@ struct Health {
 struct State {
     health: Health,
     current: Option<Current>,
-    /// By what the service is asked.
+    /// Decrypted keys, by decrypt request.
     known: BTreeMap<Question, Arc<Known>>,
 }
 
-/// What to ask the service to decrypt.
+/// A request for the plugin to decrypt a key or seed.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Question {
     pub ciphertext: Vec<u8>,
@@ -69,7 +68,7 @@ pub struct Question {
     is_seed: bool,
 }
 
-/// One service, shared by all who encrypt.
+/// The state of one KMS plugin, shared by all cores.
 pub struct Kms {
     pub name: String,
     state: Mutex<State>,
@@ -90,8 +89,8 @@ impl Kms {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// How the service is: what was found out lately. `None` if it has to be asked, which the caller then
-    /// does, within `patience_ms`: one at a time, however many want to know.
+    /// The cached health result. `None` means that the caller must probe the plugin within
+    /// `timeout_ms`. Only one caller at a time gets `None`.
     pub fn health(&self, now_ms: u64, patience_ms: u64) -> Option<Result<(), CipherError>> {
         let health = &mut self.state().health;
         let counts = |until_ms: &u64| now_ms < *until_ms || now_ms < health.asked_until_ms;
@@ -100,7 +99,7 @@ impl Kms {
                 Some(problem.clone().map_or(Ok(()), |why| Err(CipherError(why))))
             }
             None if now_ms < health.asked_until_ms => {
-                Some(Err(CipherError(format!("KMS provider {} is being asked", self.name))))
+                Some(Err(CipherError(format!("KMS provider {} is being checked", self.name))))
             }
             _ => {
                 health.asked_until_ms = now_ms + patience_ms;
@@ -109,7 +108,7 @@ impl Kms {
         }
     }
 
-    /// Takes note of how the service is.
+    /// Records the result of a health probe.
     pub fn found(&self, result: &Result<(), CipherError>, now_ms: u64) {
         let lasts_ms = if result.is_ok() { GOOD_HEALTH_MS } else { BAD_HEALTH_MS };
         let problem = result.as_ref().err().map(|error| error.0.clone());
@@ -117,8 +116,8 @@ impl Kms {
             Health { found: Some((now_ms + lasts_ms, problem)), asked_until_ms: 0 };
     }
 
-    /// The service works and has this key. Gives a new seed to encrypt there when the present one was
-    /// encrypted with another key.
+    /// Records that the plugin is healthy with key `key_id`. Returns a new seed to encrypt if the
+    /// current one used another key.
     pub fn confirm(&self, key_id: &str, now_ms: u64, chance: Chance<'_>) -> Option<Vec<u8>> {
         if let Some(current) = &mut self.state().current
             && current.encrypted.key_id == key_id
@@ -131,7 +130,7 @@ impl Kms {
         Some(seed)
     }
 
-    /// Takes over a seed that the service has encrypted.
+    /// Installs a seed that the plugin has encrypted.
     pub fn renew(&self, seed: &[u8], encrypted: Encrypted, now_ms: u64) -> Result<(), CipherError> {
         object(&encrypted, vec![0]).check()?;
         let seed = Arc::new(Known::Seed(Seed::new(seed)?));
@@ -147,7 +146,7 @@ impl Kms {
         Ok(())
     }
 
-    /// Takes over what the service answered to a question.
+    /// Caches the plugin's response to a decrypt request.
     pub fn learn(&self, question: Question, plaintext: &[u8]) -> Result<(), CipherError> {
         let known = match question.is_seed {
             true => Known::Seed(Seed::new(plaintext)?),
@@ -213,7 +212,7 @@ impl Kms {
 impl State {
     fn remember(&mut self, question: Question, known: Arc<Known>) {
         if self.known.len() >= KNOWN_KEYS {
-            // Whatever is needed again is asked for again.
+            // Keys that are still needed are requested again.
             self.known.clear();
         }
         self.known.insert(question, known);

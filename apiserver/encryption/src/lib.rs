@@ -1,13 +1,12 @@
-//! Values encrypted at rest, with the configuration and the bytes of kube-apiserver, so that data moves
-//! both ways.
+//! Encryption at rest with kube-apiserver's configuration and stored formats, so that data can move
+//! in both directions.
 //!
-//! An [`EncryptionConfiguration`](config::EncryptionConfiguration) names providers for resources. The
-//! first provider of a resource writes; all of them read, told apart by what stored values begin with.
-//! What another one than the first could read is **stale**, and to be written anew when there is an
-//! occasion.
+//! An [`EncryptionConfiguration`](config::EncryptionConfiguration) lists providers per resource.
+//! The first provider writes. Any provider can read, selected by the stored value's prefix. A value
+//! read by a provider other than the first is **stale** and should be rewritten.
 //!
-//! Nothing here does I/O: a value whose key is at a key management service is given back with the
-//! question to ask there ([`Opened::Asks`](providers::Opened)).
+//! This crate does no I/O. A value whose key must be decrypted by a KMS plugin is returned with the
+//! request to send ([`Opened::Asks`](providers::Opened)).
 
 pub mod cipher;
 pub mod config;
@@ -17,10 +16,10 @@ pub mod providers;
 pub mod secretbox;
 mod seed;
 
-/// Fills a slice by chance.
+/// Fills a slice with random bytes.
 pub type Chance<'a> = &'a dyn Fn(&mut [u8]);
 
-/// Why a value can't be read or written, in kube-apiserver's words.
+/// Why a value cannot be encrypted or decrypted, with kube-apiserver's text.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct CipherError(pub String);

@@ -1,4 +1,4 @@
-//! The providers of one resource: the first one writes, all of them read.
+//! The providers of one resource. The first one writes, and all of them read.
 
 use std::sync::Arc;
 
@@ -6,14 +6,14 @@ use crate::cipher::Cipher;
 use crate::kms::{Kms, Question};
 use crate::{Chance, CipherError};
 
-/// What every encrypted value begins with.
+/// The prefix of every encrypted value.
 pub const ENCRYPTED: &[u8] = b"k8s:enc:";
 
 #[derive(Debug)]
 pub enum Provider {
-    /// As it is.
+    /// No encryption.
     Identity,
-    /// Keys by name, the first one for writing.
+    /// Named keys. The first one is used for writing.
     Keys {
         prefix: &'static str,
         keys: Vec<(String, Cipher)>,
@@ -21,10 +21,10 @@ pub enum Provider {
     Kms(Arc<Kms>),
 }
 
-/// What became of a stored value.
+/// The result of decrypting a stored value.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Opened {
-    /// The stored bytes are the value. It is stale when it should be encrypted.
+    /// The value is stored unencrypted. It is stale if it should be encrypted.
     AsStored {
         stale: bool,
     },
@@ -32,7 +32,7 @@ pub enum Opened {
         value: Vec<u8>,
         stale: bool,
     },
-    /// The key management service has to be asked first.
+    /// The KMS plugin must decrypt the key first.
     Asks(Question),
 }
 
@@ -40,7 +40,7 @@ pub enum Opened {
 pub struct Providers(pub Vec<Provider>);
 
 impl Providers {
-    /// What is to be stored for a value of the key `name`; nothing when that is the value itself.
+    /// Encrypts the value of the storage key `name`. Returns `None` if it is to be stored as is.
     pub fn seal(
         &self,
         value: &[u8],
@@ -66,7 +66,7 @@ impl Providers {
         Ok(Some(out))
     }
 
-    /// Reads what is stored under the key `name`.
+    /// Decrypts the value stored under the key `name`.
     pub fn open(&self, stored: &[u8], name: &[u8]) -> Result<Opened, CipherError> {
         if !stored.starts_with(ENCRYPTED) {
             let first = self.0.first();
@@ -98,7 +98,7 @@ impl Providers {
         }))
     }
 
-    /// The key management service that answers a question of this resource.
+    /// The KMS plugin that can decrypt this stored value.
     pub fn kms(&self, stored: &[u8]) -> Option<&Arc<Kms>> {
         self.0.iter().find_map(|provider| match provider {
             Provider::Kms(kms) if stored.starts_with(kms_prefix(kms).as_bytes()) => Some(kms),
@@ -112,7 +112,7 @@ fn kms_prefix(kms: &Kms) -> String {
 }
 
 impl Provider {
-    /// Nothing when the value is not this provider's.
+    /// Returns `None` if the value does not have this provider's prefix.
     fn open(&self, stored: &[u8], name: &[u8]) -> Option<Result<Opened, CipherError>> {
         match self {
             Provider::Identity => None,
@@ -128,7 +128,7 @@ impl Provider {
     }
 }
 
-/// Several keys may have the same name: each of them is tried.
+/// Tries every key with a matching name, since names need not be unique.
 fn open_with_keys(
     keys: &[(String, Cipher)],
     stored: &[u8],
@@ -197,7 +197,7 @@ mod tests {
         assert_eq!(strict.open(b"{}", NAME), Err(CipherError::new("no matching prefix found")));
     }
 
-    /// What a kube-apiserver 1.36.2 stored of a Secret and of a ConfigMap, with this key.
+    /// A Secret and a ConfigMap as stored by kube-apiserver 1.36.2 with this key.
     const RECORDED: [(&str, &str); 2] = [
         (
             "/registry/secrets/default/s1",
@@ -227,7 +227,7 @@ mod tests {
             Provider::Keys { prefix: "k8s:enc:aescbc:v1:", keys: cbc },
         ]);
         for (name, stored) in RECORDED {
-            let stored = stored.replace(' ', ""); // from where lines are broken
+            let stored = stored.replace(' ', ""); // left by line continuations
             let stored = base64::engine::general_purpose::STANDARD.decode(stored).unwrap();
             let Ok(Opened::Value { value, .. }) = providers.open(&stored, name.as_bytes()) else {
                 panic!("{name} can't be read");
@@ -236,7 +236,7 @@ mod tests {
         }
     }
 
-    /// A service that turns bytes around, and its providers.
+    /// A mock plugin that reverses bytes, and its providers.
     fn service() -> (Arc<Kms>, Providers) {
         let kms = Arc::new(Kms::new("vault"));
         (kms.clone(), Providers(vec![Provider::Kms(kms)]))
@@ -264,7 +264,7 @@ mod tests {
         assert!(stored.starts_with(b"k8s:enc:kms:v2:vault:"));
         let value = |stale| Ok(Opened::Value { value: b"value".to_vec(), stale });
         assert_eq!(providers.open(&stored, NAME), value(false));
-        // After a start the seed has to be asked for; meanwhile the service has another key.
+        // After a restart the seed must be decrypted, and the plugin has rotated its key.
         let (kms, providers) = service();
         prime(&kms, "key2", 0);
         let Ok(Opened::Asks(question)) = providers.open(&stored, NAME) else {
@@ -273,7 +273,7 @@ mod tests {
         let plaintext = reversed(&question.ciphertext);
         kms.learn(question, &plaintext).unwrap();
         assert_eq!(providers.open(&stored, NAME), value(true));
-        // A service that fails for long is not written for.
+        // Writes fail once the plugin has been unhealthy for too long.
         assert!(providers.seal(b"value", NAME, 180_001, &chance).is_err());
         prime(&kms, "key2", 180_001);
         assert!(providers.seal(b"value", NAME, 180_001, &chance).is_ok());

@@ -39,7 +39,7 @@ impl Secretbox {
         let (mut value, nonce) = (sealed.to_vec(), Nonce::from_slice(nonce));
         self.0
             .decrypt_in_place_detached(nonce, b"", &mut value, Tag::from_slice(tag))
-            // Misleading, but what operators find when they look for it.
+            // Misleading, but it is kube-apiserver's text, which operators search for.
             .map_err(|_| CipherError::new("output array was not large enough for encryption"))?;
         Ok(value)
     }

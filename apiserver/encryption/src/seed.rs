@@ -1,7 +1,7 @@
-//! Keys made of a seed: each value has one of its own, so that no key wears out.
+//! Derives a separate key for each value from a seed, so that no key reaches its usage limit.
 //!
-//! A value begins with 32 random bytes. HKDF's expansion (RFC 5869) with SHA-256 makes its key of the
-//! seed and these.
+//! A stored value starts with 32 random bytes. Its key is the HKDF-SHA-256 expansion (RFC 5869) of
+//! the seed with these bytes as info.
 
 use aws_lc_rs::hkdf;
 
@@ -12,7 +12,7 @@ pub(crate) const SEED_BYTES: usize = 32;
 const INFO_BYTES: usize = 32;
 const KEY_BYTES: usize = 32;
 
-/// A seed that a key management service knows.
+/// A seed that the KMS plugin has encrypted.
 pub(crate) struct Seed(hkdf::Prk);
 
 struct KeyLength;
@@ -60,7 +60,7 @@ mod tests {
 
     #[test]
     fn keys_are_those_of_the_standard() {
-        // RFC 5869, test case 1: the same seed and information, and the first 32 bytes of output.
+        // RFC 5869, test case 1: the same PRK and info, and the first 32 bytes of output.
         let seed = [
             0x07, 0x77, 0x09, 0x36, 0x2c, 0x2e, 0x32, 0xdf, 0x0d, 0xdc, 0x3f, 0x0d, 0xc4, 0x7b,
             0xba, 0x63, 0x90, 0xb6, 0xc7, 0x3b, 0xb5, 0x0f, 0x9c, 0x31, 0x22, 0xec, 0x84, 0x4a,

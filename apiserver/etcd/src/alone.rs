@@ -1,5 +1,5 @@
-//! Service Cluster of a member that is alone and has no port for others: it shows itself, and refuses
-//! company.
+//! The Cluster service of a member without a peer listener: it lists itself and refuses new
+//! members.
 
 use mainstay_net::grpc::Status;
 use mainstay_proto::cluster::{Member, MemberUpdateRequest};
@@ -10,7 +10,7 @@ use super::errors::{self, EtcdError, from_store};
 const NO_PORT: &str = "mainstay was started without a port for other members: start it again with \
                        --listen-peer-urls and --initial-advertise-peer-urls, then add members";
 
-/// Where the peer URLs are kept beside the keys that MemberUpdate has set, one in a line.
+/// The store document with the peer URLs set by MemberUpdate, one per line.
 const PEER_URLS: &[u8] = b"etcd/peer-urls";
 
 pub(super) async fn member(door: &Door) -> Member {
@@ -31,7 +31,7 @@ fn is_me(door: &Door, id: u64) -> bool {
     id == door.store.status().member_id
 }
 
-/// etcd would take the first one, and be without a majority until it runs.
+/// etcd would accept the first addition and have no quorum until that member runs.
 pub(super) async fn refuse_addition(door: &Door, peer_urls: &[String]) -> Status {
     let own = member(door).await.peer_urls;
     match peer_urls.iter().any(|url| own.contains(url)) {
@@ -48,8 +48,8 @@ pub(super) fn refuse_promotion(door: &Door, id: u64) -> EtcdError {
     if is_me(door, id) { errors::MEMBER_NOT_LEARNER } else { errors::MEMBER_NOT_FOUND }
 }
 
-/// Nobody listens on a peer URL here: the new ones are kept and told to whoever asks. As in etcd,
-/// they are not looked at.
+/// Stores the new peer URLs for MemberList, although nothing listens on them. As in etcd, they are
+/// not validated.
 pub(super) async fn update(
     door: &Door,
     request: MemberUpdateRequest,

@@ -1,7 +1,7 @@
-//! Who waits for a lock or stands for an election: keys below a prefix, in order of creation.
+//! The candidates for a lock or an election: keys under a prefix, ordered by creation.
 //!
-//! A candidate's key is named by its lease and goes with it. The oldest key has what all wait for;
-//! the others wait until every older one is gone.
+//! A candidate's key is named after its lease and attached to it. The oldest key is the holder, and
+//! each other candidate waits until all older keys are deleted.
 
 use std::pin::pin;
 use std::rc::Rc;
@@ -21,24 +21,24 @@ use prost::Message;
 
 use super::{Door, alarm, errors, limits, validate};
 
-/// A place in line. Dropped before it is [`kept`](Candidate::keep), it is given up: whoever stops
-/// waiting must not hold up those behind.
+/// A candidate. Unless [`keep`](Candidate::keep) is called, dropping it deletes its key, so that a
+/// client that stops waiting does not block later ones.
 pub(super) struct Candidate {
     door: Rc<Door>,
     pub(super) key: Bytes,
-    /// When the key was created.
+    /// The key's create revision.
     pub(super) created: Revision,
-    /// The store's revision when the place was taken.
+    /// The store's revision at joining.
     pub(super) revision: Revision,
     pub(super) lease: LeaseId,
-    /// What the key said before, if it was there already.
+    /// The key's previous value, if it already existed.
     pub(super) before: Option<Bytes>,
     kept: bool,
 }
 
 impl Candidate {
-    /// Takes a place below `prefix`, or finds the one that this lease has. Lease 0 gets a new one,
-    /// of a minute, that nobody renews.
+    /// Creates this lease's key under `prefix`, or finds the existing one. Lease 0 gets a new
+    /// one-minute lease that nobody renews.
     pub(super) async fn join(
         door: &Rc<Door>,
         prefix: &[u8],
@@ -72,7 +72,7 @@ impl Candidate {
         Ok(Candidate { door: door.clone(), key, created, revision, lease, before, kept: false })
     }
 
-    /// Waits until no key below `prefix` is older than this one's.
+    /// Waits until no older key is left under `prefix`.
     pub(super) async fn wait(&self, prefix: &[u8]) -> Result<(), Status> {
         let first = pin!(self.wait_for_older(prefix));
         match select(first, pin!(self.door.shutdown.requested())).await {
@@ -83,7 +83,7 @@ impl Candidate {
 
     async fn wait_for_older(&self, prefix: &[u8]) -> Result<(), StoreError> {
         loop {
-            // The youngest of the older ones: those before it may go in any order.
+            // Watch the newest older key; those before it may be deleted in any order.
             let older = RangeRequest {
                 max_create_revision: self.created - 1,
                 ..first(prefix, SortDirection::Descend)
@@ -92,14 +92,14 @@ impl Candidate {
             let Some(record) = answer.records.first() else { return Ok(()) };
             let key = Bytes::copy_from_slice(record.key());
             match wait_until_gone(&self.door, key, answer.revision + 1).await {
-                // It may be gone already; look anew.
+                // It may already be deleted: check again.
                 Ok(()) | Err(StoreError::Compacted { .. }) => {}
                 Err(error) => return Err(error),
             }
         }
     }
 
-    /// The place is not given up when this is dropped.
+    /// Retains the key instead of deleting it on drop.
     pub(super) fn keep(mut self) -> (Bytes, Revision) {
         self.kept = true;
         (std::mem::take(&mut self.key), self.created)
@@ -114,7 +114,7 @@ impl Drop for Candidate {
         let (door, created) = (self.door.clone(), self.created);
         let key = std::mem::take(&mut self.key);
         spawn_local(async move {
-            // If that fails the store is stopping, and the lease's end will do it.
+            // A failure means that the store is stopping; the lease's expiry then deletes the key.
             let _gone_with_its_lease = remove(&door, &key, created).await;
         });
     }
@@ -137,7 +137,7 @@ async fn wait_until_gone(door: &Door, key: Bytes, from: Revision) -> Result<(), 
     Ok(())
 }
 
-/// Deletes a candidate's key, if it is still the one created at `created`. Gives the store's
+/// Deletes a candidate's key if its create revision is still `created`. Returns the store's
 /// revision.
 pub(super) async fn remove(
     door: &Door,
@@ -151,7 +151,7 @@ pub(super) async fn remove(
     Ok(door.store.transact(transaction).await.map_err(from_store)?.revision)
 }
 
-/// Writes a candidate's key, if it is still the one created at `created`.
+/// Writes a candidate's key if its create revision is still `created`.
 pub(super) async fn rewrite(
     door: &Door,
     key: &Bytes,
@@ -164,8 +164,7 @@ pub(super) async fn rewrite(
     door.store.transact(transaction).await.map_err(from_store)
 }
 
-/// Whether a candidate's key may be written: as if its client had put it, with all that is asked of
-/// a put. `cost` bytes more are taken for it.
+/// Applies the checks of a client's Put to a candidate's key, with `cost` extra bytes.
 async fn check_put(door: &Door, key: Bytes, value: &Bytes, cost: u64) -> Result<(), Status> {
     let request = PutRequest { key, value: value.clone(), ..PutRequest::default() };
     let checked = async {
@@ -175,12 +174,12 @@ async fn check_put(door: &Door, key: Bytes, value: &Bytes, cost: u64) -> Result<
     checked.await.map_err(|error| unknown(error.into()))
 }
 
-/// The oldest candidate below `prefix`: at most one record.
+/// Reads the oldest candidate under `prefix`, if any.
 pub(super) async fn oldest(door: &Door, prefix: &[u8]) -> Result<RangeResponse, Status> {
     door.store.range(first(prefix, SortDirection::Ascend)).await.map_err(from_store)
 }
 
-/// The first below `prefix` by revision of creation.
+/// A request for the first key under `prefix` by create revision.
 fn first(prefix: &[u8], direction: SortDirection) -> RangeRequest {
     RangeRequest {
         limit: 1,
@@ -189,7 +188,7 @@ fn first(prefix: &[u8], direction: SortDirection) -> RangeRequest {
     }
 }
 
-/// `operation` if `key` was created at `created`; 0 if there is none.
+/// Runs `operation` if the create revision of `key` is `created`, where 0 means absent.
 fn guarded(key: &Bytes, created: Revision, operation: Operation) -> Transaction {
     let compare = Compare {
         range: KeyRange::Single(key.clone()),
@@ -204,18 +203,19 @@ fn put(key: Bytes, value: Bytes, lease: LeaseId) -> Operation {
     Operation::Put(Put { key, value, lease, previous, ignore_value, ignore_lease })
 }
 
-/// Below which keys the candidates for `name` are.
+/// The key prefix of the candidates for `name`.
 pub(super) fn prefix_of(name: &[u8]) -> Vec<u8> {
     [name, b"/"].concat()
 }
 
-/// The key of a candidate: the prefix and the lease in hexadecimal.
+/// A candidate's key: the prefix and the lease ID in hexadecimal.
 pub(super) fn key_of(prefix: &[u8], lease: LeaseId) -> Bytes {
     let sign = if lease < 0 { "-" } else { "" };
     [prefix, format!("{sign}{:x}", lease.unsigned_abs()).as_bytes()].concat().into()
 }
 
-/// etcd's lock and election services are clients of its others, and pass on their texts alone.
+/// etcd's lock and election services are clients of its KV service, and pass on only the error
+/// text.
 pub(super) fn unknown(status: Status) -> Status {
     Status::new(Code::Unknown, status.message)
 }

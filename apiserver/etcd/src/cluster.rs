@@ -1,7 +1,7 @@
-//! Service Cluster: who is a member, and changes of that.
+//! The Cluster service: lists and changes members.
 //!
-//! The leader checks and makes the changes, whichever member is asked. A member that is alone and has no
-//! port for others can't get company, and says what would help.
+//! Any member accepts a change, and the leader validates and applies it. A member without a peer
+//! listener refuses additions and explains how to enable them.
 
 use std::rc::Rc;
 
@@ -20,7 +20,6 @@ use super::{Door, alone};
 use crate::{membership, metrics};
 
 impl Door {
-    /// Whether this member has a port for others.
     fn may_have_company(&self) -> bool {
         self.options.election.is_some()
     }
@@ -46,7 +45,7 @@ fn to_proto(members: Vec<MemberInfo>) -> Vec<proto::Member> {
     members.into_iter().map(member).collect()
 }
 
-/// etcd's header has no revision in the answers of this service.
+/// In etcd, this service's response headers have no revision.
 pub(super) async fn list(
     door: Rc<Door>,
     request: MemberListRequest,
@@ -87,7 +86,7 @@ pub(super) async fn remove(
     Ok(MemberRemoveResponse { header: Some(door.header(0)), members })
 }
 
-/// Unlike etcd's servers this one looks at the URLs: wrong ones would cut the member off.
+/// Unlike etcd, validates the URLs, because wrong ones would isolate the member.
 pub(super) async fn update(
     door: Rc<Door>,
     request: MemberUpdateRequest,

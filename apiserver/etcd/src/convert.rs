@@ -1,4 +1,4 @@
-//! etcd's messages to the store's requests, and the store's answers to etcd's messages.
+//! Converts etcd's messages to store requests, and store responses to etcd's messages.
 
 use bytes::Bytes;
 use mainstay_engine::Record;
@@ -15,7 +15,8 @@ use mainstay_proto::{Event, EventType, KeyValue, ResponseHeader};
 
 use super::errors::{self, EtcdError};
 
-/// A key and a range end as a set of keys: no end is one key, a zero byte everything from it on.
+/// Converts etcd's range notation: an empty end means one key, and a zero byte means all keys from
+/// `key` on.
 pub(super) fn key_range(key: Bytes, range_end: Bytes) -> KeyRange {
     match &range_end[..] {
         [] => KeyRange::Single(key),
@@ -24,7 +25,7 @@ pub(super) fn key_range(key: Bytes, range_end: Bytes) -> KeyRange {
     }
 }
 
-/// A request that passed [`validate::range`](super::validate::range).
+/// Converts a request that passed [`validate::range`](super::validate::range).
 pub(super) fn range(request: RangeRequest) -> store::RangeRequest {
     let sort = sort(request.sort_order(), request.sort_target());
     store::RangeRequest {
@@ -42,8 +43,8 @@ pub(super) fn range(request: RangeRequest) -> store::RangeRequest {
     }
 }
 
-/// A target without an order sorts ascending, and a limit counts first as in etcd; ascending by key
-/// is how records come anyway.
+/// As in etcd, a target without an order sorts ascending after the limit is applied. Records
+/// already arrive in ascending key order.
 fn sort(
     order: kv::SortOrder,
     target: kv::SortTarget,
@@ -82,7 +83,7 @@ pub(super) fn delete_range(request: DeleteRangeRequest) -> store::DeleteRange {
     }
 }
 
-/// A transaction that passed [`validate::transaction`](super::validate::transaction).
+/// Converts a transaction that passed [`validate::transaction`](super::validate::transaction).
 pub(super) fn transaction(request: TxnRequest) -> Result<Transaction, EtcdError> {
     let operations = |operations: Vec<RequestOp>| {
         operations.into_iter().map(operation).collect::<Result<Vec<_>, _>>()
@@ -104,7 +105,7 @@ fn operation(operation: RequestOp) -> Result<Operation, EtcdError> {
     })
 }
 
-/// A target value of another kind than the target counts as zero or empty, as in etcd.
+/// As in etcd, a value of another kind than the target counts as zero or empty.
 fn compare(compare: Compare) -> Result<store::Compare, EtcdError> {
     let comparison = match CompareResult::try_from(compare.result) {
         Ok(CompareResult::Equal) => Comparison::Equal,
@@ -137,7 +138,7 @@ fn compare(compare: Compare) -> Result<store::Compare, EtcdError> {
     Ok(store::Compare { range: key_range(compare.key, compare.range_end), comparison, target })
 }
 
-/// One version as a client sees it.
+/// Converts one version of a key.
 pub(super) fn key_value(record: &Record, keys_only: bool) -> KeyValue {
     KeyValue {
         key: Bytes::copy_from_slice(record.key()),
@@ -162,9 +163,9 @@ pub(super) fn range_response(
     }
 }
 
-/// Which ranges of a transaction asked for keys alone: the store's answer has whole records.
+/// Marks the keys-only ranges of a transaction, because the store returns whole records.
 ///
-/// As deep as the transaction, and only made when there is such a range.
+/// It mirrors the transaction's nesting, and is built only if there is such a range.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum KeysOnly {
     No,
@@ -173,7 +174,7 @@ pub(super) enum KeysOnly {
 }
 
 impl KeysOnly {
-    /// `None` when no range anywhere in the transaction asked for keys alone.
+    /// `None` if the transaction has no keys-only range.
     pub(super) fn of(transaction: &Transaction) -> Option<KeysOnly> {
         has_keys_only(transaction).then(|| mask(transaction))
     }
@@ -210,8 +211,7 @@ fn mask(transaction: &Transaction) -> KeysOnly {
     }
 }
 
-/// The answer to a transaction. The answers inside carry a header with a revision alone, as
-/// etcd's do.
+/// Converts a transaction's response. As in etcd, inner headers carry only a revision.
 pub(super) fn transaction_response(
     header: ResponseHeader,
     response: TransactionResponse,
@@ -249,7 +249,7 @@ fn operation_response(
             Response::DeleteRange(delete_range_response(at(revision), deleted, &previous))
         }
         OperationResponse::Transaction(response) => {
-            // etcd gives a nested answer an empty header.
+            // etcd gives a nested transaction's response an empty header.
             Response::Txn(transaction_response(ResponseHeader::default(), response, keys_only))
         }
     }
@@ -267,7 +267,7 @@ pub(super) fn delete_range_response(
     }
 }
 
-/// One event of a watch. A deletion shows the key and the revision alone.
+/// Converts a watch event. A deletion carries only the key and revision.
 pub(super) fn event(event: &store::Event) -> Event {
     let record = &event.record;
     let kind = if record.is_tombstone() { EventType::Delete } else { EventType::Put };

@@ -1,4 +1,4 @@
-//! Service v3electionpb.Election: the oldest of the keys below an election's name leads.
+//! The v3electionpb.Election service: the oldest key under an election's name is the leader.
 
 use std::pin::pin;
 use std::rc::Rc;
@@ -21,7 +21,7 @@ use super::candidates::{self, Candidate, prefix_of};
 use super::{Caller, Door, convert, errors, limits};
 use crate::metrics::CallGuard;
 
-/// Answers when the caller leads. Who hangs up while waiting is no candidate any more.
+/// Responds when the caller is elected. A caller that disconnects while waiting withdraws.
 pub(super) async fn campaign(
     door: Rc<Door>,
     request: CampaignRequest,
@@ -56,7 +56,7 @@ pub(super) async fn proclaim(
     Ok(ProclaimResponse { header: Some(door.header(written.revision)) })
 }
 
-/// Who is not the leader any more has nothing to resign from, and that is no error.
+/// Resigning is no error for a caller that no longer leads.
 pub(super) async fn resign(
     door: Rc<Door>,
     request: ResignRequest,
@@ -66,7 +66,7 @@ pub(super) async fn resign(
     Ok(ResignResponse { header: Some(door.header(revision)) })
 }
 
-/// A leader that names a key.
+/// Requires a leader with a key.
 fn checked(leader: Option<LeaderKey>) -> Result<LeaderKey, Status> {
     let leader = leader.ok_or(errors::LEADER_MISSING)?;
     match leader.key.is_empty() {
@@ -85,7 +85,7 @@ pub(super) async fn leader(
     }
 }
 
-/// The leader, if there is one, and the revision at which that was so.
+/// The current revision and the leader, if any.
 async fn current(door: &Door, prefix: &[u8]) -> Result<(Revision, Option<LeaderResponse>), Status> {
     let answer = candidates::oldest(door, prefix).await?;
     let leader = answer.records.first().map(|record| LeaderResponse {
@@ -95,8 +95,8 @@ async fn current(door: &Door, prefix: &[u8]) -> Result<(Revision, Option<LeaderR
     Ok((answer.revision, leader))
 }
 
-/// Tells who leads and what is proclaimed, now and whenever that changes. Proclamations that come
-/// faster than they are read are passed over: the last one is always told.
+/// Streams the current leader and every change. Proclamations are skipped if the client reads too
+/// slowly, but the latest is always sent.
 pub(super) async fn observe(
     door: Rc<Door>,
     caller: Rc<Caller>,
@@ -141,7 +141,7 @@ struct Observer {
     door: Rc<Door>,
     permit: Permit,
     prefix: Vec<u8>,
-    /// The revision of the last proclamation told; 0 for none.
+    /// The revision of the last proclamation sent; 0 for none.
     told: Revision,
     call: CallGuard,
 }
@@ -161,7 +161,7 @@ impl Observer {
             }
             let changed = pin!(changed(&self.door, &self.prefix, revision + 1));
             match select(changed, pin!(self.door.shutdown.requested())).await {
-                // Look anew at what is there.
+                // Read the current state again.
                 Either::Left((Ok(()) | Err(StoreError::Compacted { .. }), _)) => {}
                 Either::Left((Err(error), _)) => return Err(errors::from_store(error)),
                 Either::Right(_) => return Err(errors::STOPPED.into()),

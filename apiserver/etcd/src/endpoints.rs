@@ -1,4 +1,4 @@
-//! The plain HTTP endpoints beside gRPC: health, version, metrics.
+//! The plain HTTP endpoints of the etcd API: health, version and metrics.
 
 use std::fmt::Write as _;
 use std::rc::Rc;
@@ -20,12 +20,12 @@ use crate::metrics;
 const PLAIN: &str = "text/plain; charset=utf-8";
 const JSON: &str = "application/json";
 
-/// The path of [`Door::usage`].
+/// The path of [`EtcdServer::usage`].
 pub(super) const USAGE: &str = "/usage";
 
-/// What `/livez` looks at.
+/// The checks of `/livez`.
 const LIVE_CHECKS: &[&str] = &["serializable_read"];
-/// What `/readyz` looks at.
+/// The checks of `/readyz`.
 const READY_CHECKS: &[&str] =
     &["data_corruption", "serializable_read", "linearizable_read", "non_learner"];
 
@@ -65,8 +65,8 @@ impl Door {
         }
     }
 
-    /// etcd's first health page: no alarm but those that are excluded, a leader, and one read
-    /// through everything that a read goes through.
+    /// etcd's `/health`: requires no alarm other than the excluded ones, a leader, and a successful
+    /// read.
     async fn health(&self, query: &str) -> Response<BoxedBody> {
         let serializable =
             values(query, "serializable").next().is_some_and(|value| value == "true");
@@ -80,8 +80,8 @@ impl Door {
             }
         };
         self.count_health(outcome.is_ok());
-        // Written by hand because clients compare the text, and etcd's has this order. What etcd
-        // writes as an error ends with its line.
+        // Written by hand because clients compare the text, including its field order. etcd ends
+        // error bodies with a newline.
         match outcome {
             Ok(()) => {
                 let body = "{\"health\":\"true\",\"reason\":\"\"}".to_owned();
@@ -94,7 +94,7 @@ impl Door {
         }
     }
 
-    /// The first alarm that is not excluded, in the words of etcd's health page.
+    /// The first alarm that is not excluded, as `/health` words it.
     fn alarm(&self, excluded: &[String]) -> Option<&'static str> {
         let raised = |(kind, name, _): &(AlarmType, &str, _)| {
             self.options.alarms.is_raised(*kind) && !excluded.iter().any(|other| other == name)
@@ -108,8 +108,8 @@ impl Door {
         .map(|(_, _, words)| words)
     }
 
-    /// Which prefixes take most: `?depth=` levels, `?top=` of them. Mainstay's own page, for root
-    /// alone once there are users: it shows names of keys.
+    /// Mainstay's `/usage`: the `?top=` largest prefixes at `?depth=` levels. It reveals key names,
+    /// so it requires root when authentication is enabled.
     pub(super) async fn usage(&self, caller: &Rc<Caller>, query: &str) -> Response<BoxedBody> {
         let refuse = |code, status: Status| respond(code, PLAIN, format!("{}\n", status.message));
         let permit = match self.auth.permit(caller, Need::who(Who::Root)).await {
@@ -127,7 +127,7 @@ impl Door {
         let top = number("top", 50, limits::USAGE_PREFIXES);
         match self.store.usage_by_prefix(depth, top).await {
             Ok(usage) => {
-                // It may have taken long.
+                // Recheck, because the scan may have taken long.
                 if let Err(status) = self.auth.renew(&permit).await {
                     return refuse(StatusCode::FORBIDDEN, status);
                 }
@@ -147,7 +147,7 @@ impl Door {
         }
     }
 
-    /// The outcome of checks, each a line when one fails or when `?verbose` asks for it.
+    /// Runs the checks. Lists each result if one fails or with `?verbose`.
     async fn checks(
         &self,
         root: &str,
@@ -177,7 +177,7 @@ impl Door {
             };
         }
         if !healthy {
-            // What etcd writes as an error ends with a line end of its own.
+            // etcd ends error bodies with an extra newline.
             return respond(StatusCode::SERVICE_UNAVAILABLE, PLAIN, format!("{lines}\n"));
         }
         let verbose = values(query, "verbose").next().is_some();
@@ -211,7 +211,7 @@ impl Door {
     }
 }
 
-/// The one look at all keys that there may be at a time, on all cores.
+/// Allows one scan of all keys at a time, across all cores.
 struct Scan;
 
 static SCANNING: AtomicBool = AtomicBool::new(false);
@@ -228,8 +228,8 @@ impl Drop for Scan {
     }
 }
 
-/// The values of `name` in a query, in order; `name` alone is an empty one. No value that is looked
-/// for here has letters that a URL writes in another way.
+/// The values of `name` in a query, in order; a bare `name` has an empty value. No value used here
+/// needs percent-decoding.
 fn values<'a>(query: &'a str, name: &'a str) -> impl Iterator<Item = String> + 'a {
     query.split('&').filter_map(move |pair| {
         let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
@@ -237,7 +237,7 @@ fn values<'a>(query: &'a str, name: &'a str) -> impl Iterator<Item = String> + '
     })
 }
 
-/// The one of `known` that is called `check`, or none.
+/// The entry of `known` named `check`, or an empty slice.
 fn one_of(known: &'static [&'static str], check: &str) -> &'static [&'static str] {
     match known.iter().position(|name| *name == check) {
         Some(position) => &known[position..=position],
@@ -246,7 +246,7 @@ fn one_of(known: &'static [&'static str], check: &str) -> &'static [&'static str
 }
 
 fn version() -> Response<BoxedBody> {
-    // etcd's two fields, in etcd's order, then ours.
+    // etcd's fields in etcd's order, then Mainstay's.
     let body = format!(
         "{{\"etcdserver\":\"{ETCD_VERSION}\",\"etcdcluster\":\"{ETCD_CLUSTER_VERSION}\",\
          \"storage\":\"{ETCD_CLUSTER_VERSION}\",\"mainstay\":\"{}\"}}",

@@ -1,6 +1,6 @@
-//! etcd's errors: the code and the exact text of each, which clients compare.
+//! etcd's errors, with the exact codes and texts that clients compare.
 //!
-//! Source: the published API (`api/v3rpc/rpctypes`).
+//! They follow the published API (`api/v3rpc/rpctypes`).
 
 use mainstay_engine::StoreError;
 use mainstay_net::grpc::{Code, Status};
@@ -41,7 +41,7 @@ pub(super) const STREAM_FILTERED: EtcdError =
     EtcdError(Unimplemented, "RangeStream does not support revision filters");
 pub(super) const REQUEST_TOO_LARGE: EtcdError =
     EtcdError(InvalidArgument, "etcdserver: request is too large");
-/// etcd takes a comparison that it does not know for one that holds; this is ours.
+/// Specific to Mainstay: etcd treats an unknown comparison as true.
 pub(super) const INVALID_COMPARE: EtcdError =
     EtcdError(InvalidArgument, "etcdserver: unknown result or target in compare");
 
@@ -50,10 +50,10 @@ pub(super) const COMPACTED: EtcdError =
 pub(super) const FUTURE_REVISION: EtcdError =
     EtcdError(OutOfRange, "etcdserver: mvcc: required revision is a future revision");
 
-/// Of the NOSPACE alarm, and of what would raise it.
+/// Returned under the NOSPACE alarm, and for a write that would raise it.
 pub(super) const NO_SPACE: EtcdError =
     EtcdError(ResourceExhausted, "etcdserver: mvcc: database space exceeded");
-/// Of the CORRUPT alarm.
+/// Returned under the CORRUPT alarm.
 pub(super) const CORRUPT: EtcdError = EtcdError(DataLoss, "etcdserver: corrupt cluster");
 
 pub(super) const LEASE_NOT_FOUND: EtcdError =
@@ -80,7 +80,7 @@ pub(super) const TOO_MANY_LEARNERS: EtcdError =
     EtcdError(FailedPrecondition, "etcdserver: too many learner members in cluster");
 pub(super) const UNHEALTHY_CLUSTER: EtcdError =
     EtcdError(Unavailable, "etcdserver: unhealthy cluster");
-/// etcd loses the code of this one on the way, and so clients know it with none.
+/// etcd loses this error's code, so clients know it as Unknown.
 pub(super) const NOT_ENOUGH_STARTED: EtcdError =
     EtcdError(Unknown, "etcdserver: re-configuration failed due to not enough started members");
 pub(super) const DOWNGRADE_FORMAT: EtcdError =
@@ -132,13 +132,13 @@ pub(super) const PASSWORD_TOO_LONG: EtcdError =
     EtcdError(Unknown, "bcrypt: password length exceeds 72 bytes");
 pub(super) const VERIFY_ONLY: EtcdError =
     EtcdError(Unknown, "auth: token signing attempted with verify-only key");
-/// etcd has no bound here; this is ours.
+/// Specific to Mainstay: etcd has no such limit.
 pub(super) const AUTH_TOO_LARGE: EtcdError = EtcdError(
     ResourceExhausted,
     "etcdserver: too many users, roles and permissions: delete some that are not needed",
 );
 
-/// In etcd these end the server: its database takes no such names.
+/// Such names crash etcd, because its database rejects them.
 pub(super) const USER_NAME_TOO_LONG: EtcdError =
     EtcdError(InvalidArgument, "etcdserver: user name is longer than 32768 bytes");
 pub(super) const ROLE_NAME_TOO_LONG: EtcdError =
@@ -161,22 +161,22 @@ pub(super) const TIMED_OUT: EtcdError = EtcdError(Unavailable, "etcdserver: requ
 pub(super) const NOT_FOR_LEARNER: EtcdError =
     EtcdError(FailedPrecondition, "etcdserver: rpc not supported for learner");
 
-/// The reasons that a watch response gives for not creating a watcher.
+/// The cancel reasons for a watcher that cannot be created.
 pub(super) const WATCH_DUPLICATE_ID: &str = "mvcc: duplicate watch ID provided on the WatchStream";
 pub(super) const WATCH_EMPTY_RANGE: &str = "mvcc: watcher range is empty";
-/// As etcd prints its error for a negative start revision.
+/// etcd's reason for a negative start revision.
 pub(super) const WATCH_COMPACTED: &str = COMPACTED.1;
 
-/// etcd has no words for it.
+/// Specific to Mainstay.
 pub(super) const UNKNOWN_ALARM: EtcdError =
     EtcdError(InvalidArgument, "etcdserver: unknown action or kind of alarm");
 
-/// What Mainstay does not do, with what to do instead.
+/// An unsupported operation; `text` names the alternative.
 pub(super) fn unimplemented(text: &'static str) -> Status {
     Status::new(Unimplemented, text)
 }
 
-/// Whether something was to be written and the store, or the cluster, did not take it.
+/// Whether the error means that the store or the cluster did not accept a write.
 fn is_failed_proposal(error: &StoreError) -> bool {
     matches!(
         error,
@@ -188,7 +188,7 @@ fn is_failed_proposal(error: &StoreError) -> bool {
     )
 }
 
-/// The store's refusals in etcd's words.
+/// Converts a store error to etcd's.
 pub(super) fn from_store(error: StoreError) -> Status {
     if is_failed_proposal(&error) {
         metrics::server().failed_writes.add(1);
@@ -219,7 +219,7 @@ pub(super) fn from_store(error: StoreError) -> Status {
         StoreError::BadTransferee(_) => BAD_LEADER_TRANSFEREE.into(),
         StoreError::RefusedByLearner => NOT_FOR_LEARNER.into(),
         StoreError::Stopped | StoreError::MemberRemoved => STOPPED.into(),
-        // It names file and place: for an operator, and nothing that a client can mend.
+        // The text names the file and offset for the operator; the client cannot fix it.
         StoreError::HistoryUnreadable(why) => {
             Status::new(Code::Internal, format!("etcdserver: {why}"))
         }

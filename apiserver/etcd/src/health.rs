@@ -1,4 +1,4 @@
-//! Service grpc.health.v1.Health: the server as a whole is what can be asked for.
+//! The grpc.health.v1.Health service, which reports on the server as a whole.
 
 use std::rc::Rc;
 
@@ -13,7 +13,7 @@ use super::{Caller, Door, limits};
 use crate::metrics::CallGuard;
 
 impl Door {
-    /// `None` for a service that is not ours to speak of.
+    /// `None` for an unknown service.
     fn serving(&self, service: &str) -> Option<ServingStatus> {
         if !service.is_empty() && !super::methods::is_service(service) {
             return None;
@@ -36,7 +36,7 @@ pub(super) async fn check(
     }
 }
 
-/// Tells the status now and again when it changes, which it does once: at shutdown.
+/// Streams the current status, and its only change: at shutdown.
 pub(super) async fn watch(
     door: Rc<Door>,
     caller: &Caller,
@@ -58,7 +58,7 @@ pub(super) async fn watch(
     door.stream(caller, messages)
 }
 
-/// A client that is told about changes.
+/// The state of a Watch call.
 struct Told {
     door: Rc<Door>,
     service: String,

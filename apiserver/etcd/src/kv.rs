@@ -1,4 +1,4 @@
-//! Service KV: range, put, delete, transaction, compaction.
+//! The KV service: Range, Put, DeleteRange, Txn and Compact.
 
 use std::rc::Rc;
 
@@ -55,7 +55,7 @@ pub(super) async fn delete_range(
     Ok(convert::delete_range_response(door.header(revision), deleted, &previous))
 }
 
-/// Commits one operation; gives the store's revision and the operation's answer.
+/// Commits one operation, and returns the store's revision and the operation's response.
 async fn single(door: &Door, operation: Operation) -> Result<(i64, OperationResponse), Status> {
     let transaction = Transaction::of(operation);
     let TransactionResponse { mut responses, revision, .. } =
@@ -64,9 +64,9 @@ async fn single(door: &Door, operation: Operation) -> Result<(i64, OperationResp
     Ok((revision, response))
 }
 
-/// The store must answer each operation in kind; if it ever does not, this call fails and no other.
+/// The error for a store response of the wrong kind. It fails only this call.
 fn mismatch() -> Status {
-    Status::new(Code::Internal, "the store answered another operation than it was asked for")
+    Status::new(Code::Internal, "the store's response does not match the operation")
 }
 
 pub(super) async fn transaction(
@@ -85,7 +85,7 @@ pub(super) async fn transaction(
     Ok(convert::transaction_response(header, response, keys_only.as_ref()))
 }
 
-/// Whether a transaction changes nothing, whichever way its compares turn out.
+/// Whether neither branch of the transaction writes.
 fn is_read_only(request: &TxnRequest) -> bool {
     request.success.iter().chain(&request.failure).all(|operation| match &operation.request {
         Some(Request::Range(_)) => true,

@@ -1,5 +1,5 @@
-//! What depends on there being a leader: calls that ask for one, streams that end without one, and
-//! what a learner does not do.
+//! Leader requirements: calls and streams that need a leader, and the methods that a learner
+//! refuses.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -20,12 +20,12 @@ use mainstay_net::{BoxedBody, grpc};
 use super::errors::{self, EtcdError};
 use super::{Caller, Door};
 
-/// Election timeouts without a leader after which streams that want one end. A client that has to
-/// open its streams again costs more than one whose request is refused: etcd's figure.
+/// Election timeouts without a leader after which streams that require one end, as in etcd.
+/// Reopening streams costs a client more than retrying a request.
 const ELECTIONS_WITHOUT_LEADER: u32 = 3;
 
 impl Door {
-    /// Whether a call may begin at this member now.
+    /// Checks whether this member can start the call now.
     pub(super) fn check_leadership(
         &self,
         caller: &Caller,
@@ -40,7 +40,7 @@ impl Door {
         Ok(())
     }
 
-    /// A response of many messages, which ends without a leader if the caller wants one.
+    /// A streaming response that ends when there is no leader, if the caller requires one.
     pub(super) fn stream<S>(&self, caller: &Caller, messages: S) -> Response<BoxedBody>
     where
         S: Stream<Item = Result<Bytes, Status>> + 'static,
@@ -54,7 +54,7 @@ impl Door {
     }
 }
 
-/// `messages`, and an error at the end when there has been no leader for too long.
+/// Yields `messages`, and ends with an error once there has been no leader for too long.
 fn until_leaderless<S>(
     messages: S,
     leaderless: Rc<Leaderless>,
@@ -76,10 +76,10 @@ where
     })
 }
 
-/// Notices when there has been no leader for too long, and tells those who wait for it.
+/// Detects a prolonged lack of a leader and wakes the streams that require one.
 #[derive(Default)]
 pub(super) struct Leaderless {
-    /// How often that was so.
+    /// The number of detections so far.
     times: Cell<u64>,
     waiting: RefCell<Waiting>,
 }
@@ -91,12 +91,12 @@ struct Waiting {
 }
 
 impl Leaderless {
-    /// To be told to [`happened`](Leaderless::happened).
+    /// The value to pass to [`happened`](Leaderless::happened).
     fn times(&self) -> u64 {
         self.times.get()
     }
 
-    /// Resolves once it was more often than `since`.
+    /// Completes at the first detection after `since`.
     async fn happened(&self, since: u64) {
         let id = {
             let mut waiting = self.waiting.borrow_mut();
@@ -114,7 +114,7 @@ impl Leaderless {
         .await;
     }
 
-    /// Looks once in an election timeout whether there `is_a_leader`; until shutdown.
+    /// Checks `is_a_leader` once per election timeout, until shutdown.
     pub(super) async fn watch(
         self: Rc<Self>,
         is_a_leader: impl Fn() -> bool,
@@ -137,7 +137,7 @@ impl Leaderless {
     }
 }
 
-/// Who does not wait any more is not woken.
+/// Removes a waker when its task stops waiting.
 struct Forget<'a> {
     leaderless: &'a Leaderless,
     id: u64,
@@ -167,7 +167,7 @@ mod tests {
         assert_eq!(told.next().now_or_never(), Some(Some(Err(errors::NO_LEADER.into()))));
         assert_eq!(told.next().now_or_never(), Some(None));
 
-        // What began later knows nothing of it.
+        // A stream that starts later is unaffected.
         let mut later = Box::pin(until_leaderless(stream::pending(), leaderless.clone()));
         assert_eq!(later.next().now_or_never(), None);
         drop(later);

@@ -1,4 +1,4 @@
-//! Service Lease: grant, revoke, keep alive, time to live, list.
+//! The Lease service.
 
 use std::pin::pin;
 use std::rc::Rc;
@@ -46,7 +46,7 @@ pub(super) async fn revoke(
     Ok(LeaseRevokeResponse { header: Some(door.header(revision)) })
 }
 
-/// A lease that is not there is no error: its time to live is -1.
+/// A missing lease is not an error: its TTL is -1.
 pub(super) async fn time_to_live(
     door: Rc<Door>,
     request: LeaseTimeToLiveRequest,
@@ -82,8 +82,8 @@ pub(super) async fn leases(
     })
 }
 
-/// A stream of keep-alives, each answered in turn. As in etcd, whoever knows a lease may renew it: one
-/// who may not would end the renewals of all that share the stream.
+/// Serves a stream of keep-alives in order. As in etcd, anyone who knows a lease ID may renew it,
+/// because a permission error would end the renewals of all leases on the stream.
 pub(super) fn keep_alive(
     door: Rc<Door>,
     caller: &Caller,
@@ -130,7 +130,7 @@ impl KeepAlive {
         let Some(bytes) = received else { return Ok(None) };
         self.call.received(bytes.len());
         let LeaseKeepAliveRequest { id } = grpc::decode(bytes)?;
-        // etcd answers for a lease that is gone with a TTL of 0.
+        // etcd reports a missing lease with a TTL of 0.
         let ttl = match self.door.store.lease_keep_alive(id).await {
             Ok(ttl) => {
                 self.door.metrics.lease_renewed_total.add(1);

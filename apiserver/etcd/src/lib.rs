@@ -1,7 +1,8 @@
-//! The etcd v3 door: gRPC services, their JSON gateway and HTTP endpoints on one port.
+//! The etcd v3 API: gRPC services, their JSON gateway and the HTTP endpoints, on one port.
 //!
-//! [`Door::handle`] routes a request; each service has a file. A request is validated, turned
-//! into the store's vocabulary, and its answer turned back; nothing is kept in between.
+//! [`EtcdServer::handle`] routes a request, and each service has its own file. A request is
+//! validated and converted for the store, and the result is converted back. This layer keeps no
+//! data.
 
 pub mod alarm;
 mod alone;
@@ -54,46 +55,45 @@ use self::alarm::Alarms;
 use self::errors::EtcdError;
 use crate::metrics::{CallGuard, CoreMetrics};
 
-/// The version of etcd's API that this door speaks, as clients that ask for etcd's version want
-/// to hear it: kube-apiserver looks for 3.5.13 or newer before it asks for progress.
+/// The etcd version reported to clients. kube-apiserver requires 3.5.13 or newer to request watch
+/// progress.
 pub const ETCD_VERSION: &str = "3.6.13";
 
-/// The version of the cluster as a whole, in etcd's sense.
+/// The cluster version reported to clients.
 pub const ETCD_CLUSTER_VERSION: &str = "3.6.0";
 
-/// The same as etcd shows it in some places.
+/// The cluster version without its patch number.
 pub const ETCD_MINOR_VERSION: &str = "3.6";
 
-/// What the door is told: about the member it speaks for, and how to behave.
+/// The member's identity and the settings of the etcd API.
 #[derive(Debug, Clone)]
 pub struct DoorOptions {
     pub name: String,
     pub client_urls: Vec<String>,
-    /// What the list of members shows while the member is alone.
+    /// The peer URLs that a standalone member lists.
     pub peer_urls: Vec<String>,
-    /// How long members go without a leader before they elect one; `None` for a member that is alone
-    /// and has no port for others.
+    /// The election timeout; `None` for a standalone member without a peer listener.
     pub election: Option<Duration>,
-    /// How often a silent watcher that asked for it hears how far it has come.
+    /// The interval of progress notifications for idle watchers that ask for them.
     pub progress_interval: Duration,
-    /// Operations in one branch of a transaction, nested ones included.
+    /// The maximum operations in a transaction branch, including nested ones.
     pub transaction_operations: usize,
-    /// Shared by all cores, and loaded before any of them serves.
+    /// Shared by all cores, and loaded before serving starts.
     pub alarms: Arc<Alarms>,
-    /// The largest write request, bytes.
+    /// The maximum size of a write request in bytes.
     pub request_bytes: usize,
-    /// How users show who they are.
+    /// Authentication settings.
     pub auth: Arc<AuthOptions>,
 }
 
-/// The door of one core.
+/// The etcd API of one core.
 pub struct Door {
     store: Store,
     options: DoorOptions,
     shutdown: Shutdown,
     metrics: &'static CoreMetrics,
     auth: Rc<Auth>,
-    /// Of a member that may have no leader.
+    /// Present on a member that can be without a leader.
     leaderless: Option<Rc<Leaderless>>,
     /// Watch streams opened so far.
     streams: Cell<u32>,
@@ -128,12 +128,12 @@ impl Door {
         })
     }
 
-    /// The number of a new watch stream.
+    /// Returns the number of a new watch stream.
     fn count_stream(&self) -> u32 {
         self.streams.replace(self.streams.get().wrapping_add(1))
     }
 
-    /// Whether a write may go on that takes `cost` bytes more: no alarm and no quota forbids it.
+    /// Checks alarms and the quota for a write that adds `cost` bytes.
     async fn check_write(&self, cost: u64) -> Result<(), EtcdError> {
         let checked = self.options.alarms.check(&self.store, cost).await;
         if checked.is_err() {
@@ -142,7 +142,7 @@ impl Door {
         checked
     }
 
-    /// What an answer begins with: who we are, and `revision`.
+    /// A response header with `revision`.
     fn header(&self, revision: i64) -> ResponseHeader {
         ResponseHeader {
             cluster_id: self.store.cluster_id(),
@@ -152,7 +152,7 @@ impl Door {
         }
     }
 
-    /// Answers one request, gRPC or plain HTTP.
+    /// Serves one gRPC or plain HTTP request.
     pub async fn handle(
         self: Rc<Door>,
         request: Request<RequestBody>,
@@ -161,8 +161,8 @@ impl Door {
         self.route(request, connection).await
     }
 
-    /// Finds who answers. Each kind of request has a future of its own size: most are small, and a few
-    /// large ones would make all of them large.
+    /// Selects the handler. Each kind of request is boxed separately, so that the few large futures
+    /// do not enlarge the many small ones.
     fn route(
         self: Rc<Door>,
         request: Request<RequestBody>,
@@ -192,7 +192,7 @@ impl Door {
         self.call(method, caller, timeout, request.into_body())
     }
 
-    /// Answers a request on a port that is for monitoring alone.
+    /// Serves a request on a metrics listener.
     pub async fn monitor(self: Rc<Door>, request: Request<RequestBody>) -> Response<BoxedBody> {
         self.endpoint(&request).await
     }
@@ -299,14 +299,14 @@ impl Door {
     }
 }
 
-/// An answer that is being found, boxed: see [`Door::route`].
+/// A boxed response future; see [`EtcdServer::route`].
 type Answering = LocalBoxFuture<'static, Response<BoxedBody>>;
 
 fn answered(answer: Response<BoxedBody>) -> Answering {
     Box::pin(std::future::ready(answer))
 }
 
-/// A unary call on its way to a function of a service.
+/// A unary call before it is dispatched to its service function.
 struct Unary {
     door: Rc<Door>,
     caller: Rc<Caller>,
@@ -325,7 +325,7 @@ impl Unary {
         in_a_box(|| self.run_checked(handle, usize::MAX))
     }
 
-    /// As [`run`](Unary::run), for a function that has to know who calls.
+    /// Like [`run`](Unary::run), for a function that needs the caller.
     fn run_as<Q, A, F>(
         self,
         handle: impl FnOnce(Rc<Door>, Rc<Caller>, Q) -> F + 'static,
@@ -339,7 +339,7 @@ impl Unary {
         self.run(|door, request| handle(door, caller, request))
     }
 
-    /// As [`run`](Unary::run), with etcd's limit on the size of a write.
+    /// Like [`run`](Unary::run), with etcd's limit on the size of a write.
     fn run_write<Q, A, F>(self, handle: impl FnOnce(Rc<Door>, Q) -> F + 'static) -> Answering
     where
         Q: Message + Default + Guarded + 'static,
@@ -390,14 +390,14 @@ impl Unary {
     }
 }
 
-/// Whether a path looks like a gRPC method's, so that a wrong content type can be told.
+/// Whether the path belongs to a gRPC service, so that a wrong content type gets a specific error.
 fn is_service_path(path: &str) -> bool {
     path.strip_prefix('/')
         .and_then(|path| path.split_once('/'))
         .is_some_and(|(service, _)| methods::is_service(service))
 }
 
-/// The method that a call names, or the words in which grpc-go says that there is none.
+/// The called method, or grpc-go's error for an unknown one.
 fn find(head: &Head<'_>) -> Result<Method, Status> {
     Method::find(head.service, head.method).ok_or_else(|| {
         let message = if methods::is_service(head.service) {

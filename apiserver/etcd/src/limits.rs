@@ -1,72 +1,71 @@
-//! Every bound of the etcd door, with its reason.
+//! The limits of the etcd API, each with its reason.
 
 use std::time::Duration;
 
 use mainstay_net::held;
 use mainstay_net::held::Pressure;
 
-/// The largest write request, bytes, unless `--max-request-bytes` says otherwise: etcd's default.
+/// The default of `--max-request-bytes`, as in etcd.
 pub(super) const REQUEST_BYTES: usize = mainstay_engine::limits::REQUEST_BYTES;
 
-/// The largest gRPC message taken from a client where `--max-request-bytes` has no say.
+/// The maximum gRPC message size for methods that `--max-request-bytes` does not cover.
 pub(super) const MESSAGE_BYTES: usize = message_bytes(REQUEST_BYTES);
 
-/// The largest gRPC message taken from a client: a write request and etcd's overhead for it.
+/// The maximum gRPC message size: a write request plus etcd's overhead.
 pub(super) const fn message_bytes(request_bytes: usize) -> usize {
     request_bytes + (512 << 10)
 }
 
-/// The largest JSON text of one request in a stream to the gateway, bytes.
+/// The maximum JSON size of one request in a gateway stream.
 pub(super) const GATEWAY_BYTES: usize = gateway_bytes(REQUEST_BYTES);
 
-/// The largest JSON text of a request to the gateway, bytes: base64 makes the largest message a third
-/// larger, and there is some room for names and white space.
+/// The maximum JSON size of a gateway request. Base64 adds a third, and the rest is for field names
+/// and whitespace.
 pub(super) const fn gateway_bytes(request_bytes: usize) -> usize {
     2 * message_bytes(request_bytes)
 }
 
-/// Messages within each other in an answer that becomes JSON: as deep as prost decodes requests.
+/// The maximum nesting of a response converted to JSON: prost's limit for requests.
 pub(super) const GATEWAY_DEPTH: usize = 100;
 
-/// Bytes of a wrong value that the gateway shows in its answer; etcd shows all of it.
+/// Bytes of an invalid value quoted in a gateway error; etcd quotes all of it.
 pub(super) const GATEWAY_SHOWN_BYTES: usize = 256;
 
-/// Keys in the first answer of a range stream, so that it comes at once: etcd's figure.
+/// Keys in the first response of a range stream, few so that it arrives quickly, as in etcd.
 pub(super) const STREAM_FIRST_KEYS: usize = 10;
 
-/// Keys that are read for an answer of a range stream at most: values that come behind small ones may
-/// be large, and what does not fit in the answer was read in vain.
+/// The most keys read for one response of a range stream. Large values may follow small ones, and
+/// what does not fit must be read again.
 pub(super) const STREAM_KEYS_MAX: usize = 4096;
 
-/// Watchers on one stream. kube-apiserver has one, etcd's benchmarks a few hundred.
+/// Watchers per stream. kube-apiserver uses one, and etcd's benchmarks a few hundred.
 pub(super) const WATCHERS_PER_STREAM: usize = 100_000;
 
-/// Watchers of all streams of a connection: some 600 MB of them, more than a large cluster's clients
-/// have all together.
+/// Watchers per connection: about 600 MB, and more than all clients of a large cluster have.
 pub(super) const WATCHERS_PER_CONNECTION: usize = 2 * WATCHERS_PER_STREAM;
 
-/// What a watcher costs beside its range, bytes, about: at the door, at the store, and the allocators'
-/// part.
+/// The approximate memory of a watcher without its range, in the server, the store and the
+/// allocator.
 pub(super) const WATCHER_BYTES: usize = 3 << 10;
 
-/// Bytes of watchers that a stream may have however much the process holds: who has few is not the one
-/// to refuse.
+/// Watcher memory that a stream may use even when the budget is exhausted, so that light clients
+/// are still served.
 pub(super) const WATCHER_BYTES_ALWAYS: usize = 16 << 10;
 
-/// Bytes of events taken from a watcher at a time, and so about the most that waits for a client
-/// that reads slowly. Events of one revision stay together and may exceed it. Less than eight frames of
-/// HTTP/2: those of a larger message are copied on their way out.
+/// Bytes of events taken from a watcher at once, and so roughly the most buffered for a slow
+/// client. The events of one revision stay together and may exceed it. It is below eight HTTP/2
+/// frames, because the frames of a larger message are copied.
 const WATCH_BATCH_BYTES: usize = 120 << 10;
 
-/// The same while clients make the process hold so much that each should have less.
+/// The same under memory pressure.
 const WATCH_BATCH_BYTES_TIGHT: usize = 16 << 10;
 
-/// Messages of events that a core keeps for its other watchers, and the largest of them: 4 MiB, and
-/// their records. Watchers that wait for their turn on a connection are a few commits apart.
+/// The number and maximum size of encoded event messages that a core caches for other watchers: 4
+/// MiB plus their records. Watchers that share a connection are only a few commits apart.
 pub(super) const WATCH_RECENT_MESSAGES: usize = 16;
 pub(super) const WATCH_RECENT_BYTES: usize = 2 * WATCH_BATCH_BYTES;
 
-/// The one of the two that is to be used now.
+/// The batch size for the current memory pressure.
 pub(super) fn watch_batch_bytes() -> usize {
     match held::pressure() {
         Pressure::Low => WATCH_BATCH_BYTES,
@@ -74,79 +73,78 @@ pub(super) fn watch_batch_bytes() -> usize {
     }
 }
 
-/// Seconds: no lease is shorter, whatever was asked for. etcd derives the same figure from its
-/// default election timeout (1.5 x 1 s, rounded up).
+/// The minimum lease TTL in seconds. etcd derives the same value from its default election timeout
+/// (1.5 x 1 s, rounded up).
 pub(super) const LEASE_TTL_MIN: i64 = 2;
 
-/// Seconds: the lease of a lock or a candidate that brings none. As in etcd's client library.
+/// The TTL in seconds of the lease created for a lock or candidate without one, as in etcd's client
+/// library.
 pub(super) const CANDIDATE_TTL: i64 = 60;
 
-/// Levels of the prefixes that `/usage` tells of, and how many prefixes: a page that can be read.
+/// The maximum depth and number of prefixes on `/usage`, to keep the page readable.
 pub(super) const USAGE_DEPTH: usize = 8;
 pub(super) const USAGE_PREFIXES: usize = 1_000;
 
 /// How long a health check waits for the store.
 pub(super) const HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Snapshots that are sent at the same time, by all cores. Each keeps versions in memory that were
-/// overwritten since it began.
+/// Concurrent snapshot streams across all cores. Each pins the versions overwritten since it began.
 pub(super) const SNAPSHOTS: usize = 4;
 
-/// A snapshot whose client has taken nothing for this long is given up, so that nobody can keep the
-/// others' places. The slowest client is one of 2 KiB/s then.
+/// A snapshot whose client reads nothing for this long is aborted to free its slot. The slowest
+/// possible client reads 2 KiB/s.
 pub(super) const SNAPSHOT_STALL: Duration = Duration::from_secs(30);
 
-/// How often that is looked at.
+/// How often snapshots are checked for stalls.
 pub(super) const SNAPSHOT_LOOK: Duration = Duration::from_secs(5);
 
-/// Bytes of a snapshot that are made at once, on a thread: a millisecond's work.
+/// Bytes of a snapshot built at once on a blocking thread: a millisecond's work.
 pub(super) const SNAPSHOT_PIECE_BYTES: usize = 1 << 20;
 
-/// Bytes of a snapshot in one message. etcd sends 32 KiB, clients take 4 MiB unless told otherwise.
+/// Bytes of a snapshot per message. etcd sends 32 KiB, and clients accept 4 MiB by default.
 pub(super) const SNAPSHOT_MESSAGE_BYTES: usize = 64 << 10;
 
-/// Leases of a snapshot that are asked for at the same time.
+/// Concurrent lease lookups for a snapshot.
 pub(super) const SNAPSHOT_LEASES_ASKED: usize = 64;
 
 const _: () = assert!(SNAPSHOT_MESSAGE_BYTES < 4 << 20);
 
-/// Bytes of all users, roles and permissions together: some ten thousand of them. Each change writes
-/// all of them anew, as one entry of the log.
+/// The size of all users, roles and permissions: about ten thousand entries. Each change rewrites
+/// them as one log entry.
 pub(super) const AUTH_DOCUMENT_BYTES: usize = 1 << 20;
 
-/// Bytes of a user's or role's name: what etcd's database has room for. A longer one would be in no
+/// The maximum length of a user or role name: bbolt's key limit. A longer one could not be put in a
 /// snapshot.
 pub(super) const AUTH_NAME_BYTES: usize = mainstay_bbolt::writer::KEY_BYTES_MAX;
 
-/// Changes of users and roles that may come between another one's reading and writing before it is
-/// given up, and how long it waits each time: some 2 seconds of others' changes.
+/// Retries of an auth change after a concurrent one, and the wait between them: about 2 seconds in
+/// total.
 pub(super) const AUTH_CHANGE_ATTEMPTS: usize = 1_000;
 pub(super) const AUTH_CHANGE_WAIT: Duration = Duration::from_millis(2);
 
-/// How soon an open stream without events hears that rights have changed. One with events hears it
-/// before the next one.
+/// How soon an idle stream notices a permission change. An active one checks before each event.
 pub(super) const AUTH_CHANGE_INTERVAL: Duration = Duration::from_millis(250);
 
-/// The longest token that can be a good one, bytes: signed by the longest key with a long name in it.
-/// A caller's is kept as long as its streams are.
+/// The longest valid token: a JWT with the longest key and a long user name. A token is held for as
+/// long as its streams.
 pub(super) const AUTH_TOKEN_BYTES: usize = 4 << 10;
 
-/// Tokens that are remembered; beyond it the one that was not used for longest goes. About 150 bytes
-/// each. A client has one for each connection.
+/// Stored simple tokens, about 150 bytes each; beyond this the least recently used are evicted. A
+/// client has one per connection.
 pub(super) const AUTH_TOKENS: usize = 65_536;
 
-/// Passwords that are compared at a time, each on a thread of its own and for about 50 ms: a flood of
-/// logins must leave processors to others.
+/// Concurrent password checks, each about 50 ms on its own thread, so that a login flood leaves CPU
+/// for other work.
 pub(super) const LOGINS_AT_ONCE: usize = 3;
 
-/// Logins that may wait for that, first come first served: so many that the last one has its turn in
-/// time.
+/// Logins that may wait in FIFO order: few enough that the last is served before it times out.
 pub(super) const LOGINS_WAITING: usize = 256;
 
-/// The same for new passwords, beside all logins: an administrator may have to lock somebody out.
+/// The same limits for new passwords, separate from logins so that an administrator can lock out an
+/// attacker.
 pub(super) const NEW_PASSWORDS_AT_ONCE: usize = 1;
 pub(super) const NEW_PASSWORDS_WAITING: usize = 64;
 
-/// How long one who waits looks for its turn: 10 s.
+/// The polling interval and number of polls while waiting for a turn: 10 s in total.
 pub(super) const PASSWORD_WAIT: Duration = Duration::from_millis(10);
 pub(super) const PASSWORD_WAITS: usize = 1_000;

@@ -1,4 +1,4 @@
-//! Service v3lockpb.Lock: a lock is held by the oldest of the keys below its name.
+//! The v3lockpb.Lock service: the oldest key under a lock's name holds it.
 
 use std::rc::Rc;
 
@@ -10,12 +10,13 @@ use mainstay_proto::lock::{LockRequest, LockResponse, UnlockRequest, UnlockRespo
 use super::candidates::{Candidate, prefix_of, unknown};
 use super::{Door, errors, kv};
 
-/// Answers when the caller has the lock. Who hangs up while waiting gives up the place in line.
+/// Responds when the caller holds the lock. A caller that disconnects while waiting leaves the
+/// queue.
 pub(super) async fn lock(door: Rc<Door>, request: LockRequest) -> Result<LockResponse, Status> {
     let prefix = prefix_of(&request.name);
     let candidate = Candidate::join(&door, &prefix, request.lease, Default::default()).await?;
     candidate.wait(&prefix).await?;
-    // The lease may have ended meanwhile, and the key with it.
+    // The lease may have expired meanwhile, deleting the key.
     let range = RangeRequest::new(KeyRange::Single(candidate.key.clone()));
     let answer = door.store.range(range).await.map_err(errors::from_store).map_err(unknown)?;
     if answer.records.is_empty() {

@@ -1,6 +1,7 @@
-//! Service Maintenance.
+//! The Maintenance service.
 //!
-//! There is nothing to defragment, so that succeeds at once; a downgrade is validated and never begun.
+//! Defragment succeeds immediately, because there is nothing to defragment. A downgrade is
+//! validated but never started.
 
 use std::rc::Rc;
 
@@ -37,14 +38,14 @@ pub(super) async fn status(
         db_size_in_use: status.live_bytes as i64,
         is_learner: status.is_learner,
         storage_version: ETCD_CLUSTER_VERSION.to_owned(),
-        // 0 for none.
+        // 0 means no quota.
         db_size_quota: door.options.alarms.quota().bytes() as i64,
         downgrade_info: Some(DowngradeInfo::default()),
     })
 }
 
-/// Lists, raises and takes back alarms. As in etcd, a kind of none raises none, and an alarm that
-/// is not there is taken back without an answer.
+/// Lists, activates and deactivates alarms. As in etcd, type NONE activates nothing, and
+/// deactivating an inactive alarm returns an empty list.
 pub(super) async fn alarm(door: Rc<Door>, request: AlarmRequest) -> Result<AlarmResponse, Status> {
     let kind = AlarmType::try_from(request.alarm).map_err(|_| errors::UNKNOWN_ALARM)?;
     let alarm = AlarmMember { member_id: request.member_id, alarm: request.alarm };
@@ -64,22 +65,22 @@ pub(super) async fn alarm(door: Rc<Door>, request: AlarmRequest) -> Result<Alarm
     Ok(AlarmResponse { header: Some(door.header(door.store.revision())), alarms: shown })
 }
 
-/// As etcd prints an alarm among the errors of a status.
+/// Formats an alarm as etcd does in a status's errors.
 fn describe(alarm: &AlarmMember) -> String {
     let kind = match AlarmType::try_from(alarm.alarm) {
         Ok(AlarmType::NoSpace) => "NOSPACE",
         Ok(AlarmType::Corrupt) => "CORRUPT",
         Ok(AlarmType::None) | Err(_) => "NONE",
     };
-    // Fields that are zero are left out, and each is followed by a space.
+    // Zero fields are omitted, and each field is followed by a space.
     match alarm.member_id {
         0 => format!("alarm:{kind} "),
         member => format!("memberID:{member} alarm:{kind} "),
     }
 }
 
-/// There is no database file whose free pages could be given back: nothing to do, which is said in
-/// the log, as some operators plan for it. etcd's answer to this has no header either.
+/// Does nothing, because there is no database file with free pages. Logs that for operators who
+/// schedule it. As in etcd, the response has no header.
 pub(super) async fn defragment(
     _door: Rc<Door>,
     _request: DefragmentRequest,
@@ -92,8 +93,7 @@ pub(super) async fn defragment(
     Ok(DefragmentResponse { header: None })
 }
 
-/// The hash of everything there is. etcd hashes its file; as there, members can be compared with
-/// each other and with nothing else.
+/// The hash of the current state. As with etcd's file hash, it is comparable only between members.
 pub(super) async fn hash(door: Rc<Door>, _request: HashRequest) -> Result<HashResponse, Status> {
     let hashed = door.store.hash_kv(0).await.map_err(from_store)?;
     Ok(HashResponse {
@@ -102,7 +102,7 @@ pub(super) async fn hash(door: Rc<Door>, _request: HashRequest) -> Result<HashRe
     })
 }
 
-/// The hash of what lived at a revision.
+/// The hash of the keys that were live at a revision.
 pub(super) async fn hash_kv(
     door: Rc<Door>,
     request: HashKvRequest,
@@ -111,7 +111,7 @@ pub(super) async fn hash_kv(
     Ok(HashKvResponse {
         header: Some(door.header(hashed.current_revision)),
         hash: folded(hashed.hash),
-        // etcd says -1 when nothing was ever compacted.
+        // etcd reports -1 if there was no compaction.
         compact_revision: match hashed.compacted_revision {
             0 => -1,
             revision => revision,
@@ -120,12 +120,12 @@ pub(super) async fn hash_kv(
     })
 }
 
-/// All of a hash, in the half that etcd's answer has room for.
+/// Folds a hash into the 32 bits of etcd's response.
 fn folded(hash: u64) -> u32 {
     (hash >> 32) as u32 ^ hash as u32
 }
 
-/// The leader is asked to hand over to another member. etcd's answer has no header.
+/// Transfers the leadership to another member. As in etcd, the response has no header.
 pub(super) async fn move_leader(
     door: Rc<Door>,
     request: MoveLeaderRequest,
@@ -139,8 +139,8 @@ pub(super) async fn move_leader(
     Ok(MoveLeaderResponse { header: None })
 }
 
-/// Validates as a member of version 3.6 does, and cancels what is not there, as etcd
-/// does without an error. Mainstay itself has no older version to go down to.
+/// Validates the target as etcd 3.6 does, and accepts a cancellation without a downgrade. Mainstay
+/// has no older version to downgrade to.
 pub(super) async fn downgrade(
     door: Rc<Door>,
     request: DowngradeRequest,
@@ -157,7 +157,7 @@ pub(super) async fn downgrade(
     Ok(DowngradeResponse { header, version: ETCD_MINOR_VERSION.to_owned() })
 }
 
-/// The one version that a cluster of version 3.6 can go down to, as `3.5` or `3.5.x`.
+/// Accepts the only target of a 3.6 cluster: `3.5` or `3.5.x`.
 fn check_target(version: &str) -> Result<(), EtcdError> {
     let numbers: Option<Vec<u64>> = version.split('.').map(number).collect();
     match numbers.as_deref() {

@@ -1,17 +1,17 @@
-//! Names, URLs and ids of members as etcd has them: pure functions.
+//! Member names, URLs and IDs, computed as in etcd.
 //!
-//! All members of a new cluster compute the same ids from the same flags, so nobody has to be asked.
+//! All members of a new cluster derive the same IDs from the same flags, without communicating.
 
 use std::collections::BTreeMap;
 
 use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use mainstay_engine::cluster::{Initial, MemberInfo};
 
-/// Peer URLs by member's name.
+/// Peer URLs by member name.
 pub type InitialCluster = BTreeMap<String, Vec<String>>;
 
-/// The id of a member: of its peer URLs, and what the cluster is called; for one that is added
-/// later, of the time instead, in seconds.
+/// Derives a member ID from its peer URLs and the cluster token. `added_at` is the Unix time in
+/// seconds for a member added at run time.
 pub fn member_id(peer_urls: &[String], token: &str, added_at: Option<u64>) -> u64 {
     let mut urls: Vec<&str> = peer_urls.iter().map(String::as_str).collect();
     urls.sort_unstable();
@@ -22,7 +22,7 @@ pub fn member_id(peer_urls: &[String], token: &str, added_at: Option<u64>) -> u6
     first_number(text.as_bytes())
 }
 
-/// The id of a cluster that begins with these members.
+/// Derives the cluster ID from the initial members.
 pub fn cluster_id(members: &[MemberInfo]) -> u64 {
     let mut ids: Vec<u64> = members.iter().map(|member| member.id).collect();
     ids.sort_unstable();
@@ -30,14 +30,14 @@ pub fn cluster_id(members: &[MemberInfo]) -> u64 {
     first_number(&bytes)
 }
 
-/// Not for protection: etcd's ids are made so.
+/// The first eight bytes of the SHA-1 hash, as in etcd's IDs. Not used for security.
 fn first_number(bytes: &[u8]) -> u64 {
     let hash = digest(&SHA1_FOR_LEGACY_USE_ONLY, bytes);
     let first = hash.as_ref().first_chunk().expect("a hash has 20 bytes");
     u64::from_be_bytes(*first)
 }
 
-/// Checks a peer URL and gives it as etcd does: a scheme, a host, a port, and nothing behind.
+/// Validates a peer URL as etcd does: scheme, host and port, with no path or query.
 pub fn peer_url(text: &str) -> Result<String, String> {
     let text = text.trim();
     let uri = text.parse::<http::Uri>().map_err(|error| format!("{text:?}: {error}"))?;
@@ -53,7 +53,7 @@ pub fn peer_url(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-/// Peer URLs, at least one, in order.
+/// Validates and sorts a non-empty list of peer URLs.
 pub fn peer_urls<'a>(texts: impl IntoIterator<Item = &'a String>) -> Result<Vec<String>, String> {
     let mut urls: Vec<String> =
         texts.into_iter().map(|text| peer_url(text)).collect::<Result<_, _>>()?;
@@ -64,7 +64,7 @@ pub fn peer_urls<'a>(texts: impl IntoIterator<Item = &'a String>) -> Result<Vec<
     Ok(urls)
 }
 
-/// `NAME=URL,NAME=URL,...`; a name may have several URLs.
+/// Parses `NAME=URL,NAME=URL,...`. A name may have several URLs.
 pub fn parse_initial_cluster(text: &str) -> Result<InitialCluster, String> {
     let mut cluster = InitialCluster::new();
     for part in text.split(',').map(str::trim).filter(|part| !part.is_empty()) {
@@ -82,14 +82,14 @@ pub fn parse_initial_cluster(text: &str) -> Result<InitialCluster, String> {
     }
 }
 
-/// As etcd prints it.
+/// Formats the cluster as etcd does.
 fn print(cluster: &InitialCluster) -> String {
     let pairs =
         cluster.iter().flat_map(|(name, urls)| urls.iter().map(move |url| format!("{name}={url}")));
     pairs.collect::<Vec<_>>().join(",")
 }
 
-/// What both ways of beginning want of the flags.
+/// Checks that apply to both a new and an existing cluster.
 fn check_names(cluster: &InitialCluster, name: &str) -> Result<(), String> {
     if !cluster.contains_key(name) {
         return Err(format!(
@@ -106,7 +106,7 @@ fn check_names(cluster: &InitialCluster, name: &str) -> Result<(), String> {
     }
 }
 
-/// How a member begins with all others of a new cluster: in etcd's words where it can't.
+/// The initial state of a member of a new cluster. Errors use etcd's texts.
 pub fn new_cluster(
     cluster: &InitialCluster,
     name: &str,
@@ -131,7 +131,7 @@ pub fn new_cluster(
         .values()
         .map(|urls| MemberInfo {
             id: member_id(urls, token, None),
-            // Until it has told so itself.
+            // Empty until the member publishes its name.
             name: String::new(),
             peer_urls: sorted(urls),
             client_urls: Vec::new(),
@@ -142,7 +142,7 @@ pub fn new_cluster(
     Ok(Initial::New { cluster_id: cluster_id(&members), member_id, members })
 }
 
-/// How a member begins that was added to a cluster before.
+/// The initial state of a member that was added to an existing cluster.
 pub fn existing_cluster(cluster: &InitialCluster, name: &str) -> Result<Initial, String> {
     check_names(cluster, name)?;
     let others = cluster.iter().filter(|(other, _)| *other != name);
@@ -175,7 +175,7 @@ mod tests {
         new_cluster(&cluster, name, &strings(advertised), token).expect("good flags")
     }
 
-    /// As etcd itself tells them, started with these flags.
+    /// The expected IDs are those reported by etcd when started with these flags.
     #[test]
     fn ids_are_those_that_etcd_computes() {
         let alone = initial(

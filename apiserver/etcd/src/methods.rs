@@ -1,6 +1,6 @@
 //! The methods of etcd's gRPC services.
 
-/// How many messages go each way.
+/// The streaming kind of a method.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     Unary,
@@ -9,7 +9,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// As in the label `grpc_type` of etcd's metrics.
+    /// The `grpc_type` label of etcd's metrics.
     pub fn label(self) -> &'static str {
         match self {
             Kind::Unary => "unary",
@@ -21,17 +21,17 @@ impl Kind {
 
 macro_rules! methods {
     ($($variant:ident: $kind:ident $service:literal $name:literal,)*) => {
-        /// One method of one service.
+        /// A gRPC method.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub enum Method {
             $($variant,)*
         }
 
         impl Method {
-            /// All of them, in the order of their discriminants.
+            /// All methods, in discriminant order.
             pub const ALL: &[Method] = &[$(Method::$variant,)*];
 
-            /// The method of a request's path, if there is one.
+            /// Looks up a method by service and name.
             pub fn find(service: &str, name: &str) -> Option<Method> {
                 match (service, name) {
                     $(($service, $name) => Some(Method::$variant),)*

@@ -1,8 +1,8 @@
-//! KV.RangeStream: a range of any size in answers of about the same size, all at one revision.
+//! KV.RangeStream: a range of any size at one revision, in responses of similar size.
 //!
-//! One answer is read when the client has taken the one before, so a range costs no more memory
-//! than one answer, however large it is and however slowly it is read. How many keys are read for it
-//! is guessed from the answer before; what is more than an answer should have is read again.
+//! Each response is read only after the client has taken the previous one, so a stream holds at
+//! most one in memory. The number of keys to read is estimated from the previous response, and any
+//! excess is read again.
 
 use std::rc::Rc;
 
@@ -22,7 +22,7 @@ use super::errors::from_store;
 use super::{Caller, Door, convert, limits, validate};
 use crate::metrics::CallGuard;
 
-/// Answers with a stream of [`RangeStreamResponse`].
+/// Responds with a stream of [`RangeStreamResponse`].
 pub(super) async fn serve(
     door: Rc<Door>,
     caller: Rc<Caller>,
@@ -60,19 +60,19 @@ pub(super) async fn serve(
     door.stream(&caller, messages)
 }
 
-/// A range on its way to the client.
+/// A range stream in progress.
 struct Streamed {
     door: Rc<Door>,
     permit: Permit,
-    /// What is still to be read. Its revision is fixed by the first answer.
+    /// The remaining range. The first read fixes its revision.
     request: store::RangeRequest,
     keys_only: bool,
-    /// Keys that the client wants yet; `None` for all.
+    /// The keys left under the client's limit; `None` without a limit.
     left: Option<usize>,
-    /// Keys for the next answer.
+    /// The number of keys to read for the next response.
     chunk_keys: usize,
     sent: usize,
-    /// The store's revision when the range began; 0 before.
+    /// The store's revision at the first read; 0 before it.
     header_revision: Revision,
     done: bool,
 }
@@ -102,7 +102,7 @@ impl Streamed {
         })
     }
 
-    /// The next answer, encoded; `None` behind the last.
+    /// The next encoded response; `None` after the last.
     async fn next(&mut self) -> Result<Option<Bytes>, Status> {
         if self.done {
             return Ok(None);
@@ -126,7 +126,7 @@ impl Streamed {
         if self.done {
             answer.header = Some(self.door.header(self.header_revision));
             answer.more = read.more;
-            // Of the whole range: what was sent before is not in this part of it any more.
+            // The count covers the whole range, including the keys already sent.
             answer.count = (self.sent + read.count) as i64;
         }
         self.sent += keys;
@@ -143,7 +143,7 @@ impl Streamed {
     }
 }
 
-/// So many as make `aim` bytes, the first of them in any case.
+/// Takes as many entries as fit `target` bytes, and at least one.
 fn fitting(kvs: impl Iterator<Item = KeyValue>, aim: usize) -> Vec<KeyValue> {
     let mut bytes = 0;
     let mut taken: Vec<KeyValue> = Vec::new();
@@ -157,8 +157,8 @@ fn fitting(kvs: impl Iterator<Item = KeyValue>, aim: usize) -> Vec<KeyValue> {
     taken
 }
 
-/// How many keys the next answer should have, when `keys` made `bytes` and `aim` are wanted: doubled or halved, and only
-/// when an answer is far from the aim, so that it comes near it and stays there.
+/// The number of keys for the next response, given that `keys` took `bytes`. It doubles or halves
+/// only when far from `target`, so that it converges.
 fn next_keys(keys: usize, bytes: usize, aim: usize) -> usize {
     if bytes < aim / 2 {
         (keys * 2).min(limits::STREAM_KEYS_MAX)
@@ -169,13 +169,13 @@ fn next_keys(keys: usize, bytes: usize, aim: usize) -> usize {
     }
 }
 
-/// The part of `range` that lies behind `key`.
+/// The part of `range` after `key`.
 fn behind(range: &KeyRange, key: &[u8]) -> KeyRange {
     let start = Bytes::from([key, &[0]].concat());
     match range {
         KeyRange::Interval { end, .. } => KeyRange::Interval { start, end: end.clone() },
         KeyRange::From(_) => KeyRange::From(start),
-        // There is nothing behind a single key: a range that is empty.
+        // Nothing follows a single key, so return an empty range.
         KeyRange::Single(_) => KeyRange::Interval { end: start.clone(), start },
     }
 }
@@ -201,7 +201,7 @@ mod tests {
 
     #[test]
     fn an_answer_is_cut_where_it_becomes_too_large() {
-        // Values of so many bytes, and how many of them are taken.
+        // Value sizes, and how many are taken.
         for (values, expected) in [
             (&[][..], 0),
             (&[1, 1, 1], 3),

@@ -1,8 +1,8 @@
-//! Method Maintenance.Snapshot: the store as the file of an etcd, for `etcdctl snapshot save`.
+//! Maintenance.Snapshot: streams the store as an etcd database file, for `etcdctl snapshot save`.
 //!
-//! The file holds the newest version of every key at one revision, and says that history up to
-//! there is compacted. Only references to the versions are held while it is made; its pages are
-//! made on the executor's blocking threads, a piece at a time, as fast as the client takes them.
+//! The file holds the latest version of every key at one revision, marked as compacted up to it.
+//! Only references to the versions are held. Pages are built on blocking threads, a piece at a
+//! time, as fast as the client reads.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -28,7 +28,7 @@ use super::auth::Permit;
 use super::{Caller, Door, errors, limits};
 use crate::metrics::CallGuard;
 
-/// Snapshots that are being sent, by all cores.
+/// Snapshot streams in progress, across all cores.
 static SENDING: AtomicUsize = AtomicUsize::new(0);
 
 pub(super) async fn serve(
@@ -79,7 +79,7 @@ async fn prepare(door: &Door, body: RequestBody) -> Result<(Place, File), Status
     Ok((place, file))
 }
 
-/// One of the places for snapshots that are sent at the same time.
+/// One of the limited slots for concurrent snapshots.
 struct Place;
 
 impl Place {
@@ -98,13 +98,13 @@ impl Drop for Place {
     }
 }
 
-/// Everything at one revision.
+/// Reads the whole state at one revision.
 async fn collect(door: &Door) -> Result<(Facts, Vec<Record>), Status> {
     let mut leases = BTreeMap::new();
     add_leases(door, &mut leases).await?;
     let everything = RangeRequest::new(KeyRange::prefix(b""));
     let read = door.store.range(everything).await.map_err(errors::from_store)?;
-    // Those that were granted meanwhile, so that none is missing that a key hangs on.
+    // Add leases granted meanwhile, so that every key's lease is included.
     add_leases(door, &mut leases).await?;
     let auth = match door.store.document(document::NAME).await {
         None => Auth::default(),
@@ -150,7 +150,7 @@ async fn add_leases(door: &Door, leases: &mut BTreeMap<LeaseId, Lease>) -> Resul
     Ok(())
 }
 
-/// A version as the file's writer wants it.
+/// Adapts a record to the file writer.
 #[derive(Debug)]
 struct Version(Record);
 
@@ -175,11 +175,11 @@ impl KeyVersion for Version {
     }
 }
 
-/// The file, as far as it is not made yet, and the checksum of what is.
+/// The unwritten part of the file, and the checksum of the written part.
 struct File {
     chunks: Chunks<Version>,
     digest: digest::Context,
-    /// Bytes of the file that were not made yet.
+    /// Bytes of the file not yet built.
     left: u64,
     ended: bool,
 }
@@ -200,7 +200,7 @@ impl File {
         })
     }
 
-    /// The next piece, and what comes behind it; the checksum is the last one.
+    /// Builds the next piece; the last one is the checksum.
     fn next(mut self) -> Option<(File, Bytes)> {
         if let Some(chunk) = self.chunks.next_chunk(limits::SNAPSHOT_PIECE_BYTES) {
             self.digest.update(&chunk);
@@ -217,8 +217,8 @@ impl File {
     }
 }
 
-/// The leases, and those that keys hang on which were granted and ended while we looked: with
-/// a second of time, as the keys are gone by now.
+/// Adds leases that keys refer to but that were granted and revoked during the read. They get a TTL
+/// of one second, because their keys are already deleted.
 fn with_ended(leases: &[Lease], records: &[Record]) -> Vec<Lease> {
     let mut all: BTreeMap<LeaseId, Lease> = leases.iter().map(|lease| (lease.id, *lease)).collect();
     for id in records.iter().map(Record::lease).filter(|&id| id != 0) {
@@ -227,20 +227,20 @@ fn with_ended(leases: &[Lease], records: &[Record]) -> Vec<Lease> {
     all.into_values().collect()
 }
 
-/// What of a snapshot the client has not got yet.
+/// The unsent part of a snapshot.
 struct Pending {
-    /// Always there, but while a piece is made.
+    /// Absent only while a piece is being built.
     file: Option<File>,
-    /// What is made and not sent yet.
+    /// Built but not yet sent.
     piece: Bytes,
     /// Messages sent so far.
     messages: u64,
-    /// `None` once the client was given up.
+    /// `None` once the stream was aborted.
     place: Option<Place>,
 }
 
 impl Pending {
-    /// Nothing more is sent. Gives the file, which is dropped best where that may take long.
+    /// Aborts the stream. Returns the file, which should be dropped on a blocking thread.
     fn give_up(&mut self) -> Option<File> {
         self.place = None;
         self.piece = Bytes::new();
@@ -248,8 +248,8 @@ impl Pending {
     }
 }
 
-/// Takes place and file from a client that takes nothing any more: its stream waits for a window,
-/// and would hear of it in no other way.
+/// Frees the slot and file of a client that stopped reading. Its stream is blocked on flow control
+/// and cannot notice by itself.
 async fn give_up_stalled(pending: Weak<RefCell<Pending>>, shutdown: Shutdown) {
     let (mut seen, mut since) = (0, timer::monotonic_ms());
     while timer::timeout(limits::SNAPSHOT_LOOK, shutdown.requested()).await.is_none() {
@@ -272,14 +272,15 @@ fn stalled() -> Status {
 
 struct Sender {
     door: Rc<Door>,
-    /// It may have begun before there were users.
+    /// The snapshot may have begun before authentication was enabled.
     permit: Permit,
     pending: Rc<RefCell<Pending>>,
     call: CallGuard,
 }
 
 impl Drop for Sender {
-    /// A million versions are not let go of in one turn of a core that has others to serve.
+    /// Drops the file on a blocking thread, because releasing a million versions would stall the
+    /// core.
     fn drop(&mut self) {
         let file = self.pending.borrow_mut().file.take();
         if let Some(file) = file.filter(|_| !self.door.shutdown.is_requested()) {
@@ -308,10 +309,10 @@ impl Sender {
         pending.messages += 1;
         let length = pending.piece.len().min(limits::SNAPSHOT_MESSAGE_BYTES);
         let blob = pending.piece.split_to(length);
-        // The checksum is no part of the file, and never more than one message.
+        // The checksum is not part of the file, and always fits one message.
         let left = pending.file.as_ref().map_or(0, |file| file.left) + pending.piece.len() as u64;
         Ok(Some(grpc::encode(&SnapshotResponse {
-            header: None, // etcd's has none
+            header: None, // As in etcd.
             remaining_bytes: left,
             blob,
             version: STORAGE_VERSION.to_owned(),

@@ -1,4 +1,4 @@
-//! What is checked before a request reaches the store, in etcd's order and with etcd's errors.
+//! Request validation, with etcd's errors in etcd's order.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -23,7 +23,7 @@ pub(super) fn range(request: &RangeRequest) -> Result<(), EtcdError> {
     Ok(())
 }
 
-/// As [`range`]; a stream has neither an order of its own nor filters.
+/// Like [`range`], and rejects sort orders and revision filters.
 pub(super) fn range_stream(request: &RangeRequest) -> Result<(), EtcdError> {
     range(request)?;
     let by_key = request.sort_target() == SortTarget::Key;
@@ -59,17 +59,17 @@ pub(super) fn delete_range(request: &DeleteRangeRequest) -> Result<(), EtcdError
     if request.key.is_empty() { Err(errors::EMPTY_KEY) } else { Ok(()) }
 }
 
-/// A whole write request, by its size as received.
+/// Checks the received size of a write request.
 pub(super) fn size(bytes: usize, limit: usize) -> Result<(), EtcdError> {
     if bytes > limit { Err(errors::REQUEST_TOO_LARGE) } else { Ok(()) }
 }
 
-/// `allowed` is how many operations a branch may have, nested ones included.
+/// `allowed` is the maximum number of operations in a branch, including nested ones.
 pub(super) fn transaction(request: &TxnRequest, allowed: usize) -> Result<(), EtcdError> {
     operations(request, allowed)?;
     for branch in [&request.success, &request.failure] {
         let nests = |operation: &RequestOp| matches!(operation.request, Some(Request::Txn(_)));
-        // It takes two to touch a key twice.
+        // A single operation cannot touch a key twice.
         if branch.len() > 1 || branch.iter().any(nests) {
             intervals(branch)?;
         }
@@ -77,8 +77,8 @@ pub(super) fn transaction(request: &TxnRequest, allowed: usize) -> Result<(), Et
     Ok(())
 }
 
-/// Counts and checks operations. A nested transaction may have as many as its parent left over,
-/// which also bounds the depth.
+/// Counts and validates operations. A nested transaction may use what its parent left over, which
+/// also bounds the depth.
 fn operations(request: &TxnRequest, allowed: usize) -> Result<(), EtcdError> {
     let widest = request.compare.len().max(request.success.len()).max(request.failure.len());
     let left = allowed.checked_sub(widest).ok_or(errors::TOO_MANY_OPERATIONS)?;
@@ -97,16 +97,16 @@ fn operations(request: &TxnRequest, allowed: usize) -> Result<(), EtcdError> {
     Ok(())
 }
 
-/// What the operations of one branch, nested ones included, put and delete.
+/// The keys that a branch puts and deletes, including nested operations.
 #[derive(Default)]
 struct Touched<'a> {
     puts: BTreeSet<&'a Bytes>,
     deletes: Intervals,
 }
 
-/// No key may be put twice in one transaction, nor put and deleted.
+/// Rejects a transaction that puts a key twice, or puts and deletes it.
 ///
-/// The branches of a nested transaction exclude each other: both may put the same key.
+/// The two branches of a nested transaction are exclusive, so both may put the same key.
 fn intervals(operations: &[RequestOp]) -> Result<Touched<'_>, EtcdError> {
     let mut touched = Touched::default();
     for operation in operations {
@@ -123,8 +123,8 @@ fn intervals(operations: &[RequestOp]) -> Result<Touched<'_>, EtcdError> {
                 return Err(errors::DUPLICATE_KEY);
             }
         }
-        // etcd lets a later nested transaction delete what an earlier one put; the store does not
-        // take a key that is put and then deleted at one revision.
+        // etcd lets a later nested transaction delete what an earlier one put, but the store cannot
+        // put and delete a key at one revision.
         if success.deletes.hit(&touched.puts) || failure.deletes.hit(&touched.puts) {
             return Err(errors::DUPLICATE_KEY);
         }
@@ -142,13 +142,13 @@ fn intervals(operations: &[RequestOp]) -> Result<Touched<'_>, EtcdError> {
     Ok(touched)
 }
 
-/// A set of keys as disjoint half-open intervals, so that many deletes against many puts stay
-/// cheap. `None` is the end of all keys.
+/// A set of keys as disjoint half-open intervals, which keeps checking many deletes against many
+/// puts cheap. `None` is an open end.
 #[derive(Default)]
 struct Intervals(BTreeMap<Bytes, Option<Bytes>>);
 
 impl Intervals {
-    /// `range_end` as in a request.
+    /// `range_end` has etcd's notation.
     fn insert(&mut self, key: &Bytes, range_end: &Bytes) {
         let end = match &range_end[..] {
             [] => Some(Bytes::from([key, &[0][..]].concat())),
@@ -166,7 +166,7 @@ impl Intervals {
     }
 
     fn add(&mut self, mut start: Bytes, mut end: Option<Bytes>) {
-        // Swallow what begins at or before the new end and reaches the new start.
+        // Merge every interval that overlaps or touches the new one.
         while let Some((first, last)) = self.last_before(end.as_ref()) {
             if !reaches(last, &start) {
                 break;

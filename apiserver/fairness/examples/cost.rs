@@ -1,4 +1,5 @@
-//! What an uncontended request costs: `cargo run --release -p mainstay-fairness --example cost`
+//! Measures the cost of an uncontended request: `cargo run --release -p mainstay-fairness --example
+//! cost`
 
 use std::time::Instant;
 
@@ -10,7 +11,7 @@ use serde_json::json;
 
 const REQUESTS: u64 = 2_000_000;
 
-/// Everything that the members of a group do.
+/// A FlowSchema that matches all resource requests of a group.
 fn schema(group: &str) -> FlowSchemaSpec {
     let rule = json!({
         "subjects": [{"kind": "Group", "group": {"name": group}}],
@@ -24,7 +25,7 @@ fn schema(group: &str) -> FlowSchemaSpec {
 }
 
 fn main() {
-    // As many as a cluster has from the start; the last one fits.
+    // As many schemas as a new cluster has. The last one matches.
     let others = (0..10).map(|number| schema(&format!("system:others-{number}")));
     let schemas: Vec<FlowSchemaSpec> = others.chain([schema("system:authenticated")]).collect();
     let queuing = Queuing { queues: 128, hand_size: 6, queue_length_limit: 50 };
@@ -42,5 +43,5 @@ fn main() {
         }
     }
     let each = begun.elapsed().as_nanos() as u64 / REQUESTS;
-    println!("{each} ns for each request: its flow, its queue, its seat, and all that back again");
+    println!("{each} ns per request to classify, queue, run and release it");
 }

@@ -1,11 +1,11 @@
-//! Which flow a request belongs to.
+//! Classifies requests into flows.
 
 use crate::config::{Distinguisher, FlowSchemaSpec, PathRule, ResourceRule, Rule, Subject};
 use crate::fingerprint;
 
 const ALL: &str = "*";
 
-/// What is known of a request before anything is done for it.
+/// The attributes of a request that classification uses.
 #[derive(Debug, Clone, Copy)]
 pub struct Asked<'a> {
     pub user: &'a str,
@@ -20,14 +20,14 @@ pub enum About<'a> {
         group: &'a str,
         resource: &'a str,
         subresource: &'a str,
-        /// Empty for none.
+        /// Empty for a cluster-scoped request.
         namespace: &'a str,
     },
     Path(&'a str),
 }
 
 impl Asked<'_> {
-    /// Whether a schema is about this request.
+    /// Whether a FlowSchema matches this request.
     pub fn matches(&self, schema: &FlowSchemaSpec) -> bool {
         schema.rules.iter().any(|rule| self.matches_rule(rule))
     }
@@ -78,7 +78,7 @@ impl Asked<'_> {
                 .any(|wanted| wanted == ALL || wanted == path || leads(wanted, path))
     }
 
-    /// What tells this request's flow from others of the same schema.
+    /// The value that distinguishes this request's flow within its schema.
     pub fn distinguisher(&self, schema: &FlowSchemaSpec) -> &str {
         match (schema.distinguisher_method.map(|method| method.kind), self.about) {
             (Some(Distinguisher::ByUser), _) => self.user,
@@ -88,7 +88,7 @@ impl Asked<'_> {
     }
 }
 
-/// A star stands for everything only where it stands alone.
+/// `*` is a wildcard only as the sole item.
 fn has(list: &[String], wanted: &str) -> bool {
     matches!(list, [one] if one == ALL) || list.iter().any(|one| one == wanted)
 }
@@ -101,14 +101,14 @@ fn has_resource(list: &[String], resource: &str, subresource: &str) -> bool {
     matches!(list, [one] if one == ALL) || list.iter().any(is_it)
 }
 
-/// Whether a path lies below one of a rule, which may end in a star.
+/// Whether `path` is below a rule's path, which may end in `*`.
 fn leads(wanted: &str, path: &str) -> bool {
     let folder = wanted.strip_suffix('*').unwrap_or(wanted);
     let folder = folder.strip_suffix('/').unwrap_or(folder);
     path.strip_prefix(folder).is_some_and(|rest| rest.starts_with('/'))
 }
 
-/// The number by which a flow gets its queues.
+/// The hash that selects a flow's queues.
 pub fn flow_hash(schema: &str, distinguisher: &str) -> u64 {
     fingerprint::of([schema, distinguisher])
 }

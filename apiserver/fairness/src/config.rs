@@ -1,19 +1,19 @@
-//! Flow schemas and priority levels as they are configured: what this crate needs of the objects of
-//! `flowcontrol.apiserver.k8s.io/v1`, which deserialize into these types.
+//! The parts of FlowSchemas and PriorityLevelConfigurations that this crate uses.
+//! `flowcontrol.apiserver.k8s.io/v1` specs deserialize into these types.
 
 use serde::Deserialize;
 
 /// The level that is never limited.
 pub const EXEMPT: &str = "exempt";
-/// The schema that matches what no other one does, and its level.
+/// The name of the fallback schema and of its level.
 pub const CATCH_ALL: &str = "catch-all";
 
-/// Which requests are a flow of which level.
+/// Assigns matching requests to a priority level.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct FlowSchemaSpec {
     pub priority_level_configuration: Reference,
-    /// Schemas with smaller numbers are asked first.
+    /// Schemas with lower values are tried first.
     pub matching_precedence: i32,
     pub distinguisher_method: Option<DistinguisherMethod>,
     pub rules: Vec<Rule>,
@@ -25,7 +25,7 @@ pub struct Reference {
     pub name: String,
 }
 
-/// What tells flows of one schema apart.
+/// How a schema's requests are divided into flows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 pub struct DistinguisherMethod {
     #[serde(rename = "type")]
@@ -38,7 +38,7 @@ pub enum Distinguisher {
     ByNamespace,
 }
 
-/// Requests of one of these subjects that one of these rules is about.
+/// Matches a request from one of the subjects that matches one of the rules.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Rule {
@@ -75,7 +75,7 @@ pub struct ResourceRule {
     pub verbs: Vec<String>,
     pub api_groups: Vec<String>,
     pub resources: Vec<String>,
-    /// Whether requests without a namespace are meant, too.
+    /// Whether the rule also matches requests without a namespace.
     pub cluster_scope: bool,
     pub namespaces: Vec<String>,
 }
@@ -88,7 +88,7 @@ pub struct PathRule {
     pub paths: Vec<String>,
 }
 
-/// How much a level may do at once, and what becomes of the rest.
+/// The concurrency of a priority level, and its response to excess requests.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(tag = "type")]
 pub enum LevelSpec {
@@ -115,7 +115,7 @@ pub struct LimitedLevel {
     pub nominal_concurrency_shares: u32,
     #[serde(default)]
     pub lendable_percent: u32,
-    /// Nothing: as much as the whole server may do.
+    /// `None` allows borrowing up to the server's limit.
     #[serde(default)]
     pub borrowing_limit_percent: Option<u32>,
     pub limit_response: LimitResponse,
@@ -125,7 +125,7 @@ fn default_shares() -> u32 {
     30
 }
 
-/// What becomes of requests that can't run at once.
+/// What happens to requests that cannot run immediately.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(tag = "type")]
 pub enum LimitResponse {
@@ -138,7 +138,7 @@ pub enum LimitResponse {
 pub struct Queuing {
     #[serde(default = "default_queues")]
     pub queues: u32,
-    /// How many queues a flow may be put into.
+    /// The number of queues that a flow may use.
     #[serde(default = "default_hand")]
     pub hand_size: u32,
     #[serde(default = "default_length")]

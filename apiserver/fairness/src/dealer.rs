@@ -1,9 +1,9 @@
-//! Shuffle sharding: a flow may use a few of many queues, chosen by its hash, so that one flow that
-//! fills its queues leaves most others with a queue that is not full.
+//! Shuffle sharding: each flow hashes to a few of many queues, so a flow that fills its queues
+//! leaves most other flows with a free one.
 
 use crate::limits::MOST_CARDS;
 
-/// The queues of a flow: `hand` different numbers below `queues`.
+/// The queues of a flow: `hand` distinct indices below `queues`.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Hand {
     cards: [u32; MOST_CARDS],
@@ -11,8 +11,8 @@ pub(crate) struct Hand {
 }
 
 impl Hand {
-    /// Draws without putting back. Each draw is of the cards that are left, and is then counted past
-    /// the smaller ones that are gone.
+    /// Draws without replacement. Each draw indexes the remaining cards and is then shifted past
+    /// the smaller cards already drawn.
     pub(crate) fn deal(mut hash: u64, queues: u32, hand: u32) -> Hand {
         let length = (hand.min(queues) as usize).min(MOST_CARDS);
         let mut drawn = [0; MOST_CARDS];

@@ -1,20 +1,20 @@
-//! How many seats a level could have used, over time.
+//! The seat demand of a priority level over time.
 
 use crate::limits::DEMAND_SMOOTHING;
 
-/// Adds up a number that changes now and then.
+/// Integrates a changing value over time.
 #[derive(Debug, Clone, Default)]
 pub struct Meter {
     begun_us: u64,
     changed_us: u64,
     value: u32,
     highest: u32,
-    /// The value times how long it was so, and its square times that.
+    /// The integrals of the value and of its square.
     sum: f64,
     squares: f64,
 }
 
-/// What a number was over a while.
+/// Statistics of a value over a period.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub struct Observed {
     pub duration_us: u64,
@@ -42,7 +42,7 @@ impl Meter {
         self.changed_us = now_us.max(self.changed_us);
     }
 
-    /// What was seen since the last time that this was asked.
+    /// Returns the statistics since the previous call.
     pub fn take(&mut self, now_us: u64) -> Observed {
         self.add_up(now_us);
         let duration_us = self.changed_us - self.begun_us;
@@ -58,8 +58,8 @@ impl Meter {
     }
 }
 
-/// The sum of what several cores saw at the same time. How their demands go together is not known:
-/// deviations are added as those of strangers, and the highest demands as if they met.
+/// Sums the observations of several cores over one period. Deviations add as if independent, and
+/// peaks as if simultaneous.
 pub fn together(observed: impl IntoIterator<Item = Observed>) -> Observed {
     observed.into_iter().fold(Observed::default(), |all, one| Observed {
         duration_us: all.duration_us.max(one.duration_us),
@@ -69,7 +69,7 @@ pub fn together(observed: impl IntoIterator<Item = Observed>) -> Observed {
     })
 }
 
-/// What a level is taken to need, by what it needed: up at once, down slowly.
+/// The smoothed demand of a level, which rises immediately and decays slowly.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub struct Demand {
     pub observed: Observed,

@@ -1,10 +1,8 @@
-//! Divides a sum fairly between claimants that have bounds.
+//! Divides a total fairly among bounded claims.
 //!
-//! Used twice: for the seats of the server between priority levels, and for the seats of one level
-//! between the cores of this process.
+//! It divides the server's seats among priority levels, and a level's seats among cores.
 
-/// What one claimant gets: never less than `lower`, never more than `upper`, and in proportion to
-/// `target` as far as that allows.
+/// A claim receives a share proportional to `target`, clamped to `lower` and `upper`.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Claim {
     pub lower: f64,
@@ -12,9 +10,9 @@ pub struct Claim {
     pub target: f64,
 }
 
-/// A target below this counts as this, so that everybody can be given something.
+/// Smaller targets are raised to this, so every claim can receive a share.
 const LEAST_TARGET: f64 = 0.001;
-/// What sums of floating point numbers may be wrong by.
+/// The allowed floating-point error of a sum.
 const TOLERANCE: f64 = 1e-6;
 
 impl Claim {
@@ -22,17 +20,17 @@ impl Claim {
         self.target.max(LEAST_TARGET)
     }
 
-    /// What is given when everybody gets `proportion` of its target.
+    /// The share at this proportion of the target.
     fn at(&self, proportion: f64) -> f64 {
         (proportion * self.target()).clamp(self.lower, self.upper)
     }
 }
 
-/// The parts, which add up to `sum`, and the proportion that all get whom no bound stops. `None` when
-/// the bounds leave no way, or are the wrong way round.
+/// Returns the shares, which add up to `sum`, and the proportion given to unclamped claims. Returns
+/// `None` if the bounds are infeasible or inverted.
 ///
-/// What is given grows with the proportion, in straight lines between the points where somebody meets
-/// a bound. So the proportion is found between two of these points.
+/// The total is piecewise linear in the proportion, with a breakpoint wherever a claim reaches a
+/// bound, so the solution is interpolated between two breakpoints.
 pub fn divide(sum: f64, claims: &[Claim]) -> Option<(Vec<f64>, f64)> {
     let sane = |claim: &Claim| 0.0 <= claim.lower && claim.lower <= claim.upper;
     if !claims.iter().all(sane) {
@@ -67,19 +65,18 @@ pub fn divide(sum: f64, claims: &[Claim]) -> Option<(Vec<f64>, f64)> {
     Some((claims.iter().map(|claim| claim.at(proportion)).collect(), proportion))
 }
 
-/// What one core asks of a level: seats that it could use now, and the flows that want them.
+/// One core's demand on a level: the seats it could use, and its active flows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Part {
     pub seats: u32,
     pub flows: u32,
 }
 
-/// How many of a level's seats a core may use, by what the other cores ask for.
+/// The seats of a level that a core may use, given the demand of the other cores.
 ///
-/// As long as all want less than there is, a core may take whatever the others leave. When they want
-/// more, each gets seats by its flows, and none more than it can use. A core that has something to do
-/// may always do one thing, so that nobody starves; all cores together may so be above the limit by
-/// one seat each.
+/// Below the limit, a core may take whatever the others leave. Above it, seats are divided by flow
+/// count and capped by demand. A busy core always gets one seat to avoid starvation, so the total
+/// may exceed the limit by one seat per core.
 pub fn part_of_core(limit: u32, own: Part, others: &[Part]) -> u32 {
     let taken: u64 = others.iter().map(|part| u64::from(part.seats)).sum();
     if taken + u64::from(own.seats) <= u64::from(limit) {

@@ -1,16 +1,16 @@
-//! How many seats a request takes, guessed before it is worked on.
+//! Estimates the seats of a request before it runs.
 
 use crate::limits::{
     BYTES_PER_SEAT, EVENT_US, LARGEST_OBJECT_BYTES, LIST_SEATS, STREAMED_BYTES, WATCHES_PER_SEAT,
     WRITE_SEATS,
 };
 
-/// What a request occupies.
+/// The seats that a request occupies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Seats {
-    /// While it is worked on.
+    /// The seats while the request runs.
     pub first: u32,
-    /// After that, for so long: its events go to those who watch.
+    /// The seats for `lingers_us` afterwards, while its events go to watchers.
     pub last: u32,
     pub lingers_us: u64,
 }
@@ -23,26 +23,26 @@ impl Seats {
     }
 }
 
-/// What is stored of a resource.
+/// The stored size of a resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Stored {
     pub objects: u64,
     pub bytes: u64,
 }
 
-/// What matters about a list, or about the state that a watch begins with.
+/// The parameters of a list, or of a watch's initial events.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Listing {
-    /// The selection names one object.
+    /// The selector names one object.
     pub single: bool,
-    /// The most objects that are wanted; 0 for all.
+    /// The page size; 0 for no limit.
     pub limit: u64,
-    /// It is written while it is read, and never in memory as a whole.
+    /// The list is streamed, and never entirely in memory.
     pub streamed: bool,
 }
 
-/// The seats of a list; `widest` is the level's bound, or 0. One of what nobody has counted yet is
-/// taken for small.
+/// The seats of a list. `widest` is the level's cap, or 0. A resource that has not been counted yet
+/// takes one seat.
 pub fn list(stored: Option<Stored>, listing: Listing, widest: u32) -> Seats {
     let Some(stored) = stored else { return Seats::ONE };
     let average = match stored.bytes / stored.objects.max(1) {
@@ -63,8 +63,8 @@ pub fn list(stored: Option<Stored>, listing: Listing, widest: u32) -> Seats {
     Seats { first: seats.clamp(1, u64::from(most)) as u32, ..Seats::ONE }
 }
 
-/// The seats of a write whose event goes to so many watchers. Many seats for a moment become fewer
-/// for longer, so that not all others have to wait until there are so many at once.
+/// The seats of a write with this many watchers. A demand above the cap becomes fewer seats for
+/// longer, so that it does not stall the level.
 pub fn write(watchers: u32, widest: u32) -> Seats {
     if watchers < WATCHES_PER_SEAT {
         return Seats::ONE;

@@ -1,9 +1,8 @@
-//! A number for a few texts, cheaper than what the standard library makes of them. Whoever chooses the
-//! texts can make two of them share a number.
+//! A fast hash of a few strings. It is not collision-resistant.
 
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// The same in every process.
+/// The result is the same in every process.
 pub fn of<const N: usize>(texts: [&str; N]) -> u64 {
     texts.iter().fold(0, |number, text| xxh3_64_with_seed(text.as_bytes(), number))
 }

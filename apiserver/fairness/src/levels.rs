@@ -1,20 +1,19 @@
-//! How many seats each priority level has: its share of the server's, less what it lends, more what
-//! it borrows.
+//! The seats of each priority level: its nominal share, adjusted by lending and borrowing.
 
 use crate::config::LevelSpec;
 use crate::demand::Demand;
 use crate::division::{Claim, divide};
 use crate::limits::WIDEST_REQUEST;
 
-/// What the configuration gives a level.
+/// The configured seat bounds of a level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Bounds {
     pub nominal: u32,
-    /// What is left when it has lent all that it may.
+    /// The seats left after lending the maximum.
     pub lower: u32,
-    /// What it has when it has borrowed all that it may.
+    /// The seats after borrowing the maximum.
     pub upper: u32,
-    /// The most seats that one request may take; 0 for no bound of this level's own.
+    /// The most seats that one request may take; 0 if the level sets no cap.
     pub widest: u32,
 }
 
@@ -44,7 +43,7 @@ pub fn bounds(server_seats: u32, levels: &[&LevelSpec]) -> Vec<Bounds> {
     levels.iter().map(of_level).collect()
 }
 
-/// A level that could lend or borrow.
+/// A level that takes part in lending.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Member {
     pub exempt: bool,
@@ -53,14 +52,14 @@ pub struct Member {
 }
 
 impl Member {
-    /// What it keeps in any case: what it used lately, as far as that is its own.
+    /// The seats that it does not lend: its recent peak, up to its nominal share.
     fn kept(&self) -> u32 {
         let used = self.demand.observed.highest;
         let own = if self.exempt { used } else { used.min(self.bounds.nominal) };
         own.max(self.bounds.lower)
     }
 
-    /// What it should have, if there is enough.
+    /// The seats that it should get if there are enough.
     pub fn target(&self) -> f64 {
         f64::from(self.kept()).max(self.demand.smoothed)
     }
@@ -74,17 +73,17 @@ impl Member {
     }
 }
 
-/// Who may use how many seats from now on.
+/// The new seat limits.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Lent {
     /// In the order of the members.
     pub seats: Vec<u32>,
-    /// The part of its target that each got whom no bound stopped.
+    /// The proportion of its target that each unclamped level received.
     pub fair_part: f64,
 }
 
-/// Lends seats from levels that don't need theirs to those that need more. What is exempt takes what it
-/// takes, and the others divide the rest.
+/// Lends idle seats to busy levels. Exempt levels get what they use, and the limited levels divide
+/// the rest.
 pub fn lend(members: &[Member]) -> Lent {
     let all: u32 = members.iter().map(|member| member.bounds.nominal).sum();
     let exempt: u32 = members.iter().filter(|member| member.exempt).map(Member::kept).sum();
@@ -96,7 +95,7 @@ pub fn lend(members: &[Member]) -> Lent {
     let seats: Vec<u32> = if left <= lower {
         limited.iter().map(|member| member.bounds.lower).collect()
     } else if left <= kept {
-        // Everybody gives up the same part of what it keeps above the least.
+        // Each level gives up the same fraction of its seats above the minimum.
         let part = (left - lower) / (kept - lower);
         let some = |member: &&Member| {
             let lower = member.bounds.lower;
@@ -110,7 +109,7 @@ pub fn lend(members: &[Member]) -> Lent {
                 fair_part = proportion;
                 parts.iter().map(|part| part.round() as u32).collect()
             }
-            // There is more than all may have.
+            // The seats exceed the sum of the upper bounds.
             None => limited.iter().map(|member| member.bounds.upper).collect(),
         }
     };

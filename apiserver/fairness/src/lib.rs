@@ -1,11 +1,10 @@
-//! Who is served next when more is asked than can be done at once.
+//! API Priority and Fairness (KEP-1040), without clocks, I/O or threads.
 //!
-//! This is the logic of Kubernetes' API priority and fairness (KEP-1040), as plain data in and plain
-//! data out: there is no clock, no I/O and no thread in here. A request is [classified](classify) into
-//! a flow of a priority level; the level's [queues](queues) decide whether it runs now, waits or is
-//! refused; and levels [lend](levels) each other what they don't need.
+//! A request is [classified](classify) into a flow of a priority level. The level's
+//! [queues](queues) decide whether it runs, waits or is refused, and levels [lend](levels) each
+//! other idle capacity.
 //!
-//! Work is measured in **seats**: most requests take one, a large list takes several.
+//! Work is measured in **seats**: most requests take one, and a large list takes several.
 
 pub mod classify;
 pub mod config;

@@ -1,10 +1,9 @@
-//! The requests of one priority level on one core: those that run, and those that wait for it, in
-//! queues that are served fairly.
+//! The running and waiting requests of one priority level on one core.
 //!
-//! Each flow may use a few of the queues. A queue has a **progress** at which its next request may
-//! begin; the one whose request would be through first is served next, and pays for it with its
-//! progress. So a queue that asks for much gets no more than one that asks for little: this is fair
-//! queuing (Demers, Keshav and Shenker, 1989) with seats in place of bits.
+//! Each flow may use a few of the queues. Each queue has a virtual time (**progress**) at which its
+//! next request may start. The queue whose request would finish first is served next and is charged
+//! for the work, so a busy queue gets no more than a quiet one. This is fair queuing (Demers,
+//! Keshav and Shenker, 1989) with seats instead of bits.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
@@ -18,7 +17,7 @@ use crate::division::Part;
 use crate::estimate::Seats;
 use crate::limits::{ASSUMED_SERVICE_US, MOST_QUEUES};
 
-/// What becomes of a request that can't run at once.
+/// What happens to a request that cannot run immediately.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Discipline {
     /// Every request runs at once.
@@ -28,7 +27,7 @@ pub enum Discipline {
 }
 
 impl Discipline {
-    /// What a level's configuration asks for.
+    /// The discipline that a level's configuration specifies.
     pub fn of(level: &LevelSpec) -> Discipline {
         match (level.is_exempt(), level.queuing()) {
             (true, _) => Discipline::Exempt,
@@ -41,18 +40,18 @@ impl Discipline {
     }
 }
 
-/// A request that runs or waits.
+/// Identifies a running or waiting request.
 pub type Id = usize;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
     Runs(Id),
-    /// Until [`Queues::take_begun`] names it.
+    /// It waits until [`Queues::take_begun`] returns it.
     Waits(Id),
     Refused(Refusal),
 }
 
-/// Why a request is not served, in the words of the metrics.
+/// Why a request is refused. The texts are metric label values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Refusal {
     QueueFull,
@@ -72,24 +71,24 @@ impl Refusal {
     }
 }
 
-/// Seats times nanoseconds. Wide enough for ever.
+/// Seats times nanoseconds. It cannot overflow in practice.
 pub type Work = i128;
 
 fn work(seats: u32, duration_us: u64) -> Work {
     Work::from(seats) * Work::from(duration_us) * 1_000
 }
 
-/// One request, and what the caller keeps with it.
+/// A request, with the caller's data in `detail`.
 #[derive(Debug)]
 pub struct Request<T> {
     pub detail: T,
     pub seats: Seats,
     pub arrived_us: u64,
-    /// Nothing while it waits.
+    /// `None` while it waits.
     pub begun_us: Option<u64>,
-    /// Nothing where there are no queues.
+    /// `None` if the level has no queues.
     pub queue: Option<u32>,
-    /// It is over, and its last seats are still taken.
+    /// It has finished, but still holds its final seats.
     pub lingers: bool,
     arrived_at: Work,
 }
@@ -107,7 +106,7 @@ pub struct Queue {
     pub waiting_work: Work,
     pub running: u32,
     pub seats_in_use: u32,
-    /// The progress at which its next request may begin.
+    /// The virtual time at which its next request may start.
     pub next_start: Work,
 }
 
@@ -128,15 +127,15 @@ pub struct Queues<T> {
     /// The seats that may be in use at once.
     limit: u32,
     queues: Vec<Queue>,
-    /// The queues in which somebody waits.
+    /// The queues that have waiting requests.
     occupied: Vec<u32>,
     requests: Slab<Request<T>>,
-    /// When requests that are over give their last seats back.
+    /// When finished requests release their final seats.
     lingering: BinaryHeap<Reverse<(u64, Id)>>,
-    /// Those that waited and run now, since the last time that was asked.
+    /// The requests dispatched since the last `take_begun`.
     begun: Vec<Id>,
     now_us: u64,
-    /// What every active queue has been given since all were idle.
+    /// Virtual time: the work given to each active queue since all were idle.
     progress: Work,
     active: u32,
     running: u32,
@@ -171,7 +170,7 @@ impl<T> Queues<T> {
         queues
     }
 
-    /// What waits in queues that are no more wanted is still served.
+    /// Changes the discipline. Requests in surplus queues are still served.
     pub fn set_discipline(&mut self, discipline: Discipline) {
         self.discipline = discipline;
         let wanted = self.wanted_queues();
@@ -205,7 +204,7 @@ impl<T> Queues<T> {
         self.serve();
     }
 
-    /// Whether a request of so many seats would run at once.
+    /// Whether a request of this many seats would run immediately.
     pub fn has_room(&self, seats: u32) -> bool {
         self.occupied.is_empty() && self.fits(seats)
     }
@@ -219,7 +218,7 @@ impl<T> Queues<T> {
         }
     }
 
-    /// A request comes; `hash` is its flow's.
+    /// Admits, queues or refuses a request. `hash` is the hash of its flow.
     pub fn arrive(&mut self, now_us: u64, seats: Seats, hash: u64, detail: T) -> Verdict {
         self.pass(now_us);
         let mut request = Request {
@@ -257,7 +256,7 @@ impl<T> Queues<T> {
         Verdict::Runs(id)
     }
 
-    /// Of the flow's queues the one with the least work in it, beginning with another one each time.
+    /// The flow's queue with the least waiting work. Ties rotate.
     fn choose_queue(&mut self, queuing: Queuing, hash: u64) -> u32 {
         let hand = Hand::deal(hash, queuing.queues.max(1), queuing.hand_size.max(1));
         let cards = hand.cards();
@@ -268,7 +267,7 @@ impl<T> Queues<T> {
         least.expect("a hand has a card")
     }
 
-    /// Changes a queue, and keeps count of the active ones.
+    /// Modifies a queue and updates the count of active queues.
     fn change(&mut self, index: u32, change: impl FnOnce(&mut Queue)) {
         let queue = &mut self.queues[index as usize];
         let was_active = queue.is_active();
@@ -316,7 +315,7 @@ impl<T> Queues<T> {
         self.seats_waiting -= seats;
     }
 
-    /// A queue can't save up progress from before its oldest request came.
+    /// A queue earns no credit for the time before its oldest request arrived.
     fn forget_savings(&mut self, index: u32) {
         let queue = &mut self.queues[index as usize];
         if let Some(oldest) = queue.waiting.front() {
@@ -324,7 +323,7 @@ impl<T> Queues<T> {
         }
     }
 
-    /// Lets requests begin, as many as there is room for.
+    /// Dispatches as many waiting requests as fit.
     fn serve(&mut self) {
         while !self.occupied.is_empty() && self.seats_in_use < self.limit {
             let Some(index) = self.next_queue() else { return };
@@ -336,7 +335,7 @@ impl<T> Queues<T> {
         }
     }
 
-    /// The queue whose oldest request would be through first; of several the next one in turn.
+    /// The queue whose oldest request would finish first. Ties are broken round-robin.
     fn next_queue(&self) -> Option<u32> {
         let count = self.queues.len() as u32;
         let key = |index: &u32| {
@@ -366,7 +365,7 @@ impl<T> Queues<T> {
         self.forget_savings(index);
     }
 
-    /// A request that runs is over.
+    /// Finishes a running request.
     pub fn finish(&mut self, now_us: u64, id: Id) {
         self.pass(now_us);
         let request = &mut self.requests[id];
@@ -402,8 +401,8 @@ impl<T> Queues<T> {
         self.measure();
     }
 
-    /// A request that waits is not wanted any more. Gives false when it has begun already: then it
-    /// has to [`finish`](Self::finish).
+    /// Cancels a waiting request. Returns `false` if it has already started, in which case the
+    /// caller must [`finish`](Self::finish) it.
     pub fn give_up(&mut self, now_us: u64, id: Id) -> bool {
         self.pass(now_us);
         let request = &self.requests[id];
@@ -416,7 +415,7 @@ impl<T> Queues<T> {
         true
     }
 
-    /// Time goes by: lingering requests give their seats back, and others begin.
+    /// Advances time, releasing lingering seats and dispatching waiting requests.
     pub fn advance(&mut self, now_us: u64) {
         self.pass(now_us);
         self.serve();
@@ -444,17 +443,17 @@ impl<T> Queues<T> {
         self.demand.set(self.now_us, self.seats_in_use + self.seats_waiting);
     }
 
-    /// The requests that waited and run now.
+    /// Returns the requests dispatched since the previous call.
     pub fn take_begun(&mut self) -> Vec<Id> {
         std::mem::take(&mut self.begun)
     }
 
-    /// What was asked for since the last time.
+    /// Returns the demand since the previous call.
     pub fn take_demand(&mut self, now_us: u64) -> Observed {
         self.demand.take(now_us)
     }
 
-    /// What this core asks of the level.
+    /// This core's demand on the level.
     pub fn part(&self) -> Part {
         let flows = match self.discipline {
             Discipline::Queue(_) => self.active,

@@ -1,4 +1,5 @@
-//! How long refused clients are asked to stay away: longer when many are refused, as TCP does.
+//! The `Retry-After` of refused requests, which grows multiplicatively under overload and shrinks
+//! additively.
 
 use crate::limits::MOST_RETRY_AFTER_SECONDS;
 
@@ -7,7 +8,7 @@ use crate::limits::MOST_RETRY_AFTER_SECONDS;
 pub struct RetryAfter {
     seconds: u64,
     raised_at: u64,
-    /// Refusals by the second, oldest first, none older than can matter.
+    /// Refusal counts per second, oldest first, as far back as the largest delay.
     history: Vec<(u64, u64)>,
 }
 
@@ -18,7 +19,7 @@ impl Default for RetryAfter {
 }
 
 impl RetryAfter {
-    /// Takes note of a refusal; gives for how many seconds its client should stay away.
+    /// Records a refusal and returns its `Retry-After`, in seconds.
     pub fn refused(&mut self, now_seconds: u64) -> u64 {
         match self.history.last_mut() {
             Some((second, count)) if *second == now_seconds => *count += 1,
@@ -32,7 +33,7 @@ impl RetryAfter {
         self.seconds
     }
 
-    /// Looks back as far as clients were sent away for.
+    /// Adjusts the delay from the refusals within the current delay.
     fn adjust(&mut self, now_seconds: u64) {
         let since = now_seconds.saturating_sub(self.seconds);
         let recent = self.history.iter().filter(|(second, _)| *second >= since);

@@ -1,5 +1,5 @@
-//! Attribute-based access control: a file with one JSON object a line, each of which lets somebody do
-//! something. `--authorization-policy-file` has it.
+//! Attribute-based access control: the `--authorization-policy-file`, with one JSON policy per
+//! line.
 
 use mainstay_json::Value;
 
@@ -7,11 +7,11 @@ use crate::{User, names};
 
 const ALL: &str = "*";
 
-/// All lines of a policy file.
+/// All policies of a file.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct Policies(Vec<Policy>);
 
-/// One line: whom it lets do what.
+/// One policy: a subject and what it may do.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct Policy {
     user: String,
@@ -23,19 +23,19 @@ pub struct Policy {
     pub path: String,
 }
 
-/// What somebody wants to do, as far as policies look at it.
+/// The request attributes that policies match.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Asked<'a> {
     pub verb: &'a str,
     pub api_group: &'a str,
     pub resource: &'a str,
     pub namespace: &'a str,
-    /// Empty for a resource.
+    /// Empty for a resource request.
     pub path: &'a str,
 }
 
 impl Policies {
-    /// An error says which line is wrong, and why.
+    /// Parses a policy file. An error names the line and the cause.
     pub fn read(text: &str) -> Result<Policies, String> {
         let mut policies = Vec::new();
         for (number, line) in text.lines().enumerate() {
@@ -54,7 +54,7 @@ impl Policies {
         self.0.iter().any(|policy| policy.means(user) && policy.allows(asked))
     }
 
-    /// What a user may do in a namespace.
+    /// The policies that apply to a user in a namespace.
     pub fn of<'a>(
         &'a self,
         user: &'a User,
@@ -100,7 +100,7 @@ impl Policy {
         })
     }
 
-    /// Lines without a version come from a time when what was left out meant everything.
+    /// In the unversioned format, an omitted field matches everything.
     fn of_old(mut self) -> Policy {
         let is_anybody = self.user == ALL || self.group == ALL;
         if is_anybody || (self.user.is_empty() && self.group.is_empty()) {
@@ -146,7 +146,7 @@ impl Policy {
             && fits(&self.api_group, asked.api_group)
     }
 
-    /// The verbs that it stands for.
+    /// The verbs that the policy allows.
     pub fn verbs(&self) -> &'static [&'static str] {
         if self.is_read_only { &["get", "list", "watch"] } else { &["*"] }
     }

@@ -1,4 +1,4 @@
-//! Tokens by which new nodes introduce themselves. Each is a Secret in `kube-system`.
+//! Bootstrap tokens for joining nodes. Each is a Secret in `kube-system`.
 
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use time::OffsetDateTime;
@@ -8,11 +8,11 @@ use crate::User;
 
 /// The type of the Secrets.
 pub const SECRET_TYPE: &str = "bootstrap.kubernetes.io/token";
-/// What their names begin with; the identity of the token follows.
+/// The prefix of a token Secret's name, followed by the token ID.
 pub const SECRET_PREFIX: &str = "bootstrap-token-";
 const GROUP: &str = "system:bootstrappers";
 
-/// The identity and the secret part of a token; `None` for what is no such token.
+/// Splits a token into its ID and secret. Returns `None` if it is not a bootstrap token.
 pub fn parse(token: &str) -> Option<(&str, &str)> {
     let (id, secret) = token.split_once('.')?;
     let good = |text: &str, length| {
@@ -22,8 +22,8 @@ pub fn parse(token: &str) -> Option<(&str, &str)> {
     (good(id, 6) && good(secret, 16)).then_some((id, secret))
 }
 
-/// The user of a token, if the data of its Secret agree; `data` gives the text of a key, empty if it is
-/// not there.
+/// The token's user, if the token matches its Secret. `data` returns the value of a Secret key, or
+/// an empty string if it is missing.
 pub fn user(
     (id, secret): (&str, &str),
     data: impl Fn(&str) -> String,
@@ -50,7 +50,7 @@ pub fn user(
     Some(User { name: format!("system:bootstrap:{id}"), groups, ..User::default() })
 }
 
-/// Only groups below that of all new nodes can be given.
+/// Extra groups must start with `system:bootstrappers:`.
 fn is_group(name: &str) -> bool {
     let good = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
     let rest = name.strip_prefix("system:bootstrappers:").unwrap_or("").as_bytes();

@@ -1,16 +1,16 @@
-//! What others read to check the tokens of service accounts themselves: OpenID Connect discovery.
+//! OpenID Connect discovery documents, which let other services verify service account tokens.
 
 use mainstay_json::{Value, json};
 
 use crate::key::PublicKey;
 
-/// Where the description of the issuer is served.
+/// The path of the issuer's discovery document.
 pub const CONFIGURATION_PATH: &str = "/.well-known/openid-configuration";
-/// Where its keys are.
+/// The path of the issuer's key set.
 pub const KEYS_PATH: &str = "/openid/v1/jwks";
 
-/// `/.well-known/openid-configuration`; `None` for an issuer that OpenID Connect would not take for
-/// one.
+/// `/.well-known/openid-configuration`, or `None` if the issuer is not a valid OpenID Connect
+/// issuer URL.
 pub fn configuration(issuer: &str, keys_url: &str, keys: &[PublicKey]) -> Option<Value> {
     if !issuer.starts_with("https://") || issuer.contains(['?', '#']) {
         return None;

@@ -1,20 +1,20 @@
-//! Claims that a token does not hold itself, because they would make it too large: it names a place where
-//! they are (OpenID Connect Core 1.0, section 5.6.2).
+//! Distributed claims, which a token references by URL instead of containing (OpenID Connect Core
+//! 1.0, section 5.6.2).
 
 use mainstay_json::Value;
 
-/// Where a claim is, in a token of its own.
+/// An endpoint that serves a claim in a separate token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Place {
     pub url: String,
-    /// Shown there; empty for none.
+    /// The bearer token for the endpoint; empty for none.
     pub access_token: String,
 }
 
-/// Where to look for a claim, if it is elsewhere.
+/// The source of claim `name`, if it is distributed.
 ///
 /// # Errors
-/// The token contradicts itself.
+/// The token names a source that it does not contain.
 pub fn place(claims: &Value, name: &str) -> Result<Option<Place>, String> {
     let Some(names) = claims.get("_claim_names") else { return Ok(None) };
     if claims.get(name).is_some() {
@@ -28,7 +28,7 @@ pub fn place(claims: &Value, name: &str) -> Result<Option<Place>, String> {
         )
     })?;
     let text = |field: &str| source[field].as_str().unwrap_or("").to_owned();
-    // Without a URL the claim is in the source itself, which nobody reads.
+    // A source without a URL is an aggregated claim, which is not supported.
     let place = Place { url: text("endpoint"), access_token: text("access_token") };
     Ok(Some(place).filter(|place| !place.url.is_empty()))
 }

@@ -1,18 +1,18 @@
-//! Expressions (CEL) in configurations: conditions, and values that are made of claims.
+//! CEL expressions in configuration files: conditions and claim mappings.
 
 use std::sync::Arc;
 
 use mainstay_cel::{Budget, Environment, Program, Structure, Type, Variables, compile, limits};
 use mainstay_json::Value;
 
-/// What an expression speaks of.
+/// The variable that an expression can use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Subject {
-    /// `request`: who wants to do what, the spec of a `SubjectAccessReview`.
+    /// `request`: the spec of a `SubjectAccessReview`.
     Access,
-    /// `claims`: what a token says.
+    /// `claims`: the token's claims.
     Claims,
-    /// `user`: who somebody is found to be.
+    /// `user`: the authenticated user.
     User,
 }
 
@@ -95,7 +95,7 @@ fn resource_attributes() -> Type {
     )
 }
 
-/// An expression that was checked.
+/// A compiled and type-checked expression.
 #[derive(Debug, Clone)]
 pub struct Expression {
     source: String,
@@ -120,7 +120,7 @@ impl Expression {
         &self.source
     }
 
-    /// What it is worth for this subject.
+    /// Evaluates the expression with `subject` as its variable.
     pub fn evaluate(&self, subject: &Value) -> Result<Value, String> {
         let variables =
             Variables::new().with(self.subject.variable(), mainstay_cel::Value::json(subject));
@@ -129,7 +129,7 @@ impl Expression {
         value.and_then(|value| value.to_json()).map_err(|error| error.to_string())
     }
 
-    /// Whether a token's claim is used.
+    /// Whether the expression refers to the claim `name`.
     pub fn uses_claim(&self, name: &str) -> bool {
         let uses = |text: &str| {
             self.source.match_indices(text).any(|(at, _)| {
@@ -141,11 +141,11 @@ impl Expression {
     }
 }
 
-/// Something that has to be true.
+/// A boolean expression.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Condition {
     expression: Expression,
-    /// What is told when it is not.
+    /// The error message for when the condition is false.
     message: String,
 }
 
@@ -171,7 +171,7 @@ impl Condition {
         value.as_bool().ok_or_else(|| "validation expression must return a boolean".to_owned())
     }
 
-    /// An error unless it holds.
+    /// Returns an error unless the condition holds.
     pub fn demand(&self, subject: &Value) -> Result<(), String> {
         match self.holds(subject)? {
             true => Ok(()),
@@ -183,7 +183,7 @@ impl Condition {
     }
 }
 
-/// Whether all conditions hold; one that does not counts more than one that can't be evaluated.
+/// Whether all conditions hold. A false condition takes precedence over an evaluation error.
 pub fn all_hold(conditions: &[Condition], subject: &Value) -> Result<bool, String> {
     let mut errors = Vec::new();
     for condition in conditions {

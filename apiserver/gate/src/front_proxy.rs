@@ -1,11 +1,11 @@
-//! Users that a proxy in front of the server has found out about, and tells in headers. Whether it is
-//! that proxy which sends them, its certificate proves; without that proof they mean nothing.
+//! Reads the user from the headers of an authenticating front proxy. The caller must first verify
+//! the proxy's client certificate.
 
 use http::HeaderMap;
 
 use crate::User;
 
-/// Which headers tell what.
+/// The names of the headers that carry each user attribute.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Headers {
     pub user: Vec<String>,
@@ -14,12 +14,12 @@ pub struct Headers {
     pub extra_prefix: Vec<String>,
 }
 
-/// A header that is no text.
+/// A header value that is not UTF-8.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Unreadable;
 
 impl Headers {
-    /// The user that is told of, if one is.
+    /// The user named in the headers, if any.
     pub fn user(&self, headers: &HeaderMap) -> Result<Option<User>, Unreadable> {
         let first = |names: &[String]| {
             let mut values = names.iter().filter_map(|name| headers.get(name.as_str()));
@@ -50,7 +50,7 @@ fn text(value: &http::HeaderValue) -> Result<String, Unreadable> {
     String::from_utf8(value.as_bytes().to_vec()).map_err(|_| Unreadable)
 }
 
-/// A key of extra fields, in which bytes may be written as `%2f`; what is no such text stays as it is.
+/// Percent-decodes the key of an extra field. An invalid encoding is returned unchanged.
 pub fn unescape(key: &str) -> String {
     let mut bytes = Vec::with_capacity(key.len());
     let mut rest = key.as_bytes();

@@ -1,4 +1,4 @@
-//! The issuer of the tokens of service accounts: which are its own, and whom they are for.
+//! Issues and verifies service account tokens.
 
 use mainstay_json::Value;
 
@@ -6,33 +6,33 @@ use crate::jwt::{self, Unverified};
 use crate::key::{self, ALGORITHMS, PublicKey};
 use crate::signer::Signer;
 
-/// The issuer in tokens that live in Secrets and never end.
+/// The issuer of legacy Secret-based tokens, which never expire.
 const LEGACY: &str = "kubernetes/serviceaccount";
 
-/// Makes and checks the tokens of service accounts.
+/// Signs and verifies service account tokens.
 #[derive(Debug)]
 pub struct Issuer {
-    /// Whose tokens are good. The first one makes new ones.
+    /// The accepted issuers. The first one issues new tokens.
     names: Vec<String>,
-    /// Whom tokens are for that don't say it.
+    /// The audiences of tokens that name none.
     audiences: Vec<String>,
     signer: Signer,
     keys: Vec<PublicKey>,
 }
 
-/// What a token of ours says.
+/// The claims of a verified token.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Claims {
     pub content: Value,
-    /// It is the copy of a Secret, which never ends.
+    /// Whether this is a legacy Secret-based token.
     pub is_legacy: bool,
-    /// Whom it is for.
+    /// The token's audiences.
     pub audiences: Vec<String>,
 }
 
 impl Issuer {
-    /// Tokens are for the issuers unless there are audiences. `checked_by` are PEM files with keys whose tokens are good besides those of `signing_key`: while
-    /// keys change, old tokens go on.
+    /// Empty `audiences` default to the issuer names. `verification_keys` are PEM files with keys
+    /// accepted in addition to `signing_key`, so that old tokens stay valid during key rotation.
     pub fn new(
         names: &[String],
         audiences: &[String],
@@ -55,17 +55,17 @@ impl Issuer {
         Ok(Issuer { names: names.to_vec(), audiences: audiences.to_vec(), signer, keys })
     }
 
-    /// Who new tokens are from.
+    /// The issuer of new tokens.
     pub fn name(&self) -> &str {
         &self.names[0]
     }
 
-    /// All whose tokens are good.
+    /// All accepted issuers.
     pub fn names(&self) -> &[String] {
         &self.names
     }
 
-    /// Whom tokens have to be for to be good here.
+    /// The audiences that this server accepts.
     pub fn audiences(&self) -> &[String] {
         &self.audiences
     }
@@ -74,13 +74,13 @@ impl Issuer {
         &self.keys
     }
 
-    /// A token that says this. `None` when the system has no random bytes.
+    /// Signs `claims`. Returns `None` if the system's random source fails.
     pub fn sign(&self, claims: &Value) -> Option<String> {
         jwt::sign(&self.signer, claims)
     }
 
-    /// What a token says; `None` for a token that is not said to be of this issuer, and an error for
-    /// one that is, and is forged. Times are not looked at.
+    /// Verifies a token. Returns `None` for a token of another issuer, and an error for a bad
+    /// signature. Does not check expiry.
     pub fn read(&self, token: &str) -> Result<Option<Claims>, &'static str> {
         let Some(unverified) = Unverified::read(token) else { return Ok(None) };
         let issuer = unverified.claimed_issuer();

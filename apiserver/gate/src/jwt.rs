@@ -1,5 +1,5 @@
-//! Signed tokens (RFC 7519), read with suspicion: what they say counts only once a key has vouched for
-//! it, and only by an algorithm that somebody chose.
+//! JSON Web Tokens (RFC 7519). Claims are available only after the signature is verified with an
+//! explicitly allowed algorithm.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
@@ -8,14 +8,13 @@ use mainstay_json::{Value, json};
 use crate::key::{ALGORITHMS, PublicKey};
 use crate::signer::Signer;
 
-/// Bytes of a token that is looked at: far above any that fits into a request's header.
+/// The maximum token size, far above what fits in a request header.
 const TOKEN_BYTES: usize = 64 * 1024;
 
-/// How far clocks may be apart: what has ended just now is still good, and what begins soon already
-/// is. kube-apiserver's minute.
+/// The tolerated clock skew when checking token times: one minute, as in kube-apiserver.
 pub const LEEWAY_SECONDS: i64 = 60;
 
-/// A token whose signature nobody has looked at yet.
+/// A parsed token whose signature has not been verified.
 #[derive(Debug)]
 pub struct Unverified<'a> {
     message: &'a str,
@@ -26,7 +25,7 @@ pub struct Unverified<'a> {
 }
 
 impl<'a> Unverified<'a> {
-    /// `None` for what is no such token.
+    /// Returns `None` if `token` is not a JWT.
     pub fn read(token: &'a str) -> Option<Unverified<'a>> {
         if token.len() > TOKEN_BYTES || token.matches('.').count() != 2 {
             return None;
@@ -37,7 +36,7 @@ impl<'a> Unverified<'a> {
             serde_json::from_slice(&BASE64.decode(text).ok()?).ok()
         };
         let (header, claims) = (decode(header)?, decode(claims)?);
-        // Whoever names extensions that must be understood (RFC 7515, 4.1.11) is not understood here.
+        // No critical header extensions (RFC 7515, 4.1.11) are supported.
         if !claims.is_object() || header.get("crit").is_some() {
             return None;
         }
@@ -52,17 +51,17 @@ impl<'a> Unverified<'a> {
         })
     }
 
-    /// Who it says that it is from. To choose whom to ask, and for nothing else.
+    /// The unverified issuer. Use it only to select an authenticator.
     pub fn claimed_issuer(&self) -> &str {
         self.claims["iss"].as_str().unwrap_or("")
     }
 
-    /// The name of the key that is to vouch for it; empty if any may.
+    /// The ID of the signing key; empty if any key may match.
     pub fn key_id(&self) -> &str {
         &self.key_id
     }
 
-    /// What it says, if one of these keys signed it by one of these algorithms.
+    /// The claims, if one of `keys` signed the token with one of `algorithms`.
     pub fn verify(&self, keys: &[PublicKey], algorithms: &[&str]) -> Option<&Value> {
         let algorithm = self.algorithm.as_str();
         if !algorithms.contains(&algorithm) || !ALGORITHMS.contains(&algorithm) {
@@ -75,7 +74,7 @@ impl<'a> Unverified<'a> {
     }
 }
 
-/// A token that says this. `None` when the system has no random bytes.
+/// Signs `claims`. Returns `None` if the system's random source fails.
 pub fn sign(signer: &Signer, claims: &Value) -> Option<String> {
     let header = json!({"alg": signer.algorithm(), "kid": signer.public_key().id});
     let message =
@@ -84,7 +83,7 @@ pub fn sign(signer: &Signer, claims: &Value) -> Option<String> {
     Some(format!("{message}.{}", BASE64.encode(signature)))
 }
 
-/// Why a token is not good at a moment.
+/// Why a token is not valid at a given time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Untimely {
     Expired,
@@ -92,7 +91,7 @@ pub enum Untimely {
     FromTheFuture,
 }
 
-/// Holds the times that a token names against the clock.
+/// Checks `nbf`, `exp` and `iat` against the current time.
 pub fn check_times(claims: &Value, now_unix_seconds: i64) -> Result<(), Untimely> {
     let time = |name: &str| claims[name].as_f64();
     let now = now_unix_seconds as f64;
@@ -108,7 +107,7 @@ pub fn check_times(claims: &Value, now_unix_seconds: i64) -> Result<(), Untimely
     }
 }
 
-/// Whom a token is for: a text or a list of texts.
+/// The `aud` claim, which is a string or a list of strings.
 pub fn audiences(claims: &Value) -> Vec<String> {
     match &claims["aud"] {
         Value::String(one) => vec![one.clone().into()],

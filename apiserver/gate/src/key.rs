@@ -1,4 +1,4 @@
-//! Public keys that signatures are checked with: from PEM files, and from JSON Web Keys (RFC 7517).
+//! Public keys for verifying signatures, from PEM files and JSON Web Keys (RFC 7517).
 
 use aws_lc_rs::digest;
 use aws_lc_rs::encoding::{AsDer as _, PublicKeyX509Der};
@@ -15,10 +15,10 @@ use x509_parser::x509::SubjectPublicKeyInfo;
 
 use crate::signer::Signer;
 
-/// Keys of one file or one document that are looked at.
+/// The maximum number of keys read from one file or key set.
 const KEYS_MAX: usize = 256;
 
-/// A public key, and the name by which tokens refer to it.
+/// A public key and its key ID.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PublicKey {
     pub id: String,
@@ -27,7 +27,7 @@ pub struct PublicKey {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Material {
-    /// `encoded` is the whole key, as signatures are checked with it.
+    /// `encoded` is the DER key used for verification.
     Rsa { modulus: Vec<u8>, exponent: Vec<u8>, encoded: Vec<u8> },
     /// A point, uncompressed.
     Curve(&'static Curve, Vec<u8>),
@@ -47,8 +47,8 @@ const CURVES: [Curve; 3] = [
     Curve { name: "P-521", algorithm: "ES512", size: 66 },
 ];
 
-/// The algorithms that tokens may be signed by: asymmetric ones, since whoever checks must not be able
-/// to sign. `none` is none.
+/// The accepted signing algorithms. All are asymmetric, so that a verifier cannot sign. `none` is
+/// excluded.
 pub const ALGORITHMS: [&str; 9] =
     ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512"];
 
@@ -68,7 +68,7 @@ fn verification(algorithm: &str) -> Option<&'static dyn VerificationAlgorithm> {
 }
 
 impl PublicKey {
-    /// From a `SubjectPublicKeyInfo`, named by its hash as kube-apiserver names its keys.
+    /// Parses a `SubjectPublicKeyInfo`. The key ID is its hash, as in kube-apiserver.
     pub fn from_der(encoded: &[u8]) -> Result<PublicKey, String> {
         let (_, info) =
             SubjectPublicKeyInfo::from_der(encoded).map_err(|error| error.to_string())?;
@@ -81,7 +81,7 @@ impl PublicKey {
         Ok(PublicKey { id: BASE64.encode(hash.as_ref()), material })
     }
 
-    /// Whether the signature is of this key, by this algorithm.
+    /// Verifies a signature with this key and the given algorithm.
     pub fn verifies(&self, algorithm: &str, message: &[u8], signature: &[u8]) -> bool {
         let (fits, key) = match &self.material {
             Material::Rsa { encoded, .. } => {
@@ -93,7 +93,7 @@ impl PublicKey {
         UnparsedPublicKey::new(verification, key).verify(message, signature).is_ok()
     }
 
-    /// The algorithm that this server signs by with such a key.
+    /// The algorithm that this server uses to sign with this kind of key.
     pub fn algorithm(&self) -> &'static str {
         match &self.material {
             Material::Rsa { .. } => "RS256",
@@ -168,7 +168,7 @@ impl Material {
     }
 }
 
-/// The keys of a PEM file: public ones, the public half of private ones, and those of certificates.
+/// The public keys in a PEM file, including those of private keys and certificates.
 pub fn from_pem(pem: &[u8]) -> Result<Vec<PublicKey>, String> {
     let mut keys = Vec::new();
     for section in <(SectionKind, Vec<u8>)>::pem_slice_iter(pem).take(KEYS_MAX) {
@@ -192,7 +192,7 @@ pub fn from_pem(pem: &[u8]) -> Result<Vec<PublicKey>, String> {
     }
 }
 
-/// The keys for signatures of a JSON Web Key Set; those that can't be used are left out.
+/// The signature keys of a JSON Web Key Set. Unusable keys are skipped.
 pub fn from_jwks(document: &Value) -> Vec<PublicKey> {
     let keys = document["keys"].as_array().into_iter().flatten().take(KEYS_MAX);
     keys.filter(|jwk| jwk.get("use").is_none_or(|purpose| purpose == "sig"))

@@ -1,19 +1,19 @@
-//! How to reach another server, from a kubeconfig file: those of webhooks.
+//! Reads a webhook's connection settings from a kubeconfig file.
 
 use mainstay_json::Value;
 
-/// A server, and how this one shows who it is.
+/// A server and the credentials for it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Endpoint {
     pub url: String,
-    /// PEM; those of the system if `None`.
+    /// PEM CA bundle; `None` for the system's roots.
     pub authorities: Option<Vec<u8>>,
     pub server_name: Option<String>,
-    /// Any certificate will do.
+    /// Skip verification of the server's certificate.
     pub unverified: bool,
     pub certificate: Vec<u8>,
     pub key: Vec<u8>,
-    /// The header `Authorization`; empty for none.
+    /// The `Authorization` header; empty for none.
     pub authorization: String,
 }
 
@@ -29,7 +29,7 @@ pub fn read(document: &Value, read_file: ReadFile<'_>) -> Result<Endpoint, Strin
     };
     let text = |value: &Value, name: &str| value[name].as_str().unwrap_or("").to_owned();
     let cluster = match text(&context, "cluster").as_str() {
-        // Without a context, the only cluster is meant.
+        // Without a context, use the first cluster.
         "" => document["clusters"][0]["cluster"].clone(),
         name => named(document, "clusters", "cluster", name)?,
     };
@@ -83,7 +83,7 @@ fn named(document: &Value, list: &str, field: &str, name: &str) -> Result<Value,
         .ok_or_else(|| format!("{field} {name:?} does not exist"))
 }
 
-/// What stands in the field itself, encoded, or in the file that it names.
+/// The decoded `NAME-data` field, or the content of the file named by `NAME`.
 fn content(value: &Value, name: &str, read_file: ReadFile<'_>) -> Result<Vec<u8>, String> {
     use base64::Engine as _;
     let inline = value[&format!("{name}-data")].as_str().unwrap_or("");

@@ -1,7 +1,7 @@
-//! Who sends a request, and what policy files let whom do.
+//! Authentication and authorization logic: credentials, claims and policy files.
 //!
-//! Everything here is plain data in, plain data out: no file, no clock, no network. The Kubernetes
-//! door reads the files, fetches what others publish, and asks.
+//! This crate uses no files, clock or network. The Kubernetes API server does the I/O and passes in
+//! the data.
 
 pub mod abac;
 pub mod bootstrap_token;

@@ -1,5 +1,4 @@
-//! Users in the tokens of an OpenID Connect provider: whether a token is for this server, and what of
-//! its claims makes the user.
+//! Verifies OpenID Connect tokens and maps their claims to users.
 
 use mainstay_json::{Value, json};
 
@@ -8,17 +7,17 @@ use crate::jwt::{self, LEEWAY_SECONDS, Unverified};
 use crate::key::PublicKey;
 use crate::{User, names};
 
-/// One issuer that is believed.
+/// One trusted issuer.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Authenticator {
     pub issuer: String,
-    /// Where the issuer describes itself, if not below its own URL.
+    /// The discovery URL, if it is not the default one under the issuer URL.
     pub discovery_url: Option<String>,
-    /// Certificates that vouch for the issuer's server, PEM; those of the system if `None`.
+    /// PEM CA bundle for the issuer's server; `None` for the system's roots.
     pub authorities: Option<String>,
-    /// Whom tokens have to be for: one of them.
+    /// A token must have one of these audiences.
     pub audiences: Vec<String>,
-    /// Algorithms that may sign.
+    /// The accepted signing algorithms.
     pub algorithms: Vec<String>,
     pub user_name: Source,
     pub groups: Option<Source>,
@@ -29,21 +28,21 @@ pub struct Authenticator {
     pub user_rules: Vec<Condition>,
 }
 
-/// Where a part of the user comes from.
+/// The source of a user attribute.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Source {
     Claim { name: String, prefix: String },
     Expression(Expression),
 }
 
-/// A field of the user beyond the usual ones.
+/// A mapping to one of the user's extra fields.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Extra {
     pub key: String,
     pub value: Expression,
 }
 
-/// A claim that must have a value.
+/// A claim with a required value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Claim {
     pub name: String,
@@ -57,14 +56,14 @@ impl Source {
 }
 
 impl Authenticator {
-    /// Whether a token says that it is of this issuer.
+    /// Whether the token claims to be from this issuer.
     pub fn is_for(&self, token: &Unverified<'_>) -> bool {
         let issuer = token.claimed_issuer();
         issuer == self.issuer
             || (issuer == "accounts.google.com" && self.issuer == "https://accounts.google.com")
     }
 
-    /// The claim that groups are made of, which may be elsewhere.
+    /// The name of the groups claim, which may be distributed.
     pub fn groups_claim(&self) -> Option<&str> {
         match &self.groups {
             Some(Source::Claim { name, .. }) => Some(name),
@@ -72,19 +71,19 @@ impl Authenticator {
         }
     }
 
-    /// The same for tokens of another issuer, which this one refers to.
+    /// A copy for verifying distributed claims from another issuer.
     pub fn of_issuer(&self, issuer: &str) -> Authenticator {
         Authenticator { issuer: issuer.to_owned(), discovery_url: None, ..self.clone() }
     }
 
-    /// Where the issuer describes itself.
+    /// The URL of the issuer's discovery document.
     pub fn configuration_url(&self) -> String {
         let below =
             || format!("{}/.well-known/openid-configuration", self.issuer.trim_end_matches('/'));
         self.discovery_url.clone().unwrap_or_else(below)
     }
 
-    /// The claims of a token that one of these keys signed and that is good now.
+    /// The claims of a token that one of `keys` signed and that is currently valid.
     pub fn verify<'a>(
         &self,
         token: &'a Unverified<'_>,
@@ -104,7 +103,7 @@ impl Authenticator {
         }
         let time = |name: &str| claims[name].as_f64();
         let now = now_unix_seconds as f64;
-        // As providers do: what has ended has ended, while a clock that is slow is forgiven.
+        // Clock skew is tolerated for `nbf` but not for `exp`, as OIDC libraries do.
         if time("exp").is_none_or(|end| now > end) {
             return Err("oidc: verify token: oidc: token is expired".to_owned());
         }
@@ -114,7 +113,7 @@ impl Authenticator {
         Ok(claims)
     }
 
-    /// The user that claims make.
+    /// Maps claims to a user and applies the validation rules.
     pub fn user(&self, claims: &Value) -> Result<User, String> {
         let mut user = User { name: self.name(claims)?, ..User::default() };
         if let Some(source) = &self.groups {
@@ -206,7 +205,7 @@ fn text_claim(claims: &Value, name: &str) -> Option<String> {
     claims.get(name)?.as_str().map(str::to_owned)
 }
 
-/// One text or a list of them.
+/// A string or a list of strings.
 fn texts(value: &Value) -> Option<Vec<String>> {
     match value {
         Value::String(one) => Some(vec![one.clone().into()]),
@@ -222,7 +221,7 @@ fn one_text(expression: &Expression, claims: &Value, what: &str) -> Result<Strin
     text.ok_or_else(|| refuse(format!("{what} claim expression must return a string")))
 }
 
-/// The texts that an expression gives, without empty ones.
+/// The non-empty strings that an expression evaluates to.
 fn worth(expression: &Expression, claims: &Value, what: &str) -> Result<Vec<String>, String> {
     let refuse = |why: String| format!("oidc: error evaluating {what} expression: {why}");
     let value = expression.evaluate(claims).map_err(refuse)?;

@@ -1,4 +1,4 @@
-//! Private keys that sign the tokens of service accounts.
+//! Private keys for signing service account tokens.
 
 use aws_lc_rs::encoding::{AsDer as _, PublicKeyX509Der};
 use aws_lc_rs::rand::SystemRandom;
@@ -10,7 +10,7 @@ use rustls::pki_types::pem::{PemObject as _, SectionKind};
 
 use crate::key::PublicKey;
 
-/// A private key, and how it signs.
+/// A private key and its signing algorithm.
 pub struct Signer {
     pair: Pair,
     public: PublicKey,
@@ -75,7 +75,7 @@ impl Signer {
         self.public.algorithm()
     }
 
-    /// `None` when the system has no random bytes.
+    /// Returns `None` if the system's random source fails.
     pub fn sign(&self, message: &[u8]) -> Option<Vec<u8>> {
         let random = SystemRandom::new();
         match &self.pair {
@@ -90,7 +90,7 @@ impl Signer {
 }
 
 impl std::fmt::Debug for Signer {
-    /// Without the key.
+    /// Omits the private key.
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(formatter, "Signer({})", self.public.id)
     }

@@ -1,4 +1,4 @@
-//! `--token-auth-file`: lines of token, user, uid and groups, separated by commas.
+//! `--token-auth-file`: CSV lines of token, user, UID and groups.
 
 use std::collections::HashMap;
 
@@ -6,7 +6,7 @@ use aws_lc_rs::digest;
 
 use crate::User;
 
-/// Who has which token. Tokens themselves are not kept: their hashes do.
+/// Users by token hash. The tokens themselves are not retained.
 #[derive(Default)]
 pub struct TokenFile(HashMap<Vec<u8>, User>);
 
@@ -21,7 +21,7 @@ fn hash(token: &str) -> Vec<u8> {
 }
 
 impl TokenFile {
-    /// An error says which line is wrong, and nothing of what it holds.
+    /// Parses the file. Errors never include its content.
     pub fn read(text: &str) -> Result<TokenFile, String> {
         let mut users = HashMap::new();
         for record in records(text)? {
@@ -47,7 +47,7 @@ impl TokenFile {
     }
 }
 
-/// The fields of comma-separated values (RFC 4180).
+/// Parses CSV (RFC 4180).
 fn records(text: &str) -> Result<Vec<Vec<String>>, String> {
     let mut records = Vec::new();
     let mut record = Vec::new();

@@ -1,21 +1,21 @@
-//! Users, and the names that have a meaning for the system.
+//! Users, and the well-known user and group names.
 
 use std::collections::BTreeMap;
 
-/// Names of users and groups that the system knows.
+/// Well-known user and group names.
 pub mod names {
     pub const ANONYMOUS: &str = "system:anonymous";
     pub const UNAUTHENTICATED_GROUP: &str = "system:unauthenticated";
     pub const AUTHENTICATED_GROUP: &str = "system:authenticated";
-    /// Members may do everything.
+    /// Members of this group bypass authorization.
     pub const MASTERS_GROUP: &str = "system:masters";
-    /// What the names of service accounts begin with.
+    /// The prefix of service account user names.
     pub const SERVICE_ACCOUNT_PREFIX: &str = "system:serviceaccount:";
-    /// By which credential a user came in.
+    /// The extra field that identifies the credential used.
     pub const CREDENTIAL_ID: &str = "authentication.kubernetes.io/credential-id";
 }
 
-/// Who sends a request.
+/// An authenticated identity.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct User {
     pub name: String,
@@ -46,7 +46,7 @@ impl User {
         self.groups.iter().any(|own| own == group)
     }
 
-    /// Adds the group of all who are known, unless the user is nobody or has it.
+    /// Adds `system:authenticated`, unless the user already has it or is anonymous.
     pub fn known(mut self) -> User {
         let has = |group: &str| self.groups.iter().any(|own| own == group);
         if !has(names::AUTHENTICATED_GROUP) && !has(names::UNAUTHENTICATED_GROUP) {
@@ -55,13 +55,13 @@ impl User {
         self
     }
 
-    /// The groups that every service account of a namespace is in.
+    /// The groups of every service account in a namespace.
     pub fn account_groups(namespace: &str) -> Vec<String> {
         vec!["system:serviceaccounts".to_owned(), format!("system:serviceaccounts:{namespace}")]
     }
 }
 
-/// Namespace and name of the service account that a user name stands for.
+/// Splits a service account user name into namespace and name.
 pub fn account_of(user_name: &str) -> Option<(&str, &str)> {
     let (namespace, name) =
         user_name.strip_prefix(names::SERVICE_ACCOUNT_PREFIX)?.split_once(':')?;
@@ -72,7 +72,7 @@ fn is_label(text: &str) -> bool {
     text.len() <= 63 && !text.contains('.') && is_subdomain(text)
 }
 
-/// A DNS subdomain, as names of objects are.
+/// Whether `text` is a DNS subdomain, as object names are.
 pub(crate) fn is_subdomain(text: &str) -> bool {
     let good = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
     (1..=253).contains(&text.len())
@@ -84,7 +84,7 @@ pub(crate) fn is_subdomain(text: &str) -> bool {
         })
 }
 
-/// The node that a user name stands for, whoever has it.
+/// The node name in a `system:node:` user name. Groups are not checked.
 pub fn node_named(user_name: &str) -> Option<&str> {
     user_name.strip_prefix("system:node:").filter(|name| is_subdomain(name))
 }

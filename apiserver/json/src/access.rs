@@ -1,4 +1,4 @@
-//! What a value is, and what lies in it.
+//! Type tests and accessors of values.
 
 use std::ops::{Index, IndexMut};
 
@@ -90,7 +90,7 @@ impl Value {
         }
     }
 
-    /// The member of an object with a name, or the element of a list at a place.
+    /// The member with a name, or the element at an index.
     pub fn get(&self, place: impl Place) -> Option<&Value> {
         place.find(self)
     }
@@ -133,11 +133,12 @@ fn pointer_parts(pointer: &str) -> Option<impl Iterator<Item = String>> {
     Some(parts.map(|part| part.replace("~1", "/").replace("~0", "~")))
 }
 
-/// A name or a number: where something lies in a value.
+/// A member name or an array index.
 pub trait Place {
     fn find(self, value: &Value) -> Option<&Value>;
     fn find_mut(self, value: &mut Value) -> Option<&mut Value>;
-    /// The value there, put in as null when an object has no such member; panics when there can be none.
+    /// The value at this index, inserting null for a missing member. Panics if the value cannot be
+    /// indexed this way.
     fn find_or_insert(self, value: &mut Value) -> &mut Value;
 }
 
@@ -198,7 +199,7 @@ macro_rules! text_place {
 
 text_place!(&&str, String, &String, &Text);
 
-/// Null for what is not there.
+/// Returns null for a missing member or element.
 impl<P: Place> Index<P> for Value {
     type Output = Value;
 

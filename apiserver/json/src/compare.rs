@@ -1,4 +1,4 @@
-//! Values beside what they may hold.
+//! Comparisons of values with strings, numbers and booleans.
 
 use crate::{Text, Value};
 

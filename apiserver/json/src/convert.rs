@@ -1,4 +1,4 @@
-//! Values made of others.
+//! Conversions to and from values.
 
 use std::borrow::Cow;
 
@@ -7,12 +7,12 @@ use serde::de::DeserializeOwned;
 
 use crate::{Map, Number, Text, Value};
 
-/// What a value of any type looks like in JSON.
+/// Converts a serializable value to JSON.
 pub fn to_value(value: impl Serialize) -> Result<Value, serde_json::Error> {
     serde_json::to_value(value).map(Value::from)
 }
 
-/// A value as another type. It goes through `serde_json`'s tree, so not for what is done all the time.
+/// Deserializes a value. It goes through `serde_json`'s tree, so it is too slow for hot paths.
 pub fn from_value<T: DeserializeOwned>(value: Value) -> Result<T, serde_json::Error> {
     serde_json::to_value(value).and_then(serde_json::from_value)
 }
@@ -52,7 +52,7 @@ from!(
     i64: value => Value::Number(value.into());
     u64: value => Value::Number(value.into());
     usize: value => Value::Number(value.into());
-    // JSON has no other floats.
+    // JSON has no NaN or infinity.
     f64: value => Number::from_f64(value).map_or(Value::Null, Value::Number);
     Number: value => Value::Number(value);
     &str: value => Value::String(value.into());

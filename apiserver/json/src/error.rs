@@ -2,7 +2,7 @@
 
 use thiserror::Error;
 
-/// Why bytes or a document could not be decoded; the message alone, as Go's decoders tell it.
+/// A decoding error, worded as by Go's decoders.
 #[derive(Debug, Error, Clone, PartialEq, Eq)]
 #[error("{0}")]
 pub struct DecodeError(String);

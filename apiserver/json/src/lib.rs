@@ -1,11 +1,10 @@
-//! JSON as a tree, for the rules of Kubernetes' objects: an object comes in, is changed, compared with
-//! the one before it, and goes out again, a few times for each write.
+//! A compact JSON tree for Kubernetes objects, which are decoded, changed, compared and encoded
+//! several times per write.
 //!
-//! It is used like `serde_json::Value`, whose numbers, reader and writer it takes over. The difference is
-//! in how it lies in memory. Objects of Kubernetes are small: half of them have three members or fewer.
-//! Here such an object is one piece of memory of the size that it needs; in `serde_json` it is one with
-//! room for eleven members, and one more for each key and text. Names and texts of up to 23 bytes need none, and
-//! longer texts are shared by all copies of a tree.
+//! The API follows `serde_json::Value`, and reuses its numbers, reader and writer. The memory
+//! layout differs: half of all objects in Kubernetes have at most three members, so an object here
+//! is one exactly sized allocation, where `serde_json` allocates room for eleven members plus each
+//! key and string. Strings of up to 23 bytes are inline, and longer ones are shared between clones.
 
 mod access;
 mod compare;

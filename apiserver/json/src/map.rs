@@ -1,4 +1,4 @@
-//! The members of a JSON object, in order of their names.
+//! A JSON object with its members sorted by name.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -10,12 +10,11 @@ use crate::{Text, Value};
 
 mod iterate;
 
-/// So many members are in one piece of memory. To put one in their midst moves what is behind it, which
-/// takes about a microsecond here, and would take as long as it is long in a ConfigMap of a hundred
-/// thousand.
+/// Up to this many members are stored in a sorted vector. An insertion into it takes about a
+/// microsecond at this size, but would be linear in a ConfigMap with 100,000 keys.
 const FEW: usize = 512;
 
-/// Up to so many are looked through one after another; the lengths of their names tell most apart.
+/// Up to this many members are searched linearly. Comparing lengths rejects most of them.
 const LOOKED_THROUGH: usize = 24;
 
 /// The members of an object, ordered by name.
@@ -24,7 +23,7 @@ pub struct Map(Members);
 
 #[derive(Clone)]
 enum Members {
-    /// In order of their names.
+    /// Sorted by name.
     Few(Vec<(Text, Value)>),
     Many(BTreeMap<Text, Value>),
 }
@@ -63,7 +62,7 @@ impl Map {
         }
     }
 
-    /// The member with its name as it lies here.
+    /// The stored name and the value of a member.
     pub fn get_key_value(&self, name: &str) -> Option<(&Text, &Value)> {
         match &self.0 {
             Members::Few(list) => find(list, name).map(|place| (&list[place].0, &list[place].1)),
@@ -75,7 +74,7 @@ impl Map {
         self.get(name).is_some()
     }
 
-    /// Puts a member in, and gives the value that it had before.
+    /// Inserts a member and returns its previous value.
     pub fn insert(&mut self, name: impl Into<Text>, value: Value) -> Option<Value> {
         let name = name.into();
         match &mut self.0 {
@@ -96,7 +95,7 @@ impl Map {
         }
     }
 
-    /// A member that is there or is to be put in.
+    /// The entry of a member, for insertion if it is missing.
     pub fn entry(&mut self, name: impl Into<Text>) -> Entry<'_> {
         Entry { map: self, name: name.into() }
     }
@@ -141,7 +140,7 @@ impl Map {
         self.iter_mut().map(|(_, value)| value)
     }
 
-    /// Takes to the tree of [`Members::Many`] when there are more than a [`FEW`].
+    /// Switches to [`Members::Many`] when there are more than [`FEW`] members.
     fn spread(&mut self) {
         if let Members::Few(list) = &mut self.0
             && list.len() > FEW
@@ -151,7 +150,7 @@ impl Map {
     }
 }
 
-/// Where a member is.
+/// The index of a member.
 fn find(list: &[(Text, Value)], name: &str) -> Option<usize> {
     if list.len() > LOOKED_THROUGH {
         return place(list, name).ok();
@@ -159,13 +158,13 @@ fn find(list: &[(Text, Value)], name: &str) -> Option<usize> {
     list.iter().position(|(other, _)| other.len() == name.len() && other.as_str() == name)
 }
 
-/// Where a member is or belongs.
+/// The index of a member, or where it would be inserted.
 fn place(list: &[(Text, Value)], name: &str) -> Result<usize, usize> {
-    // The first letters tell most names apart, without a call.
+    // Comparing first bytes avoids most string comparisons.
     let first = |name: &str| name.as_bytes().first().copied().unwrap_or(0);
     let letter = first(name);
     let order = |other: &str| first(other).cmp(&letter).then_with(|| other.cmp(name));
-    // Many come in order.
+    // Members often arrive in order.
     match list.last() {
         Some((last, _)) if order(last).is_ge() => list.binary_search_by(|(other, _)| order(other)),
         _ => Err(list.len()),
@@ -192,13 +191,13 @@ impl<'a> Entry<'a> {
     }
 }
 
-/// Members with the names of which any may come twice: the last one stays.
+/// Of members with the same name, the last one wins.
 impl FromIterator<(Text, Value)> for Map {
     fn from_iter<I: IntoIterator<Item = (Text, Value)>>(members: I) -> Map {
         let mut list: Vec<(Text, Value)> = members.into_iter().collect();
         let in_order = list.is_sorted_by(|(one, _), (next, _)| one < next);
         if !in_order {
-            // Stable, so that the last of equal names is behind the others.
+            // A stable sort keeps duplicates in their original order.
             list.sort_by(|(one, _), (other, _)| one.cmp(other));
             list.dedup_by(|later, kept| {
                 let again = later.0 == kept.0;

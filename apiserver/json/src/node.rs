@@ -1,5 +1,5 @@
-//! A document before its types are known: what JSON, YAML and patches become first. It keeps the
-//! order and the repetitions of keys, and the digits of numbers, because messages tell them.
+//! An untyped document, the first form of JSON, YAML and patches. It keeps key order, duplicate
+//! keys and the digits of numbers, which error messages need.
 
 use std::borrow::Cow;
 
@@ -35,7 +35,7 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// The document without a type: of a repeated key the last value stays.
+    /// Converts to a value. The last of duplicate keys wins.
     pub fn into_value(self) -> Value {
         match self {
             Node::Null => Value::Null,
@@ -62,7 +62,7 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// What messages call it, as Go's JSON decoder does.
+    /// The name of the value's type in Go's JSON errors.
     pub fn word(&self) -> &'static str {
         match self {
             Node::Null => "null",
@@ -75,7 +75,7 @@ impl<'a> Node<'a> {
     }
 }
 
-/// A JSON number: whole when it is written or meant whole. `None` when it is out of range.
+/// Parses a JSON number, as an integer if its value is whole. `None` if it is out of range.
 pub fn number(digits: &str) -> Option<Number> {
     if let Ok(whole) = digits.parse::<i64>() {
         return Some(Number::from(whole));

@@ -1,5 +1,4 @@
-//! Reads JSON into a [`Node`] or a [`Value`], with the error texts that Go's decoder gives, because those are
-//! what clients of a kube-apiserver know.
+//! Parses JSON into a [`Node`] or a [`Value`], with the error texts of Go's decoder.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -16,8 +15,8 @@ pub use glance::{glance, glance_at_text, may_mention};
 pub use pull::Skipped;
 pub use tree::Tree;
 
-/// Objects and lists within each other. kube-apiserver allows 10,000; nothing real comes near this,
-/// and even an unoptimized build needs less than 2 MiB of stack for it.
+/// The nesting depth of objects and lists. kube-apiserver allows 10,000. This is far above real use
+/// and needs less than 2 MiB of stack even in an unoptimized build.
 pub const DEPTH: usize = 256;
 
 /// One whole document; only white space may follow it.
@@ -25,7 +24,7 @@ pub fn parse(bytes: &[u8]) -> Result<Node<'_>, DecodeError> {
     read(bytes)
 }
 
-/// The same as a value, for documents of which nothing but that is to be known.
+/// Like [`parse`], but builds a value directly.
 pub fn parse_value(bytes: &[u8]) -> Result<Value, DecodeError> {
     read(bytes)
 }
@@ -40,17 +39,17 @@ fn read<'a, T: Tree<'a>>(bytes: &'a [u8]) -> Result<T, DecodeError> {
     }
 }
 
-/// A document that is being read.
+/// The state of parsing one document.
 pub struct Parser<'a, T: Tree<'a> = Node<'a>> {
     bytes: &'a [u8],
-    /// The same, if all of it is UTF-8.
+    /// The input as a string, if it is valid UTF-8.
     text: Option<&'a str>,
     place: usize,
     depth: usize,
-    /// Of the objects that are not at their end yet, the outermost first: each takes its own away when it
-    /// is, and so their number is known when its memory is asked for.
+    /// A stack of the members of all open objects. Each drains its own when it closes, so it is
+    /// allocated once at its exact size.
     members: Vec<(T::Name, T)>,
-    /// The same of lists.
+    /// The same stack for the elements of open lists.
     elements: Vec<T>,
 }
 
@@ -298,12 +297,12 @@ impl<'a, T: Tree<'a>> Parser<'a, T> {
     }
 }
 
-/// How many bytes of a string mean themselves: up to a quote, a backslash or a control character.
+/// The number of bytes before the first quote, backslash or control character.
 fn plain_length(bytes: &[u8]) -> usize {
     let is_special = |byte: &u8| matches!(byte, b'"' | b'\\' | 0..0x20);
     let (words, rest) = bytes.as_chunks::<8>();
-    // Eight at a time: a subtraction carries into the highest bit of each byte that is less than what is
-    // taken from it, and of none before the first such byte.
+    // Scan eight bytes at a time. The subtraction sets the high bit of each byte below the bound,
+    // and of no byte before the first such byte.
     const ONES: u64 = u64::MAX / 255;
     const HIGH: u64 = ONES << 7;
     let below = |word: u64, bound: u8| word.wrapping_sub(ONES * u64::from(bound)) & !word & HIGH;
@@ -319,7 +318,7 @@ fn plain_length(bytes: &[u8]) -> usize {
     rest.iter().position(is_special).map_or(bytes.len(), |place| in_words + place)
 }
 
-/// A byte as Go shows it in a message.
+/// A byte quoted as in Go's error messages.
 fn quoted(byte: u8) -> String {
     match byte {
         b'\'' => r"'\''".to_owned(),

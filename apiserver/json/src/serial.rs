@@ -1,4 +1,4 @@
-//! Writing values as JSON and reading them, by serde.
+//! Serde implementations.
 
 use std::fmt;
 use std::str::FromStr;
@@ -100,7 +100,7 @@ impl<'de> Visitor<'de> for AnyValue {
     }
 }
 
-/// As JSON without spaces, or with `{:#}` over several lines.
+/// Compact JSON, or indented with `{:#}`.
 impl fmt::Display for Value {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         if out.alternate() {

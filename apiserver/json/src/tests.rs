@@ -1,11 +1,11 @@
-//! Held against `serde_json::Value`, which it stands for.
+//! Compares the behaviour with `serde_json::Value`.
 
 use proptest::prelude::*;
 use serde_json::Value as Theirs;
 
 use crate::{Map, Text, Value, json};
 
-/// A change of an object, with a name out of few or of many.
+/// An operation on an object.
 #[derive(Debug, Clone)]
 enum Change {
     Insert(u16, i64),
@@ -23,7 +23,7 @@ fn change(names: u16) -> impl Strategy<Value = Change> {
     ]
 }
 
-/// Small objects and such as take to a tree.
+/// Operations on small objects, and on objects large enough to become a tree.
 fn changes() -> impl Strategy<Value = Vec<Change>> {
     prop_oneof![
         prop::collection::vec(change(12), 0..60),

@@ -1,4 +1,4 @@
-//! Writing values as JSON without spaces. The bytes are those of `serde_json`, at a third of the work.
+//! Writes compact JSON. The output equals `serde_json`'s, at a third of the cost.
 
 use crate::{Map, Value};
 
@@ -44,12 +44,12 @@ impl Map {
     }
 }
 
-/// Appends a text with its quotes.
+/// Appends a quoted, escaped string.
 pub fn write_text(text: &str, out: &mut Vec<u8>) {
     let bytes = text.as_bytes();
     out.reserve(bytes.len() + 2);
     out.push(b'"');
-    // All are looked at without a branch between them: hardly any text has one that needs more.
+    // A branch-free scan, because almost no string needs escaping.
     match bytes.iter().fold(false, |found, byte| found | needs_escape(*byte)) {
         false => out.extend_from_slice(bytes),
         true => write_escaped(bytes, out),

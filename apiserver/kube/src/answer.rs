@@ -1,4 +1,4 @@
-//! What a request led to, and how it becomes a response: code, headers, encoding, compression.
+//! Builds HTTP responses: status code, headers, encoding and compression.
 
 use std::io::Write as _;
 
@@ -14,10 +14,10 @@ use mainstay_net::BoxedBody;
 
 use super::encoding::{encode_value, has_protobuf};
 
-/// The headers of every response.
+/// The header that carries the request's audit ID in every response.
 pub const AUDIT_ID: HeaderName = HeaderName::from_static("audit-id");
 
-/// A response with whatever body.
+/// An HTTP response with a boxed body.
 pub type Answer = Response<BoxedBody>;
 
 fn build(code: StatusCode, content_type: &'static str, body: BoxedBody) -> Answer {
@@ -29,7 +29,7 @@ fn build(code: StatusCode, content_type: &'static str, body: BoxedBody) -> Answe
     response
 }
 
-/// Plain text.
+/// A plain-text response.
 pub fn text(code: StatusCode, text: impl Into<Bytes>) -> Answer {
     let mut answer = build(code, "text/plain; charset=utf-8", BoxedBody::full(text));
     let nosniff = HeaderValue::from_static("nosniff");
@@ -37,7 +37,7 @@ pub fn text(code: StatusCode, text: impl Into<Bytes>) -> Answer {
     answer
 }
 
-/// No content, which is all there is to say.
+/// A 204 No Content response.
 pub fn nothing() -> Answer {
     let mut answer = Response::new(BoxedBody::empty());
     *answer.status_mut() = StatusCode::NO_CONTENT;
@@ -45,17 +45,17 @@ pub fn nothing() -> Answer {
     answer
 }
 
-/// Tells caches not to keep an answer, besides what it says itself.
+/// Appends `Cache-Control: no-cache, private` to the response's own directives.
 pub fn not_to_be_kept(answer: &mut Answer) {
     answer.headers_mut().append(CACHE_CONTROL, HeaderValue::from_static("no-cache, private"));
 }
 
-/// The answer to a path that leads nowhere.
+/// The plain-text 404 for an unknown path.
 pub fn page_not_found() -> Answer {
     text(StatusCode::NOT_FOUND, "404 page not found\n")
 }
 
-/// A document in the representation that the client wants.
+/// Encodes a document in the negotiated representation.
 pub fn document(code: StatusCode, document: &Value, representation: Representation) -> Answer {
     let encoding = match representation.encoding {
         Encoding::Protobuf if !has_protobuf(document) => Encoding::Json,
@@ -64,17 +64,17 @@ pub fn document(code: StatusCode, document: &Value, representation: Representati
     encoded(code, encode_value(document, encoding, representation.pretty), encoding)
 }
 
-/// Bytes that are encoded already.
+/// A response whose body is already encoded.
 pub fn encoded(code: StatusCode, bytes: Bytes, encoding: Encoding) -> Answer {
     build(code, encoding.content_type(), BoxedBody::full(bytes))
 }
 
-/// A body that is made while it is sent.
+/// A response whose body is produced while it is sent.
 pub fn streamed(content_type: &'static str, body: BoxedBody) -> Answer {
     build(StatusCode::OK, content_type, body)
 }
 
-/// A refusal as a `Status`.
+/// An error as a `Status` response.
 pub fn error(error: &ApiError, representation: Representation) -> Answer {
     let mut answer = document(error.code(), &error.to_value(), representation);
     if let Some(seconds) = error.status().retry_after_seconds {
@@ -83,7 +83,7 @@ pub fn error(error: &ApiError, representation: Representation) -> Answer {
     answer
 }
 
-/// Puts `Warning` headers on an answer, one for each text.
+/// Adds one `Warning` header per message.
 pub fn add_warnings(headers: &mut HeaderMap, warnings: &[String]) {
     for text in warnings {
         let escaped = text.replace('\\', "\\\\").replace('"', "\\\"");
@@ -93,7 +93,7 @@ pub fn add_warnings(headers: &mut HeaderMap, warnings: &[String]) {
     }
 }
 
-/// Whether the client takes gzip.
+/// Whether the client accepts gzip.
 pub fn accepts_gzip(headers: &HeaderMap) -> bool {
     let accepted = headers.get_all(http::header::ACCEPT_ENCODING).iter();
     accepted
@@ -110,14 +110,14 @@ impl GzipStream {
         GzipStream(Some(GzEncoder::new(Vec::new(), Compression::fast())))
     }
 
-    /// The compressed bytes that are ready after this chunk.
+    /// Compresses a chunk and returns the output that is ready.
     pub fn push(&mut self, chunk: &[u8]) -> Bytes {
         let Some(encoder) = &mut self.0 else { return Bytes::new() };
         encoder.write_all(chunk).expect("writing to memory works");
         Bytes::from(std::mem::take(encoder.get_mut()))
     }
 
-    /// The rest.
+    /// Ends the stream and returns the remaining output.
     pub fn finish(&mut self) -> Bytes {
         let rest = self.0.take().map(|encoder| encoder.finish().expect("writing to memory works"));
         Bytes::from(rest.unwrap_or_default())

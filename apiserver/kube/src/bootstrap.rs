@@ -1,5 +1,5 @@
-//! Objects that a cluster has from its first second on: the system's namespaces, and the service
-//! by which pods reach this server.
+//! Creates the objects that every cluster starts with: system namespaces, RBAC roles, priority
+//! classes, flow control objects and the `kubernetes` Service.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -25,10 +25,10 @@ use super::server::KubeOptions;
 use super::{authz, fairness, live_servers};
 
 const NAMESPACES: [&str; 4] = ["kube-system", "kube-public", "kube-node-lease", "default"];
-/// Where servers beside this one look up by which certificates clients are to be checked.
+/// The ConfigMap in which extension API servers look up the client CAs.
 const AUTHENTICATION: &str = "extension-apiserver-authentication";
 const MANAGER: &str = "kube-apiserver";
-/// The priorities of what a cluster and its nodes can't do without.
+/// The system priority classes.
 const PRIORITIES: [(&str, i64, &str); 2] = [
     (
         "system-cluster-critical",
@@ -42,10 +42,10 @@ const PRIORITIES: [(&str, i64, &str); 2] = [
     ),
 ];
 const RETRY_AFTER: Duration = Duration::from_secs(1);
-/// Roles and bindings that are written at the same time: they share commits.
+/// Roles and bindings written concurrently, so that they share commits.
 const ACCESS_AT_ONCE: usize = 32;
 
-/// Creates what is missing, again and again until it is there (or shutdown).
+/// Creates the missing objects, retrying until it succeeds or the server shuts down.
 pub async fn run(registry: &Registry, options: &KubeOptions, shutdown: &Shutdown) {
     loop {
         match create_all(registry, options).await {
@@ -55,7 +55,7 @@ pub async fn run(registry: &Registry, options: &KubeOptions, shutdown: &Shutdown
             }
             Err(error) => log::write(
                 LogLevel::Warn,
-                format_args!("the system's own objects can't be created yet: {error}"),
+                format_args!("cannot create the bootstrap objects, retrying: {error}"),
             ),
         }
         if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
@@ -65,7 +65,7 @@ pub async fn run(registry: &Registry, options: &KubeOptions, shutdown: &Shutdown
 }
 
 async fn create_all(registry: &Registry, options: &KubeOptions) -> Result<(), ApiError> {
-    // Everything else is in one of them, or in none.
+    // Namespaces come first, because namespaced objects need them.
     try_join_all(NAMESPACES.map(|name| {
         let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
         create(registry, "namespaces", "", name, object)
@@ -80,8 +80,8 @@ async fn create_all(registry: &Registry, options: &KubeOptions) -> Result<(), Ap
         });
         create_in(registry, "scheduling.k8s.io", "priorityclasses", "", name, class)
     }));
-    // Each waits for the disk most of the time. All come to their end, whatever becomes of the others: a
-    // service that is given up half-way would keep its address, and could never be created again.
+    // These mostly wait for the disk, so they run concurrently. None is cancelled when another
+    // fails: a cancelled Service creation would leak its cluster IP.
     let (access, priorities, flows, told, service, range) = join!(
         access,
         priorities,
@@ -93,7 +93,7 @@ async fn create_all(registry: &Registry, options: &KubeOptions) -> Result<(), Ap
     priorities.and(access).and(flows).and(told).and(service).and(range)
 }
 
-/// The service `kubernetes`, and where it leads.
+/// Creates the `kubernetes` Service and its endpoints.
 async fn create_service(registry: &Registry, options: &KubeOptions) -> Result<(), ApiError> {
     let address = options.service_addresses.first.address(0).to_string();
     let mut service = json!({
@@ -131,7 +131,7 @@ async fn create_range(registry: &Registry, options: &KubeOptions) -> Result<(), 
     tell_range_is_ready(registry).await
 }
 
-/// Writes down by which certificates clients are to be checked, anew at every start: they may change.
+/// Publishes the client CAs on every start, since they may have changed.
 async fn tell_others(registry: &Registry, told: &[(&'static str, String)]) -> Result<(), ApiError> {
     let entry =
         registry.catalog.entry("", "v1", "configmaps").ok_or_else(ApiError::no_such_path)?;
@@ -157,7 +157,7 @@ async fn tell_others(registry: &Registry, told: &[(&'static str, String)]) -> Re
     create(registry, "configmaps", "kube-system", AUTHENTICATION, object).await
 }
 
-/// The range of services is ready from the start; its controller would say so.
+/// Sets the `Ready` condition of the default ServiceCIDR, as its controller would.
 async fn tell_range_is_ready(registry: &Registry) -> Result<(), ApiError> {
     let entry = registry.catalog.entry("networking.k8s.io", "v1", "servicecidrs");
     let target = Target {
@@ -191,7 +191,7 @@ async fn tell_range_is_ready(registry: &Registry) -> Result<(), ApiError> {
     registry.apply(&target, body.as_bytes(), &context).await.map(drop)
 }
 
-/// Creates a role or a binding, or adds what it lacks.
+/// Creates a role or binding, or adds the rules and subjects that it lacks.
 async fn reconcile(registry: &Registry, expected: Value) -> Result<(), ApiError> {
     let expected = into_object(expected);
     let plural = format!("{}s", object::text(&expected, "kind").to_lowercase());

@@ -1,4 +1,4 @@
-//! What browsers are told: which web pages may ask this server (CORS), and to keep to HTTPS (RFC 6797).
+//! Response headers for browsers: CORS and HTTP Strict Transport Security (RFC 6797).
 
 use http::header::{
     ACCESS_CONTROL_ALLOW_CREDENTIALS, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS,
@@ -17,17 +17,17 @@ pub struct Browsers {
     strict_transport: Option<HeaderValue>,
 }
 
-/// Whether the rest of the server is to be asked.
+/// Whether a request is a CORS preflight.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Asked {
-    /// A browser wants to know whether it may ask: the headers are the answer.
+    /// A preflight gets the CORS headers only and skips the handler chain.
     Beforehand,
     Really,
 }
 
 impl Browsers {
     /// # Errors
-    /// A pattern that is no regular expression.
+    /// An origin pattern is empty or not a valid regular expression.
     pub fn new(origins: &[String], strict_transport: &[String]) -> Result<Browsers, String> {
         let pattern = |text: &String| {
             if text.is_empty() {
@@ -41,7 +41,7 @@ impl Browsers {
         Ok(Browsers { origins, strict_transport })
     }
 
-    /// What the answer to a request of such headers says.
+    /// Classifies a request and returns the headers to add to its response.
     pub fn tell(&self, method: &Method, request: &HeaderMap) -> (Asked, HeaderMap) {
         let mut answer = HeaderMap::new();
         if let Some(directives) = &self.strict_transport {

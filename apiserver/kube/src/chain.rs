@@ -1,7 +1,7 @@
-//! The order of everything that happens to a request.
+//! The handler chain that every request passes, in order.
 //!
-//! The panic guard stands around all of it, in `net::http`: a request that panics is answered with
-//! 500 and costs nobody else anything.
+//! The panic guard in `net::http` wraps the chain: a request that panics gets a 500 and affects no
+//! other.
 
 use std::pin::pin;
 use std::rc::Rc;
@@ -36,29 +36,30 @@ use super::registry::context::Warnings;
 use super::server::Kube;
 use super::{aggregation, authn, authz, deadline, detached, dispatch, leaving, proxy};
 
-/// A request, read but not yet understood.
+/// A request's head, parsed path and query, and the state that the chain collects for it.
 pub struct Call {
     pub head: Parts,
     pub info: RequestInfo,
     pub query: Query,
     pub warnings: Warnings,
-    /// Its place among all that is done at once.
+    /// The request's flow control seats.
     pub turn: Turn,
-    /// What is written down of it.
+    /// The request's audit record.
     pub trail: Trail,
-    /// A number of its connection: what happens to all streams now and then may happen to those of a
-    /// connection together.
+    /// A number derived from the connection. It offsets periodic work so that the streams of one
+    /// connection do it together.
     pub phase: u64,
 }
 
-/// What has become of a request that went through the chain.
+/// The result of the handler chain.
 enum Reply {
     Now(Answer),
-    /// A write. Many wait for the disk at once, so the large future that prepared it is let go of first.
+    /// A pending write. Many wait for the disk at once, so the large future that prepared it is
+    /// dropped first.
     Later(LocalBoxFuture<'static, Result<Answer, ApiError>>),
 }
 
-/// Answers a request, whatever it is.
+/// Serves one request.
 pub async fn serve<B>(kube: Rc<Kube>, request: Request<B>, connection: Rc<ConnectionInfo>) -> Answer
 where
     B: Body<Data = Bytes> + 'static,
@@ -106,7 +107,7 @@ where
     }
 }
 
-/// Answers before the request's time is over, if it has an end.
+/// Runs the chain under the request's deadline. Long-running requests have none.
 async fn answer_in_time<B>(
     kube: &Rc<Kube>,
     call: &Rc<Call>,
@@ -120,7 +121,7 @@ where
 {
     let longest = kube.options.terms.longest_request;
     let limit = deadline::of(call, longest)?;
-    // Boxed, so that its memory is the next request's while this one waits.
+    // Boxed, so that the next request can reuse the memory while this one waits.
     let replying =
         in_a_box(|| reply_to(kube, call, audit_id, connection, body, limit.unwrap_or(longest)));
     let answering = pin!(async {
@@ -132,15 +133,15 @@ where
     });
     let answer = match limit {
         None => answering.await,
-        // What goes on nevertheless keeps its seats.
+        // A write that continues after the deadline keeps its seats.
         Some(limit) => timer::timeout(limit, answering).await.ok_or_else(deadline_passed)?,
     };
-    // A list takes seats until it has been sent.
+    // A list holds its seats until its body has been sent.
     let held = call.turn.take();
     answer.map(|answer| answer.map(|body| body.keeping(held)))
 }
 
-/// Who, whether, what; then the work. Admission and storage are the registry's.
+/// Runs authentication, audit, impersonation, flow control and authorization, then the handler.
 async fn reply_to<B>(
     kube: &Rc<Kube>,
     call: &Rc<Call>,
@@ -191,14 +192,14 @@ where
     }
     let body = read_body(body).await?;
     let write = WriteInFlight::begin(kube.clone())?;
-    // A heartbeat is one step, which is done or not done: it needs no task that outlives its client.
+    // A heartbeat is one atomic write, so it needs no task that outlives the client.
     Ok(Reply::Later(match dispatch::heartbeat(kube, call, &user, &body).await? {
         Some(storing) => Box::pin(storing.inspect(|_| drop(write))),
         None => Box::pin(write_to_the_end(write, call.clone(), user, body)),
     }))
 }
 
-/// One of the writes that are counted.
+/// Counts a write against [`WRITES_IN_FLIGHT`] until it is dropped.
 struct WriteInFlight(Rc<Kube>);
 
 impl WriteInFlight {
@@ -221,7 +222,7 @@ impl Drop for WriteInFlight {
     }
 }
 
-/// Does a write, all of it, even when the client hangs up in the middle.
+/// Runs a write to completion in its own task, even if the client disconnects.
 fn write_to_the_end(
     write: WriteInFlight,
     call: Rc<Call>,
@@ -234,7 +235,7 @@ fn write_to_the_end(
     waiting
 }
 
-/// Whether something may change. Of other requests the body means nothing: nobody waits for it.
+/// Whether the request can change a resource. The bodies of other requests are not read.
 fn is_write(info: &RequestInfo) -> bool {
     let verbs = ["create", "update", "patch", "delete", "deletecollection"];
     info.is_resource && verbs.contains(&info.verb)
@@ -257,8 +258,8 @@ where
     })
 }
 
-/// Reads a body that is too large and forgets it, so that its sender reads the answer rather than
-/// meets a closed connection; not if it is far too large.
+/// Discards up to [`DRAINED_BYTES`] of an oversized body, so that the client reads the error
+/// instead of seeing a closed connection.
 async fn drain<B>(body: B)
 where
     B: Body<Data = Bytes>,
@@ -292,7 +293,7 @@ impl Call {
             warnings: Warnings::default(),
             turn: Turn::default(),
             trail: Trail::default(),
-            // A prime, so that neighbours are far from each other.
+            // A prime spreads adjacent ports apart.
             phase: 7919 * connection.peer_address.map_or(0, |peer| u64::from(peer.port())),
         }
     }
@@ -304,7 +305,7 @@ impl Call {
         })
     }
 
-    /// A text header; empty when it is absent or no text.
+    /// A header's value, or an empty string if it is absent or not text.
     pub fn header(&self, name: http::HeaderName) -> &str {
         self.head.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or("")
     }
@@ -313,7 +314,7 @@ impl Call {
         self.header(http::header::ACCEPT)
     }
 
-    /// What the client wants of what is offered.
+    /// Negotiates the response's representation.
     pub fn representation(&self, offer: Offer) -> Result<Representation, ApiError> {
         let mut representation = negotiation::negotiate(self.accept(), offer)?;
         representation.pretty = self.wants_pretty();
@@ -329,7 +330,7 @@ impl Call {
         }
     }
 
-    /// People with a browser or a command line get indented JSON.
+    /// Browsers, curl and wget get indented JSON by default.
     fn wants_pretty(&self) -> bool {
         let agent =
             self.head.headers.get(http::header::USER_AGENT).map_or(&[][..], HeaderValue::as_bytes);

@@ -1,6 +1,6 @@
-//! Forgets history now and then, as kube-apiservers do: everything older than one interval.
+//! Periodically compacts history older than one interval, as kube-apiserver does.
 //!
-//! Several servers on one store agree by the key `compact_rev_key`: whoever writes it first in an
+//! Servers that share a store coordinate through `compact_rev_key`: the first to write it in an
 //! interval compacts, at the revision that the store had when the interval began.
 
 use std::time::Duration;
@@ -32,7 +32,7 @@ pub async fn run(storage: &dyn Storage, shutdown: &Shutdown, interval: Duration)
     }
 }
 
-/// One interval's end. Gives the key's revision for the next try, and the store's revision now.
+/// Runs one round. Returns the key's revision for the next round and the store's current revision.
 async fn round(
     storage: &dyn Storage,
     seen_version: i64,

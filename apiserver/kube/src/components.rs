@@ -1,5 +1,5 @@
-//! Component statuses, which are not stored but found out when somebody asks: of this server's store, and
-//! of a scheduler and a controller manager on the same machine, at the ports that are theirs.
+//! ComponentStatus objects. They are not stored: each request probes the store, and the scheduler
+//! and controller manager at their default ports on this host.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,17 +13,17 @@ use mainstay_net::client::{Bounds, Route, TlsOptions};
 use super::health;
 use super::registry::Registry;
 
-/// The name under which clients look for the store.
+/// The component name that clients expect for the store.
 const STORE: &str = "etcd-0";
 
 const CONTROLLER_MANAGER: (&str, &str) = ("controller-manager", "https://127.0.0.1:10257/healthz");
 const SCHEDULER: (&str, &str) = ("scheduler", "https://127.0.0.1:10259/healthz");
 
 const PATIENCE: Duration = Duration::from_secs(5);
-/// Of an answer, which is "ok" mostly.
+/// The limit on a probe's response, which is normally "ok".
 const ANSWER_BYTES: usize = 64 << 10;
 
-/// What is found out of one component.
+/// The result of probing one component.
 #[derive(Debug)]
 struct Health {
     works: bool,
@@ -44,7 +44,7 @@ pub(super) async fn statuses(registry: &Registry) -> Vec<Object> {
     ]
 }
 
-/// Asks a component on this machine; its certificate is its own, so that nobody can vouch for it.
+/// Probes a local component. Its certificate is self-signed and is not verified.
 async fn ask(registry: &Registry, url: &str) -> Health {
     let request = Request::get(url).body(bytes::Bytes::new()).expect("a good request");
     let tls = TlsOptions { unverified: true, ..TlsOptions::default() };

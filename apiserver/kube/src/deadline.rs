@@ -1,4 +1,4 @@
-//! How long a request may take: as long as its client wants, and no longer than the server allows.
+//! Request deadlines: the client's `timeout`, capped by the server's limit.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use mainstay_machinery::status::{ApiError, quoted};
 use super::chain::Call;
 use super::fairness::is_long_running;
 
-/// `None` for what may go on for ever. A client that wants more than there is gets what there is.
+/// The request's timeout, at most `longest`. Long-running requests have none.
 pub fn of(call: &Call, longest: Duration) -> Result<Option<Duration>, ApiError> {
     if is_long_running(&call.info) {
         return Ok(None);
@@ -31,7 +31,7 @@ const UNITS: [(&str, f64); 8] = [
     ("h", 3600e9),
 ];
 
-/// A duration as Go writes it, with Go's complaints. One that is negative is none.
+/// Parses a Go duration, with Go's error texts. An empty or negative duration is `None`.
 fn parse(text: &str) -> Result<Option<Duration>, String> {
     if text.is_empty() {
         return Ok(None);

@@ -1,7 +1,7 @@
-//! Work that goes on when nobody waits for it any more.
+//! Work that continues after its caller stops waiting.
 //!
-//! The future of a request is dropped when its client hangs up. A write of several steps that ends
-//! in the middle leaves what it took, an address or a port, taken for good.
+//! A request's future is dropped when the client disconnects. A multi-step write that is cancelled
+//! midway would leak the address or port that it allocated.
 
 use std::cell::RefCell;
 use std::future::{Future, poll_fn};
@@ -11,21 +11,21 @@ use std::task::{Poll, Waker};
 
 use futures_util::FutureExt as _;
 
-/// Where the work leaves its result for who waits.
+/// Passes the result from the work to the waiter.
 struct Slot<T> {
     result: Option<std::thread::Result<T>>,
     waiter: Option<Waker>,
 }
 
-/// Parts work from the waiting for it: the first future does the work and is to be spawned, the
-/// second gives the result and may be dropped. A panic of the work is one of who waits.
+/// Splits `work` into a future to spawn and a future for its result, which may be dropped. A panic
+/// in the work resumes in the waiter.
 pub fn part<F>(work: F) -> (impl Future<Output = ()>, impl Future<Output = F::Output>)
 where
     F: Future,
 {
     let slot = Rc::new(RefCell::new(Slot { result: None, waiter: None }));
     let filled = slot.clone();
-    // No `async` block, which would have room for the work twice.
+    // An `async` block would reserve space for the work twice.
     let working = AssertUnwindSafe(work).catch_unwind().map(move |result| {
         let mut slot = filled.borrow_mut();
         slot.result = Some(result);

@@ -1,4 +1,4 @@
-//! From what is asked to who does it: verbs of resources, and the paths that are no resource.
+//! Routes a request to the handler of its verb, or to the non-resource paths.
 
 use std::rc::Rc;
 
@@ -41,7 +41,7 @@ use super::storage::Stored;
 use super::watch::{self, WatchRequest};
 use super::{admission, components, documents, lists};
 
-/// Does what a request asks for.
+/// Handles an authorized request.
 pub async fn dispatch(
     kube: &Rc<Kube>,
     call: &Rc<Call>,
@@ -62,7 +62,7 @@ pub async fn dispatch(
         call.warnings.add(warning.as_str());
     }
     let work = Work { kube, call, target, user };
-    // What is large is boxed, so that reads are small.
+    // Large futures are boxed to keep the future of a read small.
     match (call.info.verb, call.info.subresource.as_str()) {
         ("get", "scale") => Box::pin(work.get_scale()).await,
         ("get" | "list", "") if work.is_components() => Box::pin(work.components()).await,
@@ -84,7 +84,8 @@ pub async fn dispatch(
     }
 }
 
-/// What stores and answers an update that is a heartbeat of a known form; `None` for any other request.
+/// Returns the future that stores a recognized heartbeat and builds its response, or `None` for any
+/// other request.
 pub async fn heartbeat(
     kube: &Rc<Kube>,
     call: &Rc<Call>,
@@ -111,7 +112,7 @@ pub async fn heartbeat(
     let target = work.target;
     Ok(Some(async move {
         let Some(stored) = registry.store_renewal(&target.entry, &renewal).await? else {
-            // Who was faster may have deleted it.
+            // The concurrent write may have been a deletion.
             Box::pin(registry.find(&target)).await?.ok_or_else(|| target.not_found())?;
             return Err(ApiError::modified(target.resource(), &target.name));
         };
@@ -122,7 +123,7 @@ pub async fn heartbeat(
     }))
 }
 
-/// The resource that a path names; `None` below a group that there is not.
+/// Resolves the resource that the path names. Returns `None` for an unknown API group.
 fn find_target(kube: &Kube, call: &Call) -> Result<Option<Target>, ApiError> {
     let info = &call.info;
     let catalog = &kube.registry.catalog;
@@ -177,7 +178,7 @@ fn find_target(kube: &Kube, call: &Call) -> Result<Option<Target>, ApiError> {
     }))
 }
 
-/// Whether a path has a namespace where the resource has none, or the other way round.
+/// Whether the path's scope (namespaced or cluster) differs from the resource's.
 fn is_of_other_scope(namespaced: bool, info: &RequestInfo) -> bool {
     match info.namespace.is_empty() {
         true => namespaced && !matches!(info.verb, "list" | "watch"),
@@ -185,7 +186,7 @@ fn is_of_other_scope(namespaced: bool, info: &RequestInfo) -> bool {
     }
 }
 
-/// A subresource that there is not; a custom object's is told like an object that there is not.
+/// The error for an unknown subresource. For custom resources it is the object's NotFound.
 fn no_subresource(entry: &Entry, info: &RequestInfo) -> ApiError {
     match entry.custom {
         Some(_) => ApiError::not_found(entry.named_resource(), &info.name),
@@ -216,7 +217,7 @@ impl Work<'_> {
         }
     }
 
-    /// Warnings of the work become warnings of the answer.
+    /// Copies the write's warnings to the response.
     fn pass_on_warnings(&self, context: &WriteContext) {
         self.call.warnings.absorb(&context.warnings);
     }
@@ -247,7 +248,7 @@ impl Work<'_> {
         Ok(lists::scale(&self.target.entry, scale, representation, include, self.now()))
     }
 
-    /// An object that was just written.
+    /// Responds with an object that was just written.
     fn saved(&self, saved: Saved) -> Result<Answer, ApiError> {
         let representation = self.call.representation(self.offer())?;
         let include = IncludeObject::read(&self.call.query);
@@ -255,7 +256,7 @@ impl Work<'_> {
         Ok(lists::saved(registry, entry, saved, representation, include, self.now()))
     }
 
-    /// An object as it lies in storage.
+    /// Responds with a stored object.
     fn stored(&self, stored: &Stored, representation: Representation) -> Result<Answer, ApiError> {
         let include = IncludeObject::read(&self.call.query);
         let (registry, entry) = (&self.kube.registry, &self.target.entry);
@@ -263,7 +264,7 @@ impl Work<'_> {
     }
 
     async fn get(&self) -> Result<Answer, ApiError> {
-        // Refused before anything is read.
+        // Negotiation fails before storage is read.
         let representation = self.call.representation(self.offer())?;
         let version = read_resource_version(self.call.query.text("resourceVersion"))?;
         let stored = self.kube.registry.get_stored(&self.target, version).await?;
@@ -343,7 +344,7 @@ impl Work<'_> {
         self.read(entry.gvk(), context, |format| entry.decode_body(format, body))
     }
 
-    /// Notes of what was sent want an object, even where a renewal needs none.
+    /// Decodes the body if the audit record needs it, even where the heartbeat fast path does not.
     fn decode_for_audit(
         &self,
         body: &Bytes,
@@ -352,7 +353,7 @@ impl Work<'_> {
         self.call.trail.is_kept().then(|| self.decode(body, context)).transpose()
     }
 
-    /// Reads a body that should be of the subresource's own kind.
+    /// Decodes a body of the subresource's own kind.
     fn decode_subresource(
         &self,
         body: &Bytes,
@@ -369,7 +370,8 @@ impl Work<'_> {
         })
     }
 
-    /// Reads a body; fields that it should not have are an error or warnings, as the client wants.
+    /// Decodes a body. Unknown and duplicate fields are errors or warnings according to
+    /// `fieldValidation`.
     fn read(
         &self,
         kind: GroupVersionKind,
@@ -405,7 +407,7 @@ impl Work<'_> {
         row.group.is_empty() && row.plural == "bindings"
     }
 
-    /// Gives a pod its node, by either of two paths.
+    /// Binds a pod to a node, through `bindings` or `pods/binding`.
     async fn bind(&self, body: &Bytes) -> Result<Answer, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
@@ -432,7 +434,7 @@ impl Work<'_> {
         self.plain(StatusCode::CREATED, created())
     }
 
-    /// Deletes a pod if its disruption budget has room for that.
+    /// Deletes a pod if its disruption budget allows it.
     async fn evict(&self, body: &Bytes) -> Result<Answer, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
@@ -448,7 +450,7 @@ impl Work<'_> {
         self.plain(StatusCode::CREATED, created())
     }
 
-    /// Makes a token for a service account.
+    /// Issues a service account token.
     async fn token(&self, body: &Bytes) -> Result<Answer, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
@@ -461,7 +463,7 @@ impl Work<'_> {
         self.plain(StatusCode::CREATED, answer?)
     }
 
-    /// Answers a review.
+    /// Evaluates a token or access review.
     async fn review(&self, body: &Bytes) -> Result<Answer, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
@@ -564,7 +566,7 @@ impl Work<'_> {
         }
     }
 
-    /// Jobs leave their pods behind unless the client says otherwise.
+    /// Warns that deleting a Job orphans its pods by default.
     fn warn_of_orphans(&self, options: &DeleteOptions) {
         let row = &self.target.entry.resource;
         if options.propagation.is_none() && row.group == "batch" && row.plural == "jobs" {
@@ -592,14 +594,14 @@ impl Work<'_> {
 const CUSTOM_PATCHES: [&str; 3] =
     ["application/json-patch+json", "application/merge-patch+json", "application/apply-patch+yaml"];
 
-/// The answer to what was created and is no object.
+/// The `Status` returned by a create that stores no object.
 fn created() -> object::Object {
     into_object(mainstay_json::json!({
         "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201,
     }))
 }
 
-/// What clients of a deprecated API are told with every answer.
+/// The warning sent with every response of a deprecated API.
 fn deprecation(target: &Target) -> Option<&'static str> {
     match (target.entry.resource.group.as_str(), target.entry.resource.plural.as_str()) {
         ("", "componentstatuses") => Some("v1 ComponentStatus is deprecated in v1.19+"),

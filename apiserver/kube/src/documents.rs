@@ -1,4 +1,4 @@
-//! Paths that are no resource: discovery, version, health, metrics.
+//! Non-resource paths: discovery, OpenAPI, version, health and metrics.
 
 use std::rc::Rc;
 
@@ -45,7 +45,7 @@ pub async fn serve(kube: &Rc<Kube>, call: &Call) -> Result<Answer, ApiError> {
     if path == "/" {
         return root(kube, call);
     }
-    // Below a group that is served, a version that is not is told as an object.
+    // An unknown version of a served group gets a `Status` instead of plain text.
     let parts: Vec<&str> = path.trim_matches('/').split('/').collect();
     let known = match parts[..] {
         ["api", _] => true,
@@ -55,7 +55,7 @@ pub async fn serve(kube: &Rc<Kube>, call: &Call) -> Result<Answer, ApiError> {
     if known { Err(ApiError::no_such_path()) } else { Ok(answer::page_not_found()) }
 }
 
-/// What others need to check the tokens of service accounts.
+/// The OIDC discovery document and key set for verifying service account tokens.
 fn issuer(kube: &Kube, call: &Call) -> Answer {
     let settings = &kube.authentication.settings;
     let issuer = &settings.issuer;
@@ -121,7 +121,7 @@ fn openapi(kube: &Kube, call: &Call) -> Result<Answer, ApiError> {
 
 const JSON: &str = "application/json";
 
-/// The first type that the client accepts: JSON, or one of these.
+/// The first media type that the client accepts among JSON and `others`.
 fn accepted(call: &Call, others: &[&'static str]) -> Option<&'static str> {
     call.accept().split(',').find_map(|one| match one.split(';').next().unwrap_or("").trim() {
         "" | "*/*" | "application/*" | JSON => Some(JSON),
@@ -129,8 +129,8 @@ fn accepted(call: &Call, others: &[&'static str]) -> Option<&'static str> {
     })
 }
 
-/// The document of a hash never changes: who asks by the hash keeps it. Who asks by an old one is
-/// sent to the new one.
+/// Marks a document requested by its hash as immutable, and redirects a stale hash to the current
+/// one.
 fn kept_by_hash(call: &Call, name: &str, hash: Option<&str>, mut answer: Answer) -> Answer {
     let asked = call.query.text("hash");
     let Some(hash) = hash.filter(|_| !asked.is_empty()) else { return answer };
@@ -208,7 +208,7 @@ fn reencoded(
     Ok(answer::document(StatusCode::OK, &value, representation))
 }
 
-/// All paths, for people who look around.
+/// Lists all paths.
 fn root(kube: &Kube, call: &Call) -> Result<Answer, ApiError> {
     const OTHERS: [&str; 9] = [
         "/api",

@@ -1,4 +1,4 @@
-//! The way to the codecs: bodies to objects, objects to bodies.
+//! Entry points to the codecs: decodes request bodies and encodes responses.
 
 use std::sync::LazyLock;
 
@@ -18,7 +18,7 @@ use memchr::memmem::Finder;
 use super::registry::catalog::Entry;
 use super::shape::inner_annotations;
 
-/// What a body says it is.
+/// The format that a body's `Content-Type` declares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BodyFormat {
     Json,
@@ -51,7 +51,7 @@ impl From<BodyFormat> for codec::Format {
     }
 }
 
-/// Reads any JSON or YAML.
+/// Decodes JSON, YAML or CBOR without a schema.
 pub fn decode_value(body: &[u8], format: BodyFormat) -> Result<Value, ApiError> {
     let read = match format {
         BodyFormat::Json => mainstay_json::parser::parse(body).map(Node::into_value),
@@ -62,12 +62,12 @@ pub fn decode_value(body: &[u8], format: BodyFormat) -> Result<Value, ApiError> 
     read.map_err(|error| ApiError::bad_request(error.to_string()))
 }
 
-/// Reads an applied patch, whose types are not looked at yet.
+/// Parses an apply patch without checking its types.
 pub fn decode_patch_yaml(body: &[u8]) -> Result<Value, ApiError> {
     codec::yaml::parse_untyped(body).map_err(|error| ApiError::bad_request(error.to_string()))
 }
 
-/// An applied patch in CBOR, as JSON; `None` when the patch is of another type.
+/// Converts a CBOR apply patch to JSON. Returns `None` for any other patch type.
 pub fn cbor_patch_as_json(content_type: &str, body: &[u8]) -> Result<Option<Bytes>, ApiError> {
     const APPLY: &str = "application/apply-patch+cbor";
     let is_it = content_type.split(';').next().is_some_and(|kind| kind.trim() == APPLY);
@@ -78,7 +78,7 @@ pub fn cbor_patch_as_json(content_type: &str, body: &[u8]) -> Result<Option<Byte
     Ok(Some(Bytes::from(patch.to_string())))
 }
 
-/// Reads the options of a deletion.
+/// Decodes a `DeleteOptions` body.
 pub fn decode_delete_options(body: &[u8], format: BodyFormat) -> Result<Value, ApiError> {
     const TYPE: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions";
     if format != BodyFormat::Protobuf {
@@ -94,7 +94,7 @@ pub fn decode_delete_options(body: &[u8], format: BodyFormat) -> Result<Value, A
     protobuf::decode_message(schema, type_id, envelope.raw).map_err(refused)
 }
 
-/// An object that is stored as protobuf.
+/// Decodes an object that is stored as protobuf.
 pub fn decode_stored_protobuf(schema: &Schema, key: &[u8], bytes: &[u8]) -> Result<Object, String> {
     let wrong = |why: String| {
         let key = String::from_utf8_lossy(key).into_owned();
@@ -118,7 +118,7 @@ pub fn decode_stored_protobuf(schema: &Schema, key: &[u8], bytes: &[u8]) -> Resu
     Ok(object)
 }
 
-/// Writes any document.
+/// Encodes any document.
 pub fn encode_value(document: &Value, encoding: Encoding, pretty: bool) -> Bytes {
     let mut out = Vec::with_capacity(512);
     match (encoding, document) {
@@ -139,8 +139,8 @@ pub fn encode_value(document: &Value, encoding: Encoding, pretty: bool) -> Bytes
     Bytes::from(out)
 }
 
-/// The message of an object as it is stored, its resourceVersion put in; `None` when only its tree can be
-/// written.
+/// Transcodes stored JSON to a protobuf message with its resourceVersion set. Returns `None` if the
+/// object must be decoded first.
 pub fn stored_message(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<u8>> {
     let splice = entry.splice.as_ref().filter(|_| entry.custom.is_none())?;
     let mut json = BytesMut::new();
@@ -152,32 +152,32 @@ pub fn stored_message(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<
     }
 }
 
-/// An object in protobuf, straight from the bytes that are stored; `None` when only its tree can be written.
+/// Like [`stored_message`], wrapped in the protobuf envelope.
 pub fn stored_as_protobuf(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<u8>> {
     Some(enclose(entry, &stored_message(entry, value, revision)?))
 }
 
-/// The object of a message, as it is sent.
+/// Wraps a message in the protobuf envelope.
 pub fn enclose(entry: &Entry, message: &[u8]) -> Vec<u8> {
     let kind = entry.resource.kind.clone();
     protobuf::enclose(&TypeMeta { api_version: entry.api_version.clone(), kind }, message)
 }
 
-/// For a list of the objects of a built-in resource.
+/// A list encoder for a built-in resource.
 pub fn list_encoder(entry: &Entry) -> protobuf::ListEncoder<'static> {
     let (row, api_version) = (&entry.resource, entry.api_version.clone());
     let type_meta = TypeMeta { api_version, kind: format!("{}List", row.kind) };
     protobuf::ListEncoder { schema: Schema::builtin(), item_type: row.type_id, type_meta }
 }
 
-/// For a list of nothing but metadata.
+/// A list encoder for `PartialObjectMetadataList`.
 pub fn metadata_list_encoder(api_version: &str) -> protobuf::ListEncoder<'static> {
     let [_, (kind, _)] = METADATA_ONLY;
     let type_meta = TypeMeta { api_version: api_version.to_owned(), kind: kind.to_owned() };
     protobuf::ListEncoder { schema: Schema::builtin(), item_type: metadata_type(), type_meta }
 }
 
-/// The type that has the same protobuf fields as an object or a list of nothing but metadata.
+/// Types with the same protobuf field numbers as the metadata-only kinds.
 const METADATA_ONLY: [(&str, &str); 2] = [
     ("PartialObjectMetadata", "io.k8s.api.core.v1.ConfigMap"),
     ("PartialObjectMetadataList", "io.k8s.api.core.v1.ConfigMapList"),
@@ -188,9 +188,9 @@ fn metadata_type() -> TypeId {
     Schema::builtin().type_named(name).expect("the table has ConfigMap")
 }
 
-/// Like [`stored_message`], of the object's `PartialObjectMetadata`.
+/// Like [`stored_message`], for the object's `PartialObjectMetadata`.
 pub fn stored_metadata_message(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<u8>> {
-    // To prepare the search for so long a name takes longer than the search.
+    // Building a searcher for such long names costs more than the search.
     static INNER: LazyLock<Vec<Finder<'static>>> =
         LazyLock::new(|| inner_annotations().map(|name| Finder::new(*name)).collect());
     if !entry.serves_as_stored(value) {
@@ -207,7 +207,7 @@ pub fn stored_metadata_message(entry: &Entry, value: &[u8], revision: i64) -> Op
     )
 }
 
-/// The object of such a message, as it is sent.
+/// Wraps a `PartialObjectMetadata` message in the protobuf envelope.
 pub fn enclose_metadata(api_version: &str, message: &[u8]) -> Vec<u8> {
     let [(kind, _), _] = METADATA_ONLY;
     protobuf::enclose(
@@ -235,7 +235,7 @@ fn protobuf_type(document: &Value) -> Option<TypeId> {
     })
 }
 
-/// A document without a protobuf form is written as JSON; callers ask [`has_protobuf`] before.
+/// Falls back to JSON for a document without a protobuf form. Callers check [`has_protobuf`] first.
 fn encode_protobuf(document: &Value) -> Bytes {
     match protobuf_type(document) {
         Some(type_id) => Bytes::from(protobuf::encode_object(Schema::builtin(), type_id, document)),

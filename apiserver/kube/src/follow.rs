@@ -1,4 +1,4 @@
-//! Objects that every core keeps in mind: read once, and then followed as they change.
+//! Informer: lists a resource, watches it, and relists after an error.
 
 use std::collections::BTreeSet;
 use std::pin::pin;
@@ -17,24 +17,24 @@ use super::registry::catalog::Entry;
 use super::registry::{Registry, storage_error};
 
 const RETRY_AFTER: Duration = Duration::from_millis(500);
-/// Objects that are read at a time.
+/// Objects read per page.
 const CHUNK: usize = 500;
 
 /// Namespaces and names.
 pub type Names = BTreeSet<(String, String)>;
 
-/// What became of an object.
+/// An informer event.
 pub enum Change<'a> {
-    /// It is one of those that were there before: others follow.
+    /// An object of the initial list.
     Found(&'a Object),
-    /// All that are there have been told: whatever else was known is gone.
+    /// The list is complete: any object that is not named here no longer exists.
     Only(&'a Names),
     Set(&'a Object),
-    /// As it was last.
+    /// The last state of a deleted object.
     Removed(&'a Object),
 }
 
-/// Tells `apply` of all objects of some resources, and of their changes, until shutdown.
+/// Calls `apply` for every object of the given resources and for every change, until shutdown.
 pub async fn run(
     registry: &Registry,
     shutdown: &Shutdown,
@@ -51,7 +51,7 @@ pub async fn run(
                 let told = |change: Change<'_>| apply(&entry, change);
                 if let Err(error) = follow_one(registry, shutdown, &entry, &told).await {
                     let plural = &entry.resource.plural;
-                    log::write(LogLevel::Warn, format_args!("{plural} are read anew: {error}"));
+                    log::write(LogLevel::Warn, format_args!("relisting {plural} after an error: {error}"));
                 }
                 if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
                     return;
@@ -94,14 +94,14 @@ async fn follow_one(
     }
 }
 
-/// All objects of a resource of which there are few.
+/// Lists all objects of a small resource.
 pub async fn read_all(registry: &Registry, entry: &Entry) -> Result<Vec<Object>, ApiError> {
     let mut objects = Vec::new();
     read_each(registry, entry, |object| objects.push(object)).await?;
     Ok(objects)
 }
 
-/// Reads all objects of a resource; gives the revision that they are of.
+/// Reads all objects of a resource and returns the list's revision.
 async fn read_each(
     registry: &Registry,
     entry: &Entry,

@@ -1,29 +1,29 @@
-//! `/healthz`, `/livez`, `/readyz`: how the server is, as a whole and check by check.
+//! `/healthz`, `/livez` and `/readyz`, in total and per check.
 
 use mainstay_machinery::request::query::Query;
 
 use super::registry::Registry;
 
-/// Where a check counts.
+/// The endpoints that include a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Scope {
     Everywhere,
-    /// A restart would mend nothing.
+    /// Not in `/livez`, because a restart would not help.
     NotLive,
     ReadyOnly,
 }
 
-/// One thing that can be wrong.
+/// One health check and its result.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Check {
     name: String,
     scope: Scope,
-    /// What is wrong; shown only to who asks for this check.
+    /// The failure, shown only at the check's own path.
     problem: Option<String>,
 }
 
 impl Check {
-    /// One of something that is not in this process.
+    /// A check of an external dependency.
     pub fn elsewhere(name: String, result: Result<(), String>) -> Check {
         Check { name, scope: Scope::NotLive, problem: result.err() }
     }
@@ -37,7 +37,7 @@ impl Check {
     }
 }
 
-/// What the server knows of itself.
+/// The server's own state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Facts {
     pub stopping: bool,
@@ -63,7 +63,7 @@ impl Facts {
     }
 }
 
-/// An answer in plain text.
+/// A plain-text health response.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Report {
     pub code: u16,
@@ -75,7 +75,7 @@ pub async fn storage_works(registry: &Registry) -> bool {
     registry.storage.get(b"/registry/health").await.is_ok()
 }
 
-/// Answers `/livez` and the like; `None` for a check that does not exist.
+/// Builds the response of a health endpoint. Returns `None` for an unknown check.
 pub fn report(path: &str, query: &Query, checks: &[Check]) -> Option<Report> {
     let (root, rest) = match path[1..].split_once('/') {
         Some((root, rest)) => (root, rest),

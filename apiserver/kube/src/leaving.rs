@@ -1,4 +1,4 @@
-//! What is answered while the server ends what it has begun (`--shutdown-send-retry-after`).
+//! Request handling during graceful shutdown (`--shutdown-send-retry-after`).
 
 use http::header::{CONNECTION, RETRY_AFTER};
 use http::{HeaderValue, StatusCode, Version};
@@ -8,21 +8,22 @@ use mainstay_net::ConnectAnew;
 use super::answer::{self, Answer};
 use super::chain::Call;
 
-/// Whoever looks after the server is answered until the end.
+/// Health and metrics paths are served until the process exits.
 const EXEMPT: [&str; 4] = ["/readyz", "/livez", "/healthz", "/metrics"];
 
-/// Begins a request, which a stop may wait for; `None` when it comes too late.
+/// Registers a request that shutdown waits for. Returns `None` if new requests are being rejected.
 pub(super) fn begin(shutdown: &Shutdown, call: &Call, is_long: bool) -> Option<Option<Work>> {
     let is_exempt = EXEMPT.iter().any(|prefix| call.info.path.starts_with(prefix));
     if is_exempt {
         return Some(None);
     }
     let work = shutdown.work()?;
-    // Nobody knows when a watch would end.
+    // Shutdown does not wait for long-running requests.
     Some(work.filter(|_| !is_long))
 }
 
-/// Sends a client elsewhere: to another server, behind the same address.
+/// A 429 that closes the connection, so that the client retries at another server behind the same
+/// address.
 pub(super) fn refusal(call: &Call) -> Answer {
     let text = "The apiserver is shutting down, please try again later.\n";
     let mut answer = answer::text(StatusCode::TOO_MANY_REQUESTS, text);

@@ -1,7 +1,7 @@
-//! The Kubernetes door: requests to objects in storage, and back.
+//! The Kubernetes API server.
 //!
-//! `chain` is the order of everything that happens to a request; `registry` what all resources do
-//! alike; `resources` what the schema table can't say; `storage` where objects are kept.
+//! `chain` is the handler chain, `registry` implements the verbs common to all resources, and
+//! `storage` persists objects.
 
 pub mod admission;
 pub mod aggregation;

@@ -1,5 +1,5 @@
-//! Objects as answers: one, a bounded list, or a list of any length that is written while it is
-//! read, so that it never lies in memory as a whole.
+//! Responses that carry objects: one object, a bounded list, or a list of any length that is
+//! streamed as it is read.
 
 mod items;
 #[cfg(test)]
@@ -35,7 +35,7 @@ use super::storage::Stored;
 pub struct Style {
     pub representation: Representation,
     pub include: IncludeObject,
-    /// The client takes gzip.
+    /// The client accepts gzip.
     pub gzip: bool,
     pub now: Now,
 }
@@ -76,7 +76,7 @@ pub fn one(
     answer::document(code, &Value::Object(shaped), representation)
 }
 
-/// One object as it lies in storage.
+/// One stored object.
 pub fn stored(
     registry: &Registry,
     entry: &Entry,
@@ -114,7 +114,7 @@ pub fn saved(
     one(entry, code, saved.object, representation, include, now)
 }
 
-/// The stored bytes with their revision, or the message made of them, where they are what the client wants.
+/// Encodes straight from the stored bytes, if the representation allows it.
 fn as_it_lies(
     entry: &Entry,
     stored: &Stored,
@@ -162,7 +162,7 @@ pub fn unstored(
     answer::document(StatusCode::OK, &Value::Object(list), representation)
 }
 
-/// Answers a list request.
+/// Serves a list request.
 pub async fn list(
     registry: Rc<Registry>,
     target: Target,
@@ -181,7 +181,8 @@ pub async fn list(
     }
 }
 
-/// All of a list that can't be written item by item: YAML, CBOR, and tables that have to be sorted.
+/// Builds a whole list in memory, for representations that cannot be streamed: YAML, CBOR and
+/// sorted tables.
 async fn from_trees(
     registry: &Registry,
     entry: &Entry,

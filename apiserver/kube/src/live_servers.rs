@@ -1,5 +1,6 @@
-//! Which API servers live: each writes a key of its own below `/registry/masterleases/` again and again, as
-//! kube-apiserver's lease reconciler does, and the endpoints of the service `kubernetes` name them all.
+//! Maintains the endpoints of the `kubernetes` Service. Each API server renews a key under
+//! `/registry/masterleases/`, as kube-apiserver's lease reconciler does, and the endpoints list all
+//! live servers.
 
 use std::collections::HashMap;
 use std::net::{IpAddr, SocketAddr};
@@ -20,23 +21,23 @@ use super::registry::{Registry, Target, storage_error};
 use super::storage::{Write, Written, keys};
 
 const FOLDER: &str = "masterleases";
-/// kube-apiserver's numbers: how often a server says that it lives, and how long its word lasts.
+/// The renewal interval and the lease TTL, as in kube-apiserver.
 const INTERVAL: Duration = Duration::from_secs(10);
 const WORD_SECONDS: i64 = 15;
-/// Whose key has not changed for so long is taken for dead: two words in a row are missing.
+/// A server whose key is unchanged for this long has missed two renewals and is considered dead.
 const SILENT_MS: u64 = 25_000;
-/// A server that stops takes its address away, if that is quick.
+/// How long a stopping server may take to remove its address.
 pub(super) const FAREWELL: Duration = Duration::from_secs(2);
 
-/// What was seen of the other servers.
+/// Tracks when the servers' keys last changed.
 #[derive(Debug, Default)]
 pub(super) struct Watch {
-    /// By address: the revision of its key, and since when it has been that.
+    /// By address: the key's revision and when it was first observed.
     seen: HashMap<String, (i64, u64)>,
 }
 
 impl Watch {
-    /// The addresses that live, in their order, of all keys with their revisions.
+    /// The sorted addresses of the live servers, given all keys and their revisions.
     fn living(&mut self, found: &[(String, i64)], now_ms: u64) -> Vec<String> {
         self.seen.retain(|address, _| found.iter().any(|(other, _)| other == address));
         let mut living = Vec::new();
@@ -54,12 +55,12 @@ impl Watch {
     }
 }
 
-/// Nobody else can reach a server at such an address.
+/// Whether the address is unreachable from other hosts.
 fn is_private(address: IpAddr) -> bool {
     address.is_loopback() || address.is_unspecified()
 }
 
-/// Says that this server lives, and keeps the endpoints up to date, until shutdown.
+/// Renews this server's key and reconciles the endpoints until shutdown.
 pub(super) async fn run(registry: &Registry, address: SocketAddr, shutdown: &Shutdown) {
     if is_private(address.ip()) {
         return;
@@ -75,7 +76,7 @@ pub(super) async fn run(registry: &Registry, address: SocketAddr, shutdown: &Shu
     let _in_time = timer::timeout(FAREWELL, leave(registry, address, &mut watch)).await;
 }
 
-/// Says once that this server lives, and names all that do.
+/// Renews this server's key and reconciles the endpoints once.
 pub(super) async fn announce(
     registry: &Registry,
     address: SocketAddr,
@@ -102,7 +103,7 @@ async fn leave(
     tell(registry, address, watch).await
 }
 
-/// Writes the key of a server, or takes it away. Nobody else writes it but a server that was started twice.
+/// Writes or deletes a server's key. Only a second instance with the same address can conflict.
 async fn put(registry: &Registry, ip: IpAddr, value: Option<Bytes>) -> Result<(), ApiError> {
     let key = keys::object(FOLDER, "", &ip.to_string());
     let (found, _) = registry.storage.get(key.as_bytes()).await.map_err(storage_error)?;
@@ -120,7 +121,7 @@ async fn put(registry: &Registry, ip: IpAddr, value: Option<Bytes>) -> Result<()
     }
 }
 
-/// Writes down where the service `kubernetes` leads: to all servers that live.
+/// Points the `kubernetes` Service at all live servers.
 async fn tell(registry: &Registry, own: SocketAddr, watch: &mut Watch) -> Result<(), ApiError> {
     let folder = keys::directory(FOLDER, "");
     let page = registry.storage.range(folder.as_bytes(), folder.as_bytes(), 0, 0).await;
@@ -135,7 +136,7 @@ async fn tell(registry: &Registry, own: SocketAddr, watch: &mut Watch) -> Result
     let living = watch.living(&found, timer::monotonic_ms());
     let living: Vec<String> = living.into_iter().filter(|ip| is_like(ip, own.ip())).collect();
     if living.is_empty() {
-        // The last one leaves its address: others may still be on their way.
+        // The last server leaves its address in place, since others may be starting.
         return Ok(());
     }
     let ports = json!([{"name": "https", "port": own.port(), "protocol": "TCP"}]);
@@ -164,12 +165,12 @@ async fn tell(registry: &Registry, own: SocketAddr, watch: &mut Watch) -> Result
     set(registry, ("discovery.k8s.io", "endpointslices"), slice, &["endpoints", "ports"]).await
 }
 
-/// A slice has addresses of one family.
+/// An EndpointSlice holds addresses of one family.
 fn is_like(address: &str, own: IpAddr) -> bool {
     address.parse::<IpAddr>().is_ok_and(|other| other.is_ipv4() == own.is_ipv4())
 }
 
-/// Creates an object of the namespace `default`, or sets these fields of the one that is there.
+/// Creates an object in the `default` namespace, or updates the given fields of the existing one.
 async fn set(
     registry: &Registry,
     (group, plural): (&str, &str),
@@ -192,7 +193,7 @@ async fn set(
     }
     fields.iter().for_each(|field| object::copy_field(&object, &mut existing, field));
     match registry.update(&target, existing, &server_context()).await {
-        // Another server says the same at this moment, or will be corrected next time.
+        // Another server is writing the same endpoints. The next round corrects any difference.
         Err(error) if error.status().reason == "Conflict" => Ok(()),
         result => result.map(drop),
     }

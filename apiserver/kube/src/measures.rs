@@ -1,6 +1,6 @@
-//! What was asked of this door and how long it took, for Prometheus, in kube-apiserver's words.
+//! Request counts and latencies under kube-apiserver's metric names.
 //!
-//! Each thread counts for itself, behind a lock that only a scrape contends for.
+//! Each thread has its own counters, behind a lock that only a scrape contends for.
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -22,12 +22,12 @@ const BUCKETS_MS: [u32; 23] = [
     10_000, 15_000, 20_000, 30_000, 45_000, 60_000,
 ];
 
-/// What a request was, as its labels say it.
+/// The metric labels of a request.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Labels<'a> {
     /// `GET`, `LIST`, `WATCH`, `POST`, ...
     pub verb: &'static str,
-    /// Empty where no known resource is asked for, so that nobody can make up labels.
+    /// Empty for unknown resources, so that clients cannot create arbitrary series.
     pub group: &'a str,
     pub version: &'a str,
     pub resource: &'a str,
@@ -38,7 +38,7 @@ pub struct Labels<'a> {
 }
 
 impl<'a> Labels<'a> {
-    /// What a call is.
+    /// The labels of a request.
     pub fn of(call: &'a Call, catalog: &Catalog) -> Labels<'a> {
         let info = &call.info;
         let applies =
@@ -90,7 +90,7 @@ fn scope(info: &RequestInfo) -> &'static str {
     }
 }
 
-/// The same, kept.
+/// An owned copy of [`Labels`].
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Series {
     verb: &'static str,
@@ -109,11 +109,11 @@ struct Counts {
     buckets: [u64; BUCKETS_MS.len()],
     count: u64,
     sum_us: u64,
-    /// Under way now: watches.
+    /// Open watches.
     running: i64,
 }
 
-/// By the fingerprint of the labels, which nobody can make up.
+/// Series by the fingerprint of their labels.
 type Table = BTreeMap<u64, (Series, Counts)>;
 
 static TABLES: Mutex<Vec<Arc<Mutex<Table>>>> = Mutex::new(Vec::new());
@@ -126,7 +126,7 @@ thread_local! {
     static OWN: OnceCell<Arc<Mutex<Table>>> = const { OnceCell::new() };
 }
 
-/// Counters stay usable when somebody panicked between two additions.
+/// Ignores poisoning: counters remain usable after a panic.
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -142,11 +142,11 @@ fn own_table() -> Arc<Mutex<Table>> {
     })
 }
 
-/// Counts a request that was answered. A watch is answered when it begins.
+/// Records a response. A watch is recorded when it starts.
 pub fn answered(labels: &Labels<'_>, code: u16, took_us: u64) {
     change(labels, |counts| {
         *counts.codes.entry(code).or_default() += 1;
-        // How long a watch was open says nothing of the server.
+        // A watch's duration is not a latency.
         if labels.verb != "WATCH" {
             let bucket = BUCKETS_MS.iter().position(|end| took_us <= u64::from(*end) * 1000);
             if let Some(bucket) = bucket {
@@ -163,7 +163,7 @@ pub fn heartbeat() {
     HEARTBEATS.fetch_add(1, Ordering::Relaxed);
 }
 
-/// Counts a list that was answered by an index.
+/// Counts a list served from an index.
 pub fn indexed_list() {
     INDEXED_LISTS.fetch_add(1, Ordering::Relaxed);
 }
@@ -178,7 +178,7 @@ fn change(labels: &Labels<'_>, with: impl FnOnce(&mut Counts)) {
     with(&mut table.entry(key).or_insert_with(|| (labels.kept(), Counts::default())).1);
 }
 
-/// A request that goes on, from its beginning until it is dropped.
+/// Counts a request as in flight until it is dropped.
 #[derive(Debug)]
 pub struct Running(Work);
 
@@ -190,7 +190,7 @@ enum Work {
 }
 
 impl Running {
-    /// A request that is answered soon.
+    /// A request that is not long-running.
     pub fn short(writes: bool) -> Running {
         let (work, counter) = if writes { (Work::Write, &WRITING) } else { (Work::Read, &READING) };
         counter.fetch_add(1, Ordering::Relaxed);
@@ -283,7 +283,7 @@ fn gathered() -> BTreeMap<Series, Counts> {
     all
 }
 
-/// This door's part of the metrics page.
+/// Renders the Kubernetes API's metrics.
 pub fn render(kubernetes_version: &str) -> String {
     let all = gathered();
     let mut page = String::new();
@@ -291,7 +291,7 @@ pub fn render(kubernetes_version: &str) -> String {
         &mut page,
         "apiserver_request_total",
         "counter",
-        "Requests by what they were and how they were answered.",
+        "Requests by verb, resource and response code.",
     );
     for (series, counts) in &all {
         for (code, count) in &counts.codes {
@@ -306,13 +306,13 @@ pub fn render(kubernetes_version: &str) -> String {
         &mut page,
         "apiserver_request_duration_seconds",
         "histogram",
-        "Seconds from a request's head to its answer.",
+        "Response latency in seconds.",
     );
     for (series, counts) in all.iter().filter(|(_, counts)| counts.count > 0) {
         histogram(&mut page, &series.text(), counts);
     }
     let name = "mainstay_heartbeats_recognized_total";
-    head(&mut page, name, "counter", "Updates of Leases that were known by their form.");
+    head(&mut page, name, "counter", "Lease updates served by the heartbeat fast path.");
     let _infallible = writeln!(page, "{name} {}", HEARTBEATS.load(Ordering::Relaxed));
     let name = "mainstay_lists_indexed_total";
     head(&mut page, name, "counter", "Lists and watches that got a node's objects from an index.");
@@ -330,7 +330,7 @@ pub fn render(kubernetes_version: &str) -> String {
         &mut page,
         "apiserver_current_inflight_requests",
         "gauge",
-        "Requests under way, watches left out.",
+        "Requests in flight, excluding watches.",
     );
     for (kind, counter) in [("mutating", &WRITING), ("readOnly", &READING)] {
         let count = counter.load(Ordering::Relaxed);

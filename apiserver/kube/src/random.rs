@@ -3,11 +3,11 @@
 use std::cell::RefCell;
 use std::sync::Arc;
 
-/// Chance, from the operating system's generator.
+/// A cryptographically secure random source.
 #[derive(Debug, Clone)]
 pub struct Random(Arc<rustls::crypto::CryptoProvider>);
 
-/// Letters and digits that make no words: those of names made by the server.
+/// The alphabet of generated names. It has no vowels, so that no words appear.
 const NAME_ALPHABET: &[u8; 27] = b"bcdfghjklmnpqrstvwxz2456789";
 
 impl Default for Random {
@@ -21,7 +21,7 @@ impl Random {
         self.0.secure_random.fill(bytes).expect("the system has random bytes");
     }
 
-    /// Evenly in `0..bound`, near enough for choosing names and delays.
+    /// A number in `0..bound`, uniform enough for names and delays.
     pub fn below(&self, bound: u64) -> u64 {
         assert!(bound > 0, "a choice needs something to choose from");
         let mut bytes = [0; 8];
@@ -29,8 +29,7 @@ impl Random {
         u64::from_le_bytes(bytes) % bound
     }
 
-    /// Sixteen bytes that nobody had before. Each request needs some: the system is asked for many at a
-    /// time.
+    /// Sixteen random bytes. Every request needs some, so they are fetched in batches.
     fn sixteen(&self) -> [u8; 16] {
         thread_local! {
             static POOL: RefCell<Vec<[u8; 16]>> = const { RefCell::new(Vec::new()) };
@@ -49,7 +48,7 @@ impl Random {
         str::from_utf8(&self.uuid_letters()).expect("digits are ASCII").to_owned()
     }
 
-    /// The same as ASCII.
+    /// A random UUID as ASCII bytes.
     pub fn uuid_letters(&self) -> [u8; 36] {
         const PLACES: [usize; 16] = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34];
         let mut bytes = self.sixteen();
@@ -63,7 +62,7 @@ impl Random {
         text
     }
 
-    /// The random end of a generated name.
+    /// The random suffix of a generated name.
     pub fn name_suffix(&self) -> String {
         const LENGTH: usize = 5;
         (0..LENGTH)

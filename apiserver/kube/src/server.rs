@@ -1,4 +1,4 @@
-//! The door on one core: what it is made of, how it starts, and the handler of its requests.
+//! The Kubernetes API server of one core: its parts, background tasks and request handler.
 
 use std::cell::{Cell, OnceCell, RefCell, RefMut};
 use std::net::SocketAddr;
@@ -46,76 +46,77 @@ use super::{
 };
 use crate::random::Random;
 
-/// How long to wait for the system's own objects, and how often to look: a start takes some 50 ms.
+/// How long to wait for the bootstrap objects, and the polling interval. A start takes about 50 ms.
 const BOOTSTRAP_WAIT: Duration = Duration::from_secs(10);
 const BOOTSTRAP_POLL: Duration = Duration::from_millis(1);
 
-/// What the door is told at start.
+/// The configuration of the Kubernetes API server.
 #[derive(Debug, Clone)]
 pub struct KubeOptions {
-    /// Told to clients as the address to reach this server at.
+    /// The address at which clients reach this server.
     pub advertise_address: SocketAddr,
     pub service_addresses: ServiceRanges,
     pub choices: Choices,
-    /// What other servers have to know to check clients as this one does, by key of a ConfigMap.
+    /// The data of the `extension-apiserver-authentication` ConfigMap.
     pub told_to_others: Vec<(&'static str, String)>,
-    /// Who is who.
+    /// The authenticators.
     pub authentication: Arc<Settings>,
-    /// Which controllers run, and what they are told.
+    /// The enabled controllers and their settings.
     pub controllers: ControllerOptions,
-    /// Who is asked whether somebody may do something.
+    /// The authorizers.
     pub authorization: authz::Settings,
-    /// Which admission plugins run, and what they are told.
+    /// The enabled admission plugins and their settings.
     pub admission: Arc<admission::Settings>,
-    /// How nodes are reached.
+    /// How to connect to kubelets.
     pub kubelets: KubeletOptions,
-    /// How other API servers are reached, and which there are; shared by all cores.
+    /// How to connect to aggregated API servers. Their table is shared by all cores.
     pub aggregation: AggregationOptions,
     pub aggregated: Arc<Table>,
-    /// How long requests may take, and what browsers are told.
+    /// Request timeouts, CORS and other serving options.
     pub terms: Arc<Terms>,
-    /// How much all cores do at once.
+    /// Flow control state shared by all cores.
     pub fairness: Arc<fairness::shared::Shared>,
-    /// Where it is written down who asked for what.
+    /// The audit policy and backends.
     pub audit: Option<Arc<Auditor>>,
-    /// What is encrypted in the store.
+    /// The configuration of encryption at rest.
     pub encryption: Option<encryption::reload::Configured>,
-    /// The system's own objects are there; shared by all cores.
+    /// Set when the bootstrap objects exist. Shared by all cores.
     pub bootstrapped: Arc<AtomicBool>,
 }
 
-/// Discovery documents, and the generations of the catalog and of other servers that they tell.
+/// Discovery documents, with the generations of the catalog and the aggregation table that they
+/// reflect.
 struct Discovered {
     generation: (u64, u64),
     documents: Rc<Discovery>,
     custom: Rc<CustomOpenApi>,
 }
 
-/// The door on one core.
+/// The Kubernetes API server of one core.
 pub struct Kube {
     pub registry: Rc<Registry>,
     discovery: RefCell<Discovered>,
     pub kubelets: Kubelets,
     pub authentication: Authentication,
-    /// Other API servers, as of a generation of their table.
+    /// The aggregated API servers, cached by their table's generation.
     remotes: RefCell<(u64, Remotes)>,
     pub options: KubeOptions,
-    /// The store in this process; none where storage is elsewhere.
+    /// The embedded store, or `None` with an external etcd.
     pub store: Option<Store>,
     /// Renders the metrics of `store` from its status and the size of its files in bytes.
     pub store_metrics: OnceCell<fn(&StoreStatus, u64) -> String>,
-    /// Who works for all where storage is elsewhere.
+    /// Leader election among the servers that share an external etcd.
     lead: Lead,
-    /// Ends when other servers have been told that this one stops.
+    /// Completes when this server has removed itself from the `kubernetes` endpoints.
     farewell: RefCell<Option<LocalBoxFuture<'static, ()>>>,
     pub shutdown: Shutdown,
-    /// Writes under way, those included that nobody waits for any more.
+    /// Writes in flight, including those whose client has disconnected.
     pub writes_in_flight: Cell<usize>,
-    /// Which requests have their turn on this core.
+    /// This core's flow control.
     pub fairness: Rc<Fairness>,
 }
 
-/// The storage, with or without encryption.
+/// Wraps the storage in encryption if it is configured.
 fn encrypted(plain: Rc<dyn Storage>, options: &KubeOptions, schema: &Schema) -> Rc<dyn Storage> {
     match &options.encryption {
         None => plain,
@@ -124,13 +125,13 @@ fn encrypted(plain: Rc<dyn Storage>, options: &KubeOptions, schema: &Schema) -> 
 }
 
 impl Kube {
-    /// On the store in this process.
+    /// Creates a server on the embedded store.
     pub fn new(store: Store, shutdown: Shutdown, options: KubeOptions) -> Rc<Kube> {
         let storage = Rc::new(Embedded::new(store.clone()));
         Kube::on(storage, Some(store), shutdown, options)
     }
 
-    /// On any storage.
+    /// Creates a server on any storage.
     pub fn on(
         storage: Rc<dyn Storage>,
         store: Option<Store>,
@@ -177,7 +178,7 @@ impl Kube {
         })
     }
 
-    /// The other API servers.
+    /// The aggregated API servers.
     pub fn remotes(&self) -> Remotes {
         let table = &self.options.aggregated;
         let mut known = self.remotes.borrow_mut();
@@ -188,7 +189,7 @@ impl Kube {
         known.1.clone()
     }
 
-    /// The API server that a request is for, if it is another one.
+    /// The aggregated API server that serves a request, if any.
     pub fn remote(&self, info: &RequestInfo) -> Option<Arc<Remote>> {
         aggregation::find(&self.remotes(), info).cloned()
     }
@@ -221,7 +222,7 @@ impl Kube {
         known
     }
 
-    /// Starts what runs on every core. `first` on the one that also runs
+    /// Starts the tasks that run on every core. `first` is set on the core that also runs
     /// [`start_background`](Self::start_background).
     pub fn start_following(self: &Rc<Self>, first: bool) {
         let kube = self.clone();
@@ -247,7 +248,7 @@ impl Kube {
         }
     }
 
-    /// Follows what divides this core's work between requests.
+    /// Starts this core's flow control tasks.
     fn start_fairness(self: &Rc<Self>, first: bool) {
         let kube = self.clone();
         spawn_local(async move {
@@ -259,18 +260,18 @@ impl Kube {
         spawn_local(async move {
             select(pin!(kube.fairness.answer_questions()), pin!(kube.shutdown.requested())).await;
         });
-        // Lists of a store elsewhere are taken to be of usual size.
+        // With an external etcd, objects are not counted and lists get a default cost.
         if let Some(store) = self.store.clone().filter(|_| first) {
             let kube = self.clone();
             spawn_local(async move {
-                // It goes through all keys, and would hold the start up.
+                // Counting scans all keys and would delay startup.
                 kube.wait_for_bootstrap().await;
                 kube.fairness.keep_counting(&store, &kube.shutdown).await;
             });
         }
     }
 
-    /// Starts what looks after keys and after events that are sent elsewhere.
+    /// Starts the encryption key reloader and the audit webhook sender.
     fn start_keepers(self: &Rc<Self>) {
         let kube = self.clone();
         spawn_local(async move {
@@ -287,11 +288,11 @@ impl Kube {
         });
     }
 
-    /// Ends what must not end in the middle, once nothing is served any more. On the core that ran
-    /// [`start_background`](Self::start_background).
+    /// Deregisters the server and flushes audit events after serving has stopped. Call it on the
+    /// core that ran [`start_background`](Self::start_background).
     pub async fn finish(&self) {
         if let Some(farewell) = self.farewell.take() {
-            // One more for what it was in the midst of.
+            // Doubled to allow for a round that is in progress.
             let _in_time = timer::timeout(2 * live_servers::FAREWELL, farewell).await;
         }
         let webhook = self.options.audit.as_ref().and_then(|audit| audit.webhook.as_ref());
@@ -301,7 +302,7 @@ impl Kube {
         }
     }
 
-    /// Starts what runs once in the whole process: call it on one core.
+    /// Starts the tasks that run once per process. Call it on one core.
     pub fn start_background(self: &Rc<Self>) {
         self.start_keepers();
         if self.store.is_none() {
@@ -336,9 +337,10 @@ impl Kube {
         if !self.options.controllers.selected.is_empty() {
             let kube = self.clone();
             spawn_local(async move {
-                // There is much to do at a start, and nothing to look after yet.
+                // Startup is busy, and controllers have nothing to do yet.
                 let _in_time = kube.wait_for_bootstrap().await;
-                // Their first round takes milliseconds: who waits for the start hears of it before.
+                // The first sync takes milliseconds. Let the tasks that wait for bootstrap run
+                // first.
                 timer::sleep(2 * BOOTSTRAP_POLL).await;
                 let options = &kube.options.controllers;
                 let run = || controllers::desk::run(&kube.registry, options, &kube.shutdown);
@@ -347,8 +349,8 @@ impl Kube {
         }
     }
 
-    /// Does `work` while this server leads, among the members of its cluster or among those that share
-    /// a store elsewhere.
+    /// Runs `work` while this server is the leader of its cluster, or of the servers that share an
+    /// external etcd.
     async fn while_leading<F: Future<Output = ()>>(&self, work: impl Fn() -> F) {
         let leads = || match &self.store {
             Some(store) => store.is_leader(),
@@ -357,12 +359,12 @@ impl Kube {
         controllers::while_leading(leads, &self.shutdown, work).await;
     }
 
-    /// Waits until the system's own objects are there, or until shutdown; false when that takes too long.
+    /// Waits for the bootstrap objects or for shutdown. Returns false on timeout.
     pub async fn wait_for_bootstrap(&self) -> bool {
         self.is_bootstrapped_within(BOOTSTRAP_WAIT).await
     }
 
-    /// The same for who has less time.
+    /// Like [`wait_for_bootstrap`](Self::wait_for_bootstrap), with the caller's timeout.
     pub async fn is_bootstrapped_within(&self, patience: Duration) -> bool {
         let done = async {
             while !self.is_bootstrapped() && !self.shutdown.is_requested() {
@@ -376,7 +378,7 @@ impl Kube {
         self.options.bootstrapped.load(Ordering::Acquire)
     }
 
-    /// Answers one request. No `async fn`, which would have room for the request twice.
+    /// Serves one request. An `async fn` would reserve space for the request twice.
     pub fn handle<B>(
         self: Rc<Self>,
         request: Request<B>,

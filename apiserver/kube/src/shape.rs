@@ -1,4 +1,4 @@
-//! Objects in another shape than their own: a table, or nothing but their metadata.
+//! Converts objects to `Table` and `PartialObjectMetadata` responses.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::{Object, into_object};
@@ -12,11 +12,11 @@ use super::registry::catalog::Entry;
 /// What shaping needs to know besides the object.
 pub struct ShapeContext<'a> {
     pub entry: &'a Entry,
-    /// What is shaped: the resource itself, or a kind that one of its subresources answers with.
+    /// The resource itself, or the kind that one of its subresources returns.
     pub subject: Subject<'a>,
-    /// For ages.
+    /// The current time, for age columns.
     pub now_unix_seconds: i64,
-    /// A table tells its columns.
+    /// Whether a table includes its column definitions.
     pub with_columns: bool,
     pub include: IncludeObject,
 }
@@ -29,7 +29,7 @@ pub struct Subject<'a> {
 }
 
 impl<'a> Subject<'a> {
-    /// The number of replicas of anything.
+    /// The `scale` subresource of any resource.
     pub const SCALE: Subject<'static> = Subject { group: "autoscaling", plural: "scale" };
 
     pub fn of(entry: &'a Entry) -> Subject<'a> {
@@ -58,13 +58,13 @@ impl IncludeObject {
 }
 
 impl ShapeContext<'_> {
-    /// The object is a scale, whatever has it.
+    /// Whether the object is a `Scale`.
     fn is_scale(&self) -> bool {
         self.subject.plural == Subject::SCALE.plural && self.subject.group == Subject::SCALE.group
     }
 }
 
-/// One object as the client wants it.
+/// Converts one object to the requested shape.
 pub fn shape_object(context: &ShapeContext<'_>, object: Object, shape: Shape) -> Object {
     match shape {
         Shape::Object => object,
@@ -79,13 +79,13 @@ pub fn shape_object(context: &ShapeContext<'_>, object: Object, shape: Shape) ->
     }
 }
 
-/// An object as it stands in a list, or its row.
+/// Converts an object to a list item or table row.
 pub fn shape_item(context: &ShapeContext<'_>, mut object: Object, shape: Shape) -> Value {
     match shape {
         Shape::Table(version) => row(context, version, object),
         Shape::PartialMetadata(version) => Value::Object(partial(object, version)),
         Shape::Object => {
-            // Custom objects say what they are in lists, too.
+            // Custom objects keep `kind` and `apiVersion` in lists.
             if context.entry.custom.is_none() {
                 object.remove("kind");
                 object.remove("apiVersion");
@@ -95,7 +95,7 @@ pub fn shape_item(context: &ShapeContext<'_>, mut object: Object, shape: Shape) 
     }
 }
 
-/// A list of objects as the client wants it. `metadata` is the list's.
+/// Converts a list to the requested shape. `metadata` is the list's.
 pub fn shape_list(
     context: &ShapeContext<'_>,
     metadata: Value,
@@ -111,7 +111,7 @@ pub fn shape_list(
         Shape::PartialMetadata(version) => {
             let items: Vec<Value> =
                 objects.into_iter().map(|o| Value::Object(partial(o, version))).collect();
-            // kube-apiserver's list of nothing is null here.
+            // kube-apiserver sends null for an empty list here.
             let items = if items.is_empty() { Value::Null } else { items.into() };
             with(
                 head("PartialObjectMetadataList", version.group_version(), metadata),
@@ -120,7 +120,7 @@ pub fn shape_list(
             )
         }
         Shape::Object => {
-            // Lists of custom objects always tell how to go on, if only that they don't.
+            // Lists of custom objects always have a `continue` field, even an empty one.
             let is_custom = context.entry.custom.is_some();
             let mut metadata = metadata;
             if is_custom && metadata.get("continue").is_none() {
@@ -136,12 +136,13 @@ pub fn shape_list(
 
 const TEMPLATE_GENERATION: &str = "deprecated.daemonset.template.generation";
 
-/// Inside, kube-apiserver has these in other places: they are no part of partial metadata.
+/// Annotations that kube-apiserver converts to internal fields, so that partial metadata omits
+/// them.
 pub fn inner_annotations() -> impl Iterator<Item = &'static &'static str> {
     autoscalers::CARRIED.iter().chain(&[TEMPLATE_GENERATION])
 }
 
-/// The metadata of an object, as an object.
+/// An object's `PartialObjectMetadata`.
 pub fn partial(mut object: Object, version: MetaVersion) -> Object {
     let mut metadata = object.remove("metadata").unwrap_or_else(|| json!({}));
     if let Some(Value::Object(annotations)) = metadata.get_mut("annotations")

@@ -1,9 +1,8 @@
-//! Long work of one core, a slice at a time: lists take turns, and whoever renews a lease in between does
-//! not wait for all of them.
+//! Time slicing for long work on one core, so that a lease renewal does not wait behind many lists.
 //!
-//! Two things would hold others up. Of ten lists each has a slice ready whenever others are done, and a short
-//! request, which needs the core several times, would wait for ten slices each time. And a core that always has something
-//! to run looks at its sockets rarely. So one slice is ready at a time, and now and then none.
+//! If ten lists each had a slice ready, a short request would wait for ten slices every time it
+//! needs the core. A core that always has a runnable task also polls its sockets rarely. So only
+//! one slice is runnable at a time, and periodically none.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -13,30 +12,30 @@ use std::time::Duration;
 
 use mainstay_engine::runtime::timer;
 
-/// Work after which the core looks at its sockets: short beside what a client notices.
+/// Work after which the core polls its sockets: too short for a client to notice.
 const LOOK_EVERY_US: u64 = 5000;
 /// Long enough that a sleep does not end at once.
 const LOOK: Duration = Duration::from_micros(50);
 
-/// The line of those who have long work to do on this core.
+/// The FIFO queue of tasks with long work on this core.
 #[derive(Debug, Default)]
 pub struct Slices {
-    /// In the order in which they came; the first one works.
+    /// In arrival order. The first entry is running.
     line: RefCell<VecDeque<(u64, Option<Waker>)>>,
     next: Cell<u64>,
-    /// Since the core last looked at its sockets.
+    /// Work done since the core last polled its sockets.
     worked_us: Cell<u64>,
-    /// There are sockets to look at; what is done outside of a core, for tests and measurements, can't rest.
+    /// False in tests and benchmarks that run outside an executor and cannot sleep.
     is_of_a_core: bool,
 }
 
-/// A place in the line; whoever is next gets its turn when this is dropped.
+/// A position in the queue. Dropping it wakes the next task.
 struct Place<'a> {
     slices: &'a Slices,
     number: u64,
 }
 
-/// Leave to work, until it is dropped.
+/// Permission to work until it is dropped.
 pub struct Slice<'a> {
     place: Place<'a>,
     begun_us: u64,
@@ -48,7 +47,7 @@ impl Slices {
         Slices { is_of_a_core: true, ..Slices::default() }
     }
 
-    /// Waits for this one's turn.
+    /// Waits for the caller's turn.
     pub async fn turn(&self) -> Slice<'_> {
         let number = self.next.get();
         self.next.set(number + 1);
@@ -66,7 +65,7 @@ impl Slices {
         })
         .await;
         if self.is_of_a_core && self.worked_us.get() >= LOOK_EVERY_US {
-            // Nobody else has long work to do now: the core comes to rest, and looks.
+            // No other long work is runnable, so the core goes idle and polls.
             timer::sleep(LOOK).await;
             self.worked_us.set(0);
         }

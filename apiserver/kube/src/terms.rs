@@ -1,4 +1,4 @@
-//! The terms on which requests are served, as the operator set them.
+//! Operator settings for serving requests and storing objects.
 
 use std::time::Duration;
 
@@ -10,26 +10,26 @@ use crate::random::Random;
 
 #[derive(Debug)]
 pub struct Terms {
-    /// For what is no watch: `--request-timeout`.
+    /// The timeout of requests other than watches: `--request-timeout`.
     pub longest_request: Duration,
-    /// Of a watch whose client asked for nothing: `--min-request-timeout`. 0 for no end.
+    /// The minimum duration of a watch without `timeoutSeconds`: `--min-request-timeout`. 0 means
+    /// unlimited.
     pub shortest_watch_seconds: u64,
     pub browsers: Browsers,
-    /// The part of requests after which a client is asked to connect anew: `--goaway-chance`.
+    /// The fraction of responses followed by a GOAWAY: `--goaway-chance`.
     pub connect_anew: f64,
-    /// How much history is kept: `--etcd-compaction-interval`. Nothing for all.
+    /// How much history is kept: `--etcd-compaction-interval`. `None` disables compaction.
     pub history: Option<Duration>,
 }
 
-/// What operators choose about objects.
+/// Operator settings that affect objects.
 #[derive(Debug, Clone, Copy)]
 pub struct Choices {
-    /// Ports of nodes that services may have: `--service-node-port-range`.
+    /// The node ports available to Services: `--service-node-port-range`.
     pub node_ports: PortRange,
     /// How long events are kept, seconds: `--event-ttl`.
     pub event_seconds: i64,
-    /// The port of nodes that leads to the service `kubernetes`, if it has one:
-    /// `--kubernetes-service-node-port`.
+    /// The node port of the `kubernetes` Service, if any: `--kubernetes-service-node-port`.
     pub own_node_port: Option<u16>,
 }
 
@@ -40,7 +40,7 @@ impl Default for Choices {
 }
 
 impl Terms {
-    /// How long a watch lasts, seconds; random, so that clients don't come back all at once.
+    /// A watch's duration in seconds, randomized so that clients do not reconnect together.
     pub fn watch_seconds(&self, random: &Random) -> u64 {
         match self.shortest_watch_seconds.min(WATCH_SECONDS_MAX) {
             0 => WATCH_SECONDS_MAX,

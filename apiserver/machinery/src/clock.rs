@@ -7,7 +7,7 @@ use time::format_description::well_known::Rfc3339;
 
 use crate::schema::timestamp::{Precision, Timestamp};
 
-/// A moment as objects have it.
+/// A time with the whole-second precision of object metadata.
 #[derive(Debug, Clone, Copy)]
 pub struct Now {
     unix_seconds: i64,
@@ -24,7 +24,7 @@ impl Now {
         self.seconds_after(0)
     }
 
-    /// The same, so many seconds later.
+    /// Like [`seconds`](Self::seconds), offset by `seconds`.
     pub fn seconds_after(self, seconds: i64) -> String {
         let seconds = self.unix_seconds.saturating_add(seconds);
         Timestamp { seconds, nanos: 0 }.format(Precision::Seconds)

@@ -1,5 +1,5 @@
-//! `--feature-gates`: features of Kubernetes that are off unless somebody asks for them. All others are
-//! as kube-apiserver has them when nobody says anything.
+//! `--feature-gates`: the features that are off by default and can be enabled. All other gates keep
+//! kube-apiserver's defaults.
 
 use std::sync::OnceLock;
 
@@ -15,23 +15,23 @@ macro_rules! gates {
 }
 
 gates! {
-    /// Requests and answers in CBOR (KEP-4222).
+    /// Requests and responses in CBOR (KEP-4222).
     CBORServingAndStorage,
-    /// Volumes with bundles of certificates (KEP-3257).
+    /// Projected volumes of ClusterTrustBundles (KEP-3257).
     ClusterTrustBundleProjection,
-    /// Containers say by which signal they are stopped (KEP-4960).
+    /// Custom stop signals for containers (KEP-4960).
     ContainerStopSignals,
-    /// Leases say how their holder is elected (KEP-4355).
+    /// Leader election strategies in Leases (KEP-4355).
     CoordinatedLeaderElection,
-    /// Pods belong to a group that is scheduled as one (KEP-4671).
+    /// Pod groups that are scheduled as a unit (KEP-4671).
     GenericWorkload,
-    /// Volumes with certificates for pods (KEP-4317).
+    /// Projected volumes of pod certificates (KEP-4317).
     PodCertificateRequest,
 }
 
 const _: () = assert!(ALL.len() <= u32::BITS as usize, "one bit for each feature");
 
-/// Of the flags of this process; set at its start.
+/// The gates of this process, set at startup.
 static CHOSEN: OnceLock<Gates> = OnceLock::new();
 
 /// Which features are on, a bit for each.
@@ -43,7 +43,7 @@ fn bit(gate: Gate) -> u32 {
 }
 
 impl Gates {
-    /// The flag's entries, `NAME=true`, and the names among them that change nothing here.
+    /// Parses `NAME=true` entries. Also returns the names that have no effect.
     pub fn parse(entries: &[String]) -> Result<(Gates, Vec<String>), String> {
         let (mut gates, mut unknown) = (Gates::default(), Vec::new());
         for entry in entries.iter().filter(|entry| !entry.is_empty()) {
@@ -51,7 +51,7 @@ impl Gates {
             let Some((name, value @ ("true" | "false"))) = parts else {
                 return Err(format!("{entry:?} is not of the form NAME=true or NAME=false"));
             };
-            // Flags of several components at once say whose a feature is.
+            // A gate may be prefixed with its component.
             let name = name.strip_prefix("kube:").unwrap_or(name);
             match ALL.iter().find(|(_, own)| *own == name) {
                 Some((gate, _)) if value == "true" => gates.0 |= bit(*gate),
@@ -62,7 +62,7 @@ impl Gates {
         Ok((gates, unknown))
     }
 
-    /// Says what is on in this process, before anything is served; later words change nothing.
+    /// Sets the gates of this process before it serves. Later calls have no effect.
     pub fn choose(self) {
         let _set_already = CHOSEN.set(self);
     }

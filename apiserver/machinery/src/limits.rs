@@ -1,95 +1,98 @@
-//! Every bound of the Kubernetes door, with its reason.
+//! The limits of the Kubernetes API, each with its reason.
 
 use std::time::Duration;
 
 /// The largest request body, bytes: kube-apiserver's limit.
 pub const BODY_BYTES: usize = 3 * 1024 * 1024;
 
-/// Bytes of a body that is too large that are read for the sake of the answer.
+/// Bytes of an oversized body that are drained so that the client can read the error.
 pub const DRAINED_BYTES: usize = 4 * BODY_BYTES;
 
-/// Writes under way on one core. Each goes on when its client hangs up, so clients that come and go
-/// must not start ever more of them; far above what one core can keep busy.
+/// Writes in flight per core. A write outlives its client, so reconnecting clients could otherwise
+/// start any number. Far above what one core can process.
 pub const WRITES_IN_FLIGHT: usize = 4096;
 
-/// The longest time that a watch is given, seconds: as good as for ever.
+/// The longest watch timeout in seconds, which is effectively unlimited.
 pub const WATCH_SECONDS_MAX: u64 = 10 * 365 * 24 * 3600;
 
-/// How often a quiet watch with bookmarks is sent one.
+/// The bookmark interval of an idle watch.
 pub const BOOKMARK_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Records read from the store at a time for a list: bounds the memory of a list to a chunk.
 pub const LIST_CHUNK_RECORDS: usize = 500;
 
-/// Objects of a list that are decoded before others on the core get their turn: some milliseconds.
+/// List items decoded before the core runs other tasks: a few milliseconds.
 pub const LIST_DECODED_AT_ONCE: usize = 100;
 
-/// Bytes of a list that are gathered before they are handed to the socket: with the heads of frames and
-/// records, what TLS and the kernel take in one piece.
+/// List bytes buffered per socket write. With frame and record headers, this is what TLS and the
+/// kernel accept at once.
 pub const LIST_CHUNK_BYTES: usize = 63 * 1024;
 
-/// Bytes of a list that are written before its answer begins, and an item more: a page of 500 usual pods is
-/// complete by then.
+/// List bytes (plus one item) encoded before the response starts. A page of 500 typical pods fits.
 pub const LIST_AHEAD_BYTES: usize = 2 * 1024 * 1024;
 const _: () = assert!(GZIP_MIN_BYTES <= LIST_AHEAD_BYTES);
 
-/// Lengths of items in protobuf that a core keeps: what a table of 9 MB has room for, and three times the pods
-/// of the largest cluster that Kubernetes supports.
+/// Protobuf item lengths cached per core. They fit a 9 MB table and cover three times the pods of
+/// the largest supported cluster.
 pub const KEPT_LENGTHS: usize = 450_000;
 
-/// Bytes of objects in protobuf that are kept for the next reader, on each core: ten thousand pods and more. Of
-/// larger lists a part is kept.
+/// Bytes of protobuf encodings cached per core: over ten thousand pods. Larger lists are cached in
+/// part.
 pub const KEPT_MESSAGE_BYTES: usize = 32 * 1024 * 1024;
 
-/// Bytes, as they are stored, of the objects that admission looks at for each write (namespaces, accounts, quotas,
-/// classes) and that are kept as trees, on each core: some thousand. A tree takes several times as much.
+/// Stored bytes of the objects that admission reads on every write (namespaces, service accounts,
+/// quotas, classes), cached in decoded form per core: a few thousand objects. Decoded objects are
+/// several times larger.
 pub const KEPT_OBJECT_BYTES: usize = 4 * 1024 * 1024;
 
-/// The same of the objects that were written last, which are kept for the next change: some thousand pods.
+/// Stored bytes of recently written objects, cached in decoded form for their next update: a few
+/// thousand pods.
 pub const WRITTEN_OBJECT_BYTES: usize = 2 * 1024 * 1024;
 
-/// How long a core keeps an index by node that nobody asks. Kubelets list when they start and after a break,
-/// so many at a time or none; meanwhile it would cost memory for each pod and a look at each change.
+/// How long a core keeps an unused node index. Kubelets list at startup and after an outage, so
+/// lookups come in bursts. In between, the index would cost memory per pod and work per change.
 pub const BY_NODE_KEPT: Duration = Duration::from_secs(600);
 
-/// Pods of a namespace that the Node authorizer reads rather than have such an index made.
+/// The Node authorizer scans a namespace with up to this many pods instead of building the node
+/// index.
 pub const BY_NODE_FEW: usize = 100;
 
-/// Lists that wait for such an index, and how long one waits for it to catch up. Beyond either they read all
-/// objects instead.
+/// How many lists may wait for the node index, and how long each waits for it to catch up. Beyond
+/// either limit a list scans all objects.
 pub const BY_NODE_QUESTIONS: usize = 10_000;
 pub const BY_NODE_PATIENCE_MS: u64 = 1000;
 
 /// Bytes of events taken from the store at once by a watch.
 pub const WATCH_BATCH_BYTES: usize = 1024 * 1024;
 
-/// Recent changes that the watches of a resource share on each core, and the bytes of their objects. Who is
-/// slower reads the store's history by himself.
+/// Recent changes, and their bytes, that a resource's watches share per core. A slower watch reads
+/// the store's history on its own.
 pub const FEED_CHANGES: usize = 1024;
 pub const FEED_BYTES: usize = 1024 * 1024;
 
-/// Changes that are handed to watches at once, before these have their turn.
+/// Changes delivered to watches before the feed yields to them.
 pub const FEED_SLICE: usize = 128;
 
-/// After such a time without a change, recent ones are forgotten, and watches learn how far the store is.
+/// After this long without a change, a feed drops its recent changes and reports the store's
+/// progress to its watches.
 pub const FEED_REST: Duration = Duration::from_secs(5);
 
-/// How long a lease is given to new objects, seconds, and so how much later than they asked they may
-/// go: kube-apiserver's `--lease-reuse-duration-seconds`.
+/// How long a lease is reused for new objects, in seconds, and so how late they may expire. Matches
+/// kube-apiserver's `--lease-reuse-duration-seconds`.
 pub const LEASE_REUSE_SECONDS: i64 = 60;
 
 /// Objects that share one lease: bounds the deletions when it ends. kube-apiserver's number.
 pub const LEASE_OBJECTS: usize = 1000;
 
-/// Tries of a write that loses against other writers of the same object.
+/// Attempts of a write that conflicts with other writers of the same object.
 pub const UPDATE_TRIES: usize = 32;
 
-/// The largest body that may be a heartbeat, which is done in the task of its connection. A Lease has one
-/// kilobyte.
+/// The largest body tried on the heartbeat fast path, which runs in the connection's task. A Lease
+/// is about one kilobyte.
 pub const HEARTBEAT_BYTES: usize = 4 << 10;
 
-/// Objects whose last version is known to have passed an ordinary update, on each core: so many are renewed
-/// without one. 25 to 57 bytes each, 52 MB at most.
+/// Objects per core whose latest revision is known to have passed validation and so qualifies for
+/// the heartbeat fast path. 25 to 57 bytes each, 52 MB at most.
 pub const VOUCHED_OBJECTS: usize = 1_800_000;
 
 /// Tries to find a free name for `generateName`: kube-apiserver's number.
@@ -107,7 +110,7 @@ pub const ANNOTATION_BYTES: usize = 256 * 1024;
 /// The bytes of data of a ConfigMap or a Secret.
 pub const DATA_BYTES: usize = 1024 * 1024;
 
-/// Requests that the paths of one label or field selector may be long, bytes.
+/// The longest label or field selector, in bytes.
 pub const SELECTOR_BYTES: usize = 64 * 1024;
 
 /// Depth of nested JSON that is walked by recursion.
@@ -116,68 +119,69 @@ pub const JSON_DEPTH: usize = 256;
 /// Evictions of one disruption budget that nobody has confirmed yet: kube-apiserver's number.
 pub const DISRUPTED_PODS: usize = 2000;
 
-/// Kinds of requests that are measured apart, on each core: all built-in resources with all their
-/// verbs several times over. What comes when so many are known is not counted.
+/// Request metric series per core: all built-in resources and verbs several times over. Further
+/// series are not counted.
 pub const MEASURED_SERIES: usize = 8192;
 
-/// Pods that are looked at, and for how long, when a namespace's policy of security becomes stricter:
-/// kube-apiserver's numbers.
+/// How many pods are checked, and for how long, when a namespace's Pod Security level is tightened.
+/// Matches kube-apiserver.
 pub const CHECKED_PODS: usize = 3000;
 pub const CHECKED_PODS_MS: u64 = 1000;
 
-/// The bytes of a webhook's answer: a patch, or converted objects, as large as the objects that may be
-/// written and several times over.
+/// The largest webhook response: several times the largest object, for patches and converted
+/// objects.
 pub const WEBHOOK_ANSWER_BYTES: usize = 8 * BODY_BYTES;
 
 /// Redirects of a webhook that are followed, as by Go's client.
 pub const WEBHOOK_REDIRECTS: usize = 10;
 
-/// Stored bytes that a webhook is asked to convert at a time; one object alone may be larger.
+/// Stored bytes sent to a conversion webhook per request. A single object may exceed it.
 pub const CONVERSION_BYTES: usize = WEBHOOK_ANSWER_BYTES / 4;
 
-/// Tokens whose signatures need not be checked again, on each core, twice over: more than the service
-/// accounts that are busy at once, and some megabytes.
+/// Verified tokens cached per core, in each of two generations: more than the service accounts that
+/// are active at once, and a few megabytes.
 pub const VERIFIED_TOKENS: usize = 2048;
 
-/// Things that controllers have to look at and have not got to. When there are more, everything is looked at
-/// again afterwards, so that none is forgotten.
+/// The capacity of the controllers' work queue. An overflow triggers a full resync, so no item is
+/// lost.
 pub const CONTROLLER_TASKS: usize = 1_000_000;
 
-/// Things that controllers look at at the same time: enough to share the waits for the disk.
+/// Concurrent controller workers: enough to share commits.
 pub const CONTROLLER_HANDS: usize = 16;
 
-/// Answers of authorization webhooks that are believed for a while, on each core, twice over.
+/// Authorization webhook decisions cached per core, in each of two generations.
 pub const WEBHOOK_ANSWERS: usize = 4096;
 
-/// Tokens of which other servers have said whose they are, on each core, twice over.
+/// Token webhook results cached per core, in each of two generations.
 pub const REVIEWED_TOKENS: usize = 2048;
 
-/// Objects of which it is known for which pod's sake a node may see them, on each core, twice over:
-/// some hundred pods on each of some hundred nodes.
+/// Cached links from an object to the pod that lets a node read it, per core and in each of two
+/// generations: a few hundred pods on each of a few hundred nodes.
 pub const RELATED_OBJECTS: usize = 32 * 1024;
 
-/// One question to a remote store and its answer: more than an election takes.
+/// The timeout of one request to an external etcd: longer than an election.
 pub const REMOTE_PATIENCE: Duration = Duration::from_secs(10);
 
-/// How often a remote store is asked again, and how long after, when nobody could answer: through the
-/// election of a new leader.
+/// Attempts, and the pause between them, when no external etcd endpoint responds: enough to outlast
+/// an election.
 pub const REMOTE_READ_TRIES: usize = 25;
 pub const REMOTE_RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
-/// The same for a watch, whose client would otherwise have to list everything again.
+/// Attempts for a watch, whose client would otherwise have to relist.
 pub const REMOTE_WATCH_TRIES: usize = 150;
 
-/// How often a remote store is asked how far a silent watch has come: bookmarks are due each minute.
+/// The interval of progress requests for an idle watch on an external etcd. Bookmarks are due every
+/// minute.
 pub const REMOTE_PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Audit events that wait for a server elsewhere: some minutes of a busy cluster while it does not answer.
+/// Audit events buffered for the webhook: a few minutes of a busy cluster.
 pub const AUDIT_WAITING_BYTES: usize = 128 << 20;
 
-/// How long a stop waits for that server to take what is left.
+/// How long shutdown waits for the audit webhook to accept the buffered events.
 pub const AUDIT_FAREWELL: Duration = Duration::from_secs(3);
 
 const _: () = assert!(FEED_SLICE < FEED_CHANGES, "watches have their turn before changes are gone");
 
-/// How long a health check waits for the system's own objects before it says that they are missing. They
-/// take some 20 ms, and who hears no asks again much later; a kubelet waits a second for its probe.
+/// How long a health check waits for the bootstrap objects before it fails. They take about 20 ms,
+/// a failed probe is repeated much later, and a kubelet's probe times out after a second.
 pub const HEALTH_PATIENCE: Duration = Duration::from_millis(250);

@@ -1,4 +1,4 @@
-//! `metadata`: what the server sets in it, and the rules of all objects.
+//! Server-set fields of `metadata`, and the validation common to all objects.
 
 use mainstay_json::Value;
 
@@ -13,12 +13,12 @@ const STANDARD_FINALIZERS: [&str; 3] = ["kubernetes", ORPHAN_FINALIZER, FOREGROU
 pub const ORPHAN_FINALIZER: &str = "orphan";
 pub const FOREGROUND_FINALIZER: &str = "foregroundDeletion";
 
-/// Which rules a kind has for its metadata, besides those of all objects.
+/// The metadata rules that a kind adds to the generic ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MetadataRules {
-    /// A name of its kind, and finalizers that are well known or have a domain.
+    /// The kind's name rule, and finalizers must be standard or domain-qualified.
     Strict,
-    /// A name of its kind.
+    /// The kind's name rule.
     Plain,
     /// None.
     None,
@@ -37,7 +37,7 @@ pub fn known_finalizers(object: &Object) -> Vec<FieldError> {
     unknown.collect()
 }
 
-/// What operators are advised about the finalizers of custom resources that are new.
+/// Warnings about finalizers newly added to a custom object.
 pub fn finalizer_warnings(object: &Object, old: Option<&Object>) -> Vec<String> {
     let before = old.map(object::finalizers).unwrap_or_default();
     let mut added = object::finalizers(object);
@@ -208,7 +208,7 @@ fn owner_text(reference: &Object) -> String {
     format!("{{{}}}", fields.join(","))
 }
 
-/// Removes repeated owner references; gives the uids that were repeated.
+/// Removes duplicate owner references and returns their UIDs.
 pub fn dedup_owner_references(object: &mut Object) -> Vec<String> {
     let metadata = object::metadata_mut(object);
     let Some(Value::Array(references)) = metadata.get_mut("ownerReferences") else {
@@ -231,7 +231,7 @@ pub fn dedup_owner_references(object: &mut Object) -> Vec<String> {
 /// Fields of metadata that only the server may change.
 const KEPT_BY_SERVER: [&str; 2] = ["deletionTimestamp", "deletionGracePeriodSeconds"];
 
-/// Gives a changed object what an update can't change, before it is checked.
+/// Copies the server-owned fields from the old object before validation.
 pub fn carry_over(new: &mut Object, old: &Object) {
     let empty = Object::new();
     let old = object::metadata(old).unwrap_or(&empty);
@@ -247,7 +247,7 @@ pub fn carry_over(new: &mut Object, old: &Object) {
     new.remove("selfLink");
 }
 
-/// The rules of a change of metadata.
+/// Validates a change of metadata.
 pub fn validate_update(new: &Object, old: &Object) -> Vec<FieldError> {
     let mut errors = Vec::new();
     let empty = Object::new();

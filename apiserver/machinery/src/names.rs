@@ -1,5 +1,5 @@
-//! What names, label keys and label values may look like (RFC 1123 and Kubernetes' own
-//! rules), with the texts that say why not. An empty answer means that the name is fine.
+//! Validation of names, label keys and label values (RFC 1123 and Kubernetes' own rules). Each
+//! function returns error messages, and none for a valid input.
 
 /// Bytes of a DNS label, and of the name part of a qualified name.
 const LABEL_BYTES: usize = 63;
@@ -18,7 +18,7 @@ fn too_long(limit_bytes: usize) -> String {
     format!("must be no more than {limit_bytes} characters")
 }
 
-/// Labels count in the same way and call it otherwise.
+/// Label errors count the same way but say "bytes".
 fn too_many_bytes(limit_bytes: usize) -> String {
     format!("must be no more than {limit_bytes} bytes")
 }
@@ -66,13 +66,13 @@ pub fn dns_label(name: &str) -> Vec<String> {
     check(name, LABEL_BYTES, is_label(name), why)
 }
 
-/// The name of what was once made for DNS servers that know letters first.
+/// A DNS label that starts with a letter (RFC 1035).
 pub fn dns_1035_label(name: &str) -> Vec<String> {
     let fits = is_label(name) && name.as_bytes()[0].is_ascii_lowercase();
     check(name, LABEL_BYTES, fits, LABEL_1035_TEXT)
 }
 
-/// A domain below which every name is meant: `*.example.com`.
+/// A wildcard domain such as `*.example.com`.
 pub fn wildcard_subdomain(name: &str) -> Vec<String> {
     let fits = name.strip_prefix("*.").is_some_and(|rest| rest.split('.').all(is_label));
     check(name, SUBDOMAIN_BYTES, fits, WILDCARD_TEXT)
@@ -159,7 +159,7 @@ pub fn config_key(key: &str) -> Vec<String> {
 /// How the names of a resource's objects are checked.
 pub type NameRule = fn(&str) -> Vec<String>;
 
-/// A `generateName` is checked as the name it will begin: a trailing dash is fine.
+/// Masks the trailing dash of a `generateName`, which is valid in a prefix.
 pub fn masked_trailing_dash(prefix: &str) -> String {
     match prefix.strip_suffix('-') {
         Some(rest) if !rest.is_empty() => format!("{rest}a"),

@@ -1,16 +1,16 @@
-//! Objects as trees of JSON, and the few fields that every object has.
+//! Accessors for objects held as JSON trees.
 
 use mainstay_json::{Map, Value};
 
 /// An object's top level.
 pub type Object = Map;
 
-/// `metadata`, made when absent.
+/// `metadata`, created if absent.
 pub fn metadata_mut(object: &mut Object) -> &mut Object {
     map_mut(object, "metadata")
 }
 
-/// A field that is an object, made when it is absent or null.
+/// An object-valued field, created if absent or null.
 pub fn map_mut<'a>(object: &'a mut Object, name: &str) -> &'a mut Object {
     let field = object.entry(name).or_insert_with(|| Value::Object(Map::new()));
     if !field.is_object() {
@@ -74,7 +74,7 @@ pub fn is_being_deleted(object: &Object) -> bool {
     })
 }
 
-/// Sets a field unless it has a value already (null is none).
+/// Sets a field if it is absent or null.
 pub fn default(object: &mut Object, name: &str, value: impl Into<Value>) {
     let absent = object.get(name).is_none_or(Value::is_null);
     if absent {
@@ -82,7 +82,7 @@ pub fn default(object: &mut Object, name: &str, value: impl Into<Value>) {
     }
 }
 
-/// Like [`default`], the empty text being none either.
+/// Like [`default`], and also replaces an empty string.
 pub fn default_text(object: &mut Object, name: &str, value: &str) {
     let absent = object.get(name).is_none_or(|v| v.is_null() || v.as_str() == Some(""));
     if absent {
@@ -111,7 +111,7 @@ pub fn list_at<'a>(object: &'a Object, path: &[&str]) -> &'a [Value] {
     at(object, path).and_then(Value::as_array).map_or(&[], Vec::as_slice)
 }
 
-/// Takes `name` over from another object, absence too.
+/// Copies a field from another object, or removes it if the other lacks it.
 pub fn copy_field(from: &Object, to: &mut Object, name: &str) {
     match from.get(name) {
         Some(value) => to.insert(name, value.clone()),
@@ -119,7 +119,7 @@ pub fn copy_field(from: &Object, to: &mut Object, name: &str) {
     };
 }
 
-/// Whether two fields hold the same, an absent, a null and an empty one being equal.
+/// Compares two fields, treating absent, null and empty as equal.
 pub fn same(left: Option<&Value>, right: Option<&Value>) -> bool {
     fn empty(value: Option<&Value>) -> bool {
         match value {

@@ -1,26 +1,26 @@
-//! Errors as Kubernetes clients know them: the `Status` object and its texts.
+//! API errors: the `Status` object and its messages.
 
 use std::borrow::Cow;
 
 use http::StatusCode;
 use mainstay_json::{Map, Value, json};
 
-/// Why a request failed, ready to be sent. Boxed: it travels through every `Result`.
+/// A request's failure. Boxed to keep every `Result` small.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ApiError(Box<Status>);
 
-/// The parts of a `Status` that tell failures apart.
+/// The fields of a failure `Status`.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Status {
     pub code: u16,
-    /// Empty when the recorded server gives none.
+    /// Empty where kube-apiserver gives no reason.
     pub reason: Cow<'static, str>,
     pub message: String,
-    /// `None` leaves `details` out, which clients can tell from an empty one.
+    /// `None` omits `details`, which clients can distinguish from an empty value.
     pub details: Option<Map>,
     /// Also sent as the `Retry-After` header.
     pub retry_after_seconds: Option<u32>,
-    /// `metadata.continue`: how to go on with a list whose token expired.
+    /// `metadata.continue`: a token that resumes a list whose token expired.
     pub continue_token: Option<String>,
 }
 
@@ -63,7 +63,7 @@ impl ApiError {
         }))
     }
 
-    /// A failure with a code and a reason that others chose, such as a webhook.
+    /// An error whose code and reason come from elsewhere, such as a webhook.
     pub fn with_reason(code: u16, reason: String, message: String) -> ApiError {
         let reason = Cow::Owned(reason);
         ApiError(Box::new(Status { code, reason, message, ..Status::default() }))
@@ -77,13 +77,13 @@ impl ApiError {
         StatusCode::from_u16(self.0.code).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
     }
 
-    /// The same failure with these details.
+    /// Sets the details.
     pub fn with_details(mut self, details: Map) -> ApiError {
         self.0.details = Some(details);
         self
     }
 
-    /// The same failure with a token that goes on.
+    /// Sets the continue token.
     pub fn with_continue(mut self, token: String) -> ApiError {
         self.0.continue_token = Some(token);
         self
@@ -93,7 +93,7 @@ impl ApiError {
         self.with_details(Map::new())
     }
 
-    /// The same failure, its message put behind `prefix` and a colon.
+    /// Prepends `prefix` and a colon to the message.
     pub fn prefixed(mut self, prefix: &str) -> ApiError {
         self.0.message = format!("{prefix}: {}", self.0.message);
         self
@@ -103,12 +103,12 @@ impl ApiError {
         ApiError::new(StatusCode::BAD_REQUEST, "BadRequest", message)
     }
 
-    /// An error without a reason of its own: the server's fault, or treated as such.
+    /// A 500 without a reason.
     pub fn internal(message: impl Into<String>) -> ApiError {
         ApiError::new(StatusCode::INTERNAL_SERVER_ERROR, "", message)
     }
 
-    /// Something that this server needs does not work: kube-apiserver's `InternalError`.
+    /// A 500 with the reason `InternalError`.
     pub fn internal_error(why: &str) -> ApiError {
         let message = format!("Internal error occurred: {why}");
         let mut details = Map::new();
@@ -123,7 +123,7 @@ impl ApiError {
             .with_details(resource.details(name))
     }
 
-    /// A path below a known group that leads nowhere.
+    /// A 404 for an unknown path in a known group.
     pub fn no_such_path() -> ApiError {
         let message = "the server could not find the requested resource";
         ApiError::new(StatusCode::NOT_FOUND, "NotFound", message).with_empty_details()
@@ -135,7 +135,7 @@ impl ApiError {
             .with_details(resource.details(name))
     }
 
-    /// A name that is taken, for an object that was to be given one.
+    /// Turns an AlreadyExists error into the one for an exhausted `generateName`.
     pub fn without_a_free_name(mut self) -> ApiError {
         let why = ", the server was not able to generate a unique name for the object";
         self.0.message.push_str(why);
@@ -145,7 +145,7 @@ impl ApiError {
         self
     }
 
-    /// The object's resourceVersion is not the one the client saw.
+    /// A conflict: the request's resourceVersion is stale.
     pub fn modified(resource: Named<'_>, name: &str) -> ApiError {
         ApiError::conflict(
             resource,
@@ -172,7 +172,7 @@ impl ApiError {
             .with_details(resource.details(name))
     }
 
-    /// Forbidden by authorization on a path that is no resource.
+    /// Forbidden by authorization on a non-resource path.
     pub fn forbidden_path(message: String) -> ApiError {
         ApiError::new(StatusCode::FORBIDDEN, "Forbidden", message).with_empty_details()
     }
@@ -187,7 +187,7 @@ impl ApiError {
             .with_empty_details()
     }
 
-    /// No representation that the client accepts; `offered` are those there would be.
+    /// A 406 that lists the `offered` media types.
     pub fn not_acceptable(offered: &[&str]) -> ApiError {
         let message =
             format!("406: Not Acceptable\n\nAvailable representations: {}", offered.join(", "));
@@ -207,7 +207,7 @@ impl ApiError {
         ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, "RequestEntityTooLarge", message)
     }
 
-    /// History that was compacted away.
+    /// A 410 for compacted history.
     pub fn expired(message: impl Into<String>) -> ApiError {
         ApiError::new(StatusCode::GONE, "Expired", message)
     }
@@ -224,7 +224,7 @@ impl ApiError {
         error.with_details(details)
     }
 
-    /// A revision that the store has not reached and does not reach soon.
+    /// The store did not reach the requested revision in time.
     pub fn too_large_version(requested: i64, current: i64) -> ApiError {
         let message = format!("Too large resource version: {requested}, current: {current}");
         let mut error = ApiError::timeout(message, 1);
@@ -245,7 +245,7 @@ impl ApiError {
         error.with_details(details)
     }
 
-    /// An object (or options) that breaks rules; `errors` must not be empty.
+    /// A 422 for an invalid object or options. `errors` must not be empty.
     pub fn invalid(kind: Named<'_>, name: &str, errors: &[FieldError]) -> ApiError {
         assert!(!errors.is_empty(), "an invalid object has a reason");
         let mut texts: Vec<String> = Vec::new();
@@ -293,7 +293,7 @@ impl std::fmt::Display for ApiError {
     }
 }
 
-/// What kind of rule a field breaks.
+/// The type of a field error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FieldErrorKind {
     Required,
@@ -308,13 +308,13 @@ pub enum FieldErrorKind {
     Internal,
 }
 
-/// One broken rule of one field.
+/// A validation error of one field.
 #[derive(Debug, Clone, PartialEq)]
 pub struct FieldError {
     kind: FieldErrorKind,
     /// `spec.ports[0].port`
     pub field: String,
-    /// Everything behind the kind's own words.
+    /// The text after the error type's prefix.
     detail: String,
 }
 
@@ -323,7 +323,7 @@ impl FieldError {
         FieldError::build(FieldErrorKind::Required, field, detail.to_owned())
     }
 
-    /// `value` is shown as JSON.
+    /// `value` is formatted as JSON.
     pub fn invalid(
         field: impl Into<String>,
         value: impl Into<Value>,
@@ -333,7 +333,7 @@ impl FieldError {
         FieldError::build(FieldErrorKind::Invalid, field, format!("{text}: {detail}"))
     }
 
-    /// Like [`invalid`](Self::invalid) with a value that is shown as it is.
+    /// Like [`invalid`](Self::invalid), with a preformatted value.
     pub fn invalid_raw(
         field: impl Into<String>,
         shown: &str,
@@ -362,7 +362,7 @@ impl FieldError {
         FieldError::build(FieldErrorKind::Forbidden, field, detail.to_string())
     }
 
-    /// The server can't say whether a rule is broken.
+    /// Validation of the field failed with an internal error.
     pub fn internal(field: impl Into<String>, why: impl std::fmt::Display) -> FieldError {
         FieldError::build(FieldErrorKind::Internal, field, why.to_string())
     }
@@ -375,7 +375,7 @@ impl FieldError {
         FieldError::build(FieldErrorKind::NotFound, field, shown(&value.into()))
     }
 
-    /// Like [`not_found`](Self::not_found), with where it should be.
+    /// Like [`not_found`](Self::not_found), with an explanation.
     pub fn not_found_because(
         field: impl Into<String>,
         value: impl Into<Value>,
@@ -385,12 +385,12 @@ impl FieldError {
         FieldError::build(FieldErrorKind::NotFound, field, text)
     }
 
-    /// A rule is broken by something that is better not shown.
+    /// An invalid value that is left out of the message.
     pub fn invalid_unshown(field: impl Into<String>, why: impl std::fmt::Display) -> FieldError {
         FieldError::build(FieldErrorKind::Invalid, field, why.to_string())
     }
 
-    /// Like [`not_supported`](Self::not_supported) with a value that is shown as it is.
+    /// Like [`not_supported`](Self::not_supported), with a preformatted value.
     pub fn not_supported_raw(
         field: impl Into<String>,
         shown: &str,
@@ -401,7 +401,7 @@ impl FieldError {
         FieldError::build(FieldErrorKind::NotSupported, field, text)
     }
 
-    /// Something told twice, shown as it is; `why` may be empty.
+    /// A duplicate with a preformatted value. The explanation may be empty.
     pub fn duplicate_raw(field: impl Into<String>, shown: &str, why: &str) -> FieldError {
         let text = if why.is_empty() { shown.to_owned() } else { format!("{shown}: {why}") };
         FieldError::build(FieldErrorKind::Duplicate, field, text)
@@ -433,7 +433,7 @@ impl FieldError {
         FieldError { kind, field: field.into(), detail }
     }
 
-    /// Whether a value has not the form that it should have, so that nothing more can be said of it.
+    /// Whether the value is malformed, so that further rules cannot be evaluated on it.
     pub fn is_of_form(&self) -> bool {
         matches!(
             self.kind,

@@ -1,6 +1,6 @@
-//! Objects as stored bytes: JSON as kube-apiserver writes it, `kind`, `apiVersion` and `metadata`
-//! first, without the resourceVersion, which is the key's revision and put in when the object is
-//! read. Bytes in that order are sent to clients without being parsed.
+//! The stored form of objects: JSON as kube-apiserver writes it, with `kind`, `apiVersion` and
+//! `metadata` first. The resourceVersion is the key's revision and is inserted on read. Values in
+//! this order are served without being parsed.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use mainstay_json::node::Node;
@@ -19,8 +19,8 @@ pub fn write_json(object: &Object, out: &mut Vec<u8>) {
     write_fields(object, out, write_value);
 }
 
-/// Writes an object's JSON with the leading fields first, each field by `write`, which is told its
-/// name, too.
+/// Writes an object with the leading fields first, calling `write` with each field's name and
+/// value.
 fn write_fields(object: &Object, out: &mut Vec<u8>, write: fn(&str, &Value, &mut Vec<u8>)) {
     let leading = LEADING_FIELDS.iter().filter_map(|name| object.get_key_value(name));
     let others = object.iter().filter(|(name, _)| !LEADING_FIELDS.contains(&name.as_str()));
@@ -62,7 +62,7 @@ pub fn encode(object: &Object) -> Bytes {
     Bytes::from(out)
 }
 
-/// Why stored bytes are no object.
+/// A stored value that cannot be decoded.
 #[derive(Debug, thiserror::Error)]
 pub enum ValueError {
     #[error("unable to decode an object of {key}: {why}")]
@@ -71,14 +71,14 @@ pub enum ValueError {
     Protobuf { key: String },
 }
 
-/// The object in stored bytes, its resourceVersion put in.
+/// Decodes a stored value and sets its resourceVersion.
 pub fn decode(key: &[u8], value: &[u8], revision: i64) -> Result<Object, ValueError> {
     let key_text = || String::from_utf8_lossy(key).into_owned();
     if value.starts_with(PROTOBUF_PREFIX) {
         return Err(ValueError::Protobuf { key: key_text() });
     }
-    // The codec's reader: whatever it let in, it can read again.
-    // kube-apiserver stores custom resources so, when it is asked to.
+    // The codec's own parser can read everything that it accepted. kube-apiserver can store custom
+    // resources as CBOR.
     let parsed = match value.starts_with(&codec::cbor::PREFIX) {
         true => codec::cbor::parse(value).map(Node::into_value),
         false => mainstay_json::parser::parse_value(value),
@@ -98,7 +98,7 @@ pub fn set_revision(object: &mut Object, revision: i64) {
         .insert("resourceVersion", itoa::Buffer::new().format(revision).into());
 }
 
-/// How stored bytes of one resource begin, and so how they are sent without being parsed.
+/// Serves a resource's stored values without parsing them, by their known prefix.
 #[derive(Debug, Clone)]
 pub struct Splice {
     /// `{"kind":"Pod","apiVersion":"v1","metadata":{`
@@ -114,15 +114,15 @@ impl Splice {
         }
     }
 
-    /// What follows the beginning, if that is as expected.
+    /// The bytes after the prefix, if the value starts with it.
     pub fn rest<'a>(&self, value: &'a [u8]) -> Option<&'a [u8]> {
         // An object has a name, so something follows in `metadata`.
         value.strip_prefix(self.prefix.as_bytes()).filter(|rest| rest.starts_with(b"\""))
     }
 
-    /// Writes the stored object with its resourceVersion; `typed` as a whole object, else as an
-    /// item of a list, which has no `kind` and `apiVersion`. `false` when the bytes don't begin as
-    /// expected: then they must be parsed.
+    /// Writes the stored object with its resourceVersion. Without `typed` it omits `kind` and
+    /// `apiVersion`, as in list items. Returns false if the prefix differs and the value must be
+    /// parsed.
     pub fn write(&self, value: &[u8], revision: i64, typed: bool, out: &mut BytesMut) -> bool {
         let Some(rest) = self.rest(value) else { return false };
         out.reserve(value.len() + 49);
@@ -131,7 +131,7 @@ impl Splice {
         out.put_slice(itoa::Buffer::new().format(revision).as_bytes());
         out.put_slice(b"\",");
         out.put_slice(rest);
-        // Only now is the end in the processor's cache.
+        // The end is checked last, when it is in the CPU cache.
         out.truncate(out.len() - usize::from(rest.ends_with(b"\n")));
         true
     }

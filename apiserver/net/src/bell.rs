@@ -1,13 +1,13 @@
-//! Spares a stream the look at what seldom happens.
+//! Skips polling futures that have not woken their task.
 //!
-//! A watch also waits for its end, in several ways. With thousands of watches each of those futures is in
-//! no cache, and asking them all costs more than the event that it was woken for.
+//! A watch also waits on several rarely ready futures that end it. With thousands of watches these
+//! are cold in the CPU cache, and polling them all costs more than delivering the event.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker};
 
-/// Stands between some futures and their task, and knows whether one of them has woken it.
+/// Wraps a task's waker and records whether the wrapped futures have called it.
 #[derive(Default)]
 pub struct Bell(Option<Arc<Relay>>);
 
@@ -24,7 +24,7 @@ impl Wake for Relay {
 }
 
 impl Bell {
-    /// What `poll` gives, which is not called when it was pending last time and has woken nobody since.
+    /// Calls `poll`, unless it returned `Pending` last time and has not woken the task since.
     pub fn poll<T>(
         &mut self,
         context: &Context<'_>,
@@ -45,7 +45,7 @@ impl Bell {
         polled
     }
 
-    /// The next poll is not spared: there is a new future, say.
+    /// Forces the next poll, for example after a future was replaced.
     pub fn ask_again(&self) {
         if let Some(relay) = &self.0 {
             relay.has_rung.swap(true, Ordering::Relaxed);
@@ -57,7 +57,7 @@ impl Bell {
 mod tests {
     use super::*;
 
-    /// The waker that the futures were given, if they were asked.
+    /// The waker passed to the futures, if they were polled.
     fn asked(bell: &mut Bell, task: &Waker, answer: Poll<()>) -> Option<Waker> {
         let mut given = None;
         let _answer = bell.poll(&Context::from_waker(task), |context| {
@@ -75,11 +75,11 @@ mod tests {
         assert!(asked(&mut bell, &task, Poll::Pending).is_none());
         waker.wake();
         assert!(woken.has_rung.load(Ordering::Relaxed));
-        asked(&mut bell, &task, Poll::Ready(())).expect("after a ring");
-        asked(&mut bell, &task, Poll::Pending).expect("after news");
+        asked(&mut bell, &task, Poll::Ready(())).expect("after a wake");
+        asked(&mut bell, &task, Poll::Pending).expect("after a ready result");
         assert!(asked(&mut bell, &task, Poll::Pending).is_none());
         bell.ask_again();
-        asked(&mut bell, &task, Poll::Pending).expect("when told to");
+        asked(&mut bell, &task, Poll::Pending).expect("after force_poll");
         asked(&mut bell, Waker::noop(), Poll::Pending).expect("by another task");
     }
 }

@@ -1,4 +1,4 @@
-//! Bodies: of requests as they come, of answers whole or streamed by something on this core.
+//! Request bodies, and buffered or streamed response bodies.
 
 use std::cell::Cell;
 use std::fmt;
@@ -17,24 +17,24 @@ use super::http2::ReceivedBody;
 use super::limits::{HELD_BYTES_ALWAYS, RECEIVED_BYTES_PER_CORE};
 use super::pace::Pace;
 
-/// What a body that breaks off says.
+/// The error of a body that ends early.
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
-/// In the extensions of an answer: its client should connect anew for what it asks next.
+/// Response extension: asks the client to open a new connection for its next request.
 #[derive(Debug, Clone, Copy)]
 pub struct ConnectAnew;
 
-/// The body of an answer.
+/// A response body.
 ///
-/// It need not be `Send`: a connection never leaves its core. A streamed body is polled only while
-/// the connection has room for more, and dropped when the client is gone.
+/// It need not be `Send`, because a connection never leaves its core. A streamed body is polled
+/// only while the connection can send more, and is dropped when the client disconnects.
 pub struct BoxedBody {
     inner: Inner,
     is_effective: bool,
 }
 
 enum Inner {
-    /// At most one data frame, then at most one set of trailers; the sum is known.
+    /// At most one data frame followed by at most one set of trailers; the length is known.
     Whole {
         data: Option<Bytes>,
         trailers: Option<&'static HeaderMap>,
@@ -53,8 +53,8 @@ impl BoxedBody {
         BoxedBody { inner, is_effective: false }
     }
 
-    /// Of an answer to a request that may have changed something. Whoever has no room for it must not say
-    /// that the request can be made again.
+    /// Marks the response to a request that may have changed state. If it cannot be buffered, the
+    /// client must not be told that a retry is safe.
     pub(super) fn effective(self) -> BoxedBody {
         BoxedBody { is_effective: true, ..self }
     }
@@ -63,24 +63,25 @@ impl BoxedBody {
         self.is_effective
     }
 
-    /// No body at all.
+    /// An empty body.
     pub fn empty() -> BoxedBody {
         BoxedBody::of(Inner::Whole { data: None, trailers: None })
     }
 
-    /// These bytes.
+    /// A body of `bytes`.
     pub fn full(bytes: impl Into<Bytes>) -> BoxedBody {
         let bytes = bytes.into();
         let data = (!bytes.is_empty()).then_some(bytes);
         BoxedBody::of(Inner::Whole { data, trailers: None })
     }
 
-    /// These bytes, then trailers: a unary gRPC answer.
+    /// `bytes` followed by trailers: a unary gRPC response.
     pub fn with_trailers(bytes: Bytes, trailers: &'static HeaderMap) -> BoxedBody {
         BoxedBody::of(Inner::Whole { data: Some(bytes), trailers: Some(trailers) })
     }
 
-    /// Keeps something until all of this was sent or the client is gone; not for what is here already.
+    /// Holds `guard` until a streamed body ends or the client disconnects. A buffered body drops it
+    /// at once.
     pub fn keeping<K: 'static>(self, kept: K) -> BoxedBody {
         match self.inner {
             Inner::Whole { .. } => self,
@@ -88,7 +89,7 @@ impl BoxedBody {
         }
     }
 
-    /// All of it, if it is here already; nothing if it is still to come.
+    /// The content of a buffered body; `None` for a streamed one.
     pub fn whole_bytes(&self) -> Option<&[u8]> {
         match &self.inner {
             Inner::Whole { data, .. } => Some(data.as_deref().unwrap_or_default()),
@@ -96,13 +97,13 @@ impl BoxedBody {
         }
     }
 
-    /// Takes the data and the trailers, if nothing of them has to be waited for.
+    /// Takes the data and trailers of a buffered body.
     pub(super) fn take_whole(&mut self) -> Option<(Bytes, Option<&'static HeaderMap>)> {
         let Inner::Whole { data, trailers } = &mut self.inner else { return None };
         Some((data.take().unwrap_or_default(), trailers.take()))
     }
 
-    /// Bytes of it that are here already, and not at their source.
+    /// The length of a buffered body; 0 for a streamed one.
     pub(super) fn kept_bytes(&self) -> usize {
         match &self.inner {
             Inner::Whole { data, .. } => data.as_ref().map_or(0, Bytes::len),
@@ -110,7 +111,7 @@ impl BoxedBody {
         }
     }
 
-    /// Any body.
+    /// Wraps any body.
     pub fn new<B>(body: B) -> BoxedBody
     where
         B: Body<Data = Bytes, Error = BoxError> + 'static,
@@ -118,8 +119,8 @@ impl BoxedBody {
         BoxedBody::of(Inner::Streamed(Box::pin(body)))
     }
 
-    /// Each item of `stream` as one chunk; an error breaks the connection (HTTP/1.1) or resets the
-    /// stream (HTTP/2).
+    /// Sends each item of `stream` as one chunk. An error closes the connection (HTTP/1.1) or
+    /// resets the stream (HTTP/2).
     pub fn stream<S>(stream: S) -> BoxedBody
     where
         S: Stream<Item = Result<Bytes, BoxError>> + 'static,
@@ -156,7 +157,7 @@ impl Body for BoxedBody {
 
     fn size_hint(&self) -> SizeHint {
         match &self.inner {
-            // gRPC answers carry no content-length: trailers follow.
+            // gRPC responses have no content-length, because trailers follow.
             Inner::Whole { trailers: Some(_), .. } => SizeHint::default(),
             Inner::Whole { data, trailers: None } => {
                 SizeHint::with_exact(data.as_ref().map_or(0, Bytes::len) as u64)
@@ -166,7 +167,7 @@ impl Body for BoxedBody {
     }
 }
 
-/// A body that keeps something until its end.
+/// A body that holds a guard until it ends.
 struct Keeping<K> {
     body: Pin<Box<dyn Body<Data = Bytes, Error = BoxError>>>,
     kept: Option<K>,
@@ -198,16 +199,16 @@ impl<K> Body for Keeping<K> {
     }
 }
 
-/// The body of a request, while the client sends it.
+/// A request body, read as it arrives.
 ///
-/// The client is held up when nobody reads.
+/// Flow control blocks the client while the body is not read.
 #[derive(Debug)]
 pub enum RequestBody {
     Empty,
-    /// With a note for the connection that nothing more of the body comes.
+    /// The flag tells the connection that the body has ended.
     Http1(Incoming, Rc<Cell<bool>>),
     Http2(ReceivedBody),
-    /// Not a client's own: made of what one sent.
+    /// Built by the server from what a client sent.
     Made(BoxedBody),
 }
 
@@ -252,24 +253,24 @@ impl Body for RequestBody {
     }
 }
 
-/// Why a request's body could not be collected.
+/// Why a request body could not be collected.
 #[derive(Debug, thiserror::Error)]
 pub enum CollectError {
     /// More than `limit` bytes.
     #[error("the request body is larger than {limit} bytes")]
     TooLarge { limit: usize },
-    /// This core is receiving so much that it can't keep more.
+    /// This core's budget for incoming bodies is used up.
     #[error("too many bytes of requests are being received at once, try again later")]
     Busy,
-    /// The client takes too long.
+    /// The client sends too slowly.
     #[error("the request body comes too slowly")]
     Slow,
-    /// The client went away or broke the protocol.
+    /// The client disconnected or violated the protocol.
     #[error("the request body broke off: {0}")]
     Broken(BoxError),
 }
 
-/// Reads a whole body, at most `limit` bytes of it.
+/// Reads a whole body of at most `limit` bytes.
 pub async fn collect<B>(body: B, limit: usize) -> Result<Bytes, CollectError>
 where
     B: Body<Data = Bytes>,

@@ -1,19 +1,19 @@
-//! The limits of a door that its operator may choose; all others are in [`limits`].
+//! The listener limits that an operator can configure; the fixed ones are in [`limits`].
 
 use std::time::Duration;
 
 use super::limits;
 
-/// What one door allows.
+/// The configurable limits of one listener.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Bounds {
     pub streams_per_connection: u32,
-    /// A client that is silent for so long is asked whether it is there; zero for never ...
+    /// An idle client is pinged after this long; zero disables pings.
     pub keep_alive_interval: Duration,
-    /// ... and has so long to answer.
+    /// How long the client has to acknowledge the ping.
     pub keep_alive_timeout: Duration,
-    /// The least time between two pings of a client, as gRPC servers enforce it; without, pings are
-    /// only limited as other frames are that bring nothing.
+    /// The minimum interval between a client's pings, as gRPC servers enforce it. Without it, pings
+    /// count only against the control frame limit.
     pub ping_interval: Option<Duration>,
 }
 

@@ -1,7 +1,7 @@
-//! Counts the bytes that clients make this process hold, so that many of them together stay bounded.
+//! Accounts for the memory held on behalf of clients, so that their total is bounded.
 //!
-//! Each part belongs to somebody who gives it back by dropping it. A core adds its parts up without
-//! asking anybody, and draws from what the process may hold in larger pieces.
+//! Each [`Held`] releases its share when dropped. A core sums its shares without synchronization
+//! and reserves from the process-wide budget in chunks.
 
 use std::cell::Cell;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -9,21 +9,21 @@ use std::thread::LocalKey;
 
 use super::limits;
 
-/// Bytes that all cores together have drawn.
+/// Bytes reserved by all cores.
 static DRAWN: AtomicUsize = AtomicUsize::new(0);
-/// Bytes that they may draw before clients are shed.
+/// Bytes that may be reserved before load is shed.
 static BUDGET: AtomicUsize = AtomicUsize::new(limits::HELD_BYTES);
 
 thread_local! {
-    /// Of requests that are still being received.
+    /// Bytes of requests that are still being received.
     static RECEIVED: Cell<usize> = const { Cell::new(0) };
-    /// Of connections: what waits to be sent, what was not read yet, and what they are made of.
+    /// Bytes of connections: unsent output, unread input and connection state.
     static CONNECTIONS: Cell<usize> = const { Cell::new(0) };
-    /// What this core has drawn for both.
+    /// This core's reservation for both.
     static DRAWN_HERE: Drawn = const { Drawn(Cell::new(0)) };
 }
 
-/// Given back when its core ends.
+/// Released when its core exits.
 struct Drawn(Cell<usize>);
 
 impl Drop for Drawn {
@@ -32,22 +32,22 @@ impl Drop for Drawn {
     }
 }
 
-/// How much of what the process may hold is in use.
+/// How much of the budget is in use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Pressure {
     Low,
-    /// More than half: hold less for each client.
+    /// More than half: buffer less per client.
     High,
-    /// All of it: refuse what would add to it.
+    /// All of it: refuse anything that would add to it.
     Over,
 }
 
-/// Sets how much the process may hold, in bytes. To be called before anything is served.
+/// Sets the process-wide budget in bytes. Call it before serving.
 pub fn set_budget(bytes: usize) {
     BUDGET.store(bytes, Ordering::Relaxed);
 }
 
-/// How much of it is in use, on all cores.
+/// The budget usage across all cores.
 pub fn pressure() -> Pressure {
     let (drawn, budget) = (DRAWN.load(Ordering::Relaxed), BUDGET.load(Ordering::Relaxed));
     if drawn >= budget {
@@ -59,7 +59,7 @@ pub fn pressure() -> Pressure {
     }
 }
 
-/// Somebody's part of what this core holds. Given back when it is dropped.
+/// One owner's share of this core's total, released on drop.
 #[derive(Debug)]
 pub struct Held {
     total: &'static LocalKey<Cell<usize>>,
@@ -67,33 +67,33 @@ pub struct Held {
 }
 
 impl Held {
-    /// For a request that is being received.
+    /// A share for a request that is being received.
     pub fn received() -> Held {
         Held { total: &RECEIVED, bytes: 0 }
     }
 
-    /// For all that a connection holds.
+    /// A share for everything that a connection holds.
     pub fn connection() -> Held {
         Held { total: &CONNECTIONS, bytes: 0 }
     }
 
-    /// From now on it is so much.
+    /// Sets the size of this share.
     pub fn set(&mut self, bytes: usize) {
         if bytes == self.bytes {
             return;
         }
-        // What is added once was counted before: the total is never below a part of it.
+        // No underflow: the total includes this share.
         self.total.set(self.total.get() - self.bytes + bytes);
         self.bytes = bytes;
         draw(RECEIVED.get() + CONNECTIONS.get());
     }
 
-    /// This part.
+    /// The size of this share.
     pub fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// Everybody's of this kind on this core.
+    /// The sum of all shares of this kind on this core.
     pub fn total(&self) -> usize {
         self.total.get()
     }
@@ -105,7 +105,7 @@ impl Drop for Held {
     }
 }
 
-/// Draws for a core that holds so much, or gives back what it has too much of.
+/// Grows or shrinks this core's reservation to cover `bytes`.
 fn draw(bytes: usize) {
     let piece = limits::HELD_PIECE_BYTES;
     DRAWN_HERE.with(|Drawn(drawn)| {
@@ -115,7 +115,8 @@ fn draw(bytes: usize) {
             DRAWN.fetch_add(more, Ordering::Relaxed);
             drawn.set(before + more);
         } else if before - bytes >= 2 * piece {
-            // One piece stays, so that who holds about as much as a piece does not draw each time.
+            // Keep one spare chunk, so that usage near a chunk boundary does not reserve on every
+            // change.
             let less = (before - bytes) / piece * piece - piece;
             DRAWN.fetch_sub(less, Ordering::Relaxed);
             drawn.set(before - less);
@@ -123,19 +124,19 @@ fn draw(bytes: usize) {
     });
 }
 
-/// A quarter of the memory that this process may use: the rest is for keys and values.
+/// A quarter of the memory available to this process; the rest is for keys and values.
 pub fn default_budget() -> usize {
     let limit =
         |path: &str| -> Option<usize> { std::fs::read_to_string(path).ok()?.trim().parse().ok() };
     let machine = std::fs::read_to_string("/proc/meminfo").ok().and_then(|text| memory_of(&text));
-    // Of the control group, inside a container of either version.
+    // The cgroup v2 and v1 limits.
     let group = limit("/sys/fs/cgroup/memory.max");
     let older = limit("/sys/fs/cgroup/memory/memory.limit_in_bytes");
     let memory = [machine, group, older].into_iter().flatten().min();
     memory.map_or(limits::HELD_BYTES, |memory| (memory / 4).max(limits::HELD_BYTES_MIN))
 }
 
-/// The size of the machine's memory, of the kernel's table.
+/// Parses the total memory from `/proc/meminfo`.
 fn memory_of(table: &str) -> Option<usize> {
     let line = table.lines().find_map(|line| line.strip_prefix("MemTotal:"))?;
     let kilobytes: usize = line.trim().strip_suffix("kB")?.trim().parse().ok()?;

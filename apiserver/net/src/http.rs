@@ -1,8 +1,8 @@
-//! HTTP/1.1 and HTTP/2 on one connection of this core.
+//! Serves HTTP/1.1 and HTTP/2 on a connection of this core.
 //!
-//! [`Server::serve_connection`] is the one way in, whatever the stream (plain or TLS). It finds
-//! out which of the two the client speaks, enforces [`limits`](super::limits) and calls the
-//! handler once for each request; requests of one connection run beside each other.
+//! [`Server::serve_connection`] is the entry point for plain and TLS streams. It detects the
+//! protocol, enforces [`limits`](super::limits) and calls the handler for each request. Requests of
+//! one connection run concurrently.
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};
@@ -35,28 +35,28 @@ use super::request_line::RequestLines;
 use super::rt::{CoreTimer, HyperStream, ReadBuffer, read_buffer};
 use super::{Bounds, limits};
 
-/// What is known about the client of a connection, for every request on it.
+/// Facts about a connection's client, shared by all its requests.
 #[derive(Debug, Clone, Default)]
 pub struct ConnectionInfo {
     pub peer_address: Option<SocketAddr>,
     /// Whether the connection is encrypted.
     pub tls: bool,
-    /// The client's certificate and what it sent to prove it, its own first. Verified against
-    /// the client CA; empty when it sent none.
+    /// The client's certificate chain, leaf first, verified against the client CA. Empty if it sent
+    /// none.
     pub peer_certificates: Vec<CertificateDer<'static>>,
-    /// Which protocol was negotiated by ALPN, if any.
+    /// The protocol negotiated by ALPN, if any.
     pub protocol: Option<Protocol>,
-    /// How many watchers its streams have, where a door counts them.
+    /// The number of watchers on this connection, if the server counts them.
     pub watchers: Cell<usize>,
-    /// Who gets the connection when it ceases to be HTTP.
+    /// Receives the connection after a protocol upgrade.
     pub takeover: Takeover,
-    /// Of its socket.
+    /// The write batching state of the socket.
     pub batching: Batching,
     /// See [`remembered`](ConnectionInfo::remembered).
     pub memory: Memory,
 }
 
-/// What a door has found out about a client and need not find out again.
+/// A per-connection cache, with one value per type.
 #[derive(Clone, Default)]
 pub struct Memory(RefCell<Vec<Rc<dyn Any>>>);
 
@@ -67,7 +67,7 @@ impl fmt::Debug for Memory {
 }
 
 impl ConnectionInfo {
-    /// What the door knows of this client, made at the first request. One thing of each type is kept.
+    /// Returns this connection's cached `T`, creating it on first use.
     pub fn remembered<T: 'static>(&self, make: impl FnOnce() -> T) -> Rc<T> {
         let known = self.memory.0.borrow().iter().find_map(|kept| kept.clone().downcast().ok());
         known.unwrap_or_else(|| {
@@ -84,7 +84,7 @@ pub enum Protocol {
     Http2,
 }
 
-/// What all connections of a core share.
+/// State shared by a listener's connections on one core.
 #[derive(Clone)]
 pub struct Server {
     timer: CoreTimer,
@@ -93,7 +93,7 @@ pub struct Server {
     bounds: Bounds,
 }
 
-/// Why a connection ended before its time. Nobody but a log wants to know.
+/// Why a connection ended abnormally. Used only for logging.
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectionError {
     #[error("the client sent nothing for {} s", limits::FIRST_BYTES_TIMEOUT.as_secs())]
@@ -115,12 +115,13 @@ impl fmt::Debug for Server {
 }
 
 impl Server {
-    /// One for each core and door. Connections end gracefully once `shutdown` is requested.
+    /// Creates the server for one core and listener. Connections drain once `shutdown` is
+    /// requested.
     pub fn new(shutdown: Shutdown, bounds: Bounds) -> Server {
         Server { timer: CoreTimer::default(), buffer: read_buffer(), shutdown, bounds }
     }
 
-    /// The buffer that its connections read into.
+    /// The read buffer shared by its connections.
     pub(super) fn buffer(&self) -> &ReadBuffer {
         &self.buffer
     }
@@ -129,11 +130,10 @@ impl Server {
         &self.shutdown
     }
 
-    /// Serves one connection until the client closes it, it breaks, or shutdown.
+    /// Serves one connection until it closes, fails or is shut down.
     ///
-    /// `handler` is called once for each request, with the facts about the connection. Its future
-    /// runs on this core beside those of other requests and is dropped when the client gives up;
-    /// it need not be `Send`. The body of its answer may stream ([`BoxedBody::stream`]).
+    /// `handler` is called once per request. Its future runs on this core, need not be `Send`, and
+    /// is dropped if the client cancels. The response body may stream ([`BoxedBody::stream`]).
     pub async fn serve_connection<S, H, F>(
         &self,
         mut stream: S,
@@ -198,7 +198,8 @@ impl Server {
         });
         let mut connection = self.http1().serve_connection(stream, service);
         let mut shutdown = pin!(self.shutdown.requested());
-        // hyper's own limit also counts the time between requests, so it is a long one.
+        // hyper's header timeout also counts idle time between requests, so the first request has a
+        // shorter one.
         let mut head = Some(hyper::rt::Timer::sleep(&self.timer, limits::FIRST_HEAD_TIMEOUT));
         let ended = poll_fn(|context| {
             if let Poll::Ready(result) = Pin::new(&mut connection).poll(context) {
@@ -239,30 +240,30 @@ impl Server {
             .timer(self.timer.clone())
             .header_read_timeout(limits::IDLE_TIMEOUT)
             .max_buf_size(limits::HTTP1_HEADER_BYTES)
-            // As Go's server: who closes has gone, and what streams to him ends. Nothing else would
-            // tell when there is nothing to write, and a watch may be silent for days.
+            // As in Go, a client's EOF ends its streamed response. A watch can be silent for days,
+            // so no failed write would detect the disconnect.
             .half_close(false);
         builder
     }
 }
 
-/// Lets a handler that panics cost its own request and nothing else. What must not be used after a
-/// panic guards itself: the store ends the process. No `async fn`, which would have room for the
-/// handler's future twice.
+/// Turns a handler panic into a 500 for that request. State that is unsafe after a panic protects
+/// itself: the store aborts the process. Not an `async fn`, which would store the handler's future
+/// twice.
 fn guarded<F>(answer: F) -> impl Future<Output = Response<BoxedBody>>
 where
     F: Future<Output = Response<BoxedBody>>,
 {
     AssertUnwindSafe(answer).catch_unwind().map(|answer| {
         answer.unwrap_or_else(|_| {
-            let mut answer = Response::new(BoxedBody::full("the server made a mistake\n"));
+            let mut answer = Response::new(BoxedBody::full("internal server error\n"));
             *answer.status_mut() = StatusCode::INTERNAL_SERVER_ERROR;
             answer
         })
     })
 }
 
-/// The rest of a connection that was asked to end, as long as it may take.
+/// Drives a draining connection for at most the shutdown grace period.
 async fn bounded<C>(connection: C) -> Result<(), ConnectionError>
 where
     C: Future<Output = Result<(), hyper::Error>>,
@@ -273,7 +274,7 @@ where
     }
 }
 
-/// Reads until it is clear what the client speaks; gives back what was read.
+/// Reads until the protocol is known, and returns it with the bytes read.
 pub(super) async fn detect<S: AsyncRead + Unpin>(
     stream: &mut S,
 ) -> std::io::Result<(Protocol, Bytes)> {

@@ -1,7 +1,8 @@
-//! Bytes to requests: sockets, TLS, HTTP/1.1, HTTP/2 and gRPC framing; and requests to other servers.
+//! The network layer: sockets, TLS, HTTP/1.1, HTTP/2, gRPC framing, and outbound clients.
 //!
-//! A door calls [`listener::serve`] with a handler; the handler gets requests and the facts about
-//! the connection, and answers with a body that may stream. Knows nothing of etcd or Kubernetes.
+//! A server calls [`listener::serve`] with a handler, which receives each request with its
+//! connection's facts and returns a possibly streamed response. This layer knows neither etcd nor
+//! Kubernetes.
 
 pub mod bell;
 pub mod body;
@@ -30,8 +31,8 @@ pub use body::{BoxError, BoxedBody, ConnectAnew, RequestBody};
 pub use bounds::Bounds;
 pub use http::{ConnectionInfo, Server};
 
-/// `Box::pin(make())`, but made where it is going to lie. Most of a new future is room for later, kilobytes
-/// that would be copied for nothing.
+/// Like `Box::pin(make())`, but constructs the future in its allocation. A new future is mostly
+/// uninitialized space, kilobytes that need not be copied.
 #[inline(always)]
 pub fn in_a_box<F>(make: impl FnOnce() -> F) -> std::pin::Pin<Box<F>> {
     Box::into_pin(Box::write(Box::new_uninit(), make()))

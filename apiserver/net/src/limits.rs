@@ -1,247 +1,239 @@
-//! Every bound of the network layer, with its reason.
+//! The limits of the network layer, each with its reason.
 
 use std::time::Duration;
 
-/// Connections to one listener, on all its cores together, unless `--max-connections` says
-/// otherwise; more are refused in words. A connection costs some tens of kilobytes, so this is a few
-/// gigabytes: far above a large cluster's clients.
+/// The default of `--max-connections`: connections per listener, across all cores. Further ones get
+/// an error. At some tens of kilobytes each this is a few gigabytes, and far more than a large
+/// cluster's clients.
 pub const CONNECTIONS: usize = 100_000;
 
-/// Clients that one core is telling that there is no room. Further ones are cut off without a word.
+/// Connections per core that are being sent a refusal. Further ones are closed silently.
 pub const REFUSALS_PER_CORE: usize = 64;
 
-/// How long telling one may take.
+/// The time allowed for sending a refusal.
 pub const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The pause between two lines of the log about refused connections.
+/// The minimum interval between log lines about refused connections.
 pub const REFUSAL_LOG_MS: u64 = 10_000;
 
-/// HTTP/2 streams that a client may have open on one connection, unless `--max-concurrent-streams`
-/// says otherwise. etcd has no such limit, and a client that holds a watch on each of them waits for
-/// ever when it reaches one, so the bound is generous: it keeps a single connection below about
-/// 100 MB.
+/// The default of `--max-concurrent-streams`: open HTTP/2 streams per connection. etcd has no
+/// limit, and a client with a watch on every stream blocks forever when it reaches one, so this is
+/// generous. It keeps a connection below about 100 MB.
 pub const STREAMS_PER_CONNECTION: u32 = 10_000;
 
-/// What an open stream costs, about, bytes: its state, its handler, its place in tables.
+/// The approximate memory of an open stream: its state, handler and table entries.
 pub const STREAM_BYTES: usize = 4 << 10;
 
-/// Streams that a connection may have however much the process holds: who has few is not the one
-/// to refuse.
+/// Streams that a connection may open even when the memory budget is exhausted, so that light
+/// clients are still served.
 pub const STREAMS_ALWAYS: usize = 100;
 
-/// Bytes of decoded header fields in one HTTP/2 request: grpc-go's 16 MiB default is far more
-/// than anyone sends, kube-apiserver allows 1 MiB. Impersonation and tokens need a few KiB.
+/// The maximum decoded header size of an HTTP/2 request. grpc-go allows 16 MiB and kube-apiserver 1
+/// MiB; impersonation and tokens need a few KiB.
 pub const HEADER_LIST_BYTES: u32 = 256 << 10;
 
-/// Bytes of request line and header fields in HTTP/1.1; Go's default is 1 MiB.
+/// The maximum size of an HTTP/1.1 request line and headers; Go's default is 1 MiB.
 pub const HTTP1_HEADER_BYTES: usize = 256 << 10;
 
-/// How long an HTTP/1.1 connection may idle between two requests, and how long the head of the next
-/// one may take. kube-apiserver closes idle connections after 90 s.
+/// How long an HTTP/1.1 connection may idle between requests, including the next request's head.
+/// kube-apiserver also uses 90 s.
 pub const IDLE_TIMEOUT: Duration = Duration::from_secs(90);
 
-/// How long a client may take for its first bytes: one that connects and says nothing holds a slot.
+/// The time for a client's first bytes, because a silent connection occupies a slot.
 pub const FIRST_BYTES_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How long the head of the first HTTP/1.1 request may take once it has begun (slowloris).
+/// The time for the head of the first HTTP/1.1 request once it has begun (slowloris).
 pub const FIRST_HEAD_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A request's body that is waited for as a whole must bring [`BODY_PACE_BYTES`] in each such time
-/// (R.U.D.Y.). Streams of messages may pause as long as they like.
+/// A request body that is read whole must deliver [`BODY_PACE_BYTES`] in each such interval
+/// (R.U.D.Y.). Message streams may pause indefinitely.
 pub const BODY_PACE: Duration = Duration::from_secs(15);
 
-/// ... far below what the slowest usable network carries.
+/// Far below the rate of the slowest usable network.
 pub const BODY_PACE_BYTES: usize = 1 << 10;
 
-/// How often an HTTP/2 connection that has something under way is looked at: does it move?
+/// The interval between progress checks of a busy HTTP/2 connection.
 pub const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
-/// How long a socket that takes nothing more is believed, without another look at it: at first, and when its
-/// client has taken nothing for long.
+/// The initial and maximum delay before a write to a full socket is retried without a readiness
+/// notification.
 pub const WRITE_RETRY: Duration = Duration::from_millis(20);
 pub const WRITE_RETRY_MAX: Duration = Duration::from_secs(1);
 
-/// Checks that a header block, or the connection's first frames, may take: 10 to 15 s.
+/// Checks allowed for a header block or the connection's first frames: 10 to 15 s.
 pub const HEADER_CHECKS: u32 = 2;
 
-/// Checks that any one frame may take: 20 to 25 s for at most 16 KiB.
+/// Checks allowed for a single frame of at most 16 KiB: 20 to 25 s.
 pub const FRAME_CHECKS: u32 = 4;
 
-/// Checks in which a client may take nothing of an answer: 30 to 35 s. Then the answer is dropped; so
-/// is the connection of one that takes no bytes at all.
+/// Checks during which a client may read nothing of a response: 30 to 35 s. The stream is then
+/// reset, or the connection closed if the client reads nothing at all.
 pub const STALLED_CHECKS: u32 = 6;
 
-/// Less than so many bytes of an answer between two checks is nothing.
+/// Reading less of a response than this between two checks counts as no progress.
 pub const PROGRESS_BYTES: usize = 16 << 10;
 
-/// ... and so is less than this part of the most that waited: a whole answer goes within some 64
-/// checks, about five minutes, or it is not being read.
+/// So does reading less than this fraction of the largest backlog: a response must drain within
+/// about 64 checks, or five minutes.
 pub const PROGRESS_SHARE: usize = 64;
 
-/// Checks between two renewals of what [`CONTROL_FRAMES`] and [`RESETS`] allow: 30 s.
+/// Checks between renewals of the [`CONTROL_FRAMES`] and [`RESETS`] allowances: 30 s.
 pub const RENEWAL_CHECKS: u32 = 6;
 
-/// How long a connection that was told why it ends may take to hear it.
+/// How long a closing connection waits for the client to read the final error.
 pub const LINGER: Duration = Duration::from_secs(1);
 
-/// ... and bytes of what it still sends that are thrown away meanwhile, so that the kernel does not
-/// reset the connection under the words.
+/// Input discarded during that time, so that the kernel does not reset the connection and destroy
+/// the error.
 pub const LINGER_BYTES: usize = 1 << 20;
 
-/// How long a TLS handshake may take: a client that connects and says nothing holds a slot.
+/// The time for a TLS handshake, because a silent connection occupies a slot.
 pub const TLS_HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Bytes of the largest message that is sent, as in etcd: what is longer has to be asked for in parts.
+/// The maximum size of a sent gRPC message, as in etcd. Larger results must be paginated.
 pub const SENT_MESSAGE_BYTES: usize = i32::MAX as usize;
 
-/// How often handshakes look for new certificate files, milliseconds: a look is a system call for
-/// each file.
+/// How often handshakes check for changed certificate files. Each check is a system call per file.
 pub const FILE_LOOK_MS: u64 = 1000;
 
-/// Files that were written so recently are read again, as their time would not tell a second change:
-/// some file systems count in whole seconds.
+/// Files written this recently are reread, because some file systems have one-second timestamps
+/// that would hide a second change.
 pub const FILE_TIME_GRAIN: Duration = Duration::from_secs(2);
 
-/// A silent HTTP/2 connection is pinged after this long, as kube-apiserver does, unless
-/// `--grpc-keepalive-interval` says otherwise ...
+/// The default of `--grpc-keepalive-interval`: an idle HTTP/2 connection is pinged after this long,
+/// as in kube-apiserver.
 pub const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(30);
 
-/// ... and closed when the answer takes longer than this (grpc-go's server waits 20 s).
+/// The connection is closed if the ping is unacknowledged for this long, as in grpc-go.
 pub const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// What a client may send on one stream before we have read it: one whole large request.
+/// The receive window of a stream: one large request.
 pub const STREAM_WINDOW_BYTES: u32 = 2 << 20;
 
-/// What a client may send on one connection before we have read it.
+/// The receive window of a connection.
 pub const CONNECTION_WINDOW_BYTES: u32 = 4 << 20;
 
-/// What one stream keeps ready for a client that reads slowly. A watch is a cursor, not a queue:
-/// nothing more is encoded until the client has read.
+/// The data buffered per stream for a slow reader. A watch is a cursor, so nothing more is encoded
+/// until the client reads.
 pub const STREAM_SEND_BUFFER_BYTES: usize = 128 << 10;
 
-/// Bytes that wait to be written to one HTTP/2 connection before nothing is added to them and
-/// nothing more is read: some sixteen full frames. What is written at once takes fewer system calls.
+/// The queued output at which an HTTP/2 connection stops producing and reading: about sixteen full
+/// frames. Large writes save system calls.
 pub const CONNECTION_OUTPUT_BYTES: usize = 256 << 10;
 
-/// Bytes in a connection's output from which on streamed answers wait until it is written: then they are
-/// encrypted and sent while they are still in the processor's own cache.
+/// The queued output at which streamed responses pause, so that they are encrypted and sent while
+/// still in the CPU cache.
 pub const PRODUCED_BYTES: usize = 48 << 10;
 
-/// CONTINUATION frames of one header block (CVE-2024-27316): a block of the largest size takes 16
-/// full ones.
+/// CONTINUATION frames per header block (CVE-2024-27316). The largest block needs 16 full ones.
 pub const CONTINUATION_FRAMES: u32 = 64;
 
-/// HTTP/2 frames that bring nothing (PING, SETTINGS, PRIORITY, empty DATA, ...) in
-/// [`RENEWAL_CHECKS`], beyond some for each request and each frame of data (CVE-2019-9511 to
-/// 9518). Go's server allows 10,000 that wait to be answered.
+/// Control frames (PING, SETTINGS, PRIORITY, empty DATA, ...) allowed in [`RENEWAL_CHECKS`], beyond
+/// those earned by requests and DATA frames (CVE-2019-9511 to 9518). Go's server allows 10,000
+/// queued ones.
 pub const CONTROL_FRAMES: u32 = 10_000;
 
-/// Frames of data shorter than this, but a body's last, count among them: they cost as much
-/// as others and bring next to nothing. Those with the end of a gRPC message are none: a client may
-/// renew all its leases at once.
+/// Shorter DATA frames count as control frames, unless they end a body or a gRPC message: a client
+/// may renew all its leases at once.
 pub const TINY_DATA_BYTES: usize = 64;
 
-/// Frames of data shorter than this that nobody reads are kept as one piece, and not each with an overhead.
+/// Unread DATA frames shorter than this are concatenated, to avoid per-frame overhead.
 pub const SMALL_DATA_BYTES: usize = 1 << 10;
 
-/// Streams that end by a reset before they are answered, in [`RENEWAL_CHECKS`] (CVE-2023-44487). A
-/// client may cancel everything it has open, and do so again.
+/// Streams reset before their response in [`RENEWAL_CHECKS`] (CVE-2023-44487). A client may cancel
+/// all its streams twice.
 pub const RESETS: u32 = 2 * STREAMS_PER_CONNECTION;
 
-/// Pings without a stream that count as useless, unless they are so far apart: gRPC's rule.
+/// The minimum interval between pings without an open stream, as in gRPC.
 pub const IDLE_PING_MS: u64 = 2 * 3600 * 1000;
 
-/// Pings that come too early before the client is cut off: gRPC's number.
+/// Early pings tolerated before the connection is closed, as in gRPC.
 pub const PING_STRIKES: u32 = 2;
 
-/// Read at once from a socket; one buffer of this size on each core.
+/// The size of a socket read, and of each core's read buffer.
 pub const READ_BYTES: usize = 64 << 10;
 
-/// At shutdown, requests in flight may finish for so long.
+/// How long in-flight requests may take to finish at shutdown.
 pub const SHUTDOWN_GRACE: Duration = Duration::from_secs(3);
 
-/// The wait after an `accept` that failed (no more file descriptors, most often).
+/// The delay after a failed `accept`, usually caused by running out of file descriptors.
 pub const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 
-/// Granularity of connection timers: deadlines here are seconds.
+/// The granularity of connection timers, whose deadlines are seconds.
 pub const TIMER_TICK: Duration = Duration::from_millis(100);
 
-/// A body that is handed back as collected bytes, where the caller knows no better limit.
-/// kube-apiserver takes 3 MiB of JSON.
+/// The default limit of a collected body. kube-apiserver accepts 3 MiB of JSON.
 pub const BODY_BYTES: usize = 3 << 20;
 
-/// Bytes of requests that one core is receiving and has no use for yet, because the rest of a body
-/// or of a message is missing. Eighty of the largest requests at once; what is beyond is refused
-/// and may be tried again.
+/// Bytes of incomplete request bodies and messages per core: eighty of the largest requests.
+/// Further ones get a retryable error.
 pub const RECEIVED_BYTES_PER_CORE: usize = 256 << 20;
 
-/// Bytes of answers that wait for one client which takes none, above which it may begin no streams and
-/// further answers are dropped: one that opens no window would have its every answer kept.
+/// Response bytes buffered for a client that does not read. Above this its new streams and further
+/// responses are refused, because a client that opens no window would make the server buffer them
+/// all.
 pub const PENDING_BYTES: usize = 8 << 20;
 
-/// The same for a client that takes what it is sent: several lists of large stores at once.
+/// The same limit for a client that reads: several lists of a large store at once.
 pub const PENDING_BYTES_MOVING: usize = 256 << 20;
 
-/// What may wait for a client however long it does not look, as long as there is room.
+/// Response bytes that may wait indefinitely while the memory budget allows.
 pub const PENDING_BYTES_FREE: usize = 1 << 20;
 
-/// The same when there is no room, and what a request may bring then: everybody gets so much, so
-/// that who behaves is served beside those who do not.
+/// The request or response size that is allowed even when the budget is exhausted, so that
+/// well-behaved clients are still served.
 pub const HELD_BYTES_ALWAYS: usize = 16 << 10;
 
-/// What a connection costs beside what it holds, about, bytes: buffers of the protocol, of TLS, tables.
+/// The approximate fixed memory of a connection: protocol and TLS buffers, and tables.
 pub const CONNECTION_BYTES: usize = 16 << 10;
 
-/// Bytes that all clients together make this process hold before it sheds them, where nobody has
-/// said better and the machine does not tell how large it is.
+/// The memory budget for all clients, if none is configured and the machine's memory is unknown.
 pub const HELD_BYTES: usize = 1 << 30;
 
-/// No machine is so small that less would do: sixteen requests of the largest size on each of four
-/// cores.
+/// The minimum budget: sixteen of the largest requests on each of four cores.
 pub const HELD_BYTES_MIN: usize = 128 << 20;
 
-/// Cores draw from that in such pieces, so that they meet at one number only now and then.
+/// The chunk size in which cores reserve from the budget, so that they rarely touch the shared
+/// counter.
 pub const HELD_PIECE_BYTES: usize = 1 << 20;
 
-/// How long a peer may take to answer a connection, at each of its addresses.
+/// The connect timeout for each address of a peer.
 pub const PEER_CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long a server that we ask may take to accept a connection, as in Go's clients.
+/// The connect timeout of outbound requests, as in Go.
 pub const DIAL_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A server that we keep an HTTP/2 connection to is asked for a sign of life so often, and given up
-/// when it gives none for so long: what kube-apiserver allows its etcd.
+/// The ping interval and timeout of outbound HTTP/2 connections, as kube-apiserver uses for etcd.
 pub const CLIENT_PING_INTERVAL: Duration = Duration::from_secs(30);
 pub const CLIENT_PING_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// What such a server may send before we have read it: on one stream, and on all of a connection.
+/// The stream and connection receive windows of outbound HTTP/2 connections.
 pub const CLIENT_STREAM_BYTES: u32 = 1 << 20;
 pub const CLIENT_CONNECTION_BYTES: u32 = 16 << 20;
 
-/// A request of ours and its whole answer, where the caller does not say better. What kube-apiserver
-/// allows webhooks at most.
+/// The default timeout of an outbound request: kube-apiserver's maximum for webhooks.
 pub const FETCH_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// An answer to a request of ours, where the caller does not say better: as large as the largest
-/// OpenAPI documents.
+/// The default size limit of a response to an outbound request: enough for the largest OpenAPI
+/// documents.
 pub const FETCHED_BYTES: usize = 32 << 20;
 
-/// Idle connections that one core keeps to one server, as kube-apiserver does ...
+/// Idle connections per core and destination, as in kube-apiserver.
 pub const POOLED_PER_SERVER: usize = 25;
 
-/// ... and to all of them: a cluster of this many nodes that all are asked for logs.
+/// Idle connections per core in total: enough for log requests to this many nodes.
 pub const POOLED_CONNECTIONS: usize = 500;
 
-/// An idle connection is ready at once, or something hangs.
+/// An idle connection that is not ready at once is stuck.
 pub const POOLED_READY_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// How often idle connections are looked at: are they older than [`IDLE_TIMEOUT`]?
+/// How often connections idle for longer than [`IDLE_TIMEOUT`] are closed.
 pub const POOL_SWEEP_INTERVAL: Duration = Duration::from_secs(15);
 
-/// TLS configurations that one core keeps for servers that it asks: one for each CA bundle.
+/// Cached client TLS configurations per core, one for each CA bundle.
 pub const CLIENT_CONFIGURATIONS: usize = 1000;
 
-/// Bytes on their way between two connections that are joined, in each direction.
+/// The buffer for each direction of a proxied connection.
 pub const PASSED_BYTES: usize = 32 << 10;
 
 const _: () = assert!(POOLED_PER_SERVER < POOLED_CONNECTIONS);

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ListenAddress {
     Tcp(SocketAddr),
-    /// A socket's file.
+    /// The path of a Unix socket.
     Unix(PathBuf),
 }
 
@@ -50,8 +50,8 @@ impl fmt::Display for ListenUrl {
     }
 }
 
-/// `http` or `https`, an address (or `localhost`), a port; or `unix` or `unixs` and a path, whose
-/// part of the URL may be relative: what etcd takes.
+/// Parses a listen URL as etcd does: `http` or `https` with an IP address (or `localhost`) and a
+/// port, or `unix` or `unixs` with a path, which may be relative.
 pub fn parse_url(text: &str) -> Result<ListenUrl, String> {
     let (scheme, rest) = text.split_once("://").unwrap_or(("", text));
     let tls = matches!(scheme, "https" | "unixs");
@@ -78,7 +78,7 @@ fn parse_address(text: &str) -> Result<SocketAddr, String> {
     })
 }
 
-/// Permissions of a file, as chmod has them.
+/// Parses an octal file mode.
 pub fn parse_mode(text: &str) -> Result<u32, String> {
     match u32::from_str_radix(text, 8) {
         Ok(mode @ 0..=0o777) => Ok(mode),

@@ -25,7 +25,7 @@ use crate::listen_url::ListenAddress;
 use crate::log;
 use crate::log::LogLevel;
 
-/// A port, or a socket's file, that can't be served on.
+/// A TCP address or Unix socket that cannot be bound.
 #[derive(Debug, thiserror::Error)]
 #[error("can't listen on {address}: {error}{hint}")]
 pub struct PortError {
@@ -55,7 +55,7 @@ impl PortError {
     }
 }
 
-/// Connections open on this core; counts down when dropped.
+/// Counts a connection of this core until dropped.
 struct Open(Rc<Cell<usize>>);
 
 impl Open {
@@ -71,10 +71,10 @@ impl Drop for Open {
     }
 }
 
-/// Serves those whom `gate` lets in at `listener` (with TLS when `acceptor` is given) until shutdown is requested; returns when
-/// the last connection has ended, or [`limits::SHUTDOWN_GRACE`] later.
+/// Serves the connections that `limiter` admits, with TLS if `acceptor` is given, until shutdown is
+/// requested. Returns when the last connection has ended, or after [`limits::SHUTDOWN_GRACE`].
 ///
-/// Each connection is a task of its own: one that hangs delays no other.
+/// Each connection is its own task, so one that hangs delays no other.
 pub async fn serve<H, F>(
     server: Server,
     listener: Listener,
@@ -90,7 +90,7 @@ pub async fn serve<H, F>(
     drain(&open).await;
 }
 
-/// Until shutdown; the socket is closed when this returns.
+/// Accepts until shutdown, then closes the socket.
 async fn accept<H, F>(
     server: Server,
     listener: Listener,
@@ -122,7 +122,7 @@ async fn accept<H, F>(
                 let (server, acceptor, handler) =
                     (server.clone(), acceptor.clone(), handler.clone());
                 spawn_local(async move {
-                    // A streamed answer that panics takes its connection along, and no other.
+                    // A panic in a streamed response closes only its own connection.
                     let connection = connection(server, stream, acceptor, handler);
                     let _panicked = AssertUnwindSafe(connection).catch_unwind().await;
                     drop(guard);
@@ -150,8 +150,8 @@ where
             Err(error) => Err(error.into()),
         },
     };
-    // A client's business (it closed, it spoke nonsense, it let us wait): it ends the connection
-    // and nothing else, and only those who look for it hear of it.
+    // Client-side failures (disconnects, protocol errors, timeouts) affect only this connection, so
+    // they are logged at debug level.
     if let Err(error) = ended {
         let peer = peer_address.map_or_else(|| "a Unix socket".to_owned(), |peer| peer.to_string());
         log::write(LogLevel::Debug, format_args!("connection of {peer} ended: {error}"));

@@ -1,11 +1,11 @@
-//! Lines on standard error, by severity.
+//! Leveled logging to standard error.
 
 use std::fmt::Arguments;
 use std::sync::atomic::{AtomicU8, Ordering};
 
 use clap::ValueEnum;
 
-/// How much to say.
+/// Log severity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum LogLevel {
     #[value(aliases = ["dpanic", "panic", "fatal"])]
@@ -17,7 +17,7 @@ pub enum LogLevel {
 
 static LEAST: AtomicU8 = AtomicU8::new(LogLevel::Info as u8);
 
-/// From now on, what is less severe than `level` is not written.
+/// Sets the minimum severity that is logged.
 pub fn set_level(level: LogLevel) {
     LEAST.store(level as u8, Ordering::Relaxed);
 }
@@ -25,7 +25,7 @@ pub fn set_level(level: LogLevel) {
 /// Writes one line.
 pub fn write(level: LogLevel, text: Arguments<'_>) {
     if level as u8 <= LEAST.load(Ordering::Relaxed) {
-        // Losing a line when standard error is closed is better than ending the process.
+        // A closed standard error loses the line but must not end the process.
         let _lost = std::io::Write::write_fmt(
             &mut std::io::stderr(),
             format_args!("mainstay: {}: {text}\n", word(level)),

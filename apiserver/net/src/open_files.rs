@@ -1,12 +1,12 @@
-//! How many files and connections this process may have open.
+//! The process's open-file limit.
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Takes all that the system allows. Shells start programs with 1,024, for the sake of ones that
-/// use `select`; each client is one open file.
+/// Raises the soft limit to the hard limit. Shells default to 1,024 for the sake of `select`, and
+/// each client needs one descriptor.
 pub fn raise_limit() {
     let limit = getrlimit(Resource::Nofile);
-    // Refused only by a sandbox that has its own reasons: then fewer clients fit.
+    // Only a sandbox refuses this, in which case fewer clients can connect.
     let _refused = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
 }
 

@@ -1,4 +1,4 @@
-//! Sees to it that a request's body keeps coming.
+//! Enforces a minimum transfer rate for request bodies.
 
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -9,12 +9,12 @@ use mainstay_engine::runtime::timer;
 
 use super::limits;
 
-/// How fast a body comes. Costs nothing while all of it is there.
+/// Measures a body's transfer rate. Starts no timer unless the reader has to wait.
 pub(super) struct Pace {
     sleep: fn(Duration) -> LocalBoxFuture<'static, ()>,
-    /// Runs since something was waited for.
+    /// The current measurement window, started at the first wait.
     window: Option<LocalBoxFuture<'static, ()>>,
-    /// Came within the window.
+    /// Bytes received in the window.
     bytes: usize,
 }
 
@@ -25,13 +25,13 @@ impl Default for Pace {
 }
 
 impl Pace {
-    /// So much came.
+    /// Records received bytes.
     pub(super) fn came(&mut self, bytes: usize) {
         self.bytes += bytes;
     }
 
-    /// Nothing is there: whether too little came in the last while. Wakes when that is to be asked
-    /// again.
+    /// Call when no data is ready. Returns whether a window ended with too few bytes, and otherwise
+    /// schedules a wake for the window's end.
     pub(super) fn is_too_slow(&mut self, context: &mut Context<'_>) -> bool {
         loop {
             let sleep = self.sleep;
@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     thread_local! {
-        /// Windows that are still to pass at once.
+        /// The number of windows that expire immediately.
         static PASSED: Cell<u32> = const { Cell::new(0) };
     }
 

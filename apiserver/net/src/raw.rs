@@ -1,4 +1,4 @@
-//! Connections that are no HTTP any more: bytes in both directions, and passing them on.
+//! Connections after a protocol upgrade, and proxying between them.
 
 use std::cell::RefCell;
 use std::future::Future;
@@ -14,19 +14,19 @@ use mainstay_engine::runtime::timer;
 
 use super::limits;
 
-/// Whatever bytes go to and come from.
+/// A bidirectional byte stream.
 pub trait Duplex: AsyncRead + AsyncWrite + Unpin {}
 
 impl<S: AsyncRead + AsyncWrite + Unpin> Duplex for S {}
 
-/// A connection, whatever carries it.
+/// A connection over any transport.
 pub type RawStream = Box<dyn Duplex>;
 
-/// What becomes of a connection that is no HTTP any more.
+/// The handler of an upgraded connection.
 type Next = Box<dyn FnOnce(RawStream) -> Pin<Box<dyn Future<Output = ()>>>>;
 
-/// Where a handler leaves word of who gets a connection, once its answer of 101 is sent. HTTP/1.1 only:
-/// HTTP/2 knows no change of protocols.
+/// Lets a request handler take over the connection after its 101 response is sent. HTTP/1.1 only,
+/// because HTTP/2 has no upgrades.
 #[derive(Clone, Default)]
 pub struct Takeover(Rc<RefCell<Option<Next>>>);
 
@@ -37,7 +37,7 @@ impl fmt::Debug for Takeover {
 }
 
 impl Takeover {
-    /// `next` gets the connection if the request is answered with 101.
+    /// Passes the connection to `next` if the response is 101.
     pub fn set<F>(&self, next: impl FnOnce(RawStream) -> F + 'static)
     where
         F: Future<Output = ()> + 'static,
@@ -50,14 +50,14 @@ impl Takeover {
     }
 }
 
-/// Passes bytes on between two connections, both ways, until one of them ends; closes both.
+/// Copies bytes in both directions until either connection ends, then closes both.
 pub async fn pass_on(one: RawStream, other: RawStream) {
     let (mut from_one, mut to_one) = one.split();
     let (mut from_other, mut to_other) = other.split();
     {
         let there = pin!(copy(&mut from_one, &mut to_other));
         let back = pin!(copy(&mut from_other, &mut to_one));
-        // As in kube-apiserver, one end is the end of both.
+        // As in kube-apiserver, the end of one direction ends both.
         select(there, back).await;
     }
     let closing = join(to_one.close(), to_other.close());
@@ -79,7 +79,7 @@ async fn copy(
     }
 }
 
-/// A stream of which some bytes were read already.
+/// A stream preceded by bytes that were already read from it.
 pub(super) struct Begun<S> {
     first: Bytes,
     stream: S,

@@ -1,23 +1,24 @@
-//! Which parts of a connection, or watchers of a stream, have something to do.
+//! Tracks which parts of a task were woken, such as the streams of a connection or the watchers of
+//! a stream.
 //!
-//! Handlers, bodies, the socket's two directions and timers of a connection live in one task. Each
-//! has a number and a waker of its own, so that one that is woken does not cost a look at all.
+//! A connection's handlers, bodies, socket directions and timers share one task. Each has a
+//! numbered waker, so that one wake does not cause all of them to be polled.
 
 use std::mem;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Wake, Waker};
 
-/// The numbers that were woken, and whom to wake because of it.
+/// The woken numbers and the task to wake.
 #[derive(Debug, Default)]
 pub struct Ready(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
     woken: Vec<u32>,
-    /// By number: it is in `woken` already.
+    /// Indexed by number: it is already in `woken`.
     listed: Vec<bool>,
     task: Option<Waker>,
-    /// The task runs, and looks at `woken` before it stops.
+    /// The task is running and checks `woken` before it yields.
     running: bool,
 }
 
@@ -26,7 +27,7 @@ impl Ready {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The task that takes care of all numbers runs.
+    /// Marks the task as running and registers its waker.
     pub fn start(&self, task: &Waker) {
         let mut state = self.lock();
         state.running = true;
@@ -35,7 +36,7 @@ impl Ready {
         }
     }
 
-    /// Moves the numbers that were woken to `woken`, which is empty.
+    /// Moves the woken numbers to the empty `woken`.
     pub fn take(&self, woken: &mut Vec<u32>) {
         let mut state = self.lock();
         mem::swap(&mut state.woken, woken);
@@ -44,14 +45,15 @@ impl Ready {
         }
     }
 
-    /// The task is about to stop until it is woken; `false` when there is something to do.
+    /// Marks the task as idle. Returns `false`, and leaves it running, if something was woken
+    /// meanwhile.
     pub fn stop(&self) -> bool {
         let mut state = self.lock();
         state.running = !state.woken.is_empty();
         !state.running
     }
 
-    /// Wakes the task for something that has no number.
+    /// Wakes the task without a number.
     pub fn wake_task(&self) {
         self.wake(None);
     }
@@ -92,7 +94,7 @@ impl Wake for Numbered {
     }
 }
 
-/// The waker of a number. Numbers are small: there is a table of them.
+/// Creates the waker of `number`, which indexes a table and should be small.
 pub fn waker(ready: &Arc<Ready>, number: u32) -> Waker {
     Waker::from(Arc::new(Numbered { ready: ready.clone(), number }))
 }

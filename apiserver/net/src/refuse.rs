@@ -1,4 +1,4 @@
-//! How many connections a listener has on all its cores, and words for who finds no room.
+//! Limits a listener's connections across all cores, and sends an error to refused clients.
 
 use std::cell::Cell;
 use std::io;
@@ -18,17 +18,17 @@ use super::rt::ReadBuffer;
 use crate::log;
 use crate::log::LogLevel;
 
-/// The connections of one listener, counted over all its cores.
+/// Counts the connections of one listener across all cores.
 #[derive(Debug)]
 pub struct Gate {
     most: usize,
     open: AtomicUsize,
     refused: AtomicU64,
-    /// When the log heard of it last.
+    /// When a refusal was last logged.
     said_ms: AtomicU64,
 }
 
-/// A connection that was let in. Counts down when dropped.
+/// An admitted connection, counted until dropped.
 pub(super) struct Admitted(Arc<Gate>);
 
 impl Drop for Admitted {
@@ -38,7 +38,7 @@ impl Drop for Admitted {
 }
 
 impl Gate {
-    /// One that lets `most` connections in at a time.
+    /// Creates a limiter for `most` concurrent connections.
     pub fn new(most: usize) -> Arc<Gate> {
         let never = u64::MAX;
         Arc::new(Gate {
@@ -49,14 +49,14 @@ impl Gate {
         })
     }
 
-    /// `None` when there is no room for one more.
+    /// Admits a connection; `None` if the limit or the memory budget is reached.
     pub(super) fn enter(self: &Arc<Gate>) -> Option<Admitted> {
         let open = self.open.fetch_add(1, Ordering::Relaxed);
         let admitted = Admitted(self.clone());
         (open < self.most && held::pressure() != Pressure::Over).then_some(admitted)
     }
 
-    /// Tells the log, now and then.
+    /// Counts a refusal and logs it, rate-limited.
     pub(super) fn say(&self, now_ms: u64) {
         let refused = self.refused.fetch_add(1, Ordering::Relaxed) + 1;
         let said_ms = self.said_ms.load(Ordering::Relaxed);
@@ -79,8 +79,8 @@ impl Gate {
     }
 }
 
-/// Tells a client in its protocol that there is no room, in the background. Nothing is said on a
-/// connection that wants TLS: a handshake is what costs most.
+/// Sends a refusal in the client's protocol, in the background. TLS connections are closed
+/// silently, because the handshake is the expensive part.
 pub(super) fn refuse<S>(stream: S, is_tls: bool, busy: &Rc<Cell<usize>>, buffer: &ReadBuffer)
 where
     S: AsyncRead + AsyncWrite + Unpin + 'static,

@@ -1,17 +1,17 @@
-//! Characters that belong percent-encoded into a request's target and that Go's servers take as they
-//! are: `?labelSelector=a>1`. The parsers here refuse them, so they are encoded before those see them.
+//! Percent-encodes characters that Go's servers accept raw in a request target, as in
+//! `?labelSelector=a>1`, before the stricter parsers here see them.
 
 use std::cell::Cell;
 use std::rc::Rc;
 
 use bytes::Bytes;
 
-/// Whether a byte is one of them.
+/// Whether the byte needs encoding.
 fn is_raw(byte: u8) -> bool {
     matches!(byte, b'"' | b'<' | b'>' | b'^' | b'`')
 }
 
-/// The same target with its raw characters encoded; `None` when it has none.
+/// The target with those characters encoded; `None` if it has none.
 pub(super) fn encode_raw(target: &[u8]) -> Option<Vec<u8>> {
     let found = memchr::memchr3(b'"', b'<', b'>', target);
     if found.is_none() && memchr::memchr2(b'^', b'`', target).is_none() {
@@ -27,11 +27,11 @@ pub(super) fn encode_raw(target: &[u8]) -> Option<Vec<u8>> {
     Some(encoded)
 }
 
-/// Finds the request lines in what an HTTP/1.1 client sends, chunk by chunk. The default is for
-/// connections to servers, which send none.
+/// Finds the request lines in an HTTP/1.1 client's input, chunk by chunk. The default value finds
+/// none and is for outbound connections.
 #[derive(Default)]
 pub(super) struct RequestLines {
-    /// No body is being received: what comes next may be a request.
+    /// No body is being received, so the next chunk may start a request.
     between_bodies: Rc<Cell<bool>>,
     /// The last chunk ended within a request line.
     inside: bool,
@@ -42,7 +42,7 @@ impl RequestLines {
         RequestLines { between_bodies, inside: false }
     }
 
-    /// The chunk with its request line encoded, when it has one that needs it.
+    /// The chunk with its request line encoded; `None` if it needs no change.
     pub(super) fn mend(&mut self, chunk: &[u8]) -> Option<Bytes> {
         if !(self.inside || self.between_bodies.get() && begins_request(chunk)) {
             return None;
@@ -56,7 +56,7 @@ impl RequestLines {
     }
 }
 
-/// `GET /`
+/// Whether the chunk starts like `GET /`.
 fn begins_request(chunk: &[u8]) -> bool {
     let method = chunk.iter().take_while(|byte| byte.is_ascii_uppercase()).count();
     method > 0 && chunk[method..].starts_with(b" /")

@@ -1,4 +1,4 @@
-//! What hyper needs of a runtime, given by this core's executor: I/O and timers.
+//! hyper's runtime traits, I/O and timers, implemented on this core's executor.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -18,20 +18,20 @@ use super::limits;
 use super::raw::{Begun, Duplex, RawStream};
 use super::request_line::RequestLines;
 
-/// The buffer into which all connections of a core read, one after the other.
+/// The read buffer shared by a core's connections.
 pub(super) type ReadBuffer = Rc<RefCell<Box<[u8]>>>;
 
 pub(super) fn read_buffer() -> ReadBuffer {
     Rc::new(RefCell::new(vec![0; limits::READ_BYTES].into_boxed_slice()))
 }
 
-/// A stream as hyper wants it: first the bytes that were read to find out what it speaks.
+/// Adapts a stream to hyper, replaying the bytes read for protocol detection first.
 pub(super) struct HyperStream<S> {
     stream: S,
     prefix: Bytes,
     buffer: ReadBuffer,
     timer: CoreTimer,
-    /// Runs while the client takes nothing of what it is sent.
+    /// The timeout that runs while writes are blocked.
     stalled: Option<Pin<Box<dyn hyper::rt::Sleep>>>,
     lines: RequestLines,
 }
@@ -48,7 +48,8 @@ impl<S> HyperStream<S> {
         HyperStream { stream, prefix, buffer, timer, stalled: None, lines }
     }
 
-    /// The stream itself, once it is no HTTP any more; `read` was read of it and not used.
+    /// Returns the stream after an upgrade; `read` is input that hyper buffered but did not
+    /// consume.
     pub(super) fn into_raw(self, read: Bytes) -> RawStream
     where
         S: Duplex + 'static,
@@ -75,8 +76,8 @@ impl<S: AsyncRead + Unpin> hyper::rt::Read for HyperStream<S> {
             this.prefix.advance(length);
             return Poll::Ready(Ok(()));
         }
-        // The cursor's memory is not initialized; reading by way of the core's own buffer costs a
-        // copy of what is in the cache anyway, and no unsafe code.
+        // The cursor's memory is uninitialized. Reading through the core's buffer costs one
+        // in-cache copy and avoids unsafe code.
         let mut buffer = this.buffer.borrow_mut();
         let length = buffer.len().min(into.remaining());
         match Pin::new(&mut this.stream).poll_read(context, &mut buffer[..length]) {
@@ -112,7 +113,7 @@ impl<S: AsyncWrite + Unpin> hyper::rt::Write for HyperStream<S> {
             let checks = limits::CHECK_INTERVAL * limits::STALLED_CHECKS;
             hyper::rt::Timer::sleep(&this.timer, checks)
         });
-        let text = "the other side takes nothing of what it is sent";
+        let text = "the peer stopped reading";
         stalled.as_mut().poll(context).map(|()| Err(io::Error::new(io::ErrorKind::TimedOut, text)))
     }
 
@@ -125,8 +126,8 @@ impl<S: AsyncWrite + Unpin> hyper::rt::Write for HyperStream<S> {
     }
 }
 
-/// Timers of one core, coarse and cheap: hyper wants `Sleep` futures that are `Send`, which this
-/// core's own timers are not, so deadlines wait in a map and one task wakes those that passed.
+/// Coarse timers for hyper, which requires `Send` sleep futures that glommio does not provide.
+/// Deadlines wait in a map, and one task wakes the expired ones.
 #[derive(Clone, Default)]
 pub(super) struct CoreTimer(Arc<Mutex<Deadlines>>);
 
@@ -142,7 +143,7 @@ impl CoreTimer {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Wakes what is due, until nothing waits any more.
+    /// Wakes expired deadlines until none is left.
     async fn tick(self) {
         loop {
             timer::sleep(limits::TIMER_TICK).await;
@@ -177,7 +178,7 @@ impl hyper::rt::Timer for CoreTimer {
 struct CoreSleep {
     timer: CoreTimer,
     deadline: Instant,
-    /// Present while a waker waits in the map.
+    /// Set while a waker is in the map.
     id: Option<u64>,
 }
 
@@ -232,7 +233,7 @@ mod tests {
     #[test]
     fn a_timer_wakes_what_is_due_and_forgets_what_was_dropped() {
         let timer = CoreTimer::default();
-        timer.lock().ticking = true; // no executor here: the test turns the clock
+        timer.lock().ticking = true; // There is no executor, so the test advances the clock.
         let count = Arc::new(Count::default());
         let waker = Waker::from(count.clone());
         let mut context = Context::from_waker(&waker);

@@ -1,8 +1,8 @@
-//! The Pod Security Standards (KEP-2579): what the levels `baseline` and `restricted` allow in each
-//! version, and the policies that the labels of namespaces make of them.
+//! The Pod Security Standards (KEP-2579): the `baseline` and `restricted` checks of each version,
+//! and the policies that namespace labels define.
 //!
-//! Plain data in, plain data out: a pod is its JSON, an answer is a list of [`Violation`]s in
-//! kube-apiserver's words.
+//! The crate has no I/O: it takes a pod as JSON and returns [`Violation`]s with kube-apiserver's
+//! texts.
 
 mod checks;
 mod pod;

@@ -1,8 +1,8 @@
-//! A pod as the checks look at it: its annotations, what it says as a whole, and its containers.
+//! A read-only view of a pod for the checks.
 
 use mainstay_json::{Map, Value};
 
-/// The parts of a pod, or of a template of pods, that matter here.
+/// The metadata and spec of a pod or pod template.
 #[derive(Clone, Copy)]
 pub(crate) struct Pod<'a> {
     metadata: &'a Value,
@@ -24,12 +24,12 @@ impl<'a> Pod<'a> {
         &self.spec[name]
     }
 
-    /// A field of the security context that counts for the whole pod.
+    /// A field of the pod-level security context.
     pub(crate) fn security(self, name: &str) -> &'a Value {
         &self.spec["securityContext"][name]
     }
 
-    /// All containers, those that run first before the others.
+    /// All containers: init, regular, then ephemeral.
     pub(crate) fn containers(self) -> impl Iterator<Item = Container<'a>> {
         let spec = self.spec;
         ["initContainers", "containers", "ephemeralContainers"]
@@ -38,7 +38,7 @@ impl<'a> Pod<'a> {
             .map(Container)
     }
 
-    /// The names of the containers of which something is true.
+    /// The names of the containers that satisfy a predicate.
     pub(crate) fn containers_that(self, is_so: impl Fn(Container<'a>) -> bool) -> Vec<&'a str> {
         self.containers().filter(|one| is_so(*one)).map(|one| one.name()).collect()
     }
@@ -51,7 +51,7 @@ impl<'a> Pod<'a> {
         self.spec["os"]["name"] == "windows"
     }
 
-    /// Whether users in the pod are others outside of it: root inside is nobody on the node.
+    /// Whether the pod runs in a user namespace, where its root is unprivileged on the node.
     pub(crate) fn has_own_users(self) -> bool {
         self.spec["hostUsers"] == false
     }

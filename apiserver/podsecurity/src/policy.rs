@@ -1,13 +1,13 @@
-//! Levels, versions, and what the labels of a namespace make of them.
+//! Levels, versions, and the policy that a namespace's labels define.
 
 use std::fmt::{self, Display, Formatter};
 
 use mainstay_json::Map;
 
-/// What all labels of policies begin with.
+/// The prefix of all policy labels.
 const PREFIX: &str = "pod-security.kubernetes.io/";
 
-/// How much pods may do, from everything to little.
+/// A Pod Security level, from least to most strict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
     Privileged,
@@ -16,7 +16,7 @@ pub enum Level {
 }
 
 impl Level {
-    /// A level by its name. The error is why it is none.
+    /// Parses a level. The error is the validation detail.
     pub fn parse(text: &str) -> Result<Level, &'static str> {
         match text {
             "privileged" => Ok(Level::Privileged),
@@ -37,7 +37,7 @@ impl Display for Level {
     }
 }
 
-/// The release of Kubernetes whose rules count.
+/// The Kubernetes version whose checks apply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Version {
     /// `v1.N`
@@ -46,7 +46,7 @@ pub enum Version {
 }
 
 impl Version {
-    /// A version as `latest` or `v1.N`. The error is why it is none.
+    /// Parses `latest` or `v1.N`. The error is the validation detail.
     pub fn parse(text: &str) -> Result<Version, &'static str> {
         const WRONG: &str = "must be \"latest\" or \"v1.x\"";
         if text == "latest" {
@@ -69,7 +69,7 @@ impl Display for Version {
     }
 }
 
-/// A level as it was in a version: `baseline:latest`.
+/// A level at a version, such as `baseline:latest`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LevelVersion {
     pub level: Level,
@@ -92,7 +92,7 @@ impl Display for LevelVersion {
     }
 }
 
-/// What is refused, what is noted for auditors, and what clients are warned of.
+/// The levels that are enforced, audited and warned about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Policy {
     pub enforce: LevelVersion,
@@ -107,7 +107,7 @@ impl Default for Policy {
     }
 }
 
-/// A label whose value is none of those that it may have.
+/// A policy label with an invalid value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BadLabel {
     pub label: String,
@@ -116,8 +116,9 @@ pub struct BadLabel {
 }
 
 impl Policy {
-    /// The policy of a namespace with these labels: what they leave open is as in `defaults`. There is
-    /// one even when labels are wrong: then as much is refused as can be, and nothing more is told.
+    /// The policy of a namespace with these labels, with unset modes taken from `defaults`. An
+    /// invalid label is returned as an error; it makes `enforce` restricted, and `audit` or `warn`
+    /// privileged.
     pub fn of_labels(labels: Option<&Map>, defaults: Policy) -> (Policy, Vec<BadLabel>) {
         let mut labels = Labels { labels, bad: Vec::new() };
         let mut policy = defaults;
@@ -135,7 +136,7 @@ impl Policy {
             policy.warn.level = level.unwrap_or(Level::Privileged);
         }
         let has_warn_version = labels.version("warn", &mut policy.warn);
-        // Who only says what is refused wants to be warned of it, too.
+        // `warn` defaults to a stricter `enforce` level.
         if warned.is_none()
             && matches!(enforced, Some(Some(_)))
             && policy.enforce.level > policy.warn.level
@@ -148,12 +149,13 @@ impl Policy {
         (policy, labels.bad)
     }
 
-    /// Whether everything is allowed without a word.
+    /// Whether all three modes are privileged.
     pub fn is_fully_privileged(&self) -> bool {
         [self.enforce, self.audit, self.warn].iter().all(|one| one.level == Level::Privileged)
     }
 
-    /// What is told to who labels a namespace in which nothing is checked, if there is something to tell.
+    /// The warning for setting a policy on an exempt namespace, if the policy would have had an
+    /// effect.
     pub fn exemption_warning(
         &self,
         namespace: &str,
@@ -182,14 +184,14 @@ impl Policy {
     }
 }
 
-/// Labels as they are read, and what is wrong with them.
+/// Parses labels and collects the invalid ones.
 struct Labels<'a> {
     labels: Option<&'a Map>,
     bad: Vec<BadLabel>,
 }
 
 impl Labels<'_> {
-    /// Reads a label, if it is there; `Some(None)` when its value is wrong.
+    /// Parses a label, if present. `Some(None)` means that it is invalid.
     fn read<T>(
         &mut self,
         name: &str,
@@ -210,7 +212,7 @@ impl Labels<'_> {
         self.read(mode, Level::parse)
     }
 
-    /// Sets the version that a label says; gives whether there is one.
+    /// Sets the version from its label. Returns whether the label is present.
     fn version(&mut self, mode: &str, of: &mut LevelVersion) -> bool {
         let found = self.read(&format!("{mode}-version"), Version::parse);
         if let Some(version) = found {

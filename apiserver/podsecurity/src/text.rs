@@ -1,4 +1,4 @@
-//! How names are put into sentences.
+//! Formatting of names in violation messages.
 
 /// `"a", "b"`
 pub(crate) fn quote_all<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> String {
@@ -7,7 +7,7 @@ pub(crate) fn quote_all<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> St
     quoted.join(", ")
 }
 
-/// The word for one, or for several.
+/// The singular or plural form for `count`.
 pub(crate) fn plural<'a>(one: &'a str, several: &'a str, count: usize) -> &'a str {
     if count == 1 { one } else { several }
 }
@@ -17,7 +17,7 @@ pub(crate) fn containers(names: &[&str]) -> String {
     format!("{} {}", plural("container", "containers", names.len()), quote_all(names))
 }
 
-/// A text between double quotes, with what can't be seen as escapes.
+/// Quotes a string, escaping control characters.
 pub(crate) fn quoted(text: &str) -> String {
     let mut result = String::from("\"");
     for character in text.chars() {

@@ -13,7 +13,7 @@ pub enum PermissionType {
     ReadWrite = 2,
 }
 
-/// What a role may do with the keys in `[key, range_end)`.
+/// A role's permission on the keys in `[key, range_end)`.
 #[derive(Clone, PartialEq, Message)]
 pub struct Permission {
     #[prost(enumeration = "PermissionType", tag = "1")]

@@ -8,13 +8,13 @@ use crate::mvcc::KeyValue;
 
 #[derive(Clone, PartialEq, Message)]
 pub struct CampaignRequest {
-    /// The election.
+    /// The name of the election.
     #[prost(bytes = "bytes", tag = "1")]
     pub name: Bytes,
-    /// Leadership is lost when this lease ends; 0 for one of a minute.
+    /// Leadership ends with this lease. 0 creates a lease of one minute.
     #[prost(int64, tag = "2")]
     pub lease: i64,
-    /// What the leader proclaims.
+    /// The leader's initial proclaimed value.
     #[prost(bytes = "bytes", tag = "3")]
     pub value: Bytes,
 }
@@ -27,7 +27,7 @@ pub struct CampaignResponse {
     pub leader: Option<LeaderKey>,
 }
 
-/// What proves leadership: a key, and the revision that created it.
+/// Proof of leadership: a key and its creation revision.
 #[derive(Clone, PartialEq, Message)]
 pub struct LeaderKey {
     #[prost(bytes = "bytes", tag = "1")]

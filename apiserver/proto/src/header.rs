@@ -1,8 +1,8 @@
-//! What every answer begins with.
+//! The header of every response.
 
 use prost::Message;
 
-/// Which member answered, and what the store was at.
+/// The responding member and the store's revision.
 #[derive(Clone, Copy, PartialEq, Message)]
 pub struct ResponseHeader {
     #[prost(uint64, tag = "1")]

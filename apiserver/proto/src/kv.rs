@@ -29,7 +29,7 @@ pub enum SortTarget {
 pub struct RangeRequest {
     #[prost(bytes = "bytes", tag = "1")]
     pub key: Bytes,
-    /// Empty: the one key. A single zero byte: every key from `key` on.
+    /// Empty for a single key. A single zero byte means all keys from `key` on.
     #[prost(bytes = "bytes", tag = "2")]
     pub range_end: Bytes,
     #[prost(int64, tag = "3")]
@@ -64,12 +64,12 @@ pub struct RangeResponse {
     pub kvs: Vec<KeyValue>,
     #[prost(bool, tag = "3")]
     pub more: bool,
-    /// Of the whole range: neither limit nor filters change it.
+    /// The number of keys in the range, regardless of limit and filters.
     #[prost(int64, tag = "4")]
     pub count: i64,
 }
 
-/// A part of a range's answer; header, `more` and `count` are in the last one.
+/// One chunk of a streamed range response. Only the last has the header, `more` and `count`.
 #[derive(Clone, PartialEq, Message)]
 pub struct RangeStreamResponse {
     #[prost(message, optional, tag = "1")]
@@ -190,7 +190,7 @@ pub struct Compare {
     pub range_end: Bytes,
 }
 
-/// What the target is compared with.
+/// The value that the target is compared with.
 #[derive(Clone, PartialEq, Oneof)]
 pub enum TargetUnion {
     #[prost(int64, tag = "4")]
@@ -205,7 +205,7 @@ pub enum TargetUnion {
     Lease(i64),
 }
 
-/// If all compares hold then `success` else `failure`, at one revision.
+/// Atomically runs `success` if all comparisons hold, and `failure` otherwise.
 #[derive(Clone, PartialEq, Message)]
 pub struct TxnRequest {
     #[prost(message, repeated, tag = "1")]

@@ -9,7 +9,7 @@ use crate::header::ResponseHeader;
 pub struct LockRequest {
     #[prost(bytes = "bytes", tag = "1")]
     pub name: Bytes,
-    /// The lock is lost when this lease ends; 0 for one of a minute.
+    /// The lock is released when this lease ends. 0 creates a lease of one minute.
     #[prost(int64, tag = "2")]
     pub lease: i64,
 }

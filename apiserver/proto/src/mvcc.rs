@@ -1,4 +1,4 @@
-//! What the store holds and what watchers see (package `mvccpb`).
+//! Key-value pairs and watch events (package `mvccpb`).
 
 use bytes::Bytes;
 use prost::{Enumeration, Message};
@@ -8,13 +8,13 @@ use prost::{Enumeration, Message};
 pub struct KeyValue {
     #[prost(bytes = "bytes", tag = "1")]
     pub key: Bytes,
-    /// When the key was created, last time it was.
+    /// The revision of the key's most recent creation.
     #[prost(int64, tag = "2")]
     pub create_revision: i64,
-    /// When this version was written.
+    /// The revision that wrote this version.
     #[prost(int64, tag = "3")]
     pub mod_revision: i64,
-    /// How often the key was written since it was created; 1 for a new key.
+    /// The number of writes since the key was created; 1 for a new key.
     #[prost(int64, tag = "4")]
     pub version: i64,
     #[prost(bytes = "bytes", tag = "5")]
@@ -36,10 +36,10 @@ pub enum EventType {
 pub struct Event {
     #[prost(enumeration = "EventType", tag = "1")]
     pub kind: i32,
-    /// For a deletion: the key and the revision of the deletion alone.
+    /// For a deletion, only the key and the deletion revision are set.
     #[prost(message, optional, tag = "2")]
     pub kv: Option<KeyValue>,
-    /// The version before, when the watcher asked for it.
+    /// The previous version, if the watcher requested it.
     #[prost(message, optional, tag = "3")]
     pub prev_kv: Option<KeyValue>,
 }

@@ -35,7 +35,7 @@ pub struct WatchCreateRequest {
     pub key: Bytes,
     #[prost(bytes = "bytes", tag = "2")]
     pub range_end: Bytes,
-    /// The first revision to see; 0 for everything after now.
+    /// The first revision to deliver; 0 for changes after the current revision.
     #[prost(int64, tag = "3")]
     pub start_revision: i64,
     #[prost(bool, tag = "4")]
@@ -44,10 +44,10 @@ pub struct WatchCreateRequest {
     pub filters: Vec<i32>,
     #[prost(bool, tag = "6")]
     pub prev_kv: bool,
-    /// The client's own choice of id; 0 lets the server choose.
+    /// A client-chosen ID; 0 lets the server choose.
     #[prost(int64, tag = "7")]
     pub watch_id: i64,
-    /// Large answers may be split.
+    /// Allows large responses to be split.
     #[prost(bool, tag = "8")]
     pub fragment: bool,
 }

@@ -1,8 +1,8 @@
-//! Ranges of addresses that services get theirs from.
+//! The CIDR ranges from which Services get their cluster IPs.
 
 use std::net::IpAddr;
 
-/// Addresses with a common prefix.
+/// A CIDR range.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AddressRange {
     is_v6: bool,
@@ -10,10 +10,10 @@ pub struct AddressRange {
     prefix_bits: u32,
 }
 
-/// Addresses that are told apart of one range.
+/// The most addresses of one range that can be indexed.
 const MOST: u64 = 1 << 62;
 
-/// Why a range can't be used.
+/// The text is not a usable CIDR range.
 #[derive(Debug, thiserror::Error)]
 #[error("{0:?} is no range of at least 4 addresses such as 10.96.0.0/12 or fd00::/112")]
 pub struct AddressRangeError(String);
@@ -25,7 +25,7 @@ fn number(address: IpAddr) -> u128 {
     }
 }
 
-/// `IPv4` or `IPv6`, as services say it.
+/// The IP family as a Service spells it: `IPv4` or `IPv6`.
 pub fn family_of(address: IpAddr) -> &'static str {
     if address.is_ipv4() { "IPv4" } else { "IPv6" }
 }
@@ -62,13 +62,13 @@ impl AddressRange {
         family_of(self.network())
     }
 
-    /// The address of the range itself, which nobody gets.
+    /// The network address, which is never allocated.
     pub fn network(self) -> IpAddr {
         self.as_address(self.network)
     }
 
-    /// How many addresses may be given to services: not that of the network, nor the one by which IPv4
-    /// reaches all. Of a very large range, the first ones.
+    /// The number of allocatable addresses: all but the network address and the IPv4 broadcast
+    /// address. Only the first 2^62 addresses of a larger range are used.
     pub fn usable(self) -> u64 {
         let all_bits = if self.is_v6 { 128 } else { 32 };
         let all = 1u128 << (all_bits - self.prefix_bits);
@@ -76,7 +76,7 @@ impl AddressRange {
         u64::try_from(usable).map_or(MOST, |usable| usable.min(MOST))
     }
 
-    /// The usable address of this number, from 0.
+    /// The allocatable address with this zero-based index.
     pub fn address(self, index: u64) -> IpAddr {
         assert!(index < self.usable(), "an address outside of the range");
         self.as_address(self.network + 1 + u128::from(index))
@@ -87,7 +87,7 @@ impl AddressRange {
         address.is_ipv6() == self.is_v6 && (1..=u128::from(self.usable())).contains(&offset)
     }
 
-    /// Whether all of another range lies in this one.
+    /// Whether this range contains all of `other`.
     pub fn covers(self, other: AddressRange) -> bool {
         self.is_v6 == other.is_v6
             && self.prefix_bits <= other.prefix_bits
@@ -95,7 +95,7 @@ impl AddressRange {
     }
 }
 
-/// `--service-cluster-ip-range`: one range, or one of each family, the preferred one first.
+/// `--service-cluster-ip-range`: one range, or one per IP family with the primary family first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ServiceRanges {
     pub first: AddressRange,
@@ -119,7 +119,7 @@ impl ServiceRanges {
         std::iter::once(self.first).chain(self.second)
     }
 
-    /// The families of addresses that services can have, the usual one first.
+    /// The IP families available to Services, the primary one first.
     pub fn families(self) -> Vec<&'static str> {
         self.iter().map(AddressRange::family).collect()
     }

@@ -1,4 +1,4 @@
-//! Amounts of resources: rounding, and what all containers of a pod need together.
+//! Resource quantities: rounding, and totals over the containers of a pod.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::quantity::Quantity;
 
-/// Nothing is limited, requested or offered in smaller parts than thousandths.
+/// Rounds each quantity of a resource list up to milli-units.
 pub(super) fn round(owner: &mut Object, field: &str) {
     let Some(Value::Object(amounts)) = owner.get_mut(field) else { return };
     for amount in amounts.values_mut() {
@@ -19,7 +19,7 @@ pub(super) fn round(owner: &mut Object, field: &str) {
     }
 }
 
-/// [`round`] for several fields of an object that may not be there.
+/// Applies [`round`] to several fields of the optional structure `owner`.
 pub(super) fn round_all(object: &mut Object, owner: &str, fields: &[&str]) {
     if let Some(Value::Object(owner)) = object.get_mut(owner) {
         fields.iter().for_each(|field| round(owner, field));
@@ -28,7 +28,7 @@ pub(super) fn round_all(object: &mut Object, owner: &str, fields: &[&str]) {
 
 pub(super) type Amounts = BTreeMap<String, Quantity>;
 
-/// The readable amounts of a map of resources.
+/// Parses a resource list, skipping invalid quantities.
 pub(super) fn read(amounts: Option<&Value>) -> Amounts {
     let entries = amounts.and_then(Value::as_object).into_iter().flatten();
     let parse = |amount: &Value| Quantity::parse(amount.as_str()?).ok();
@@ -50,8 +50,8 @@ fn at_least(most: &mut Amounts, other: &Amounts) {
     }
 }
 
-/// What a pod's containers have in `kind` (`requests` or `limits`) at the same time. Containers
-/// that begin the pod run one after the other, beside those of them that go on.
+/// The peak of `kind` (`requests` or `limits`) over a pod's lifetime. Init containers run one at a
+/// time, alongside the sidecars started before them.
 pub(super) fn of_containers(spec: &Object, kind: &str) -> Amounts {
     let own = |container: &Value| read(container.get("resources").and_then(|all| all.get(kind)));
     let mut together = Amounts::new();

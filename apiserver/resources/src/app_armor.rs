@@ -1,5 +1,4 @@
-//! AppArmor profiles as they were named before there was a field for them (KEP-24): a new pod's annotations become
-//! fields of its containers.
+//! Converts the legacy AppArmor annotations of a new pod to container fields (KEP-24).
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
@@ -7,8 +6,8 @@ use mainstay_machinery::object::Object;
 
 use super::rules::annotations::APP_ARMOR;
 
-/// Sets the field of each container that has an annotation and no field, unless the pod as a whole has
-/// the same profile. Gives what is to be told to who still uses annotations.
+/// Sets the profile of each container that has an annotation and no field, unless the pod-level
+/// profile is the same. Returns deprecation warnings.
 pub fn annotations_to_fields(pod: &mut Object) -> Vec<String> {
     let mut warnings = Vec::new();
     if object::text_at(pod, &["spec", "os", "name"]) == "windows" {
@@ -45,7 +44,7 @@ pub fn annotations_to_fields(pod: &mut Object) -> Vec<String> {
     warnings
 }
 
-/// The field for an annotation; none for one that names no profile.
+/// The profile that an annotation names, if it is valid.
 fn profile(annotation: &str) -> Option<Value> {
     match annotation {
         "unconfined" => Some(json!({"type": "Unconfined"})),

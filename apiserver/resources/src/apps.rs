@@ -1,4 +1,4 @@
-//! Workloads: deployments, replica sets, stateful sets, daemon sets.
+//! Defaults and strategies of Deployments, ReplicaSets, StatefulSets and DaemonSets.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -17,7 +17,7 @@ pub(super) fn strategy(plural: &str) -> Strategy {
     match plural {
         "deployments" => Strategy {
             defaults: default_deployment,
-            // Labels are no part of a deployment's status.
+            // A status update cannot change a Deployment's labels.
             prepare_status_update: |new, old| {
                 let empty = Object::new();
                 let before = object::metadata(old).unwrap_or(&empty);
@@ -44,8 +44,8 @@ pub(super) fn strategy(plural: &str) -> Strategy {
 
 const TEMPLATE: [&str; 2] = ["spec", "template"];
 
-/// How many pods of a stateful set may be away in an update is behind a gate
-/// (MaxUnavailableStatefulSet).
+/// Drops `maxUnavailable`, which is behind the MaxUnavailableStatefulSet gate, unless it is already
+/// in use.
 fn drop_most_unavailable(new: &mut Object, old: &Object) {
     let path = ["spec", "updateStrategy", "rollingUpdate", "maxUnavailable"];
     if !disabled::in_use(old, &path)
@@ -130,7 +130,7 @@ fn default_daemon_set(object: &mut Object) {
 
 const TEMPLATE_GENERATION: &str = "deprecated.daemonset.template.generation";
 
-/// The annotation counts changes of the template.
+/// Increments the template generation annotation when the template changes.
 fn keep_template_count(new: &mut Object, old: &Object) {
     disabled::drop_from_template(new, &TEMPLATE);
     let path = ["metadata", "annotations", TEMPLATE_GENERATION];

@@ -1,5 +1,5 @@
-//! Autoscalers: their defaults, and what of `autoscaling/v2` has no field in `autoscaling/v1`. There it is
-//! text in annotations, so that a client of either version can read and write what the other made.
+//! Defaults of HorizontalPodAutoscalers, and conversion between `autoscaling/v1` and `v2`. Fields
+//! that `v1` lacks are stored as JSON in annotations, so objects round-trip through either version.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::Object;
@@ -11,13 +11,13 @@ const METRICS: &str = "autoscaling.alpha.kubernetes.io/metrics";
 const CURRENT_METRICS: &str = "autoscaling.alpha.kubernetes.io/current-metrics";
 const CONDITIONS: &str = "autoscaling.alpha.kubernetes.io/conditions";
 const BEHAVIOR: &str = "autoscaling.alpha.kubernetes.io/behavior";
-/// Annotations that are fields of `autoscaling/v2`.
+/// The annotations that hold `autoscaling/v2` fields in `v1`.
 pub const CARRIED: [&str; 4] = [METRICS, CURRENT_METRICS, CONDITIONS, BEHAVIOR];
 const PERCENTAGE: &str = "targetCPUUtilizationPercentage";
 const CURRENT_PERCENTAGE: &str = "currentCPUUtilizationPercentage";
 const USUAL_PERCENTAGE: i64 = 80;
 
-/// What a client may leave out.
+/// Sets the defaults of either version.
 pub(super) fn default(autoscaler: &mut Object) {
     object::default(object::map_mut(autoscaler, "spec"), "minReplicas", 1);
     if object::text(autoscaler, "apiVersion") == "autoscaling/v1" {
@@ -47,13 +47,13 @@ fn default_scaling(rules: &mut Object, policies: Value) {
     object::default(rules, "policies", policies);
 }
 
-/// The one metric that `v1` has a field for.
+/// The CPU utilization metric, the only one that `v1` has a field for.
 fn processor_time(percentage: &Value) -> Value {
     let target = json!({"type": "Utilization", "averageUtilization": percentage});
     json!({"type": "Resource", "resource": {"name": "cpu", "target": target}})
 }
 
-/// How much processor time a metric is about, in percent, if it is about that.
+/// The percentage of a CPU utilization metric, or `None` for any other metric.
 fn percentage<'a>(metric: &'a Value, of: &str) -> Option<&'a Value> {
     let resource = &metric["resource"];
     let value = &resource[of]["averageUtilization"];
@@ -128,7 +128,7 @@ pub fn to_v2(autoscaler: &mut Object) {
     canonicalize(autoscaler, "autoscaling", "v2");
 }
 
-/// What an annotation carries; null when there is none, or it can't be read.
+/// Decodes a round-trip annotation. Returns null if it is absent or invalid.
 fn carried(autoscaler: &Object, name: &str, kind: &'static str) -> Value {
     let text = object::text_at(autoscaler, &["metadata", "annotations", name]);
     let value: Value = serde_json::from_str(text).unwrap_or_default();
@@ -150,7 +150,7 @@ fn drop_carried(autoscaler: &mut Object) {
     }
 }
 
-/// `v1` does not say of which type a target is: it follows from what is given.
+/// Infers the type of a target from the fields that are set, because `v1` does not record it.
 fn name_target(metric: &mut Value) {
     for field in ["object", "pods", "resource", "containerResource", "external"] {
         let Some(Value::Object(target)) =
@@ -167,7 +167,7 @@ fn name_target(metric: &mut Value) {
             _ if has("averageUtilization") => "Utilization",
             _ => "AverageValue",
         };
-        // There is no leaving it out in v1.
+        // `v1` cannot omit this value.
         if field == "object" && kind == "AverageValue" && target.get("value") == Some(&json!("0")) {
             target.remove("value");
         }

@@ -1,4 +1,4 @@
-//! Jobs and cron jobs.
+//! Defaults and strategies of Jobs and CronJobs.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -69,7 +69,7 @@ fn default_failure_policy(spec: &mut Object) {
     }
 }
 
-/// A job's pods are told by labels with its uid, unless the client sees to that itself.
+/// Generates the selector and the pod labels from the Job's UID, unless `manualSelector` is set.
 fn select_own_pods(job: &mut Object) {
     let uid = object::uid(job).to_owned();
     let name = object::name(job).to_owned();
@@ -85,7 +85,7 @@ fn select_own_pods(job: &mut Object) {
         ("controller-uid", &uid),
         ("job-name", &name),
     ] {
-        // Labels that say otherwise are told of by the rules.
+        // Validation reports labels that have another value.
         object::default(labels, key, value.as_str());
     }
     let selector = object::map_mut(object::map_mut(spec, "selector"), "matchLabels");

@@ -1,4 +1,4 @@
-//! Requests for certificates: who may set which of their conditions.
+//! Which conditions of a CertificateSigningRequest each subresource may change.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
@@ -6,10 +6,10 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Resource;
 use mainstay_machinery::status::FieldError;
 
-/// Conditions that are set by way of `approval`; all others by way of `status`.
+/// The conditions set through `/approval`. All others are set through `/status`.
 const OF_APPROVAL: [&str; 2] = ["Approved", "Denied"];
 
-/// Whether a resource is that of requests for certificates.
+/// Whether the resource is `certificatesigningrequests`.
 pub fn are_of(resource: &Resource) -> bool {
     resource.group == "certificates.k8s.io" && resource.plural == "certificatesigningrequests"
 }
@@ -18,7 +18,7 @@ fn is_of_approval(condition: &Value) -> bool {
     condition["type"].as_str().is_some_and(|kind| OF_APPROVAL.contains(&kind))
 }
 
-/// An approval or a denial: of the status nothing else changes.
+/// Prepares an update through `/approval`, which changes only the approval conditions.
 pub fn approve(new: &mut Object, old: &Object, now: &str) {
     merge_conditions(new, old, now, is_of_approval);
     let mut status = object::map(old, "status").cloned().unwrap_or_default();
@@ -29,13 +29,13 @@ pub fn approve(new: &mut Object, old: &Object, now: &str) {
     }
 }
 
-/// A change of the status: approvals and denials stay.
+/// Prepares an update through `/status`, which preserves the approval conditions.
 pub fn set_status(new: &mut Object, old: &Object, now: &str) {
     merge_conditions(new, old, now, |condition| !is_of_approval(condition));
 }
 
-/// Takes the conditions that may change from the new object, all others from the old one, and gives
-/// new ones their times.
+/// Takes the conditions that may change from the new object and the others from the old one, and
+/// fills in missing timestamps.
 fn merge_conditions(new: &mut Object, old: &Object, now: &str, may_change: fn(&Value) -> bool) {
     let before = object::list_at(old, &["status", "conditions"]);
     let wanted = object::list_at(new, &["status", "conditions"]);
@@ -64,7 +64,7 @@ fn merge_conditions(new: &mut Object, old: &Object, now: &str, may_change: fn(&V
     }
 }
 
-/// The rules of conditions.
+/// Validates the conditions.
 pub fn check(object: &Object) -> Vec<FieldError> {
     let mut errors = Vec::new();
     let conditions = object::list_at(object, &["status", "conditions"]);

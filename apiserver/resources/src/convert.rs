@@ -1,5 +1,4 @@
-//! Between versions of a kind that is served in several. What is the same in both needs no word
-//! here; fields that only one has are kept under the other's name.
+//! Conversion between the versions of a kind. Only fields that differ between versions appear here.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -9,12 +8,12 @@ use mainstay_machinery::schema::{GroupVersionKind, Schema};
 use super::autoscalers;
 use super::previews::older_devices;
 
-/// Turns an object of one version into the same object of another.
+/// Converts an object from one API version to another.
 pub fn convert(object: &mut Object, from: &str, to: &str) {
     match (from, to) {
         ("v1", "events.k8s.io/v1") => {
             rename_all(object, &EVENT_FIELDS);
-            // One version writes who reports even when nobody does, the other leaves it out.
+            // `v1` writes these fields even when they are empty; `events.k8s.io/v1` omits them.
             for name in ["reportingController", "reportingInstance"] {
                 if object::text(object, name).is_empty() {
                     object.remove(name);
@@ -44,7 +43,7 @@ pub fn convert(object: &mut Object, from: &str, to: &str) {
     move_managed_fields(object, from, to);
 }
 
-/// Brings an object that was converted into the form that its new version has.
+/// Normalizes a converted object to the schema of its new version.
 pub(super) fn canonicalize(object: &mut Object, group: &str, version: &str) {
     let kind = GroupVersionKind {
         group: group.to_owned(),
@@ -57,7 +56,7 @@ pub(super) fn canonicalize(object: &mut Object, group: &str, version: &str) {
     }
 }
 
-/// The names of the same fields in `v1` and in `events.k8s.io/v1`.
+/// Corresponding field names in `v1` and `events.k8s.io/v1`.
 const EVENT_FIELDS: [(&str, &str); 7] = [
     ("involvedObject", "regarding"),
     ("message", "note"),
@@ -76,7 +75,7 @@ fn rename_all(object: &mut Object, names: &[(&str, &str)]) {
     }
 }
 
-/// Managed fields name the version that they were set in, which stays.
+/// Managed fields keep the API version in which they were set.
 fn move_managed_fields(object: &mut Object, from: &str, _to: &str) {
     let metadata = object::metadata_mut(object);
     let Some(Value::Array(entries)) = metadata.get_mut("managedFields") else { return };

@@ -1,4 +1,4 @@
-//! The core group, but for pods and services, which have files of their own.
+//! Defaults and strategies of the core group, except Pods and Services.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -169,7 +169,7 @@ fn validate_secret_update(new: &Object, old: &Object) -> Vec<FieldError> {
     errors
 }
 
-/// `stringData` is a way to write `data`.
+/// Defaults the type and merges `stringData` into `data`.
 fn default_secret(object: &mut Object) {
     object::default_text(object, "type", "Opaque");
     if let Some(Value::Object(texts)) = object.remove("stringData") {
@@ -186,7 +186,7 @@ fn default_secret(object: &mut Object) {
     }
 }
 
-/// Data that must be there and be an object as JSON.
+/// Requires `key` to exist and to hold a JSON object.
 fn json_data(data: Option<&Object>, key: &str) -> Option<FieldError> {
     let field = format!("data[{key}]");
     let Some(encoded) = data.and_then(|data| data.get(key)).and_then(Value::as_str) else {
@@ -268,7 +268,7 @@ fn prepare_namespace(object: &mut Object) {
     object.insert("status", json!({"phase": "Active"}));
 }
 
-/// `spec.finalizers` is changed by way of `finalize` alone.
+/// `spec.finalizers` changes only through `/finalize`.
 fn keep_namespace_finalizers(new: &mut Object, old: &Object) {
     object::copy_field(old, new, "spec");
     object::copy_field(old, new, "status");
@@ -285,7 +285,7 @@ fn default_node(object: &mut Object) {
     let spec = object::map_mut(object, "spec");
     let first = object::list(spec, "podCIDRs").first().cloned();
     match (object::text(spec, "podCIDR").to_owned(), first) {
-        // The old field wins over a list that says otherwise.
+        // The singular field wins over a list that disagrees with it.
         (one, first) if !one.is_empty() && first.as_ref().and_then(Value::as_str) != Some(&one) => {
             spec.insert("podCIDRs", json!([one]));
         }
@@ -296,14 +296,14 @@ fn default_node(object: &mut Object) {
     }
 }
 
-/// Kubelets are not configured by way of their nodes any more.
+/// Drops `configSource`, a leftover of dynamic kubelet configuration, unless it is already in use.
 fn keep_node_configuration(new: &mut Object, old: &Object) {
     if !disabled::in_use(old, &["spec", "configSource"]) {
         disabled::drop_fields(new, "spec", &["configSource"]);
     }
 }
 
-/// Of the secrets of an account only the names count.
+/// Keeps only the name of each Secret reference.
 fn name_secrets_only(account: &mut Object) {
     let Some(Value::Array(secrets)) = account.get_mut("secrets") else { return };
     for secret in secrets.iter_mut().filter_map(Value::as_object_mut) {
@@ -311,13 +311,13 @@ fn name_secrets_only(account: &mut Object) {
     }
 }
 
-/// A limit range needs no name; it gets one that nobody else has.
+/// A LimitRange without a name gets a unique one.
 fn name_limit_range(object: &mut Object) {
     let uid = object::uid(object).to_owned();
     object::default_text(object::metadata_mut(object), "name", &uid);
 }
 
-/// Fields by which kubelets were configured once.
+/// Drops the fields of dynamic kubelet configuration.
 fn prepare_node(object: &mut Object) {
     disabled::drop_fields(object, "spec", &["configSource"]);
     disabled::drop_fields(object, "status", &["config"]);
@@ -333,7 +333,7 @@ fn default_endpoints(object: &mut Object) {
     }
 }
 
-/// A container's default limits are its maxima, its default requests its default limits.
+/// For containers, `default` defaults to `max`, and `defaultRequest` to `default` and then `min`.
 fn default_limit_range(object: &mut Object) {
     let spec = object::map_mut(object, "spec");
     let Some(Value::Array(limits)) = spec.get_mut("limits") else { return };

@@ -1,5 +1,4 @@
-//! Fields behind feature gates that are off by default: kube-apiserver reads them and lets them
-//! fall, and so do we.
+//! Drops fields whose feature gate is off, as kube-apiserver does.
 
 use mainstay_json::Value;
 use mainstay_machinery::gates::Gate;
@@ -8,12 +7,11 @@ use mainstay_machinery::{gates, object};
 
 use super::pods::for_each;
 
-/// Whether fields of a feature fall.
 fn drops(gate: Gate) -> bool {
     !gates::is_on(gate)
 }
 
-/// Takes out of a pod's spec (or of a template's) what no feature stands for.
+/// Drops disabled fields from the spec of a pod or pod template.
 pub(super) fn drop_from_pod_spec(spec: &mut Object) {
     if drops(Gate::GenericWorkload) {
         spec.remove("schedulingGroup");
@@ -43,7 +41,7 @@ pub(super) fn drop_from_pod_spec(spec: &mut Object) {
     });
 }
 
-/// The same for the template of a workload, which lies at this path.
+/// Drops disabled fields from the pod template at `path`.
 pub(super) fn drop_from_template(object: &mut Object, path: &[&str]) {
     let mut place = object;
     for name in path.iter().chain(&["spec"]) {
@@ -55,14 +53,14 @@ pub(super) fn drop_from_template(object: &mut Object, path: &[&str]) {
     drop_from_pod_spec(place);
 }
 
-/// Takes fields out of a structure, if it is there.
+/// Removes fields from the optional structure `owner`.
 pub(super) fn drop_fields(object: &mut Object, owner: &str, fields: &[&str]) {
     if let Some(Value::Object(owner)) = object.get_mut(owner) {
         fields.iter().for_each(|field| drop(owner.remove(field)));
     }
 }
 
-/// Whether a field at this path is there: then it is in use and stays.
+/// Whether the stored object sets the field at `path`. A field that is in use is not dropped.
 pub(super) fn in_use(old: &Object, path: &[&str]) -> bool {
     object::at(old, path).is_some_and(|value| !value.is_null())
 }

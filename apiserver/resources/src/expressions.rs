@@ -1,4 +1,4 @@
-//! Expressions of webhooks and policies: what they can name, and what they have to give.
+//! CEL expressions of webhooks and policies: their variables and their required result types.
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};
@@ -6,10 +6,10 @@ use std::sync::{Arc, OnceLock};
 use mainstay_cel::types::Named;
 use mainstay_cel::{Declared, Environment, Program, Structure, Type};
 
-/// A question about what the request is about.
+/// The variable that holds an authorization check for the requested resource.
 pub const REQUEST_RESOURCE: &str = "authorizer.requestResource";
 
-/// What an expression has to give.
+/// The type that an expression must evaluate to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Wanted {
     Anything,
@@ -22,15 +22,15 @@ pub enum Wanted {
     Patches,
 }
 
-/// What expressions of one webhook or policy can name.
+/// The variables available to the expressions of one webhook or policy.
 #[derive(Debug, Clone)]
 pub struct Language {
     has_params: bool,
     has_authorizer: bool,
     has_patches: bool,
-    /// `variables` with these fields; none where there are no variables.
+    /// The fields of `variables`; `None` where that variable does not exist.
     variables: Option<Vec<(String, Type)>>,
-    /// What is known of the objects, where expressions are checked against it.
+    /// The schema of the objects, when expressions are type-checked against it.
     object: Option<Arc<Declared>>,
     params: Option<Arc<Declared>>,
 }
@@ -42,11 +42,11 @@ pub struct Expression {
     program: Result<Program, String>,
 }
 
-/// Why an expression has no value.
+/// Why an expression could not be evaluated.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Problem {
     Failed(String),
-    /// Nothing further of the same policy is evaluated.
+    /// The cost budget is exhausted; no further expression of the policy is evaluated.
     OutOfBudget,
 }
 
@@ -66,7 +66,7 @@ impl Expression {
         &self.text
     }
 
-    /// What is wrong with it, in the words of kube-apiserver.
+    /// The compilation error, worded as by kube-apiserver.
     pub fn problem(&self) -> Option<&str> {
         self.program.as_ref().err().map(String::as_str)
     }
@@ -77,7 +77,7 @@ impl Expression {
 }
 
 impl Language {
-    /// Of a webhook's `matchConditions`.
+    /// The environment of a webhook's `matchConditions`.
     pub fn of_webhook() -> Language {
         Language {
             has_params: false,
@@ -89,8 +89,8 @@ impl Language {
         }
     }
 
-    /// Of a policy whose objects are of one kind. `params` is there when it takes parameters, and in it
-    /// what is known of them.
+    /// The environment of a policy, type-checked against one kind. `params` is `Some` if the policy
+    /// takes parameters, and holds their schema if that is known.
     pub fn typed(object: Arc<Declared>, params: Option<Option<Arc<Declared>>>) -> Language {
         Language {
             object: Some(object),
@@ -99,22 +99,22 @@ impl Language {
         }
     }
 
-    /// Of a policy.
+    /// The environment of a policy.
     pub fn of_policy(has_params: bool) -> Language {
         Language { has_params, variables: Some(Vec::new()), ..Language::of_webhook() }
     }
 
-    /// Without `variables`, as conditions are checked.
+    /// This environment without `variables`, for match conditions.
     pub fn without_variables(&self) -> Language {
         Language { variables: None, ..self.clone() }
     }
 
-    /// As messages are written.
+    /// This environment without `authorizer`, for message expressions.
     pub fn without_authorizer(&self) -> Language {
         Language { has_authorizer: false, ..self.clone() }
     }
 
-    /// As mutations are written.
+    /// This environment with the patch types, for mutations.
     pub fn with_patches(&self) -> Language {
         Language { has_patches: true, ..self.clone() }
     }
@@ -182,7 +182,7 @@ impl Wanted {
     }
 }
 
-/// The name of a type as cel-go gives it where it is not part of a message of its own.
+/// The name that cel-go gives a type in a result type error.
 fn type_name(of: &Type) -> String {
     match of {
         Type::Null => "null_type".to_owned(),
@@ -197,7 +197,7 @@ fn structure(name: &str, fields: &[(&str, Type)]) -> Type {
     Type::Structure(Arc::new(Structure::new(name, fields)))
 }
 
-/// `AdmissionRequest` without what has variables of its own.
+/// The type of `request`: `AdmissionRequest` without the fields that have their own variables.
 fn request_type() -> Type {
     static REQUEST: OnceLock<Type> = OnceLock::new();
     let make = || {
@@ -240,7 +240,7 @@ fn request_type() -> Type {
     REQUEST.get_or_init(make).clone()
 }
 
-/// As much of a namespace as expressions see.
+/// The type of `namespaceObject`.
 fn namespace_type() -> Type {
     static NAMESPACE: OnceLock<Type> = OnceLock::new();
     let make = || {

@@ -4,7 +4,7 @@ use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-/// The text of `field` in an object; empty when it is not set.
+/// The value of `field` as text; empty if it is not set.
 pub fn value(group: &str, plural: &str, object: &Object, field: &str) -> String {
     match derived(group, plural, field) {
         Some(derive) => derive(object, field),
@@ -12,7 +12,7 @@ pub fn value(group: &str, plural: &str, object: &Object, field: &str) -> String 
     }
 }
 
-/// Whether the field is the [`text`] of what lies at its path, and nothing else matters.
+/// Whether the field's value is simply the [`text`] at its path, and not derived from other fields.
 pub fn is_plain(group: &str, plural: &str, field: &str) -> bool {
     derived(group, plural, field).is_none()
 }
@@ -47,7 +47,7 @@ fn at<'a>(object: &'a Object, field: &str) -> Option<&'a Value> {
     object::at(object, &path)
 }
 
-/// A value as selectors compare it.
+/// Formats a value the way field selectors compare it.
 pub fn text(value: Option<&Value>) -> String {
     match value {
         None | Some(Value::Null) => String::new(),

@@ -7,7 +7,7 @@ use mainstay_json::{Value, json};
 
 const ANYBODY: [&str; 2] = ["system:unauthenticated", "system:authenticated"];
 
-/// How many queues, and the size of a hand; none where requests don't wait.
+/// Queue count and hand size, or `None` for a level that rejects instead of queueing.
 type Queues = Option<(u32, u32)>;
 
 /// Name, shares, percent that may be lent, and queues.
@@ -151,7 +151,7 @@ fn make_schemas() -> Vec<Named> {
     .collect()
 }
 
-/// There are always these two, whatever the objects say.
+/// Whether the name is one of the two mandatory objects.
 pub fn is_mandatory(name: &str) -> bool {
     matches!(name, EXEMPT | CATCH_ALL)
 }

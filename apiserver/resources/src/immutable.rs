@@ -1,22 +1,22 @@
-//! Fields that never change once they are written, as data.
+//! A table of immutable fields.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 
-/// How a change is refused.
+/// The error that a change causes.
 #[derive(Clone, Copy)]
 enum Refusal {
-    /// The new value is invalid: "field is immutable".
+    /// Invalid, with "field is immutable".
     Immutable,
-    /// Forbidden, in these words.
+    /// Forbidden, with this detail.
     Forbidden(&'static str),
 }
 
 use Refusal::{Forbidden, Immutable};
 
-/// The path of a field, and the name that messages have for it.
+/// The path of a field, its name in errors, and the error.
 type Rule = (&'static [&'static str], &'static str, Refusal);
 
 fn rules(group: &str, plural: &str) -> &'static [Rule] {
@@ -40,7 +40,7 @@ fn rules(group: &str, plural: &str) -> &'static [Rule] {
     }
 }
 
-/// The changes of fields that never change.
+/// Reports changes to immutable fields.
 pub fn check(group: &str, plural: &str, new: &Object, old: &Object) -> Vec<FieldError> {
     let mut errors = Vec::new();
     for (path, name, refusal) in rules(group, plural) {

@@ -1,5 +1,5 @@
-//! What the schema table can't say, one file for each group of resources: defaults, rules, what
-//! the server fills in. Everything else is alike for all resources.
+//! Per-resource behaviour that the schema table cannot express: defaults, strategies, validation
+//! and warnings.
 
 pub mod address_range;
 mod amounts;
@@ -38,74 +38,75 @@ pub use self::pods::quality_of_service;
 pub use self::storage::stamp_phase;
 
 type Change = fn(&mut Object);
-/// The new object, and the one that is stored.
+/// Takes the new object and the stored one.
 type ChangeFrom = fn(&mut Object, &Object);
-/// The name of the subresource, the new object, and the one that is stored.
+/// Takes the subresource name, the new object and the stored one.
 type ChangePart = fn(&str, &mut Object, &Object);
 type Check = fn(&Object) -> Vec<FieldError>;
-/// The new object, and the one that is stored.
+/// Takes the new object and the stored one.
 type CheckChange = fn(&Object, &Object) -> Vec<FieldError>;
-/// The name of the subresource, the new object, and the one that is stored.
+/// Takes the subresource name, the new object and the stored one.
 type CheckPart = fn(&str, &Object, &Object) -> Vec<FieldError>;
 
-/// What is special about one resource.
+/// How one resource differs from the generic create, update and delete logic.
 pub struct Strategy {
-    /// Sets what a client may leave out. Runs on every object that a client sends.
+    /// Sets defaults. Runs on every object that a client sends.
     pub defaults: Change,
-    /// What the server sets in a new object, after admission.
+    /// Sets the server-owned fields of a new object, after mutating admission.
     pub prepare_create: Change,
-    /// What an update can't change, or changes along.
+    /// Restores the fields that an update cannot change, and updates derived fields.
     pub prepare_update: ChangeFrom,
     pub prepare_status_update: ChangeFrom,
-    /// What an update by way of another subresource can't change.
+    /// Restores the fields that a subresource other than `status` cannot change.
     pub prepare_subresource: ChangePart,
     pub validate: Check,
-    /// Further rules of new objects.
+    /// Additional validation of new objects.
     pub validate_new: Check,
     pub validate_update: CheckChange,
     pub validate_status_update: CheckChange,
-    /// Rules of an update by way of another subresource.
+    /// Validates an update through a subresource other than `status`.
     pub validate_subresource: CheckPart,
     pub name_rule: NameRule,
     pub metadata_rules: MetadataRules,
-    /// A PUT to a name that does not exist creates.
+    /// A PUT to a name that does not exist creates the object.
     pub create_on_update: bool,
-    /// A PUT without resourceVersion overwrites whatever is there.
+    /// A PUT without `resourceVersion` overwrites the stored object.
     pub unconditional_update: bool,
     /// `metadata.generation` counts changes of the spec.
     pub generation: bool,
-    /// ... from none on: a new object has no generation.
+    /// A new object has no generation.
     pub generation_begins_unset: bool,
-    /// ... no changes at all: it is 1 for ever.
+    /// The generation is always 1.
     pub generation_is_fixed: bool,
-    /// ... and changes of these fields of metadata.
+    /// Metadata fields whose changes also increment the generation.
     pub generation_counts: &'static [&'static str],
-    /// What an update changes is checked after what it leads to: the order of messages.
+    /// Errors of `validate_update` are listed after those of `validate`.
     pub checks_change_last: bool,
-    /// A deletion answers with the object, not with a `Status`.
+    /// A deletion responds with the object instead of a `Status`.
     pub returns_deleted: bool,
-    /// A deletion that says nothing of dependents leaves them behind.
+    /// The default propagation policy is `Orphan`.
     pub orphans_by_default: bool,
-    /// The first update writes even if it changes nothing: kube-apiserver stores a new object without
-    /// some defaults that all readers see.
+    /// The first update writes even if it changes nothing, because kube-apiserver stores a new
+    /// object without some of the defaults that it applies on read.
     pub first_update_writes: bool,
-    /// The `status` that a client sends with a new object is kept.
+    /// A create keeps the `status` that the client sent.
     pub keeps_status_on_create: bool,
-    /// An update of the object may change its status.
+    /// An update of the main resource may change the status.
     pub whole_updates: bool,
-    /// The seconds between the wish to delete an object and its end, given the seconds that the
-    /// client asked for; `None` when the resource knows no grace.
+    /// The deletion grace period in seconds, given the requested one. `None` if the resource has no
+    /// graceful deletion.
     pub grace_seconds: fn(&Object, Option<i64>) -> Option<i64>,
-    /// Texts and times that no rule looks at, by field and member (`*` for any): an update of nothing else
-    /// is a renewal (`registry/renewal`).
+    /// Strings and timestamps that validation ignores, as field and member (`*` for any member). An
+    /// update of only these takes the heartbeat fast path.
     pub renewed: &'static [[&'static str; 2]],
-    /// Times in `status.conditions` that no rule looks at: a patch of the status that changes nothing else is
-    /// a renewal, too. Only for a resource that has none of the others: what vouches for a status says
-    /// nothing of the rest.
+    /// Timestamps in `status.conditions` that validation ignores. A status patch of only these
+    /// takes the heartbeat fast path. It cannot be combined with `renewed` or `repeated`, because a
+    /// validated status implies nothing about the rest of the object.
     pub renewed_conditions: &'static [&'static str],
-    /// Counts and times at the top of the object that no rule looks at: a patch of nothing else is a renewal.
+    /// Top-level counts and timestamps that validation ignores. A patch of only these takes the
+    /// heartbeat fast path.
     pub repeated: &'static [&'static str],
-    /// Objects vanish after a while, as events do.
+    /// Objects are stored with a TTL, like Events.
     pub expires: bool,
 }
 
@@ -146,7 +147,7 @@ impl Default for Strategy {
 }
 
 impl Strategy {
-    /// Whether writes of the object, or of a part of it, may be renewals.
+    /// Whether writes to this subresource can take the heartbeat fast path.
     pub fn has_renewals(&self, subresource: &str) -> bool {
         match subresource {
             "" => !self.renewed.is_empty() || !self.repeated.is_empty(),
@@ -156,7 +157,7 @@ impl Strategy {
     }
 }
 
-/// What is special about a resource, in the version that it is served in.
+/// The strategy of a resource in the version it is served in.
 pub fn strategy_of(resource: &Resource) -> Strategy {
     match (resource.group.as_str(), resource.version.as_str()) {
         ("resource.k8s.io", "v1beta1") => {
@@ -166,7 +167,7 @@ pub fn strategy_of(resource: &Resource) -> Strategy {
     }
 }
 
-/// What is special about the resource `plural` of `group`.
+/// The strategy of the resource `plural` in `group`.
 pub fn strategy(group: &str, plural: &str) -> Strategy {
     let mut strategy = group_strategy(group, plural);
     rules::attach(group, plural, &mut strategy);
@@ -189,7 +190,7 @@ fn group_strategy(group: &str, plural: &str) -> Strategy {
     }
 }
 
-/// A label selector (a plain map, or `matchLabels` and `matchExpressions`) as text.
+/// Formats a label selector: a plain map, or `matchLabels` and `matchExpressions`.
 pub fn selector_text(selector: &Value) -> String {
     let Some(selector) = selector.as_object() else { return String::new() };
     let empty = Object::new();
@@ -225,7 +226,7 @@ pub fn selector_text(selector: &Value) -> String {
     terms.into_iter().map(|(_, term)| term).collect::<Vec<_>>().join(",")
 }
 
-/// Whether labels fulfil a selector with `matchLabels` and `matchExpressions`.
+/// Whether labels match a selector with `matchLabels` and `matchExpressions`.
 pub fn selector_matches(selector: &Object, labels: &Object) -> bool {
     let wanted = mainstay_machinery::object::map(selector, "matchLabels");
     let fulfilled = wanted.into_iter().flatten().all(|(key, value)| labels.get(key) == Some(value));

@@ -1,4 +1,4 @@
-//! Pods and the pod templates of workloads.
+//! Defaults and strategies of Pods and pod templates.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
@@ -22,7 +22,7 @@ pub(super) fn strategy() -> Strategy {
     }
 }
 
-/// How long a pod may take to end: a pod that runs nowhere ends at once.
+/// The deletion grace period. It is zero for a pod that is unscheduled or has terminated.
 fn grace_seconds(pod: &Object, asked: Option<i64>) -> i64 {
     let own = object::at(pod, &["spec", "terminationGracePeriodSeconds"]).and_then(Value::as_i64);
     let ended = matches!(object::text_at(pod, &["status", "phase"]), "Failed" | "Succeeded");
@@ -52,7 +52,7 @@ fn default_pod(pod: &mut Object) {
     default_pod_amounts(spec);
 }
 
-/// What a whole pod may use and asks for follows its containers where it says nothing itself.
+/// Defaults pod-level requests and limits from those of the containers.
 fn default_pod_amounts(spec: &mut Object) {
     const SHARED: [&str; 2] = ["cpu", "memory"];
     const HUGE_PAGES: &str = "hugepages-";
@@ -88,12 +88,12 @@ fn default_pod_amounts(spec: &mut Object) {
     }
 }
 
-/// Defaults of `template` in a workload.
+/// Sets the defaults of a pod template.
 pub(super) fn default_pod_template(template: &mut Object) {
     default_pod_spec(object::map_mut(template, "spec"));
 }
 
-/// Changes every structure of a list.
+/// Applies `change` to each object in a list field.
 pub(super) fn for_each(object: &mut Object, field: &str, change: fn(&mut Object)) {
     if let Some(Value::Array(elements)) = object.get_mut(field) {
         elements.iter_mut().filter_map(Value::as_object_mut).for_each(change);
@@ -115,7 +115,7 @@ fn default_pod_spec(spec: &mut Object) {
     amounts::round_all(spec, "resources", &["limits", "requests"]);
 }
 
-/// `serviceAccount` is the old name of `serviceAccountName`.
+/// `serviceAccount` is a deprecated alias of `serviceAccountName`.
 fn mirror_service_account(spec: &mut Object) {
     let name = match object::text(spec, "serviceAccountName") {
         "" => object::text(spec, "serviceAccount").to_owned(),
@@ -127,8 +127,8 @@ fn mirror_service_account(spec: &mut Object) {
     }
 }
 
-/// `podIP` is the first of `podIPs`. Where they differ, the old field counts: a writer that knows only
-/// that one has left the others as they were.
+/// `podIP` is the first of `podIPs`. If they differ, `podIP` wins, because an older client updates
+/// only that field.
 fn mirror_address(status: &mut Object) {
     let first = object::list(status, "podIPs").first();
     let first = first.and_then(|address| address["ip"].as_str()).unwrap_or("").to_owned();
@@ -178,10 +178,10 @@ fn default_container(container: &mut Object) {
     }
 }
 
-/// A longer name is none of an image.
+/// The maximum length of an image name.
 const MOST_IMAGE_BYTES: usize = 255;
 
-/// Whether an image's tag is `latest`, named or not. A text that names no image has no tag.
+/// Whether an image's tag is `latest`, explicitly or by default. An invalid reference has no tag.
 pub(super) fn is_latest(image: &str) -> bool {
     let (named, digest) = image.split_once('@').map_or((image, None), |(a, b)| (a, Some(b)));
     let last = named.rfind('/').map_or(0, |slash| slash + 1);
@@ -195,7 +195,7 @@ pub(super) fn is_latest(image: &str) -> bool {
     };
     let fits =
         |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"._-/".contains(&byte);
-    // Between letters and digits there is a point, one or two underscores, or dashes.
+    // A separator is one dot, one or two underscores, or any number of dashes.
     let is_word = |part: &str| {
         let ends = [part.bytes().next(), part.bytes().last()];
         let is_bounded =
@@ -234,7 +234,7 @@ fn default_http_get(handler: &mut Object) {
     }
 }
 
-/// What is limited is requested, unless another request is given.
+/// Requests default to limits.
 fn default_requests(container: &mut Object) {
     let Some(Value::Object(resources)) = container.get_mut("resources") else { return };
     let Some(Value::Object(limits)) = resources.get("limits").cloned() else { return };
@@ -259,8 +259,7 @@ fn prepare_pod(pod: &mut Object) {
     pod.insert("status", status);
 }
 
-/// Of a pod that is resized only resources change, of one that is debugged only the containers for
-/// that.
+/// `/resize` changes only resources, and `/ephemeralcontainers` only the ephemeral containers.
 fn keep_other_parts(subresource: &str, new: &mut Object, old: &Object) {
     let wanted = object::map(new, "spec").cloned().unwrap_or_default();
     let mut spec = object::map(old, "spec").cloned().unwrap_or_default();
@@ -280,7 +279,7 @@ fn keep_other_parts(subresource: &str, new: &mut Object, old: &Object) {
     object::copy_field(old, new, "status");
 }
 
-/// Calls `change` for every element that another list has, too, by name.
+/// Calls `change` for each element that has a namesake in `others`.
 fn for_each_named(
     object: &mut Object,
     field: &str,
@@ -297,8 +296,8 @@ fn for_each_named(
     }
 }
 
-/// Guaranteed when every container's limits of processor and memory are its requests, BestEffort
-/// when there are none of either, else Burstable.
+/// The QoS class: Guaranteed if every container's CPU and memory limits equal its requests,
+/// BestEffort if none is set, otherwise Burstable.
 pub fn quality_of_service(pod: &Object) -> &'static str {
     const COUNTED: [&str; 2] = ["cpu", "memory"];
     let mut any = false;

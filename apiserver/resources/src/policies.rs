@@ -1,5 +1,5 @@
-//! Admission policies and webhooks, priorities and fairness, roles, and other groups whose
-//! resources have a few defaults and no more.
+//! Defaults and strategies of the smaller groups: admission registration, flow control, RBAC and
+//! others.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::gates::Gate;
@@ -24,7 +24,7 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
         },
         ("apiregistration.k8s.io", _) => Strategy { defaults: default_api_service, ..usual },
         ("autoscaling", _) => Strategy { defaults: autoscalers::default, ..usual },
-        // Who asked for a certificate, and for what, is settled with the request.
+        // The spec of a CertificateSigningRequest, including its requester, is immutable.
         ("certificates.k8s.io", _) => {
             Strategy { prepare_update: |new, old| object::copy_field(old, new, "spec"), ..usual }
         }
@@ -122,7 +122,7 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
     }
 }
 
-/// What leases say of elections, unless somebody wants that.
+/// Drops the fields of coordinated leader election unless its gate is on.
 fn drop_election(lease: &mut Object) {
     if !gates::is_on(Gate::CoordinatedLeaderElection) {
         disabled::drop_fields(lease, "spec", &["strategy", "preferredHolder"]);
@@ -199,7 +199,7 @@ fn default_endpoint_slice(slice: &mut Object) {
     });
 }
 
-/// A field that only an older version of the API had.
+/// Drops `deprecatedTopology`, which only `v1beta1` could write.
 fn drop_topology(slice: &mut Object) {
     each(slice, "endpoints", |endpoint| drop(endpoint.remove("deprecatedTopology")));
 }
@@ -252,7 +252,7 @@ fn default_role_binding(binding: &mut Object) {
     });
 }
 
-/// Taints of devices know when they were added.
+/// Drops disabled fields and sets `timeAdded` on device taints.
 fn prepare_slice(slice: &mut Object) {
     drop_disabled_devices(slice);
     let now = object::meta_text(slice, "creationTimestamp").to_owned();
@@ -261,7 +261,7 @@ fn prepare_slice(slice: &mut Object) {
     });
 }
 
-/// DRAListTypeAttributes and DRANodeAllocatableResources are off.
+/// Drops the fields of DRAListTypeAttributes and DRANodeAllocatableResources, which are off.
 fn drop_disabled_devices(slice: &mut Object) {
     each(object::map_mut(slice, "spec"), "devices", |device| {
         device.remove("nodeAllocatableResourceMappings");

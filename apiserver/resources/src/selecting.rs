@@ -1,5 +1,5 @@
-//! `matchLabelKeys` and `mismatchLabelKeys`: a new pod's own labels, added to the selectors by
-//! which it looks for other pods.
+//! Merges the labels named by `matchLabelKeys` and `mismatchLabelKeys` into the selectors of a new
+//! pod.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;

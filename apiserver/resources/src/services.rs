@@ -1,4 +1,4 @@
-//! Services: what a client may leave out, and what an update keeps.
+//! Defaults and update strategy of Services.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::Object;
@@ -57,7 +57,7 @@ fn default_service(object: &mut Object) {
     }
 }
 
-/// An update that names no addresses keeps those that the service has.
+/// An update that omits the cluster IPs keeps the stored ones.
 fn keep_addresses(new: &mut Object, old: &Object) {
     let kind = object::text_at(new, &["spec", "type"]).to_owned();
     if kind == "ExternalName" || object::text_at(old, &["spec", "type"]) == "ExternalName" {
@@ -71,7 +71,7 @@ fn keep_addresses(new: &mut Object, old: &Object) {
             object::copy_field(before, spec, field);
         }
     }
-    // Who changes the one changes the list, too.
+    // A change of only `clusterIP` also changes `clusterIPs`.
     let same_list = object::same(spec.get("clusterIPs"), before.get("clusterIPs"));
     if spec.get("clusterIP") != before.get("clusterIP") && same_list {
         let address = spec.get("clusterIP").cloned().unwrap_or_default();
@@ -82,8 +82,8 @@ fn keep_addresses(new: &mut Object, old: &Object) {
     }
 }
 
-/// Of a service that becomes one of another type goes what only the old type has, unless the client
-/// changed it along.
+/// When the type changes, drops the fields that only the old type uses, unless the client changed
+/// them too.
 fn drop_what_the_old_type_had(new: &mut Object, old: &Object) {
     let empty = Object::new();
     let before = object::map(old, "spec").unwrap_or(&empty);

@@ -1,4 +1,5 @@
-//! Volumes, claims, storage classes and what belongs to them.
+//! Defaults and strategies of PersistentVolumes, PersistentVolumeClaims and the `storage.k8s.io`
+//! group.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
@@ -6,7 +7,7 @@ use mainstay_machinery::object::Object;
 
 use super::{Strategy, amounts, disabled, volumes};
 
-/// Resources of the core group.
+/// Strategies of the storage resources in the core group.
 pub(super) fn core_strategy(plural: &str) -> Strategy {
     let usual = Strategy { returns_deleted: true, ..Strategy::default() };
     match plural {
@@ -36,7 +37,7 @@ pub(super) fn core_strategy(plural: &str) -> Strategy {
     }
 }
 
-/// Resources of `storage.k8s.io`.
+/// Strategies of `storage.k8s.io`.
 pub(super) fn strategy(plural: &str) -> Strategy {
     let usual = Strategy::default();
     match plural {
@@ -63,7 +64,7 @@ pub(super) fn strategy(plural: &str) -> Strategy {
         },
         "csidrivers" => Strategy {
             defaults: default_driver,
-            // VolumeLimitScaling
+            // The VolumeLimitScaling gate is off.
             prepare_create: |driver| {
                 disabled::drop_fields(driver, "spec", &["preventPodSchedulingIfMissing"]);
             },
@@ -81,8 +82,8 @@ pub(super) fn strategy(plural: &str) -> Strategy {
     }
 }
 
-/// `dataSource` names a claim or a snapshot; `dataSourceRef` says the same and may name anything
-/// else. One of them is enough: the other follows it.
+/// Fills in `dataSource` and `dataSourceRef` from each other. `dataSource` alone may name only a
+/// claim or a snapshot.
 fn settle_sources(spec: &mut Object, old: &Object) {
     const SHARED: [&str; 3] = ["apiGroup", "kind", "name"];
     const KNOWN: [(&str, &str); 2] =
@@ -92,7 +93,7 @@ fn settle_sources(spec: &mut Object, old: &Object) {
         object::map(spec, "dataSourceRef")
             .is_some_and(|source| !object::text(source, "namespace").is_empty())
     };
-    // CrossNamespaceVolumeDataSource
+    // The CrossNamespaceVolumeDataSource gate is off.
     if foreign(spec) && !in_use("dataSourceRef") {
         spec.remove("dataSourceRef");
     }
@@ -115,14 +116,14 @@ fn settle_sources(spec: &mut Object, old: &Object) {
     }
 }
 
-/// A status that a client sends has a phase.
+/// Defaults the phase of a status, if there is one.
 pub(super) fn default_phase(object: &mut Object, phase: &str) {
     if let Some(Value::Object(status)) = object.get_mut("status") {
         object::default_text(status, "phase", phase);
     }
 }
 
-/// A volume knows since when it is in its phase.
+/// Sets `lastPhaseTransitionTime` when a PersistentVolume's phase changes.
 pub fn stamp_phase(new: &mut Object, old: &Object, now: &str) {
     const TIME: &str = "lastPhaseTransitionTime";
     let at = |object: &Object, name: &str| object::at(object, &["status", name]).cloned();

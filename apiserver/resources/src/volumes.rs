@@ -1,4 +1,4 @@
-//! Defaults of volumes: those of pods, and those that are there on their own.
+//! Defaults of pod volumes and PersistentVolume sources.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
@@ -10,7 +10,7 @@ use super::pods::{for_each, is_latest};
 /// The mode of files in volumes, 0644.
 const DEFAULT_FILE_MODE: i64 = 420;
 
-/// Texts that sources of volumes have when nobody says otherwise.
+/// String defaults, as source, field and value.
 const TEXTS: [(&str, &str, &str); 10] = [
     ("iscsi", "iscsiInterface", "default"),
     ("rbd", "pool", "rbd"),
@@ -23,10 +23,10 @@ const TEXTS: [(&str, &str, &str); 10] = [
     ("azureDisk", "kind", "Shared"),
     ("hostPath", "type", ""),
 ];
-/// Of these the empty text is a value like any other.
+/// In these sources an empty string is an explicit value.
 const MAY_BE_EMPTY: [&str; 2] = ["azureDisk", "hostPath"];
 
-/// Defaults of what a volume's content comes from.
+/// Sets the defaults of a volume source.
 pub(super) fn default_source(volume: &mut Object) {
     for (kind, field, text) in TEXTS {
         let Some(Value::Object(source)) = volume.get_mut(kind) else { continue };

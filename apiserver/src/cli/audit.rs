@@ -1,4 +1,4 @@
-//! Flags of what is written down of requests, and of what is encrypted in the store.
+//! Flags for audit logging and encryption at rest.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -7,98 +7,99 @@ use clap::{ArgAction, Args};
 use mainstay_duration as duration;
 use mainstay_kube::audit::written::Mode;
 
-/// What is written down, and where.
+/// Audit policy and backends.
 #[derive(Debug, Clone, Args)]
 pub struct AuditFlags {
-    /// File with an audit Policy (YAML or JSON): what is written down of which requests; nothing
-    /// without one. docs/audit.md tells more
+    /// Audit Policy file (YAML or JSON). Without one, nothing is audited; see docs/audit.md
     #[arg(long, value_name = "FILE")]
     pub audit_policy_file: Option<PathBuf>,
-    /// File for audit events, one a line; '-' is standard output
+    /// File for audit events, one per line; '-' for standard output
     #[arg(long, value_name = "FILE")]
     pub audit_log_path: Option<PathBuf>,
-    /// Form of audit events: there is json
+    /// Audit log format; only json is supported
     #[arg(long, value_name = "FORMAT", default_value = "json", value_parser = ["json"])]
     pub audit_log_format: String,
-    /// What requests wait for: batch (nothing), blocking (their event is written) or
-    /// blocking-strict (the same, and none is served whose arrival can't be written)
+    /// Audit log mode: batch (requests do not wait), blocking (requests wait for their event to be
+    /// written) or blocking-strict (also fails a request whose RequestReceived event cannot be
+    /// written)
     #[arg(long, value_name = "MODE", default_value = "blocking")]
     pub audit_log_mode: Mode,
-    /// Events that may wait to be written
+    /// Maximum number of events buffered for the audit log
     #[arg(long, value_name = "N", default_value_t = 10_000)]
     pub audit_log_batch_buffer_size: usize,
-    /// Megabytes of the audit file from which on a new one is begun; 0 for never
+    /// Size in megabytes at which the audit log is rotated; 0 disables rotation
     #[arg(long, value_name = "MB", default_value_t = 0)]
     pub audit_log_maxsize: u64,
-    /// Older audit files that stay; 0 for all
+    /// Number of rotated audit logs to retain; 0 retains all
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub audit_log_maxbackup: usize,
-    /// Days that older audit files stay; 0 for ever
+    /// Days to retain rotated audit logs; 0 for no limit
     #[arg(long, value_name = "DAYS", default_value_t = 0)]
     pub audit_log_maxage: u64,
-    /// Compress older audit files with gzip
+    /// Compress rotated audit logs with gzip
     #[arg(long, value_name = "BOOL", default_value_t = false, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     pub audit_log_compress: bool,
-    /// Shorten events that are too large, or leave them out
+    /// Truncate or drop oversized events in the audit log
     #[arg(long, value_name = "BOOL", default_value_t = false, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     pub audit_log_truncate_enabled: bool,
-    /// Bytes from which on an event is too large
+    /// Maximum size of an event in the audit log, in bytes
     #[arg(long, value_name = "BYTES", default_value_t = 102_400)]
     pub audit_log_truncate_max_event_size: usize,
-    /// Kubeconfig of a server that gets the events
+    /// Kubeconfig file for the audit webhook
     #[arg(long, value_name = "FILE")]
     pub audit_webhook_config_file: Option<PathBuf>,
-    /// What requests wait for: batch (nothing), blocking (the server has taken their event) or
-    /// blocking-strict (the same, and none is served whose arrival it does not take)
+    /// Audit webhook mode: batch (requests do not wait), blocking (requests wait for their event to
+    /// be accepted) or blocking-strict (also fails a request whose RequestReceived event is not
+    /// accepted)
     #[arg(long, value_name = "MODE", default_value = "batch")]
     pub audit_webhook_mode: Mode,
-    /// API version of what is sent: there is audit.k8s.io/v1
+    /// API version of the events sent; only audit.k8s.io/v1 is supported
     #[arg(long, value_name = "VERSION", default_value = "audit.k8s.io/v1",
           value_parser = ["audit.k8s.io/v1"])]
     pub audit_webhook_version: String,
-    /// Events that may wait to be sent; more are lost
+    /// Maximum number of events buffered for the webhook; further events are dropped
     #[arg(long, value_name = "N", default_value_t = 10_000)]
     pub audit_webhook_batch_buffer_size: usize,
-    /// Events that are sent together
+    /// Maximum number of events in a batch
     #[arg(long, value_name = "N", default_value_t = 400)]
     pub audit_webhook_batch_max_size: usize,
-    /// How long events wait for others
+    /// Maximum time to wait before sending an incomplete batch
     #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = duration::parse)]
     pub audit_webhook_batch_max_wait: Duration,
-    /// Keep to so many batches in a second
+    /// Limit the rate of batches
     #[arg(long, value_name = "BOOL", default_value_t = true, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     pub audit_webhook_batch_throttle_enable: bool,
-    /// Batches in a second
+    /// Maximum average number of batches per second
     #[arg(long, value_name = "N", default_value_t = 10.0)]
     pub audit_webhook_batch_throttle_qps: f64,
-    /// Batches that may go at once after a pause
+    /// Maximum burst of batches
     #[arg(long, value_name = "N", default_value_t = 15)]
     pub audit_webhook_batch_throttle_burst: u32,
-    /// Shorten events that are too large for the server, or leave them out
+    /// Truncate or drop oversized events sent to the webhook
     #[arg(long, value_name = "BOOL", default_value_t = false, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     pub audit_webhook_truncate_enabled: bool,
-    /// Bytes from which on an event is too large for the server
+    /// Maximum size of an event sent to the webhook, in bytes
     #[arg(long, value_name = "BYTES", default_value_t = 102_400)]
     pub audit_webhook_truncate_max_event_size: usize,
-    /// Bytes of events that are sent together; one alone may have more
+    /// Maximum size of a batch, in bytes; a single event may exceed it
     #[arg(long, value_name = "BYTES", default_value_t = 10_485_760)]
     pub audit_webhook_truncate_max_batch_size: usize,
-    /// How long to wait before the first repetition of what the server did not take
+    /// Delay before the first retry of a failed webhook request
     #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = duration::parse)]
     pub audit_webhook_initial_backoff: Duration,
 }
 
-/// What is encrypted in the store.
+/// Encryption at rest.
 #[derive(Debug, Clone, Args)]
 pub struct EncryptionFlags {
-    /// File with an EncryptionConfiguration (YAML or JSON); docs/encryption.md tells more
+    /// EncryptionConfiguration file (YAML or JSON); see docs/encryption.md
     #[arg(long, value_name = "FILE")]
     pub encryption_provider_config: Option<PathBuf>,
-    /// Read that file again when it changes
+    /// Reload --encryption-provider-config when it changes
     #[arg(long, value_name = "BOOL", default_value_t = false, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true,
           requires = "encryption_provider_config")]

@@ -1,4 +1,4 @@
-//! Flags that say who may do what, with kube-apiserver's names.
+//! Authorization flags, with kube-apiserver's names.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -6,38 +6,37 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 use mainstay_duration as duration;
 
-/// Who is asked whether somebody may do something.
+/// The authorizer chain.
 #[derive(Debug, Clone, Args)]
 pub struct AuthorizationFlags {
-    /// Who is asked, in this order, comma-separated. kube-apiserver's default is AlwaysAllow; it is not
-    /// here
+    /// Comma-separated authorizers, in order. The default differs from kube-apiserver's AlwaysAllow
     #[arg(long, value_name = "MODES", value_delimiter = ',', default_value = "Node,RBAC")]
     pub authorization_mode: Vec<Mode>,
-    /// Policies for the mode ABAC, a JSON object a line
+    /// ABAC policy file, one JSON object per line
     #[arg(long, value_name = "FILE")]
     pub authorization_policy_file: Option<PathBuf>,
-    /// AuthorizationConfiguration that says who is asked instead, several webhooks perhaps; taken anew
-    /// when it changes
+    /// AuthorizationConfiguration file, as an alternative to the other authorization flags.
+    /// Supports several webhooks and is reloaded when it changes
     #[arg(long, value_name = "FILE", conflicts_with_all = ["authorization_mode",
           "authorization_webhook_config_file", "authorization_webhook_version",
           "authorization_webhook_cache_authorized_ttl",
           "authorization_webhook_cache_unauthorized_ttl"])]
     pub authorization_config: Option<PathBuf>,
-    /// Kubeconfig of the server that is asked in the mode Webhook
+    /// Kubeconfig file for the authorization webhook
     #[arg(long, value_name = "FILE")]
     pub authorization_webhook_config_file: Option<PathBuf>,
-    /// Version of the SubjectAccessReviews that it is sent
+    /// API version of the SubjectAccessReviews sent to the authorization webhook
     #[arg(long, value_name = "VERSION", default_value = "v1beta1", value_parser = ["v1", "v1beta1"])]
     pub authorization_webhook_version: String,
-    /// How long it is believed that it allows something
+    /// How long to cache approvals from the authorization webhook
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration::parse)]
     pub authorization_webhook_cache_authorized_ttl: Duration,
-    /// How long it is believed that it does not
+    /// How long to cache denials from the authorization webhook
     #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = duration::parse)]
     pub authorization_webhook_cache_unauthorized_ttl: Duration,
 }
 
-/// kube-apiserver's names.
+/// An authorizer, by kube-apiserver's name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Mode {
     #[value(name = "Node")]
@@ -55,7 +54,7 @@ pub enum Mode {
 }
 
 impl AuthorizationFlags {
-    /// Checks what kube-apiserver checks at every start, with its words.
+    /// Validates the flags as kube-apiserver does, with its error texts.
     pub fn check(&self) -> Result<(), String> {
         let modes = &self.authorization_mode;
         let has_abac = modes.contains(&Mode::Abac);

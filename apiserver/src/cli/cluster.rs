@@ -1,4 +1,4 @@
-//! Flags of clustering, with etcd's names, checks and words.
+//! Clustering flags, with etcd's names, validation and error texts.
 
 use clap::{Args, ValueEnum};
 use mainstay_engine::cluster::{ClusterOptions, Initial};
@@ -6,65 +6,65 @@ use mainstay_etcd::membership;
 use mainstay_net::listen_url::{ListenUrl, parse_url};
 use mainstay_net::peers::flags::PeerTlsFlags;
 
-/// Longer elections would leave a cluster without a leader for too long: etcd's bound.
+/// etcd's upper bound. A longer timeout would leave a cluster leaderless for too long.
 const ELECTION_MS_MAX: u64 = 50_000;
 
-/// Where members listen for each other, if nothing is said about that.
+/// The default peer URL.
 const PEER_URL: &str = "http://localhost:2380";
 
-/// Whether a cluster begins or there is one.
+/// Whether the member bootstraps a new cluster or joins an existing one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum ClusterState {
     New,
     Existing,
 }
 
-/// Who the members are, and how they get along.
+/// Cluster membership and Raft timing.
 #[derive(Debug, Clone, Args)]
 pub struct ClusterFlags {
-    /// URLs to listen on for other members, comma-separated: http or https, an address, a port.
-    /// http://localhost:2380 when another of these flags asks for a cluster, none otherwise
+    /// Comma-separated http or https URLs to listen on for peers [default: http://localhost:2380 if
+    /// another flag enables clustering, otherwise none]
     #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = parse_peer_listen_url)]
     pub listen_peer_urls: Vec<ListenUrl>,
-    /// URLs by which the other members reach this one, comma-separated
+    /// Comma-separated peer URLs to advertise to the other members
     #[arg(long, value_name = "URLS", value_delimiter = ',', default_value = PEER_URL,
           value_parser = membership::peer_url)]
     pub initial_advertise_peer_urls: Vec<String>,
-    /// All members of a new cluster, this one included, as in
-    /// one=http://10.0.0.1:2380,two=http://10.0.0.2:2380; this one alone unless given. Not looked
-    /// at once there are data
+    /// All members of a new cluster, including this one, such as
+    /// one=http://10.0.0.1:2380,two=http://10.0.0.2:2380. Ignored once the member has data
+    /// [default: this member only]
     #[arg(long, value_name = "MEMBERS", value_parser = check_initial_cluster)]
     pub initial_cluster: Option<String>,
-    /// new, or existing for a member that was added to a cluster before. Not looked at once there
-    /// are data
+    /// 'new', or 'existing' for a member that was added to a running cluster. Ignored once the
+    /// member has data
     #[arg(long, value_name = "STATE", default_value = "new")]
     pub initial_cluster_state: ClusterState,
-    /// Keeps clusters apart that begin with the same members
+    /// Token that distinguishes clusters bootstrapped with the same members
     #[arg(long, value_name = "TOKEN", default_value = "etcd-cluster")]
     pub initial_cluster_token: String,
-    /// Begin a new cluster of this member alone, with the data that it has. For when most members
-    /// are lost for ever: docs/cluster.md
+    /// Start a new one-member cluster from this member's data, after permanent loss of quorum; see
+    /// docs/cluster.md
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
           default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
           value_name = "BOOL")]
     pub force_new_cluster: bool,
-    /// Milliseconds between two signs of life of the leader
+    /// Interval between leader heartbeats, in milliseconds
     #[arg(long, value_name = "MS", default_value_t = 100)]
     pub heartbeat_interval: u64,
-    /// Milliseconds without one until the others elect a new leader
+    /// Time without a heartbeat before an election starts, in milliseconds
     #[arg(long, value_name = "MS", default_value_t = 1_000)]
     pub election_timeout: u64,
-    /// Ask the others before an election whether they would vote for this member
+    /// Run Raft's pre-vote phase before an election
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
           default_value_t = true, action = clap::ArgAction::Set, hide_default_value = true,
           value_name = "BOOL")]
     pub pre_vote: bool,
-    /// Refuse changes of members that could cost the quorum
+    /// Reject membership changes that could lose quorum
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
           default_value_t = true, action = clap::ArgAction::Set, hide_default_value = true,
           value_name = "BOOL")]
     pub strict_reconfig_check: bool,
-    /// Learners that there may be
+    /// Maximum number of learners
     #[arg(long, alias = "experimental-max-learners", value_name = "N", default_value_t = 1)]
     pub max_learners: usize,
     #[command(flatten)]
@@ -72,7 +72,7 @@ pub struct ClusterFlags {
 }
 
 impl ClusterFlags {
-    /// Whether these flags want this member to have, or to find, company.
+    /// Whether these flags enable clustering.
     pub fn ask_for_company(&self) -> bool {
         !self.listen_peer_urls.is_empty()
             || self.initial_cluster.is_some()
@@ -80,7 +80,7 @@ impl ClusterFlags {
             || self.force_new_cluster
     }
 
-    /// Where to listen for the others.
+    /// The URLs to listen on for peers.
     pub fn peer_listeners(&self) -> Result<Vec<ListenUrl>, String> {
         match self.listen_peer_urls.is_empty() {
             true => Ok(vec![parse_url(PEER_URL)?]),
@@ -88,7 +88,7 @@ impl ClusterFlags {
         }
     }
 
-    /// Checks what etcd checks at every start.
+    /// Validates the flags as etcd does at every start.
     pub fn check(&self) -> Result<(), String> {
         let (heartbeat, election) = (self.heartbeat_interval, self.election_timeout);
         if heartbeat == 0 {
@@ -112,7 +112,7 @@ impl ClusterFlags {
         Ok(())
     }
 
-    /// What the store is told of its cluster. `client_urls` are those that clients are told.
+    /// The store's cluster options. `client_urls` are the advertised ones.
     pub fn options(
         &self,
         name: &str,
@@ -133,7 +133,7 @@ impl ClusterFlags {
         }
     }
 
-    /// How a member without data begins, or why that can't be said. One that has data has begun.
+    /// The initial state of a member that has no data yet.
     pub fn initial(&self, name: &str) -> Result<Initial, String> {
         let advertised = membership::peer_urls(&self.initial_advertise_peer_urls)
             .map_err(|reason| format!("--initial-advertise-peer-urls: {reason}"))?;
@@ -158,7 +158,7 @@ fn parse_peer_listen_url(text: &str) -> Result<ListenUrl, String> {
     }
 }
 
-/// What the text is worth is seen when it is needed, with the other flags.
+/// Checks the syntax only. The value is checked against the other flags when it is used.
 fn check_initial_cluster(text: &str) -> Result<String, String> {
     membership::parse_initial_cluster(text).map(|_| text.to_owned())
 }

@@ -1,5 +1,5 @@
-//! etcd's flags besides those that name doors and files: those that do something here, and those
-//! that are taken without effect so that a command line written for etcd starts a Mainstay.
+//! etcd's remaining flags: those that have an effect, and those accepted only so that an etcd
+//! command line works.
 
 use std::time::Duration;
 
@@ -11,23 +11,24 @@ use mainstay_net::listen_url::{ListenUrl, parse_url};
 use super::without_effect::Kind::{Switch, Value};
 use super::without_effect::{Flag, Table, WithoutEffect};
 
-/// Flags of etcd that mean the same here.
+/// etcd flags that have the same meaning here.
 #[derive(Debug, Clone, Args)]
 pub struct EtcdFlags {
-    /// What --auto-compaction-retention counts: time or revisions
+    /// Unit of --auto-compaction-retention: periodic (time) or revision
     #[arg(long, value_name = "MODE", default_value = "periodic")]
     pub auto_compaction_mode: Mode,
-    /// History to keep, as in 10m, 1h or 1 (an hour); or so many revisions; 0 keeps all
+    /// History to retain: a duration such as 10m, a number of hours, or a number of revisions; 0
+    /// retains all
     #[arg(long, value_name = "LENGTH", default_value = "0")]
     pub auto_compaction_retention: String,
-    /// Bytes of live keys and values beyond which writes are refused, until there is space again;
-    /// 0 for no limit (etcd's is 2 GiB then)
+    /// Size of live keys and values, in bytes, above which writes are refused until space is freed.
+    /// 0 means no limit (in etcd, 2 GiB)
     #[arg(long, value_name = "BYTES", default_value_t = 0, allow_negative_numbers = true)]
     pub quota_backend_bytes: i64,
-    /// Operations that a transaction may have
+    /// Maximum number of operations in a transaction
     #[arg(long, value_name = "N", default_value_t = 128, value_parser = parse_operations)]
     pub max_txn_ops: usize,
-    /// URLs to serve /metrics and /health on besides, comma-separated
+    /// Comma-separated additional URLs that serve only /metrics and /health
     #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = parse_url)]
     pub listen_metrics_urls: Vec<ListenUrl>,
     #[command(flatten)]
@@ -35,7 +36,7 @@ pub struct EtcdFlags {
 }
 
 impl EtcdFlags {
-    /// How much history is kept; `None` for all.
+    /// The history retention; `None` retains all.
     pub fn retention(&self) -> Result<Option<Retention>, String> {
         Retention::parse(self.auto_compaction_mode, &self.auto_compaction_retention)
     }
@@ -45,7 +46,7 @@ impl EtcdFlags {
     }
 }
 
-/// The most operations that a transaction may be allowed: nested ones are bounded by this too.
+/// Upper bound for `--max-txn-ops`, which also bounds nested transactions.
 const MAX_OPERATIONS: usize = 10_000;
 
 fn parse_operations(text: &str) -> Result<usize, String> {
@@ -53,17 +54,17 @@ fn parse_operations(text: &str) -> Result<usize, String> {
     number.ok_or_else(|| format!("must be a number from 1 to {MAX_OPERATIONS}"))
 }
 
-/// How often a silent watcher is told how far it has come, in etcd's older name too.
+/// The older name of `--watch-progress-notify-interval`.
 pub(super) const PROGRESS_ALIAS: &str = "experimental-watch-progress-notify-interval";
 
-/// Why a flag has no effect.
+/// Reasons why a flag has no effect.
 const NO_BBOLT: &str = "there is no bbolt file";
-const OWN_PACE: &str = "the store sets its own pace";
-const SAFE: &str = "the store is never written without it";
-const CHECKED: &str = "every entry carries a checksum, and what is damaged is mended by the others";
-const STDERR: &str = "the log is lines of text on standard error";
+const OWN_PACE: &str = "the store tunes this automatically";
+const SAFE: &str = "writes are always synced; see --durability";
+const CHECKED: &str = "every entry carries a checksum, and damaged entries are repaired from peers";
+const STDERR: &str = "logs are written as text to standard error";
 
-/// etcd's flags that are taken without effect, and why there is none.
+/// etcd flags that are accepted without effect, each with the reason.
 const WITHOUT_EFFECT: &[Flag] = &[
     ("initial-election-tick-advance", Switch, "a member that starts campaigns as soon as it may"),
     ("raft-read-timeout", Value, OWN_PACE),
@@ -73,7 +74,7 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("compact-hash-check-time", Value, CHECKED),
     ("compact-hash-check-enabled", Switch, CHECKED),
     ("initial-corrupt-check", Switch, "checksums are verified at every start"),
-    ("downgrade-check-time", Value, "there is nothing to go down to"),
+    ("downgrade-check-time", Value, "downgrades are not supported"),
     ("snapshot-count", Value, OWN_PACE),
     ("max-snapshots", Value, OWN_PACE),
     ("max-wals", Value, OWN_PACE),
@@ -110,7 +111,7 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("distributed-tracing-sampling-rate", Value, "there is no tracing"),
 ];
 
-/// Those that older etcd versions call `--experimental-...`.
+/// Flags that older etcd versions prefix with `--experimental-`.
 const WAS_EXPERIMENTAL: &[&str] = &[
     "initial-corrupt-check",
     "corrupt-check-time",
@@ -136,7 +137,7 @@ const WAS_EXPERIMENTAL: &[&str] = &[
     "distributed-tracing-sampling-rate",
 ];
 
-/// The flags of etcd that are taken without effect.
+/// The table of etcd flags that are accepted without effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct OfEtcd;
 
@@ -146,8 +147,8 @@ impl Table for OfEtcd {
     const WERE_EXPERIMENTAL: &'static [&'static str] = WAS_EXPERIMENTAL;
 }
 
-/// Has each of these flags of `command` take its value from the environment too, under etcd's name
-/// for it: `--data-dir` from `ETCD_DATA_DIR`. The command line counts more.
+/// Lets each of `flags` take its value from etcd's environment variable, such as `ETCD_DATA_DIR`
+/// for `--data-dir`. The command line takes precedence.
 pub(super) fn with_environment(command: Command, flags: &[String]) -> Command {
     command.mut_args(|argument| {
         let name = argument.get_long().filter(|name| flags.iter().any(|flag| flag == name));
@@ -157,7 +158,8 @@ pub(super) fn with_environment(command: Command, flags: &[String]) -> Command {
     })
 }
 
-/// Shorter intervals would keep a server with many watchers busy; etcd has the same bound.
+/// Raises the interval to at least 100 ms, as etcd does. Shorter intervals would overload a server
+/// with many watchers.
 pub(super) fn parse_interval(text: &str) -> Result<Duration, String> {
     Ok(mainstay_duration::parse(text)?.max(Duration::from_millis(100)))
 }
@@ -179,7 +181,7 @@ mod tests {
 
     #[test]
     fn a_command_line_for_etcd_is_taken() {
-        // As kubeadm writes it.
+        // kubeadm's command line.
         let flags = store(&[
             "--advertise-client-urls=https://192.0.2.10:2379",
             "--client-cert-auth=true",

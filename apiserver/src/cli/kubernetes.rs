@@ -1,5 +1,5 @@
-//! kube-apiserver's flags about objects, and those that are taken without effect so that a command line
-//! written for kube-apiserver starts a Mainstay.
+//! kube-apiserver's remaining flags: those that have an effect, and those accepted only so that a
+//! kube-apiserver command line works.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -11,38 +11,38 @@ use mainstay_kube::allocator::PortRange;
 use super::without_effect::Kind::{Switch, Value};
 use super::without_effect::{Flag, Table, WithoutEffect};
 
-/// What operators choose about objects and about the Kubernetes door.
+/// General settings of the Kubernetes API.
 #[derive(Debug, Clone, Args)]
 pub struct KubernetesFlags {
-    /// Whether containers may be privileged (kube-apiserver's default is false)
+    /// Allow privileged containers. The default differs from kube-apiserver's false
     #[arg(long, value_name = "BOOL", default_value_t = true, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     pub allow_privileged: bool,
-    /// Ports of nodes for services, FIRST-LAST or FIRST+COUNT
+    /// Port range for NodePort Services: FIRST-LAST or FIRST+COUNT
     #[arg(long, value_name = "RANGE", default_value_t = PortRange::USUAL)]
     pub service_node_port_range: PortRange,
-    /// How long events are kept
+    /// How long to retain events
     #[arg(long, value_name = "DURATION", default_value = "1h0m0s", value_parser = duration::parse)]
     pub event_ttl: Duration,
-    /// How much history is kept for reads at old revisions and for watches that resume; 0 for all
+    /// History to retain for reads at old resource versions and for resumed watches; 0 retains all
     #[arg(long, value_name = "DURATION", default_value = "5m0s", value_parser = duration::parse)]
     pub etcd_compaction_interval: Duration,
-    /// Further certificates, by the name that clients ask for: CERTIFICATE,KEY or
-    /// CERTIFICATE,KEY:NAME,*.DOMAIN (may be repeated)
+    /// Additional serving certificate, selected by SNI: CERTIFICATE,KEY or
+    /// CERTIFICATE,KEY:NAME,*.DOMAIN. May be repeated
     #[arg(long, value_name = "FILES", value_parser = NamedCertificate::parse)]
     pub tls_sni_cert_key: Vec<NamedCertificate>,
-    /// Port of nodes that leads to the service `kubernetes`, which has none with 0
+    /// Node port of the `kubernetes` Service; 0 for none
     #[arg(long, value_name = "PORT", default_value_t = 0)]
     pub kubernetes_service_node_port: u16,
-    /// Name by which others find this server, for URLs such as that of the issuer's keys; the
-    /// advertised address unless given
+    /// Host name used in external URLs, such as the issuer's JWKS URL [default:
+    /// --advertise-address]
     #[arg(long, value_name = "NAME")]
     pub external_hostname: Option<String>,
-    /// Serve Kubernetes clients by HTTP/1.1 alone
+    /// Serve the Kubernetes API over HTTP/1.1 only
     #[arg(long, value_name = "BOOL", default_value_t = false, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     pub disable_http2_serving: bool,
-    /// The beginning of all keys; there is /registry
+    /// Prefix of all storage keys; only /registry is supported
     #[arg(long, value_name = "PREFIX", default_value = "/registry", hide = true,
           value_parser = ["/registry", "registry"])]
     pub etcd_prefix: String,
@@ -50,7 +50,7 @@ pub struct KubernetesFlags {
     pub without_effect: WithoutEffect<OfKubernetes>,
 }
 
-/// A certificate for some names: those given, or those that stand in it.
+/// A certificate for the given SNI names or, if none are given, for the names it contains.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NamedCertificate {
     pub certificate: PathBuf,
@@ -74,17 +74,17 @@ impl NamedCertificate {
     }
 }
 
-/// Why a flag has no effect.
+/// Reasons why a flag has no effect.
 const NO_GO: &str = "there is no Go runtime to profile";
-const STDERR: &str = "the log is lines of text on standard error; --log-level tells how much";
+const STDERR: &str = "logs are written as text to standard error; see --log-level";
 const ALL_METRICS: &str = "all metrics are always served";
 const ONE_VERSION: &str = "this server has the API of one version";
-const STORE_IS_CACHE: &str = "the store itself is what watches and lists are served from";
-const NO_ELECTIONS: &str = "leaders are not chosen by this server";
+const STORE_IS_CACHE: &str = "watches and lists are served directly from the store";
+const NO_ELECTIONS: &str = "coordinated leader election is not supported";
 const AUDIT_AT_ONCE: &str = "audit events are written as they come, one by one";
 const ALWAYS_SHARED: &str = "every core listens on the same port already";
 
-/// kube-apiserver's flags that are taken without effect, and why there is none.
+/// kube-apiserver flags that are accepted without effect, each with the reason.
 const WITHOUT_EFFECT: &[Flag] = &[
     ("allow-metric-labels", Value, ALL_METRICS),
     ("allow-metric-labels-manifest", Value, ALL_METRICS),
@@ -94,7 +94,7 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("audit-log-batch-throttle-enable", Switch, AUDIT_AT_ONCE),
     ("audit-log-batch-throttle-qps", Value, AUDIT_AT_ONCE),
     ("audit-log-truncate-max-batch-size", Value, AUDIT_AT_ONCE),
-    ("audit-log-version", Value, "there is audit.k8s.io/v1"),
+    ("audit-log-version", Value, "only audit.k8s.io/v1 is supported"),
     ("cert-dir", Value, "certificates of its own are in the data directory"),
     ("contention-profiling", Switch, NO_GO),
     ("coordinated-leadership-lease-duration", Value, NO_ELECTIONS),
@@ -105,13 +105,13 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("disabled-metrics", Value, ALL_METRICS),
     ("emulated-version", Value, ONE_VERSION),
     ("emulation-forward-compatible", Switch, ONE_VERSION),
-    ("enable-garbage-collector", Switch, "--controllers tells what runs"),
+    ("enable-garbage-collector", Switch, "use --controllers"),
     ("enable-logs-handler", Switch, "there is no directory of logs"),
     ("endpoint-reconciler-type", Value, "each server keeps itself in the list, as with `lease`"),
     ("etcd-count-metric-poll-period", Value, "objects are counted when metrics are asked for"),
     ("etcd-db-metric-poll-interval", Value, "sizes are taken when metrics are asked for"),
-    ("etcd-healthcheck-timeout", Value, "the store is asked as by any request"),
-    ("etcd-readycheck-timeout", Value, "the store is asked as by any request"),
+    ("etcd-healthcheck-timeout", Value, "health checks use the ordinary request timeout"),
+    ("etcd-readycheck-timeout", Value, "health checks use the ordinary request timeout"),
     ("lease-reuse-duration-seconds", Value, "it is always 60"),
     ("livez-grace-period", Value, "a server that listens is alive"),
     ("log-flush-frequency", Value, STDERR),
@@ -131,10 +131,10 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("service-account-lookup", Switch, "whether the account of a token exists is always looked up"),
     ("show-hidden-metrics-for-version", Value, ALL_METRICS),
     ("shutdown-watch-termination-grace-period", Value, "watches end at once, and resume elsewhere"),
-    ("storage-backend", Value, "there is one"),
+    ("storage-backend", Value, "there is only one storage backend"),
     ("storage-initialization-timeout", Value, "it listens once the store is there"),
     ("storage-media-type", Value, "objects are written as JSON, and read in either form"),
-    ("tls-curve-preferences", Value, "all good ones are offered, the best first"),
+    ("tls-curve-preferences", Value, "all supported curves are offered, in a fixed order"),
     ("tracing-config-file", Value, "there is no tracing"),
     ("v", Value, STDERR),
     ("vmodule", Value, STDERR),
@@ -142,7 +142,7 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("watch-cache-sizes", Value, STORE_IS_CACHE),
 ];
 
-/// The flags of kube-apiserver that are taken without effect.
+/// The table of kube-apiserver flags that are accepted without effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct OfKubernetes;
 
@@ -158,7 +158,7 @@ mod tests {
 
     #[test]
     fn a_command_line_for_kube_apiserver_is_taken() {
-        // As kubeadm writes it, and some of what people add.
+        // kubeadm's command line, plus some common additions.
         let arguments = [
             "mainstay",
             "apiserver",

@@ -1,4 +1,4 @@
-//! The flags of API servers whose objects are in an etcd elsewhere: kube-apiserver's.
+//! Flags for an API server backed by an external etcd, with kube-apiserver's names.
 
 use std::path::PathBuf;
 
@@ -7,35 +7,34 @@ use http::Uri;
 
 use super::ServeFlags;
 
-/// What `mainstay apiserver` needs to know.
+/// The flags of `mainstay apiserver`.
 #[derive(Debug, Clone, Args)]
 pub struct ApiserverFlags {
-    /// URLs of the etcd cluster's members, comma-separated
+    /// Comma-separated URLs of the etcd members
     #[arg(long, value_name = "URLS", value_delimiter = ',', required = true, value_parser = parse_server)]
     pub etcd_servers: Vec<Uri>,
-    /// Resources that are kept in other etcd clusters, comma-separated: GROUP/RESOURCE#URLS, URLs with
-    /// semicolons between, as in /events#https://10.0.0.9:2379. What Mainstay's own controllers look at
-    /// can't be elsewhere: other resources than events need --controllers=-*
+    /// Comma-separated per-resource etcd clusters: GROUP/RESOURCE#URL;URL, such as
+    /// /events#https://10.0.0.9:2379. Overriding any resource but events requires --controllers=-*
     #[arg(long, value_name = "OVERRIDES", value_delimiter = ',', value_parser = ServersOverride::parse)]
     pub etcd_servers_overrides: Vec<ServersOverride>,
-    /// CA that vouches for etcd's members, PEM; that of the system unless given
+    /// PEM CA bundle for verifying etcd [default: the system's roots]
     #[arg(long, value_name = "FILE")]
     pub etcd_cafile: Option<PathBuf>,
-    /// Certificate to show to etcd, PEM
+    /// PEM client certificate presented to etcd
     #[arg(long, value_name = "FILE", requires = "etcd_keyfile")]
     pub etcd_certfile: Option<PathBuf>,
-    /// Key of --etcd-certfile, PEM
+    /// PEM private key for --etcd-certfile
     #[arg(long, value_name = "FILE", requires = "etcd_certfile")]
     pub etcd_keyfile: Option<PathBuf>,
     #[command(flatten)]
     pub serve: ServeFlags,
 }
 
-/// A resource whose objects have an etcd cluster of their own.
+/// A resource that is stored in a separate etcd cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServersOverride {
     pub group: String,
-    /// The plural.
+    /// The plural resource name.
     pub resource: String,
     pub servers: Vec<Uri>,
 }
@@ -50,7 +49,7 @@ impl ServersOverride {
     }
 }
 
-/// Flags of a store that are of use without one.
+/// Flags in `StoreFlags` that also apply without a store.
 pub(super) const OF_USE: [&str; 10] = [
     "feature-gates",
     "data-dir",

@@ -1,48 +1,48 @@
-//! Flags of how many requests are worked on at once, and for how long.
+//! Flags for request concurrency, timeouts and shutdown.
 
 use std::time::Duration;
 
 use clap::{ArgAction, Args};
 use mainstay_duration as duration;
 
-/// What a request may take.
+/// Request limits of the Kubernetes API.
 #[derive(Debug, Clone, Args)]
 pub struct RequestFlags {
-    /// Divide what is done at once between kinds of requests, by the cluster's FlowSchemas and
-    /// PriorityLevelConfigurations; docs/fairness.md tells more
+    /// Enable API Priority and Fairness (FlowSchemas and PriorityLevelConfigurations); see
+    /// docs/fairness.md
     #[arg(long, value_name = "BOOL", default_value_t = true, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     pub enable_priority_and_fairness: bool,
-    /// Reads at a time. With priorities this and --max-mutating-requests-inflight add up to what
-    /// all levels divide; without, 0 is no limit
+    /// Maximum concurrent read requests. With priority and fairness, this and
+    /// --max-mutating-requests-inflight add up to the total concurrency; without, 0 means no limit
     #[arg(long, value_name = "N", default_value_t = 400)]
     pub max_requests_inflight: u32,
-    /// Writes at a time
+    /// Maximum concurrent mutating requests
     #[arg(long, value_name = "N", default_value_t = 200)]
     pub max_mutating_requests_inflight: u32,
-    /// The longest time for a request that is no watch; clients may ask for less by `timeout=5s`
+    /// Timeout for requests other than watches. Clients may shorten it with `timeout=5s`
     #[arg(long, value_name = "DURATION", default_value = "1m0s", value_parser = duration::parse)]
     pub request_timeout: Duration,
-    /// The shortest life of a watch whose client asked for none, seconds; the longest is twice that
+    /// Minimum duration in seconds of a watch that sets no timeout; the maximum is twice this
     #[arg(long, value_name = "SECONDS", default_value_t = 1800)]
     pub min_request_timeout: u64,
-    /// The part of requests after which an HTTP/2 client is asked to connect anew, so that a load
-    /// balancer may send it to another server: at most 0.02
+    /// Fraction of HTTP/2 requests followed by GOAWAY, so that a load balancer can redistribute
+    /// clients; at most 0.02
     #[arg(long, value_name = "PART", default_value_t = 0.0, value_parser = parse_chance)]
     pub goaway_chance: f64,
-    /// How long a stop waits while /readyz fails already, for load balancers to send clients
-    /// elsewhere
+    /// Time to keep serving with a failing /readyz before shutting down, so that load balancers can
+    /// drain
     #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration::parse)]
     pub shutdown_delay_duration: Duration,
-    /// After that delay, answer new requests with 429 and Retry-After until those under way have ended
+    /// After the shutdown delay, reject new requests with 429 and Retry-After until requests in
+    /// flight finish
     #[arg(long, value_name = "BOOL", default_value_t = false, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     pub shutdown_send_retry_after: bool,
-    /// Origins whose web pages may ask this server, comma-separated regular expressions
+    /// Comma-separated regular expressions for the origins allowed by CORS
     #[arg(long, value_name = "PATTERNS", value_delimiter = ',')]
     pub cors_allowed_origins: Vec<String>,
-    /// What browsers are told to keep to HTTPS by, comma-separated, as in
-    /// max-age=31536000,includeSubDomains,preload
+    /// Comma-separated HSTS directives, such as max-age=31536000,includeSubDomains,preload
     #[arg(long, value_name = "DIRECTIVES", value_delimiter = ',', value_parser = parse_directive)]
     pub strict_transport_security_directives: Vec<String>,
 }

@@ -1,40 +1,40 @@
-//! Flags of TLS: certificates of the etcd door, and what all doors negotiate.
+//! TLS flags: certificates of the etcd API, and versions and cipher suites of all listeners.
 
 use std::path::PathBuf;
 
 use clap::Args;
 use mainstay_net::tls::{AllowedNames, CipherName, TlsPolicy, Version};
 
-/// How etcd clients and this server prove who they are. Files are read again when they change.
+/// TLS for etcd clients. Files are reloaded when they change.
 #[derive(Debug, Clone, Args)]
 pub struct TlsFlags {
-    /// Certificate for https and unixs client URLs, PEM; Mainstay's own unless given
+    /// PEM serving certificate for https and unixs client URLs [default: a generated one]
     #[arg(long, value_name = "FILE", requires = "key_file")]
     pub cert_file: Option<PathBuf>,
-    /// Key of --cert-file, PEM
+    /// PEM private key for --cert-file
     #[arg(long, value_name = "FILE", requires = "cert_file")]
     pub key_file: Option<PathBuf>,
-    /// Use Mainstay's own certificate, which is what happens without --cert-file anyway
+    /// Use a generated certificate, which is also the default without --cert-file
     #[arg(long, conflicts_with = "cert_file", num_args = 0..=1, require_equals = true,
           default_missing_value = "true", action = clap::ArgAction::Set, value_name = "BOOL")]
     pub auto_tls: Option<bool>,
-    /// CA that vouches for etcd clients, PEM; Mainstay's own unless given. Refuses clients without
-    /// a certificate, as --client-cert-auth does (https and unixs client URLs only)
+    /// PEM CA bundle for verifying etcd clients. Implies --client-cert-auth [default: the generated
+    /// CA]
     #[arg(long, value_name = "FILE")]
     pub trusted_ca_file: Option<PathBuf>,
-    /// Refuse etcd clients without a certificate (https and unixs client URLs only)
+    /// Require a certificate from etcd clients (https and unixs client URLs only)
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
           default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
           value_name = "BOOL")]
     pub client_cert_auth: bool,
-    /// Lists of certificates of etcd clients that are not good any more, PEM, or one as DER
+    /// Certificate revocation lists for etcd clients: PEM, or a single list in DER
     #[arg(long, value_name = "FILE")]
     pub client_crl_file: Option<PathBuf>,
-    /// Common names of which an etcd client's certificate must have one, comma-separated
+    /// Comma-separated common names allowed in an etcd client's certificate
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub client_cert_allowed_cn: Vec<String>,
-    /// DNS names and addresses of which an etcd client's certificate must have one,
-    /// comma-separated
+    /// Comma-separated DNS names and IP addresses, of which an etcd client's certificate must
+    /// contain one
     #[arg(
         long,
         value_name = "NAMES",
@@ -42,20 +42,20 @@ pub struct TlsFlags {
         conflicts_with = "client_cert_allowed_cn"
     )]
     pub client_cert_allowed_hostname: Vec<String>,
-    /// Cipher suites for TLS 1.2, comma-separated; all good ones unless given (all doors)
+    /// Comma-separated TLS 1.2 cipher suites, for all listeners [default: all supported]
     #[arg(long, alias = "tls-cipher-suites", value_name = "NAMES", value_delimiter = ',')]
     pub cipher_suites: Vec<CipherName>,
-    /// Least version of TLS: TLS1.2 or TLS1.3 (all doors)
+    /// Minimum TLS version for all listeners: TLS1.2 or TLS1.3
     #[arg(long, value_name = "VERSION", default_value = "TLS1.2")]
     pub tls_min_version: Version,
-    /// Newest version of TLS: TLS1.2 or TLS1.3 (all doors)
+    /// Maximum TLS version for all listeners: TLS1.2 or TLS1.3
     #[arg(long, value_name = "VERSION", default_value = "TLS1.3")]
     pub tls_max_version: Version,
 }
 
 impl TlsFlags {
-    /// Whether etcd clients need a certificate: as in etcd, naming who vouches for them asks for
-    /// it; so does saying which are good.
+    /// Whether etcd clients must present a certificate. As in etcd, a trusted CA implies this, and
+    /// so do a revocation list and allowed names.
     pub fn asks_for_certificates(&self) -> bool {
         self.client_cert_auth
             || self.trusted_ca_file.is_some()

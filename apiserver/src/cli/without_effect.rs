@@ -1,45 +1,45 @@
-//! Flags of etcd and of kube-apiserver that are taken without effect, so that a command line written for
-//! them starts a Mainstay.
+//! Flags of etcd and kube-apiserver that are accepted without effect, so that their command lines
+//! work.
 
 use std::marker::PhantomData;
 
 use clap::builder::BoolishValueParser;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 
-/// Whether a flag is a switch (`--pre-vote`, `--pre-vote=false`) or has a value.
+/// Whether a flag is a boolean (`--pre-vote`, `--pre-vote=false`) or takes a value.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     Switch,
     Value,
 }
 
-/// A name, and why there is no effect.
+/// A flag's name, its kind, and the reason why it has no effect.
 pub(super) type Flag = (&'static str, Kind, &'static str);
 
-/// Flags of another program.
+/// The ignored flags of one upstream program.
 pub trait Table {
-    /// Whose they are.
+    /// The program's name.
     const PEER: &'static str;
     const FLAGS: &'static [Flag];
-    /// Those that older versions call `--experimental-...`.
+    /// Flags that older versions prefix with `--experimental-`.
     const WERE_EXPERIMENTAL: &'static [&'static str] = &[];
 }
 
-/// The flags of a table that were given.
+/// The flags of a table that were set.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct WithoutEffect<T>(Vec<&'static str>, PhantomData<T>);
 
 impl<T: Table> WithoutEffect<T> {
-    /// The flags given and why each has no effect, for the log.
+    /// The flags that were set, each with the reason why it has no effect.
     pub fn reasons(&self) -> impl Iterator<Item = (&'static str, &'static str)> + '_ {
         let given = |(name, ..): &&Flag| self.0.contains(name);
         T::FLAGS.iter().filter(given).map(|(name, _, why)| (*name, *why))
     }
 
-    /// For `--help`: all names.
+    /// Lists all names, for `--help`.
     fn help() -> String {
         let names: Vec<_> = T::FLAGS.iter().map(|(name, ..)| format!("--{name}")).collect();
-        format!("Flags of {} that are taken without effect:\n  {}", T::PEER, names.join(" "))
+        format!("Flags of {} that are accepted without effect:\n  {}", T::PEER, names.join(" "))
     }
 }
 

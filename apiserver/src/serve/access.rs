@@ -1,4 +1,4 @@
-//! Who is who and who may do what, read from the files that flags name.
+//! Builds the authentication and authorization settings from flags and the files they name.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -24,10 +24,10 @@ use mainstay_net::tls::{Files, Reloading, Rules};
 use super::ServeError;
 use crate::cli::{AuthenticationFlags, AuthorizationFlags, Mode, ProviderFlags, ServeFlags};
 
-/// How long an answer of a webhook that a flag names is waited for: kube-apiserver's time.
+/// Timeout of webhooks configured by flags, as in kube-apiserver.
 const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// What a file that a flag names says; errors name both.
+/// Reads and parses the file named by a flag. Errors name both the flag and the file.
 fn read<T>(
     flag: &str,
     path: &Path,
@@ -43,7 +43,7 @@ fn text(bytes: &[u8]) -> Result<&str, String> {
     std::str::from_utf8(bytes).map_err(|error| error.to_string())
 }
 
-/// Who is who. `address` is that of this server, for others.
+/// The authentication settings. `address` is this server's external address.
 pub(super) fn authentication(
     flags: &ServeFlags,
     pki: &Pki,
@@ -72,7 +72,7 @@ pub(super) fn authentication(
     })
 }
 
-/// Identity providers and who may stay unknown, from a file or from flags.
+/// The JWT authenticators and anonymous access settings, from a file or from flags.
 fn providers(
     flags: &AuthenticationFlags,
 ) -> Result<(Vec<Arc<Authenticator>>, Anonymous), ServeError> {
@@ -97,7 +97,7 @@ fn providers(
     Ok((configuration.authenticators.into_iter().map(Arc::new).collect(), anonymous))
 }
 
-/// The identity provider that flags describe.
+/// The OIDC authenticator described by the `--oidc-*` flags.
 fn provider(flags: &ProviderFlags) -> Result<Option<Authenticator>, ServeError> {
     let (Some(issuer), Some(client)) = (&flags.oidc_issuer_url, &flags.oidc_client_id) else {
         return Ok(None);
@@ -210,12 +210,12 @@ fn front_proxy(flags: &ServeFlags, pki: &Pki) -> Result<Option<FrontProxy>, Serv
     }))
 }
 
-/// What other servers read in `kube-system/extension-apiserver-authentication` to check clients, and to
-/// believe this one when it speaks for them.
+/// The data of `kube-system/extension-apiserver-authentication`, which extension servers use to
+/// verify clients and this server's proxied requests.
 pub(super) fn told_to_others(flags: &ServeFlags, pki: &Pki) -> Vec<(&'static str, String)> {
     let own = &flags.authentication.front_proxy;
     let files = [Some(&pki.files.authority), flags.client_ca_file.as_ref()].into_iter().flatten();
-    // Whether they can be read is told where the door itself reads them.
+    // Unreadable files are reported when the listener loads them.
     let clients = files.filter_map(|file| std::fs::read_to_string(file).ok()).collect();
     let mut told = vec![("client-ca-file", clients)];
     if let Some(path) = &own.requestheader_client_ca_file {
@@ -229,7 +229,8 @@ pub(super) fn told_to_others(flags: &ServeFlags, pki: &Pki) -> Vec<(&'static str
             ("requestheader-username-headers", list(&own.requestheader_username_headers)),
         ]);
     } else if flags.aggregation.proxy_client_cert_file.is_none() {
-        // For the certificate of our own: the cluster's authority gives nobody else one of that name.
+        // Trust the generated proxy client certificate. The cluster CA issues that name to nobody
+        // else.
         let list = |text: &str| mainstay_json::json!([text]).to_string();
         let authority = String::from_utf8_lossy(&pki.authority).into_owned();
         told.extend([
@@ -244,7 +245,7 @@ pub(super) fn told_to_others(flags: &ServeFlags, pki: &Pki) -> Vec<(&'static str
     told
 }
 
-/// Who is asked whether somebody may do something.
+/// The authorizer chain.
 pub(super) fn authorization(flags: &AuthorizationFlags) -> Result<authz::Settings, ServeError> {
     flags.check().map_err(ServeError::Access)?;
     let policies = flags.authorization_policy_file.as_ref().map(|path| {
@@ -272,7 +273,7 @@ fn authorizers(
             Mode::Rbac => Authorizer::Rbac,
             Mode::AlwaysAllow => Authorizer::AlwaysAllow,
             Mode::AlwaysDeny => Authorizer::AlwaysDeny,
-            // That there are any was checked above.
+            // `check` has verified that there is a policy file.
             Mode::Abac => Authorizer::Abac(policies.cloned().unwrap_or_default()),
             Mode::Webhook => {
                 let path = flags.authorization_webhook_config_file.as_deref();

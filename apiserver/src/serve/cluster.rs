@@ -1,4 +1,5 @@
-//! This member among others: what the store is told of them, and what they are told of it.
+//! Cluster startup: builds the store's cluster configuration and publishes this member's
+//! attributes.
 
 use std::time::Duration;
 
@@ -13,15 +14,15 @@ use mainstay_net::peers::{PeerTlsOptions, network};
 use super::{ServeError, client_urls, ports};
 use crate::cli::StoreFlags;
 
-/// How long to wait before the others are told again.
+/// Delay between attempts to publish this member's attributes.
 const PUBLISH_INTERVAL: Duration = Duration::from_millis(250);
 
-/// How long a start waits until it is a member among others: as long as etcd's. Then it serves what
-/// can be served without them.
+/// How long startup waits to join the cluster, as in etcd. After that, the member serves what it
+/// can without a quorum.
 const READY_WAIT: Duration = Duration::from_secs(5);
 const READY_LOOK: Duration = Duration::from_millis(5);
 
-/// What this member needs to be one of several; `None` for one that is alone and to stay so.
+/// The cluster configuration, or `None` for a standalone member.
 pub(super) fn company(flags: &StoreFlags, opened: &Opened) -> Result<Option<Company>, ServeError> {
     let failed = |error| ServeError::Store { data_dir: flags.data_dir.clone(), error };
     if !flags.cluster.ask_for_company() && !opened.had_company().map_err(failed)? {
@@ -29,7 +30,7 @@ pub(super) fn company(flags: &StoreFlags, opened: &Opened) -> Result<Option<Comp
     }
     let initial = match flags.cluster.initial(&flags.name) {
         Ok(initial) => initial,
-        // Data say themselves how they began: then the flags for that are not looked at, as in etcd.
+        // As in etcd, the bootstrap flags are ignored once the member has data.
         Err(_) if opened.has_data().map_err(failed)? => Initial::Alone,
         Err(problem) => return Err(ServeError::Cluster(problem)),
     };
@@ -41,7 +42,7 @@ pub(super) fn company(flags: &StoreFlags, opened: &Opened) -> Result<Option<Comp
     Ok(Some(Company { options, network, metrics: mainstay_etcd::metrics::server().peers() }))
 }
 
-/// Tells the other members this one's name and where clients reach it, until they know.
+/// Publishes this member's name and client URLs, retrying until the membership shows them.
 pub(super) async fn publish(
     store: Store,
     name: String,
@@ -76,11 +77,11 @@ pub(super) async fn publish(
 fn tell_unpublished(error: &StoreError) {
     log::write(
         LogLevel::Warn,
-        format_args!("the other members are not told where clients reach this one yet: {error}"),
+        format_args!("this member's client URLs are not published yet: {error}"),
     );
 }
 
-/// Resolves when there is a leader and everybody knows this member, or when that takes too long.
+/// Waits until there is a leader and this member is published, or until the timeout.
 pub(super) async fn wait_until_ready(store: &Store, shutdown: &Shutdown) {
     let id = store.member_id();
     let is_known = async || {

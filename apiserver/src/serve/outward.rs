@@ -1,4 +1,4 @@
-//! How this server shows itself to those that it asks: kubelets and other API servers.
+//! Client settings for outbound connections to kubelets and aggregated API servers.
 
 use std::path::Path;
 
@@ -11,7 +11,7 @@ use mainstay_net::pki::Pki;
 use super::ServeError;
 use crate::cli::{AggregationFlags, KubeletFlags};
 
-/// How other API servers are asked: with the certificate of the flags, or one of our own.
+/// Options for aggregated API servers, with the configured client certificate or the generated one.
 pub(super) fn aggregation(flags: &AggregationFlags, pki: &Pki) -> AggregationOptions {
     let own = &pki.files;
     let certificate = flags.proxy_client_cert_file.as_ref();
@@ -27,8 +27,8 @@ pub(super) fn aggregation(flags: &AggregationFlags, pki: &Pki) -> AggregationOpt
     }
 }
 
-/// Everybody is reached directly: refuses to start when the operator wants something else, since others
-/// may count on nothing leaving by another way.
+/// Refuses any egress configuration but direct connections. Ignoring it could bypass the operator's
+/// network isolation.
 pub(super) fn check_egress(file: Option<&Path>) -> Result<(), ServeError> {
     let Some(file) = file else { return Ok(()) };
     let text = std::fs::read_to_string(file).map_err(|error| error.to_string());
@@ -67,7 +67,7 @@ fn check_selections(text: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// How kubelets are asked: with the certificate of the flags, or one of our own.
+/// Options for kubelets, with the configured client certificate or the generated one.
 pub(super) fn kubelets(flags: &KubeletFlags, pki: &Pki) -> KubeletOptions {
     let own = &pki.files;
     let certificate = flags.kubelet_client_certificate.as_ref();

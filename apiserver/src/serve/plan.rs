@@ -1,5 +1,5 @@
-//! What the ports of all doors are made of, and when: a member of a cluster may have to hear first
-//! which certificate authority the cluster has.
+//! Prepares the listeners. A cluster member may first have to fetch the cluster's certificate
+//! authority.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -17,27 +17,27 @@ use super::ports::{self, EtcdPort, KubePort};
 use super::{Banner, ServeError, banner, kube_port};
 use crate::cli::{ServeFlags, StoreFlags};
 
-/// Where members keep what their certificates are signed with, beside the keys.
+/// The replicated document, outside the key space, that holds the cluster's signing keys.
 const AUTHORITY: &[u8] = b"pki/authority";
 
-/// How often it is looked whether something has happened that everybody waits for.
+/// How often cores check whether the listeners are prepared.
 const LOOK_INTERVAL: Duration = Duration::from_millis(20);
 
-/// How long to wait before the authority is asked for, or offered, again: at first, when what was offered is
-/// there in a moment, and at most.
+/// Initial and maximum delay between attempts to read or propose the authority. The initial one is
+/// short because a proposal commits quickly.
 const AGREE_SOON: Duration = Duration::from_millis(5);
 const AGREE_INTERVAL: Duration = Duration::from_millis(200);
 
-/// How the ports are to be made.
+/// The inputs for preparing the listeners.
 pub(super) struct Plan {
     pub(super) flags: StoreFlags,
     pub(super) kubernetes: Option<ServeFlags>,
-    /// The certificates of our own that are needed, if any are.
+    /// The certificates to generate, if any.
     pub(super) pki: Option<Arc<pki::Request>>,
     made: OnceLock<Made>,
 }
 
-/// The ports, and what is said about them.
+/// The prepared listeners and the startup banner.
 #[derive(Clone)]
 pub(super) struct Made {
     pub(super) etcd: Vec<EtcdPort>,
@@ -55,12 +55,12 @@ impl Plan {
         Plan { flags, kubernetes, pki: pki.map(Arc::new), made: OnceLock::new() }
     }
 
-    /// Whether certificates are needed and there is nothing to sign them with.
+    /// Whether certificates are needed and there is no CA to sign them.
     pub(super) fn lacks_authority(&self) -> Result<bool, PkiError> {
         Ok(self.pki.is_some() && Shared::read(&self.flags.data_dir)?.is_none())
     }
 
-    /// Makes the ports, and the certificates that are missing.
+    /// Prepares the listeners, generating any missing certificates.
     pub(super) fn make(&self) -> Result<(), ServeError> {
         let pki = match &self.pki {
             Some(request) => Some(pki::prepare(request, OffsetDateTime::now_utc())?),
@@ -76,7 +76,7 @@ impl Plan {
         Ok(())
     }
 
-    /// The ports, once they are made; `None` if they can't be, or at shutdown.
+    /// Waits for the prepared listeners. Returns `None` on failure or shutdown.
     pub(super) async fn made(&self, core: &Core, banner: &Banner) -> Option<Made> {
         if core.number == 0
             && self.made.get().is_none()
@@ -100,7 +100,7 @@ impl Plan {
         self.make()
     }
 
-    /// Offers what this member signs with to members that have nothing yet.
+    /// Offers this member's CA to members that have none yet.
     pub(super) async fn share_authority(self: Arc<Plan>, store: Store, shutdown: Shutdown) {
         if self.pki.is_none() {
             return;
@@ -135,7 +135,8 @@ fn tell_of_difference(data_dir: &Path) {
     );
 }
 
-/// What the cluster has, or `own` (or a new one) from now on if it has none; `None` at shutdown.
+/// Returns the cluster's authority. If there is none, proposes `own` or a new one. Returns `None`
+/// at shutdown.
 async fn agree(
     store: &Store,
     own: Option<Shared>,
@@ -156,7 +157,7 @@ async fn agree(
             let content = offer.encode().into();
             own = Some(offer);
             match store.swap_document(AUTHORITY, document, content).await {
-                // Somebody else was first, or this one was: it is there in a moment.
+                // Either this proposal or another member's won, and becomes readable shortly.
                 Ok(()) | Err(StoreError::DocumentChanged) => {}
                 Err(error) => log::write(
                     LogLevel::Warn,

@@ -1,4 +1,4 @@
-//! The ports of both doors: where they listen, with which certificates, and what they serve.
+//! Listener configuration for both APIs: addresses, certificates and the services offered.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -17,7 +17,7 @@ use mainstay_net::{BoxedBody, RequestBody, grpc};
 use super::ServeError;
 use crate::cli::{NamedCertificate, ServeFlags, StoreFlags};
 
-/// The port to serve Kubernetes clients on.
+/// The Kubernetes API listener.
 #[derive(Clone)]
 pub(super) struct KubePort {
     pub(super) address: SocketAddr,
@@ -26,7 +26,7 @@ pub(super) struct KubePort {
     pub(super) options: KubeOptions,
 }
 
-/// One place to serve etcd clients on.
+/// One etcd API listener.
 #[derive(Clone)]
 pub(super) struct EtcdPort {
     pub(super) place: Arc<Place>,
@@ -35,22 +35,22 @@ pub(super) struct EtcdPort {
     pub(super) serves: Serves,
 }
 
-/// Where cores listen.
+/// An address that all cores listen on.
 pub(super) struct Place {
     address: ListenAddress,
     unix_mode: u32,
-    /// The first core makes a Unix socket, the last one takes it away.
+    /// The first core creates the Unix socket, and the last one removes it.
     unix: Mutex<Weak<UnixSocket>>,
 }
 
-/// What may be asked for.
+/// The services that a listener offers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Serves {
     Everything,
-    /// HTTP has ports of its own.
+    /// HTTP is served on separate listeners.
     Grpc,
     Http,
-    /// Metrics and health alone.
+    /// Only metrics and health.
     Monitoring,
 }
 
@@ -59,7 +59,7 @@ impl Place {
         Arc::new(Place { address, unix_mode, unix: Mutex::default() })
     }
 
-    /// Listens, on one core.
+    /// Starts listening on the current core.
     pub(super) fn listen(&self) -> Result<Listener, PortError> {
         let listener = match &self.address {
             ListenAddress::Tcp(address) => Listener::tcp(*address),
@@ -80,7 +80,7 @@ impl Place {
 }
 
 impl Serves {
-    /// The answer to a request that has come to the wrong port.
+    /// The error response for a request that this listener does not serve.
     pub(super) fn refuse(self, request: &Request<RequestBody>) -> Option<Response<BoxedBody>> {
         match (self, grpc::is_grpc(request.headers())) {
             (Serves::Everything | Serves::Monitoring, _)
@@ -100,7 +100,7 @@ impl Serves {
     }
 }
 
-/// Fails when somebody listens there already; a free port for port 0.
+/// Fails if the address is in use. Resolves port 0 to a free port.
 pub(super) fn check_free(address: &ListenAddress) -> Result<ListenAddress, PortError> {
     match address {
         ListenAddress::Tcp(address) => net::check_free(*address).map(ListenAddress::Tcp),
@@ -109,12 +109,12 @@ pub(super) fn check_free(address: &ListenAddress) -> Result<ListenAddress, PortE
     .map_err(|error| PortError::new(address.clone(), error))
 }
 
-/// The same for URLs.
+/// Applies `check_free` to each URL.
 pub(super) fn reserve(urls: &[ListenUrl]) -> Result<Vec<ListenUrl>, PortError> {
     urls.iter().map(|url| Ok(ListenUrl { address: check_free(&url.address)?, ..*url })).collect()
 }
 
-/// The ports of the etcd door.
+/// The etcd API listeners.
 pub(super) fn etcd(flags: &StoreFlags, pki: Option<&Pki>) -> Result<Vec<EtcdPort>, ServeError> {
     let clients = &flags.listen_client_urls;
     let http = &flags.listen_client_http_urls;
@@ -156,10 +156,10 @@ fn etcd_tls(flags: &StoreFlags, pki: &Pki) -> Result<Arc<Reloading>, ServeError>
         allowed: tls.allowed_names(),
         without_http2: false,
     };
-    Ok(Reloading::new("etcd door", files, rules)?)
+    Ok(Reloading::new("etcd API", files, rules)?)
 }
 
-/// The TLS of the Kubernetes door. Its clients may also prove who they are in other ways.
+/// TLS for the Kubernetes API. Client certificates are optional.
 pub(super) fn kubernetes_tls(flags: &ServeFlags, pki: &Pki) -> Result<Arc<Reloading>, ServeError> {
     let proxy = &flags.authentication.front_proxy.requestheader_client_ca_file;
     let authorities = [Some(&pki.files.authority), flags.client_ca_file.as_ref(), proxy.as_ref()];
@@ -175,7 +175,7 @@ pub(super) fn kubernetes_tls(flags: &ServeFlags, pki: &Pki) -> Result<Arc<Reload
         without_http2: flags.kubernetes.disable_http2_serving,
         ..Rules::default()
     };
-    Ok(Reloading::new("Kubernetes door", files, rules)?)
+    Ok(Reloading::new("Kubernetes API", files, rules)?)
 }
 
 fn named_files(one: &NamedCertificate) -> NamedFiles {

@@ -1,4 +1,4 @@
-//! API servers without a store: their objects are in an etcd cluster, which any number of them share.
+//! Startup of an API server backed by an external etcd cluster, which several servers can share.
 
 use std::net::SocketAddr;
 use std::pin::pin;
@@ -33,7 +33,7 @@ struct Doors {
     port: KubePort,
     bounds: Bounds,
     servers: Vec<http::Uri>,
-    /// The directories that other clusters have, and their members.
+    /// Key prefixes stored in separate clusters, with those clusters' members.
     parts: Vec<(String, Vec<http::Uri>)>,
     route: Route,
     banner: Arc<Banner>,
@@ -41,7 +41,7 @@ struct Doors {
     renewal: Arc<pki::Request>,
 }
 
-/// `mainstay apiserver`: the Kubernetes door alone.
+/// `mainstay apiserver`: the Kubernetes API only.
 pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
     let mut serve = flags.serve.clone();
     let address = SocketAddr::new(serve.bind_address, serve.secure_port);
@@ -51,7 +51,7 @@ pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
     log::set_level(serve.store.log_level);
     open_files::raise_limit();
     held::set_budget(serve.store.bounds.held_bytes());
-    // Its own certificates name no address of an etcd door.
+    // There is no etcd listener for the generated certificate to name.
     serve.store.listen_client_urls.clear();
     let request = pki_request(&serve.store, Some(&serve));
     choose_api(&serve)?;
@@ -88,7 +88,7 @@ pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
     }
 }
 
-/// How etcd proves who it is, and what it is shown.
+/// TLS options for connections to etcd.
 fn tls_options(flags: &ApiserverFlags) -> Result<TlsOptions, ServeError> {
     let paths = TlsPaths {
         authorities: flags.etcd_cafile.clone(),
@@ -97,11 +97,11 @@ fn tls_options(flags: &ApiserverFlags) -> Result<TlsOptions, ServeError> {
     };
     let read =
         paths.read().map_err(|error| ServeError::Access(format!("etcd's files: {error}")))?;
-    // Without a CA of its own, that of the system counts.
+    // Without `--etcd-cafile`, the system's roots are used.
     Ok(TlsOptions { unverified: false, http2: true, ..read })
 }
 
-/// The directories that have clusters of their own, and who their members are.
+/// Resolves `--etcd-servers-overrides` to key prefixes and their clusters' members.
 fn parts(
     overrides: &[ServersOverride],
     port: &KubePort,
@@ -117,7 +117,7 @@ fn parts(
         if row.kind != "Event" && !port.options.controllers.selected.is_empty() {
             return Err(refuse(
                 one,
-                "is looked at by controllers; they are off by --controllers=-*",
+                "is watched by the built-in controllers; disable them with --controllers=-*",
             ));
         }
         Ok((keys::directory(&row.storage_prefix, ""), one.servers.clone()))
@@ -125,9 +125,9 @@ fn parts(
     overrides.iter().map(place).collect()
 }
 
-/// This core's way to a cluster that answers; none when the server stops.
+/// Connects this core to a cluster and waits for it to respond. Returns `None` at shutdown.
 async fn storage(post: &Post, doors: &Doors, servers: &[http::Uri]) -> Option<Rc<dyn Storage>> {
-    // Cores spread over the members.
+    // Each core starts with a different member.
     let calls = match Calls::new(servers, &doors.route, post.number) {
         Ok(calls) => calls,
         Err(error) => {
@@ -137,7 +137,7 @@ async fn storage(post: &Post, doors: &Doors, servers: &[http::Uri]) -> Option<Rc
         }
     };
     let storage = Rc::new(Remote::new(calls));
-    // What follows begins at a revision that is known: there must be one.
+    // Informers start from a known revision, so wait for one.
     while let Err(error) = storage.newest_revision(b"").await {
         if post.number == 0 {
             log::write(LogLevel::Warn, format_args!("etcd does not answer yet: {error}"));
@@ -149,7 +149,7 @@ async fn storage(post: &Post, doors: &Doors, servers: &[http::Uri]) -> Option<Rc
     Some(storage)
 }
 
-/// All clusters as one storage. The history of those that have a part is forgotten here.
+/// Combines all clusters into one storage, and starts compaction for the override clusters.
 async fn all_storage(post: &Post, doors: &Doors) -> Option<Rc<dyn Storage>> {
     let rest = storage(post, doors, &doors.servers).await?;
     let mut parts = Vec::new();
@@ -166,7 +166,7 @@ async fn all_storage(post: &Post, doors: &Doors) -> Option<Rc<dyn Storage>> {
     Some(if parts.is_empty() { rest } else { Rc::new(Parted::new(rest, parts)) })
 }
 
-/// Opens the door on one core and serves until shutdown.
+/// Starts the listener on one core and serves until shutdown.
 async fn open(post: Post, doors: Doors) {
     let shutdown = &post.shutdown;
     let place = Place::new(ListenAddress::Tcp(doors.port.address), 0);

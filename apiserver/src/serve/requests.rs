@@ -1,4 +1,4 @@
-//! What the flags say about requests and what is kept of them, as the Kubernetes door needs it.
+//! Builds the request handling, audit and encryption settings from flags.
 
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ pub(super) fn terms(all: &ServeFlags) -> Result<Arc<Terms>, ServeError> {
     }))
 }
 
-/// How a stop comes about.
+/// Configures graceful shutdown.
 pub(super) fn set_end(shutdown: &Shutdown, flags: &RequestFlags) {
     shutdown.set_delay(flags.shutdown_delay_duration);
     if flags.shutdown_send_retry_after {
@@ -46,7 +46,7 @@ pub(super) fn fairness(flags: &RequestFlags) -> Arc<Shared> {
     })
 }
 
-/// Where audit events go; nothing without a policy, or without a place.
+/// The auditor, or `None` without a policy or a backend.
 pub(super) fn audit(flags: &AuditFlags) -> Result<Option<Arc<Auditor>>, ServeError> {
     let Some(policy) = &flags.audit_policy_file else { return Ok(None) };
     let policy = Policy::read(policy).map_err(ServeError::Flag)?;
@@ -89,7 +89,7 @@ pub(super) fn audit(flags: &AuditFlags) -> Result<Option<Arc<Auditor>>, ServeErr
     })))
 }
 
-/// How audit events are gathered that go to another server.
+/// Batching settings for the audit webhook.
 fn gathering(flags: &AuditFlags) -> waiting::Settings {
     let rate = (
         flags.audit_webhook_batch_throttle_qps,
@@ -106,7 +106,7 @@ fn gathering(flags: &AuditFlags) -> waiting::Settings {
     }
 }
 
-/// What is encrypted, and the file that says so.
+/// The encryption configuration and its file.
 pub(super) fn encryption(flags: &EncryptionFlags) -> Result<Option<Configured>, ServeError> {
     let Some(path) = &flags.encryption_provider_config else { return Ok(None) };
     let reloads = flags.encryption_provider_config_automatic_reload;

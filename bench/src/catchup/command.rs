@@ -15,7 +15,7 @@ use crate::compare::peer::{Peer, PeerKind};
 use crate::limits;
 use crate::load::run::{End, Plan};
 
-/// etcd takes no more than 2 GiB unless it is told to.
+/// etcd's default backend quota is 2 GiB.
 const ETCD_QUOTA: &str = "--quota-backend-bytes=17179869184";
 
 /// Runs the command.
@@ -25,7 +25,7 @@ const ETCD_QUOTA: &str = "--quota-backend-bytes=17179869184";
 pub fn run(options: &CatchUpOptions) -> Result<ExitCode, String> {
     cli::check_members(options.members, 2)?;
     if options.members == limits::MEMBERS_MAX {
-        return Err(format!("--members {}: there is no room for one more", options.members));
+        return Err(format!("--members {}: the cluster is at the member limit, so none can be added", options.members));
     }
     let peers: Vec<Peer> = peers_of(&options.peers)?.into_iter().map(with_room).collect();
     let (fill, load) = (fill_plan(options)?, load_plan(options)?);
@@ -71,7 +71,7 @@ fn fill_plan(options: &CatchUpOptions) -> Result<Plan, String> {
     Ok(plan)
 }
 
-/// Puts at an even rate until somebody ends it.
+/// Puts at a constant rate until the observer ends the run.
 fn load_plan(options: &CatchUpOptions) -> Result<Plan, String> {
     let rate = options.rate.to_string();
     let mut plan = plan(options, &["--workload", "put", "--rate", &rate])?;
@@ -80,7 +80,7 @@ fn load_plan(options: &CatchUpOptions) -> Result<Plan, String> {
     Ok(plan)
 }
 
-/// A plan with the bounds that `mainstay-bench etcd` has.
+/// A plan, validated like the options of `mainstay-bench etcd`.
 fn plan(options: &CatchUpOptions, workload: &[&str]) -> Result<Plan, String> {
     let (clients, keys) = (options.clients.to_string(), options.keys.to_string());
     let value_size = options.value_size.to_string();

@@ -1,4 +1,4 @@
-//! One cluster: filled, loaded, joined by one more.
+//! Fills a cluster, puts it under load and adds a member.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -14,10 +14,10 @@ use crate::load::worker::key_shape;
 use crate::result::figures::Latencies;
 use crate::{interrupt, limits};
 
-/// What clients felt in some stretch of time.
+/// Client latency during one phase.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Felt {
-    /// Answered writes.
+    /// Acknowledged writes.
     pub operations: u64,
     /// Their latencies, from the time at which each should have been sent.
     pub latency: Latencies,
@@ -39,17 +39,17 @@ pub struct Outcome {
     pub peer: String,
     /// Bytes of all keys and values that it was filled with.
     pub live_bytes: f64,
-    /// From the start of the new member's process until it had all that the leader had.
+    /// From the start of the new member's process until it reached the leader's revision.
     pub caught_up_seconds: f64,
-    /// Bytes that the new member sent to storage for it.
+    /// Bytes that the new member wrote to disk until then.
     pub written_bytes: f64,
-    /// Before, meanwhile, after.
+    /// Latency before, during and after the catch-up.
     pub felt: [Felt; 3],
     /// Writes that failed or could not be sent in time.
     pub failed: u64,
-    /// Interval by interval.
+    /// Latency per interval.
     pub points: Vec<Point>,
-    /// Where in them the member was added and had caught up, seconds.
+    /// When the member was added and when it had caught up, in seconds on the axis of `points`.
     pub marks: [f64; 2],
 }
 
@@ -57,10 +57,10 @@ const BEFORE: usize = 0;
 const MEANWHILE: usize = 1;
 const AFTER: usize = 2;
 
-/// Measures a fresh cluster of `peer`: `fill` writes the keys, `load` is what goes on meanwhile.
+/// Measures a fresh cluster of `peer`. `fill` writes the keys; `load` runs during the catch-up.
 ///
 /// # Errors
-/// When a member does not start, requests fail while filling, or nothing is caught up in time.
+/// A member does not start, requests fail while filling, or the catch-up times out.
 pub fn measure(
     peer: &Peer,
     options: &CatchUpOptions,
@@ -116,7 +116,7 @@ fn check(peer: &Peer, filled: &Finished) -> Result<(), String> {
     }
 }
 
-/// When the new member was started and when it had everything.
+/// When the new member was started and when it had caught up.
 struct Joined {
     added: Instant,
     caught_up: Instant,
@@ -135,7 +135,7 @@ fn join(fleet: &mut Fleet, options: &CatchUpOptions, phase: &Phase) -> Result<Jo
     Ok(Joined { added, caught_up, written_bytes: written as f64 })
 }
 
-/// Waits until the member has what the leader had a moment before.
+/// Waits until the member reaches the leader's last observed revision.
 fn wait(fleet: &Fleet, member: usize, deadline: Instant) -> Result<Instant, String> {
     let leader = fleet.leader()?;
     loop {
@@ -160,7 +160,7 @@ fn wait(fleet: &Fleet, member: usize, deadline: Instant) -> Result<Instant, Stri
     }
 }
 
-/// Where the measurement is, for the thread that watches the load.
+/// The current phase, shared with the thread that observes the load.
 #[derive(Default)]
 struct Phase {
     now: AtomicUsize,
@@ -190,7 +190,7 @@ impl Observer for Watcher<'_> {
 
     fn interval(&mut self, start: Duration, length: Duration, measures: &Measures) {
         let now = self.phase.now.load(Ordering::Relaxed);
-        // An interval in which a phase ended saw some of the time meanwhile.
+        // An interval that spans a phase change overlaps the catch-up.
         let phase = if now == self.last { now } else { MEANWHILE };
         self.last = now;
         self.felt[phase].add(measures);

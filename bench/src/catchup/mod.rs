@@ -1,6 +1,5 @@
-//! A member that is added to a cluster full of data, under load: how long it takes until it has
-//! everything, and what the clients of the others feel. `measure` does it, `report` shows it,
-//! `command` is `mainstay-bench catchup` around both.
+//! `mainstay-bench catchup`: adds a member to a filled cluster under load, and measures the
+//! catch-up time and its effect on client latency.
 
 pub mod command;
 pub mod measure;

@@ -10,25 +10,25 @@ use super::{PeerOptions, parse_duration};
 /// Options of `mainstay-bench failover`.
 #[derive(Args, Clone, Debug)]
 pub struct FailoverOptions {
-    /// Who takes part.
+    /// The servers under test.
     #[command(flatten)]
     pub peers: PeerOptions,
     /// Members of each cluster.
     #[arg(long, default_value_t = 3)]
     pub members: usize,
-    /// How often the leader is killed.
+    /// Number of times the leader is killed.
     #[arg(long, default_value_t = 30)]
     pub kills: usize,
-    /// How often a write is tried, whatever became of those before: the grain of the gap.
+    /// Interval between probe writes; the resolution of the measured gap.
     #[arg(long, value_parser = parse_duration, default_value = "5ms")]
     pub every: Duration,
-    /// Time for each of these writes.
+    /// Timeout of each probe write.
     #[arg(long, value_parser = parse_duration, default_value = "2s")]
     pub request_timeout: Duration,
-    /// How long a cluster that is whole again is left alone before the next kill.
+    /// Pause between a killed member's return and the next kill.
     #[arg(long, value_parser = parse_duration, default_value = "2s")]
     pub settle: Duration,
-    /// Where data directories are made (and removed): the disk that is measured.
+    /// Parent directory of the temporary data directories; selects the disk under test.
     #[arg(long, default_value = ".")]
     pub dir: PathBuf,
     /// Write a page with tables and a chart to this file.
@@ -42,31 +42,31 @@ pub struct FailoverOptions {
 /// Options of `mainstay-bench catchup`.
 #[derive(Args, Clone, Debug)]
 pub struct CatchUpOptions {
-    /// Who takes part.
+    /// The servers under test.
     #[command(flatten)]
     pub peers: PeerOptions,
     /// Members of each cluster before one is added.
     #[arg(long, default_value_t = 3)]
     pub members: usize,
-    /// How many keys the cluster is filled with.
+    /// Number of keys that the cluster is filled with.
     #[arg(long, default_value_t = 1_000_000)]
     pub keys: u64,
     /// Length of values in bytes.
     #[arg(long, default_value_t = 1024)]
     pub value_size: usize,
-    /// Clients of the load.
+    /// Number of concurrent clients.
     #[arg(long, default_value_t = 64)]
     pub clients: usize,
-    /// Writes per second of the load, offered whatever the cluster does.
+    /// Offered writes per second (open loop).
     #[arg(long, default_value_t = 1000.0)]
     pub rate: f64,
     /// How long the load is measured before the member is added, and after it has caught up.
     #[arg(long, value_parser = parse_duration, default_value = "20s")]
     pub beside: Duration,
-    /// The longest that catching up may take.
+    /// Timeout of the catch-up.
     #[arg(long, value_parser = parse_duration, default_value = "10m")]
     pub patience: Duration,
-    /// Where data directories are made (and removed): the disk that is measured.
+    /// Parent directory of the temporary data directories; selects the disk under test.
     #[arg(long, default_value = ".")]
     pub dir: PathBuf,
     /// Write a page with tables and a chart to this file.

@@ -10,7 +10,7 @@ use crate::kube::mix::Mix;
 use crate::limits;
 use crate::load::run::{End, Kind, Plan};
 
-/// Where the figures of a run go.
+/// Output options of a run.
 #[derive(Args, Clone, Debug)]
 pub struct OutputOptions {
     /// Write the figures to this file as JSON.
@@ -33,10 +33,11 @@ pub struct OutputOptions {
 /// Options of `mainstay-bench kube`.
 #[derive(Args, Clone, Debug)]
 pub struct KubeOptions {
-    /// Names the server and our client certificate, as for kubectl.
+    /// The kubeconfig whose current context names the server and the credentials.
     #[arg(long, env = "KUBECONFIG", default_value = "mainstay-data/admin.kubeconfig")]
     pub kubeconfig: PathBuf,
-    /// Where ca.crt and ca.key are, for a mix whose clients are nodes [default: pki beside the kubeconfig].
+    /// Directory with ca.crt and ca.key, for mixes that sign node certificates [default: pki beside
+    /// the kubeconfig].
     #[arg(long, value_name = "DIR")]
     pub cert_dir: Option<PathBuf>,
     /// What to send: lease, lease-watched, node-status, configmap, get, list, list-gzip, list-node, list-label,
@@ -50,7 +51,7 @@ pub struct KubeOptions {
     /// HTTP/2 connections shared by the clients [default: as many as clients, at most 16].
     #[arg(long)]
     pub connections: Option<usize>,
-    /// Loader threads; the loader shares the machine's cores with the server.
+    /// Load generator threads.
     #[arg(long, default_value_t = 1)]
     pub threads: usize,
     /// Length of the measuring window.
@@ -66,30 +67,31 @@ pub struct KubeOptions {
     /// Number of objects of each kind (nodes, Leases, pods, ConfigMaps).
     #[arg(long, default_value_t = 1_000)]
     pub objects: u64,
-    /// Time for each request.
+    /// Timeout of each request.
     #[arg(long, value_parser = parse_duration, default_value = "30s")]
     pub request_timeout: Duration,
-    /// Makes the choice of objects repeatable.
+    /// Seed for the choice of objects.
     #[arg(long, default_value_t = 1)]
     pub seed: u64,
     /// Length of an interval of the HDR log.
     #[arg(long, value_parser = parse_duration, default_value = "1s")]
     pub interval: Duration,
-    /// Processes of the server, to tell what each request costs it: kube-apiserver and etcd, say.
+    /// Process IDs of the server (for example kube-apiserver and etcd), to report its CPU time per
+    /// request.
     #[arg(long, value_delimiter = ',', value_name = "PID")]
     pub server_pids: Vec<u32>,
-    /// Where the figures go.
+    /// Output options.
     #[command(flatten)]
     pub output: OutputOptions,
 }
 
 impl KubeOptions {
-    /// Checks the options and makes a plan of them; the server is not named in it yet.
+    /// Validates the options and builds a plan, without a target.
     ///
     /// # Errors
-    /// Says which option is out of its bounds and what these are.
+    /// Names the option that is out of range, and the range.
     pub fn plan(&self) -> Result<Plan, String> {
-        // One for each workload of a command line: kept until the program ends.
+        // Leaked once per workload on the command line.
         let mix: &'static Mix = Box::leak(Box::new(Mix::find(&self.mix)?));
         let shared = self.connections.unwrap_or(self.clients.min(16));
         let connections = if mix.as_nodes { self.clients } else { shared };

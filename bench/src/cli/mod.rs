@@ -21,7 +21,7 @@ use crate::load::workload::lease_shape;
 #[derive(Debug, Parser)]
 #[command(name = "mainstay-bench", version)]
 pub struct Cli {
-    /// What to do.
+    /// The subcommand.
     #[command(subcommand)]
     pub command: Command,
 }
@@ -33,19 +33,19 @@ pub enum Command {
     Etcd(Box<EtcdOptions>),
     /// Put load on a Kubernetes API server and measure it: heartbeats, pods, lists, watches.
     Kube(Box<KubeOptions>),
-    /// Start servers in turn, put the same load on each, and write a report of how they compare.
+    /// Start each server in turn, put the same load on it, and write a comparison report.
     Compare(Box<CompareOptions>),
-    /// Fill servers with keys and restart them, then rewrite a few keys without end: memory, disk
-    /// and start times with data.
+    /// Measure memory, disk use and restart time of filled servers, and memory under constant
+    /// rewrites.
     Data(Box<DataOptions>),
-    /// Kill the leader of a cluster again and again: how long nobody can write.
+    /// Kill the leader of a cluster repeatedly and measure how long writes are unavailable.
     Failover(Box<FailoverOptions>),
-    /// Add a member to a cluster full of data under load: how long it takes to catch up, and what
-    /// clients feel of it.
+    /// Add a member to a filled cluster under load; measure the catch-up time and client latency.
     Catchup(Box<CatchUpOptions>),
-    /// What this machine charges for a durable write, an answer over TLS and an event, without any server.
+    /// Measure this machine's minimum CPU cost of a durable write, a TLS response and a watch
+    /// event.
     Floor(crate::floor::FloorOptions),
-    /// How long `mainstay serve` takes to be ready and what it holds then, empty and with many Leases.
+    /// Measure start time and memory of `mainstay serve`, empty and with many Leases.
     Start(crate::start::StartOptions),
 }
 
@@ -54,10 +54,10 @@ pub enum Command {
 pub enum WorkloadName {
     /// Puts of random keys.
     Put,
-    /// Kubernetes' optimistic update of random keys: write if the revision is still the known
-    /// one, read otherwise.
+    /// Kubernetes' optimistic update of random keys: a put if the revision is unchanged, else a
+    /// read.
     TxnPut,
-    /// Node heartbeats: optimistic updates of Lease objects, each client its own nodes.
+    /// Node heartbeats: optimistic updates of Lease objects, partitioned among the clients.
     LeaseFlood,
     /// Reads of random keys, or lists with --list.
     Range,
@@ -73,7 +73,7 @@ pub struct EtcdOptions {
     /// Client URLs of the servers.
     #[arg(long, value_delimiter = ',', default_value = "http://127.0.0.1:2379")]
     pub endpoints: Vec<String>,
-    /// What to send.
+    /// The workload.
     #[arg(long, value_enum, default_value = "put")]
     pub workload: WorkloadName,
     /// Clients, each with one request in flight.
@@ -82,7 +82,7 @@ pub struct EtcdOptions {
     /// HTTP/2 connections shared by the clients [default: as many as clients, at most 8].
     #[arg(long)]
     pub connections: Option<usize>,
-    /// Loader threads; the loader shares the machine's cores with the server.
+    /// Load generator threads.
     #[arg(long, default_value_t = 1)]
     pub threads: usize,
     /// Length of the measuring window [default: 10s, unless --total is given].
@@ -107,7 +107,7 @@ pub struct EtcdOptions {
     /// What the keys start with (lease-flood uses /registry/leases/kube-node-lease/node-).
     #[arg(long, default_value = "/mainstay-bench/")]
     pub prefix: String,
-    /// range: allow stale answers from any member.
+    /// range: use serializable reads, which may be stale.
     #[arg(long)]
     pub serializable: bool,
     /// range: list the whole prefix instead of one key.
@@ -116,30 +116,30 @@ pub struct EtcdOptions {
     /// range --list: at most this many keys per list (0: all).
     #[arg(long, default_value_t = 500, requires = "list")]
     pub limit: u64,
-    /// watch: how many watchers.
+    /// watch: number of watchers.
     #[arg(long, default_value_t = 100)]
     pub watchers: usize,
-    /// watch: how many watchers share one gRPC stream.
+    /// watch: number of watchers per gRPC stream.
     #[arg(long, default_value_t = 1)]
     pub watchers_per_stream: usize,
     /// Do not write the keys before the run, for workloads that expect them to exist.
     #[arg(long)]
     pub no_prepare: bool,
-    /// Time for each request.
+    /// Timeout of each request.
     #[arg(long, value_parser = parse_duration, default_value = "10s")]
     pub request_timeout: Duration,
-    /// Makes the choice of keys repeatable.
+    /// Seed for the choice of keys.
     #[arg(long, default_value_t = 1)]
     pub seed: u64,
     /// Length of an interval of the HDR log.
     #[arg(long, value_parser = parse_duration, default_value = "1s")]
     pub interval: Duration,
-    /// Where the figures go.
+    /// Output options.
     #[command(flatten)]
     pub output: OutputOptions,
 }
 
-/// Which servers take part.
+/// The servers under test.
 #[derive(Args, Clone, Debug)]
 pub struct PeerOptions {
     /// The etcd binary, a path or a name in PATH.
@@ -148,8 +148,9 @@ pub struct PeerOptions {
     /// The mainstay binary [default: the one beside this program, else the one in PATH].
     #[arg(long)]
     pub mainstay_bin: Option<PathBuf>,
-    /// Servers to compare instead: NAME=KIND:PATH, KIND being etcd, mainstay or kube-apiserver (which
-    /// gets the etcd of --etcd-bin), with further flags behind the path. Ratios are to the first.
+    /// Servers to compare instead of the defaults. KIND is etcd, mainstay or kube-apiserver (which
+    /// runs on the etcd of --etcd-bin); further flags follow the path. Ratios are relative to the
+    /// first.
     #[arg(long, value_name = "NAME=KIND:PATH [FLAGS]")]
     pub peer: Vec<String>,
 }
@@ -157,10 +158,10 @@ pub struct PeerOptions {
 /// Options of `mainstay-bench data`.
 #[derive(Args, Clone, Debug)]
 pub struct DataOptions {
-    /// Who takes part.
+    /// The servers under test.
     #[command(flatten)]
     pub peers: PeerOptions,
-    /// How many keys the servers are filled with.
+    /// Number of keys that the servers are filled with.
     #[arg(long, default_value_t = 1_000_000)]
     pub keys: u64,
     /// Length of values in bytes.
@@ -169,16 +170,16 @@ pub struct DataOptions {
     /// Clients that write.
     #[arg(long, default_value_t = 64)]
     pub clients: usize,
-    /// How long a filled server is left alone before it is looked at.
+    /// Idle time between filling a server and measuring it.
     #[arg(long, value_parser = parse_duration, default_value = "10s")]
     pub settle: Duration,
-    /// How long a few keys are rewritten (0s: not at all).
+    /// Duration of the rewrite phase (0s skips it).
     #[arg(long, value_parser = parse_duration, default_value = "60s")]
     pub rewrite: Duration,
-    /// How many keys these are.
+    /// Number of keys in the rewrite phase.
     #[arg(long, default_value_t = 10_000)]
     pub rewrite_keys: u64,
-    /// Where data directories are made (and removed): the disk that is measured.
+    /// Parent directory of the temporary data directories; selects the disk under test.
     #[arg(long, default_value = ".")]
     pub dir: PathBuf,
     /// Write a page with tables and a chart to this file.
@@ -192,7 +193,7 @@ pub struct DataOptions {
 /// Options of `mainstay-bench compare`.
 #[derive(Args, Clone, Debug)]
 pub struct CompareOptions {
-    /// Who takes part.
+    /// The servers under test.
     #[command(flatten)]
     pub peers: PeerOptions,
     /// Client counts.
@@ -213,16 +214,16 @@ pub struct CompareOptions {
     /// How long each server idles before the load.
     #[arg(long, value_parser = parse_duration, default_value = "1s")]
     pub idle: Duration,
-    /// Repetitions of everything.
+    /// Number of repetitions of each run.
     #[arg(long, default_value_t = 3)]
     pub rounds: usize,
-    /// Members of each server's cluster; figures of servers are sums over them.
+    /// Members of each cluster; server costs are summed over them.
     #[arg(long, default_value_t = 1)]
     pub members: usize,
-    /// Where data directories are made (and removed): the disk that is measured.
+    /// Parent directory of the temporary data directories; selects the disk under test.
     #[arg(long, default_value = ".")]
     pub dir: PathBuf,
-    /// The report.
+    /// Write the HTML report to this file.
     #[arg(long, default_value = "report.html")]
     pub output: PathBuf,
     /// All figures of all runs as JSON.
@@ -237,10 +238,10 @@ pub struct CompareOptions {
     pub load_options: Vec<String>,
 }
 
-/// Refuses a number of members that makes no sense.
+/// Validates a member count.
 ///
 /// # Errors
-/// Says what the bounds are.
+/// States the valid range.
 pub fn check_members(members: usize, least: usize) -> Result<(), String> {
     match (least..=limits::MEMBERS_MAX).contains(&members) {
         true => Ok(()),
@@ -271,10 +272,10 @@ fn check_times(
 }
 
 impl EtcdOptions {
-    /// Checks the options and makes a plan of them.
+    /// Validates the options and builds a plan.
     ///
     /// # Errors
-    /// Says which option is out of its bounds and what these are.
+    /// Names the option that is out of range, and the range.
     pub fn plan(&self) -> Result<Plan, String> {
         let endpoints = self
             .endpoints
@@ -351,10 +352,10 @@ impl EtcdOptions {
     }
 }
 
-/// Parses `1h2m3s`, `1.5s`, `200ms`, `50us`: the form of Go's tools.
+/// Parses a duration in Go's syntax: `1h2m3s`, `1.5s`, `200ms`, `50us`.
 ///
 /// # Errors
-/// Says what was expected.
+/// States the expected syntax.
 pub fn parse_duration(text: &str) -> Result<Duration, String> {
     let bad = || format!("{text:?} is no duration, expected for example 10s, 500ms or 1m30s");
     let mut total = Duration::ZERO;

@@ -27,12 +27,12 @@ const LEFT: f64 = 54.0;
 const RIGHT: f64 = 16.0;
 const TOP: f64 = 12.0;
 const BOTTOM: f64 = 42.0;
-/// Room for the maximum behind the last finite percentile, as a part of the axis before it.
+/// Space for the maximum after the last finite percentile, as a fraction of the axis.
 const MAXIMUM_ROOM: f64 = 0.1;
-/// Percentiles with a dot that tells its numbers.
+/// Percentiles that get a dot with a tooltip.
 const DOTS: [f64; 3] = [50.0, 99.0, 99.9];
 
-/// Where a curve chart puts things.
+/// The coordinate system of a percentile chart.
 struct Plane {
     last: f64,
     end: f64,
@@ -136,7 +136,7 @@ fn grid(out: &mut String, plane: &Plane) {
     );
 }
 
-/// Ticks are round, so their labels have no decimals to spare.
+/// Formats a tick without trailing zeros.
 fn tick_label(microseconds: f64) -> String {
     let (value, unit) = match microseconds {
         us if us < 1e3 => (us, "µs"),
@@ -269,7 +269,7 @@ impl Bar<'_> {
     }
 }
 
-/// A ratio with as many digits as it deserves.
+/// Formats a ratio with about three significant digits.
 #[must_use]
 pub fn ratio_text(ratio: f64) -> String {
     if ratio >= 100.0 {

@@ -1,5 +1,5 @@
-//! The `mainstay-bench compare` command: takes turns among the servers, round by round, and
-//! writes the report.
+//! The `mainstay-bench compare` command: alternates between the servers in each round and writes
+//! the report.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -102,7 +102,7 @@ fn write(path: &Path, bytes: &[u8]) -> Result<(), String> {
     std::fs::write(path, bytes).map_err(|error| format!("cannot write {}: {error}", path.display()))
 }
 
-/// One run's place in the sequence.
+/// One run in the sequence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Turn {
     round: usize,
@@ -110,8 +110,8 @@ struct Turn {
     peer: usize,
 }
 
-/// Peers take turns for each load; every other round in reverse, so that a machine that slowly
-/// warms up or a disk that slowly fills treats them alike.
+/// Orders the runs. Peers alternate for each load, in reverse order every other round, so that
+/// drift of the machine or the disk affects them equally.
 fn turns(peers: usize, plans: usize, rounds: usize) -> Vec<Turn> {
     let mut turns = Vec::new();
     for round in 0..rounds {
@@ -125,10 +125,10 @@ fn turns(peers: usize, plans: usize, rounds: usize) -> Vec<Turn> {
     turns
 }
 
-/// The servers that take part, their binaries found.
+/// Parses the peers and locates their binaries.
 ///
 /// # Errors
-/// When an option is none, or a binary is missing: with the way to get it.
+/// An option is invalid, or a binary is missing (with installation advice).
 pub fn peers_of(options: &PeerOptions) -> Result<Vec<Peer>, String> {
     let mut peers = Vec::new();
     for text in &options.peer {
@@ -167,7 +167,7 @@ pub fn peers_of(options: &PeerOptions) -> Result<Vec<Peer>, String> {
     peers.into_iter().map(Peer::locate).collect()
 }
 
-/// What a report says of a server, or of the first member of a cluster.
+/// The version and command line of a server, or of the first member of a cluster.
 #[must_use]
 pub fn peer_facts(peer: &Peer, members: usize) -> PeerFacts {
     let urls = (0..members).map(|member| format!("m{member}=http://127.0.0.1:0"));
@@ -186,12 +186,13 @@ pub fn peer_facts(peer: &Peer, members: usize) -> PeerFacts {
     }
 }
 
-/// Without its directory: reports are passed on.
+/// The program name without its directory, because reports are shared.
 fn program(peer: &Peer) -> impl std::fmt::Display {
     peer.path.file_name().unwrap_or_default().display()
 }
 
-/// What a report says of an API server. The dots stand for the flags that `Door::start` gives it.
+/// The version and command line of an API server. The ellipsis stands for the flags that
+/// `ApiServer::start` adds.
 fn door_facts(peer: &Peer) -> PeerFacts {
     let mut version = facts::version(&peer.path);
     if let Some(store) = &peer.store {
@@ -224,7 +225,7 @@ fn plans(options: &CompareOptions) -> Result<Vec<Plan>, String> {
     Ok(plans)
 }
 
-/// The plan of a load: a command of this program with its first option, and the options for all.
+/// Builds the plan of one load from a subcommand, its first option and the common load options.
 fn plan(options: &CompareOptions, load: [&str; 3], clients: usize) -> Result<Plan, String> {
     let mut words = vec!["mainstay-bench".to_owned()];
     words.extend(load.map(str::to_owned));

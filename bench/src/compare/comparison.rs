@@ -18,7 +18,7 @@ pub struct Run {
     pub clients: usize,
     /// Which repetition, from 0.
     pub round: usize,
-    /// From the start of the process to its first answer.
+    /// From process start to the first response.
     pub start_ms: f64,
     /// Resident memory before the load.
     pub idle_resident_bytes: f64,
@@ -32,20 +32,20 @@ pub struct Run {
     pub cpu_us_per_operation: f64,
     /// How many cores the server kept busy.
     pub cpu_cores: f64,
-    /// How many cores processes other than server and loader kept busy.
+    /// Cores used by processes other than the server and the load generator.
     pub other_cores: f64,
     /// Bytes sent to storage per operation.
     pub written_bytes_per_operation: f64,
-    /// What the clients saw.
+    /// Client-side results.
     pub figures: Figures,
 }
 
-/// A server that took part.
+/// A server under test.
 #[derive(Clone, Debug, Serialize)]
 pub struct PeerFacts {
     /// Its name.
     pub name: String,
-    /// What it says of its version.
+    /// The output of `--version`.
     pub version: String,
     /// How it was started (with placeholders for directory and ports).
     pub command: String,
@@ -58,17 +58,17 @@ pub struct Comparison {
     pub facts: Facts,
     /// The servers; ratios are to the first.
     pub peers: Vec<PeerFacts>,
-    /// How many members each server has; what they spend is added up.
+    /// Members per cluster; server costs are summed over them.
     pub members: usize,
     /// When it began, Unix time.
     pub began_unix_seconds: u64,
-    /// Repetitions of everything.
+    /// Repetitions of each run.
     pub rounds: usize,
     /// All measurements.
     pub runs: Vec<Run>,
 }
 
-/// How a number is written.
+/// The unit in which a number is formatted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
     /// A number per second.
@@ -116,15 +116,15 @@ fn bytes(value: f64) -> String {
     }
 }
 
-/// Something read from each run.
+/// A value extracted from each run.
 pub struct Metric {
-    /// What people read.
+    /// The label in reports.
     pub title: &'static str,
-    /// How it is written.
+    /// Its unit.
     pub unit: Unit,
     /// More is better (else less is).
     pub more_is_better: bool,
-    /// Reads it.
+    /// Extracts the value.
     pub read: fn(&Run) -> f64,
 }
 
@@ -163,14 +163,14 @@ pub static MEMORY_PEAK: Metric =
 /// Disk writes per operation.
 pub static DISK: Metric =
     metric("Disk written per operation", Unit::Bytes, false, |run| run.written_bytes_per_operation);
-/// The loader's own processor time per operation.
+/// The load generator's CPU time per operation.
 pub static LOADER: Metric =
     metric("Loader CPU", Unit::Microseconds, false, |run| run.figures.loader_cpu_us_per_operation);
 /// Cores that everything else on the machine kept busy.
 pub static OTHERS: Metric = metric("Others’ cores", Unit::Plain, false, |run| run.other_cores);
-/// Start of the process to its first answer.
+/// From process start to the first response.
 pub static START: Metric =
-    metric("Start to first answer", Unit::Milliseconds, false, |run| run.start_ms);
+    metric("Start to first response", Unit::Milliseconds, false, |run| run.start_ms);
 /// Memory before the load.
 pub static IDLE_MEMORY: Metric =
     metric("Memory when idle", Unit::Bytes, false, |run| run.idle_resident_bytes);
@@ -178,15 +178,15 @@ pub static IDLE_MEMORY: Metric =
 pub static IDLE_CPU: Metric =
     metric("CPU when idle", Unit::Percent, false, |run| run.idle_cpu_percent);
 
-/// The table of what clients saw.
+/// The metrics of the client-side table.
 pub static SEEN: [&Metric; 5] = [&THROUGHPUT, &P50, &P99, &P999, &SLOWEST];
-/// The table of what was spent.
+/// The metrics of the cost table.
 pub static SPENT: [&Metric; 6] = [&CPU, &CORES, &MEMORY_PEAK, &DISK, &LOADER, &OTHERS];
-/// What the short version shows.
+/// The metrics of the summary table.
 pub static SHORT: [&Metric; 6] = [&THROUGHPUT, &P50, &P99, &CPU, &MEMORY_PEAK, &DISK];
-/// What is drawn as bars for each workload.
+/// The metrics drawn as bars for each workload.
 pub static BARS: [&Metric; 4] = [&THROUGHPUT, &CPU, &MEMORY_PEAK, &DISK];
-/// What does not depend on a workload.
+/// The metrics that do not depend on a workload.
 pub static IDLE: [&Metric; 3] = [&START, &IDLE_MEMORY, &IDLE_CPU];
 
 /// A point of a latency curve over all rounds.

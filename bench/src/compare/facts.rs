@@ -1,4 +1,4 @@
-//! The machine and the versions that figures were taken on: without them they mean nothing.
+//! The hardware and versions recorded in each report.
 
 use std::io::Read;
 use std::path::Path;
@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
-/// Time for a binary to tell its version.
+/// Timeout of `--version`.
 const VERSION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Facts about the machine.
@@ -30,7 +30,7 @@ pub struct Facts {
 }
 
 impl Facts {
-    /// Looks around; `directory` is where servers keep their data.
+    /// Collects the facts. `directory` is the parent of the data directories.
     #[must_use]
     pub fn collect(directory: &Path) -> Self {
         let read = |path: &str| std::fs::read_to_string(path).unwrap_or_default();
@@ -72,7 +72,7 @@ fn mount_of(mounts: &str, path: &Path) -> Option<String> {
     Some(format!("{} on {} ({})", mount.1, mount.2, mount.3))
 }
 
-/// Words as a shell would need them to be typed.
+/// Joins words into a shell command, quoting where needed.
 fn shell_words(words: impl Iterator<Item = String>) -> String {
     let plain = |word: &str| {
         !word.is_empty()
@@ -85,7 +85,7 @@ fn shell_words(words: impl Iterator<Item = String>) -> String {
     words.map(quoted).collect::<Vec<_>>().join(" ")
 }
 
-/// What `binary --version` says first, or a word that it says nothing.
+/// The first line of `binary --version`, or "unknown version".
 #[must_use]
 pub fn version(binary: &Path) -> String {
     let unknown = || "unknown version".to_owned();
@@ -103,7 +103,7 @@ pub fn version(binary: &Path) -> String {
     let _ = child.kill(); // it has ended, or took too long
     let mut text = String::new();
     if let Some(out) = child.stdout.take() {
-        let _ = out.take(4096).read_to_string(&mut text); // an unreadable answer is an unknown one
+        let _ = out.take(4096).read_to_string(&mut text); // unreadable output counts as an unknown version
     }
     let _ = child.wait(); // reaps
     let first = text.lines().map(str::trim).find(|line| !line.is_empty());

@@ -1,5 +1,5 @@
-//! All members of a cluster under measurement (or the one server that is alone): started together,
-//! killed and started again one by one, always ended, their directories always removed.
+//! A cluster (or a single node) under test. Members start together and can be killed and restarted
+//! individually. Dropping it ends all processes and removes their directories.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -12,14 +12,14 @@ use crate::limits;
 use crate::load::grpc::{CallError, Channel, Endpoint, Method};
 use crate::load::wire;
 
-/// gRPC's code for what may be asked again.
+/// gRPC's retryable status code.
 const UNAVAILABLE: u32 = 14;
 
-/// A member: running, or its directory.
+/// A running member, or the data directory of a stopped one.
 enum Seat {
     Running(Server),
     Down(ScratchDirectory),
-    /// Its directory was lost with it.
+    /// Stopped, without a data directory.
     Gone,
 }
 
@@ -33,12 +33,12 @@ pub struct Fleet {
     ready_after: Duration,
 }
 
-/// What a member says of itself and of the leader.
+/// A member's `Status` response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Status {
     /// Its own id.
     pub member: u64,
-    /// The leader's; 0 when it knows none.
+    /// The leader's ID, or 0 if there is none.
     pub leader: u64,
     /// Its newest revision.
     pub revision: u64,
@@ -47,11 +47,11 @@ pub struct Status {
 }
 
 impl Fleet {
-    /// Starts `members` of `peer` with fresh directories beneath `parent`, and waits until each
-    /// answers a linearizable read. One alone is started as a server that is no cluster.
+    /// Starts `members` of `peer` in fresh directories beneath `parent`, and waits until each
+    /// serves a linearizable read. A single member starts without cluster flags.
     ///
     /// # Errors
-    /// When one cannot be started or does not answer; with the end of its log.
+    /// A member does not start or respond; includes the end of its log.
     pub fn start(peer: &Peer, parent: &Path, label: &str, members: usize) -> Result<Self, String> {
         let mut fleet = Self {
             peer: peer.clone(),
@@ -117,7 +117,7 @@ impl Fleet {
         self.seats.len()
     }
 
-    /// From the first start to the last first answer.
+    /// The time from the first start until all members had responded.
     #[must_use]
     pub fn ready_after(&self) -> Duration {
         self.ready_after
@@ -136,11 +136,10 @@ impl Fleet {
         self.running().map(|(_, server)| server.process()).collect()
     }
 
-    /// Where clients find the members: the leader first, so that whoever asks one member only
-    /// asks the one that can answer alone.
+    /// The client endpoints, leader first, so that a single connection goes to the leader.
     ///
     /// # Errors
-    /// When the members agree on no leader.
+    /// The members do not agree on a leader.
     pub fn endpoints(&self) -> Result<Vec<Endpoint>, String> {
         let mut endpoints: Vec<Endpoint> =
             self.running().map(|(_, server)| server.endpoint().clone()).collect();
@@ -158,7 +157,7 @@ impl Fleet {
         ends.collect::<Vec<_>>().join("\n")
     }
 
-    /// Asks all to end, and makes them end if they do not.
+    /// Stops all members with SIGTERM, then SIGKILL after a timeout.
     pub fn stop(self) {
         for seat in self.seats {
             if let Seat::Running(server) = seat {
@@ -167,10 +166,10 @@ impl Fleet {
         }
     }
 
-    /// The member that most agree leads; waits for one.
+    /// Waits for a leader that a majority agrees on, and returns its index.
     ///
     /// # Errors
-    /// When there is none in time.
+    /// There is none within the timeout.
     pub fn leader(&self) -> Result<usize, String> {
         let deadline = Instant::now() + limits::LEADER_TIMEOUT;
         loop {
@@ -188,7 +187,7 @@ impl Fleet {
         }
     }
 
-    /// What a member says of itself.
+    /// Requests a member's status.
     #[must_use]
     pub fn status(&self, member: usize) -> Option<Status> {
         match self.seats.get(member)? {
@@ -205,10 +204,10 @@ impl Fleet {
         };
     }
 
-    /// Starts a member that was killed, and waits until it answers.
+    /// Restarts a killed member and waits until it responds.
     ///
     /// # Errors
-    /// When it does not.
+    /// It does not start or respond.
     pub fn restart(&mut self, member: usize) -> Result<(), String> {
         let Seat::Down(directory) = std::mem::replace(&mut self.seats[member], Seat::Gone) else {
             return Err(format!("member {member} of {} was not killed", self.peer.name));
@@ -217,11 +216,10 @@ impl Fleet {
         self.wait_ready(member)
     }
 
-    /// Adds a member and starts it; does not wait until it answers. Gives its number and when its
-    /// process was started.
+    /// Adds a member and starts it, without waiting for it. Returns its index and its start time.
     ///
     /// # Errors
-    /// When the others do not take it, or it does not start.
+    /// The cluster rejects it, or it does not start.
     pub fn add(&mut self) -> Result<(usize, Instant), String> {
         let member = self.size();
         self.ports.push(free_ports()?);
@@ -236,7 +234,7 @@ impl Fleet {
             };
             match ask(server.endpoint(), Method::MemberAdd, &request) {
                 Ok(_) => break,
-                // Members that have known each other for a few seconds only take nobody in.
+                // etcd rejects MemberAdd until the members have been connected for a few seconds.
                 Err(CallError::Status { code: UNAVAILABLE, .. }) if Instant::now() < deadline => {
                     std::thread::sleep(limits::MEMBER_ADD_PAUSE);
                 }
@@ -262,8 +260,7 @@ impl Fleet {
     }
 }
 
-/// The member that says of itself that it leads, if most agree in its term and nobody knows a
-/// later one.
+/// The member that reports itself as leader in the newest term, if a majority agrees.
 fn agreed(statuses: &[(usize, Status)], size: usize) -> Option<usize> {
     let newest = statuses.iter().map(|(_, status)| status.term).max()?;
     let (leader, own) = statuses
@@ -284,7 +281,7 @@ fn status(endpoint: &Endpoint) -> Option<Status> {
     })
 }
 
-/// One question on a connection of its own.
+/// Makes one unary call on a new connection.
 fn ask(endpoint: &Endpoint, method: Method, message: &[u8]) -> Result<Bytes, CallError> {
     let mut frame = BytesMut::with_capacity(message.len() + 5);
     frame.extend_from_slice(&[0]);
@@ -312,7 +309,7 @@ mod tests {
             (&[(0, status(1, 2, 5)), (1, status(2, 2, 5)), (2, status(3, 2, 5))][..], Some(1)),
             (&[(0, status(1, 2, 5)), (1, status(2, 2, 5))], Some(1)),
             (&[(1, status(2, 2, 5))], None),
-            // One that does not know yet that it was deposed.
+            // A deposed leader that has not noticed yet.
             (&[(0, status(1, 1, 4)), (1, status(2, 0, 5)), (2, status(3, 0, 5))], None),
             (&[(0, status(1, 1, 4)), (1, status(2, 2, 5)), (2, status(3, 2, 5))], Some(1)),
             (&[(0, status(1, 0, 5)), (1, status(2, 0, 5)), (2, status(3, 0, 5))], None),

@@ -29,14 +29,14 @@ pub struct Request<'a> {
     pub parent: &'a Path,
 }
 
-/// What is measured: a store, or an API server with what is behind it.
+/// The system under test: a store, or an API server with its store.
 enum Subject {
     Store(Fleet),
     Door(Door),
 }
 
 impl Subject {
-    /// Starts it and tells the plan where it is.
+    /// Starts the servers and sets the plan's endpoints.
     fn start(request: &Request<'_>, label: &str, plan: &mut Plan) -> Result<Self, String> {
         if let Kind::Kube(_) = plan.kind {
             let door = Door::start(request.peer, request.parent, label)?;
@@ -119,8 +119,7 @@ pub fn measure(request: &Request<'_>) -> Result<Run, String> {
     })
 }
 
-/// Leaves the server alone for a while; returns its processor time in percent of one core, and
-/// a sample from the end.
+/// Lets the server idle. Returns its CPU use in percent of one core, and a final sample.
 fn idle(subject: &Subject, time: Duration) -> Result<(f64, Sample), String> {
     let look = || {
         proc::sample_all(&subject.processes()).map_err(|error| format!("the server ended: {error}"))
@@ -132,7 +131,7 @@ fn idle(subject: &Subject, time: Duration) -> Result<(f64, Sample), String> {
     Ok((share * 100.0, after))
 }
 
-/// Looks at the server and at the loader when the measuring window begins and ends.
+/// Samples the server and the load generator at both ends of the measuring window.
 struct Sampler {
     processes: Vec<u32>,
     begin: Option<Sample>,
@@ -147,7 +146,7 @@ impl Sampler {
         Self { processes, begin: None, end: None, machine, cpu: Cpu::default() }
     }
 
-    /// How long the cores of the machine were busy in the window, with whatever.
+    /// Busy time of all cores of the machine during the window.
     fn machine_busy(&self) -> Duration {
         self.machine[1].saturating_sub(self.machine[0])
     }

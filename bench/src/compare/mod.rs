@@ -1,7 +1,6 @@
-//! Servers side by side: who takes part (`peer`), a running one (`server`) or a cluster of them
-//! (`fleet`), one measurement of it (`measure`), all of them as data (`comparison`, `statistics`),
-//! and the page that shows them (`chart`, `scale`, `page`; `sheet` is what all pages share).
-//! `command` is the `mainstay-bench compare` command around it.
+//! `mainstay-bench compare`: the servers under test (`peer`, `server`, `fleet`), one measurement
+//! (`measure`), the results (`comparison`, `statistics`) and the report (`chart`, `scale`, `page`,
+//! and `sheet` for what all pages share).
 
 pub mod chart;
 pub mod command;

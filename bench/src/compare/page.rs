@@ -1,4 +1,4 @@
-//! The report: one HTML page that needs nothing else, in light and dark, on paper and phone.
+//! The comparison as one self-contained HTML page, for light and dark themes, print and phones.
 
 use std::fmt::Write;
 
@@ -10,10 +10,10 @@ use super::comparison::{self, Comparison, Metric, PeerFacts, Run};
 use super::statistics::Spread;
 use crate::result::summary::grouped;
 
-/// With fewer rounds two ranges may lie apart by chance: nothing is called better or worse.
+/// With fewer rounds, two ranges may be disjoint by chance, so no difference is coloured.
 const ROUNDS_TO_JUDGE: usize = 3;
 
-/// Up to here the rest of the machine counts as quiet.
+/// Other processes may use this many cores before the page warns of them.
 const OTHER_CORES_MAX: f64 = 0.25;
 
 const STYLE: &str = include_str!("page.css");
@@ -67,7 +67,7 @@ fn introduction(out: &mut String, comparison: &Comparison) {
     warnings(out, comparison);
 }
 
-/// What makes the numbers doubtful, before anybody reads them.
+/// Warnings about the validity of the results, shown first.
 fn warnings(out: &mut String, comparison: &Comparison) {
     let others = Spread::of(comparison.runs.iter().map(|run| run.other_cores));
     if let Some(others) = others.filter(|others| others.max > OTHER_CORES_MAX) {
@@ -99,7 +99,7 @@ fn date(unix_seconds: u64) -> String {
         .unwrap_or_default()
 }
 
-/// Ratios to the first peer, for those who read one table only.
+/// The summary table: ratios to the first peer.
 fn short(out: &mut String, comparison: &Comparison) {
     let Some((base, others)) = comparison.peers.split_first() else { return };
     for peer in others {
@@ -150,7 +150,7 @@ fn clients_label(clients: usize) -> String {
     }
 }
 
-/// A ratio in the colour of what it means.
+/// A ratio, coloured as better, worse or within noise.
 fn verdict(metric: &Metric, value: Option<Spread>, base: Option<Spread>, rounds: usize) -> String {
     let Some((value, base)) = value.zip(base) else { return "–".to_owned() };
     let Some(ratio) = value.ratio(&base) else { return "–".to_owned() };

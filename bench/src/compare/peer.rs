@@ -1,4 +1,4 @@
-//! Who takes part in a comparison, and the command line that starts it.
+//! A server under test and the command line that starts it.
 
 use std::path::{Path, PathBuf};
 
@@ -28,7 +28,7 @@ pub struct Peer {
     pub store: Option<Box<Peer>>,
 }
 
-/// A member's place in a cluster.
+/// The cluster settings of one member.
 #[derive(Clone, Copy, Debug)]
 pub struct MemberPlace<'a> {
     /// `--name`
@@ -70,10 +70,10 @@ impl Peer {
         Ok(Self { name, kind, path, arguments, store: None })
     }
 
-    /// Finds the binary, in PATH if it is a plain name.
+    /// Locates the binary, in PATH if it is a plain name.
     ///
     /// # Errors
-    /// Says how to get it.
+    /// Explains how to install it.
     pub fn locate(mut self) -> Result<Self, String> {
         match find(&self.path) {
             Some(path) => {

@@ -1,13 +1,13 @@
 //! Axes: from values to positions, and where their ticks go.
 
-/// The position of a percentile on an axis that gives every halving of the distance to 100 % the
-/// same length: 0 at 0 %, 1 at 50 %, 2 at 75 %, … The maximum (100 %) has no finite place.
+/// The position of a percentile on an axis where each halving of the distance to 100 % has the same
+/// length: 0 at 0 %, 1 at 50 %, 2 at 75 %. The maximum (100 %) is at infinity.
 #[must_use]
 pub fn halvings(percentile: f64) -> f64 {
     -(1.0 - percentile / 100.0).log2()
 }
 
-/// Percentiles that people know, as ticks up to `end` halvings.
+/// The common percentiles, as ticks up to `end` halvings.
 #[must_use]
 pub fn percentile_ticks(end: f64) -> Vec<(f64, &'static str)> {
     [

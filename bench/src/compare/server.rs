@@ -1,5 +1,5 @@
-//! A server under measurement: started on a fresh directory and free ports, always ended and its
-//! directory always removed, whatever happens.
+//! A server process under test, started on a fresh directory and free ports. Dropping it ends the
+//! process and removes the directory.
 
 use std::fs::File;
 use std::net::{Ipv4Addr, TcpListener};
@@ -60,15 +60,15 @@ pub struct Server {
     started: Instant,
     endpoint: Endpoint,
     ready_after: Duration,
-    /// `None` once it was handed on to the next server.
+    /// `None` once it has been passed on to a restarted server.
     directory: Option<ScratchDirectory>,
 }
 
 impl Server {
-    /// Starts `peer` and waits until it answers a linearizable read.
+    /// Starts `peer` and waits until it serves a linearizable read.
     ///
     /// # Errors
-    /// When it cannot be started, ends early or is not ready in time; with the end of its log.
+    /// It cannot be started, exits early or is not ready in time; includes the end of its log.
     pub fn start(peer: &Peer, directory: ScratchDirectory) -> Result<Self, String> {
         let ports = free_ports()?;
         let flags = peer.flags(&directory.path().join(DATA), ports);
@@ -77,11 +77,11 @@ impl Server {
         Ok(server)
     }
 
-    /// Starts `peer` with these flags, which name this port for clients and this directory; does
-    /// not wait for an answer.
+    /// Starts `peer` with `flags`, which must name `client_port` and `directory`. Does not wait for
+    /// it.
     ///
     /// # Errors
-    /// When it cannot be started.
+    /// It cannot be started.
     pub fn spawn(
         peer: &Peer,
         flags: &[String],
@@ -107,10 +107,10 @@ impl Server {
         Ok(Self { child, started, endpoint, ready_after, directory: Some(directory) })
     }
 
-    /// Waits until it answers a linearizable read.
+    /// Waits until it serves a linearizable read.
     ///
     /// # Errors
-    /// When it ends early or is not ready in time; with the end of its log.
+    /// It exits early or is not ready in time; includes the end of its log.
     pub fn wait_ready(&mut self, peer: &Peer) -> Result<(), String> {
         self.wait_answer().map_err(|error| {
             format!("{}: {error}; the end of its log:\n{}", peer.name, self.log_end())
@@ -125,13 +125,13 @@ impl Server {
         self.child.id()
     }
 
-    /// Where clients find it.
+    /// Its client endpoint.
     #[must_use]
     pub fn endpoint(&self) -> &Endpoint {
         &self.endpoint
     }
 
-    /// From its start to its first answer.
+    /// The time from its start to its first response.
     #[must_use]
     pub fn ready_after(&self) -> Duration {
         self.ready_after
@@ -148,19 +148,18 @@ impl Server {
         lines.get(last..).unwrap_or_default().join("\n")
     }
 
-    /// Asks it to end, and makes it end if it does not.
+    /// Stops it with SIGTERM, then SIGKILL after a timeout.
     pub fn stop(self) {
         drop(self.end(libc::SIGTERM));
     }
 
-    /// Where it keeps its data.
+    /// Its data directory.
     #[must_use]
     pub fn data(&self) -> Option<PathBuf> {
         self.directory.as_ref().map(|directory| directory.path().join(DATA))
     }
 
-    /// Ends it by this signal, and makes it end if it does not; its directory stays, for another
-    /// server to go on with.
+    /// Stops it with `signal`, then SIGKILL after a timeout. Returns its directory for a restart.
     pub fn end(mut self, signal: i32) -> Option<ScratchDirectory> {
         sys::signal_group(self.child.id(), signal);
         let deadline = Instant::now() + limits::SERVER_STOP_TIMEOUT;
@@ -175,7 +174,7 @@ impl Server {
             .enable_all()
             .build()
             .map_err(|error| format!("cannot start an event loop: {error}"))?;
-        let mut last_error = String::from("no answer yet");
+        let mut last_error = String::from("no response yet");
         while self.started.elapsed() < limits::SERVER_READY_TIMEOUT {
             if let Ok(Some(status)) = self.child.try_wait() {
                 return Err(format!("ended with {status} before it was ready"));
@@ -203,7 +202,7 @@ impl Drop for Server {
     }
 }
 
-/// A linearizable read of one key: what a server answers only once it can serve.
+/// Reads one key linearizably, which succeeds only once the server is ready.
 async fn probe(endpoint: &Endpoint) -> Result<(), String> {
     let work = async {
         let channel = Channel::open(endpoint).await?;
@@ -221,7 +220,7 @@ async fn probe(endpoint: &Endpoint) -> Result<(), String> {
 pub fn free_ports() -> Result<[u16; 2], String> {
     static NEXT: AtomicU16 = AtomicU16::new(0);
     let range = limits::SERVER_PORTS;
-    // Processes that run side by side begin far from each other.
+    // Concurrent processes start their search at different ports.
     let first = (std::process::id().wrapping_mul(101) % range.len() as u32) as u16;
     let free = || {
         (0..range.len()).find_map(|_| {

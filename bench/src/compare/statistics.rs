@@ -1,5 +1,4 @@
-//! Few repetitions, honestly: the median with the smallest and the largest, and whether two
-//! ranges overlap.
+//! Statistics for few repetitions: median, minimum, maximum, and whether two ranges overlap.
 
 use serde::Serialize;
 
@@ -29,7 +28,7 @@ impl Spread {
         Some(Self { median, min, max })
     }
 
-    /// True when both ranges have a value in common: the rounds do not tell them apart.
+    /// Whether the ranges overlap, in which case the difference may be noise.
     #[must_use]
     pub fn overlaps(&self, other: &Self) -> bool {
         self.min <= other.max && other.min <= self.max

@@ -85,7 +85,7 @@ fn rewrite_plan(options: &DataOptions) -> Result<Option<Plan>, String> {
     Ok(Some(plan))
 }
 
-/// A plan with the bounds that `mainstay-bench etcd` has.
+/// A plan, validated like the options of `mainstay-bench etcd`.
 fn plan(options: &DataOptions, workload: &str, keys: u64) -> Result<Plan, String> {
     let (clients, keys) = (options.clients.to_string(), keys.to_string());
     let value_size = options.value_size.to_string();

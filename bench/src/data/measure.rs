@@ -1,5 +1,4 @@
-//! The life of one server with data: filled, stopped, started, killed, started; and another one
-//! whose few keys are rewritten.
+//! Fills a server and restarts it after a stop and after a kill; rewrites a few keys on another.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -13,7 +12,7 @@ use crate::load::recorder::Measures;
 use crate::load::run::{self, Observer, Plan};
 use crate::proc::{self, Sample};
 
-/// A server at one moment.
+/// A server's memory and disk use at one moment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 pub struct Moment {
     /// Resident memory.
@@ -22,14 +21,14 @@ pub struct Moment {
     pub disk_bytes: f64,
 }
 
-/// One start with data in place.
+/// One restart with data.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Restart {
-    /// From the start of the process to its first linearizable answer.
+    /// From process start to the first linearizable read.
     pub ready_ms: f64,
     /// Processor time until then.
     pub cpu_ms: f64,
-    /// What it took up just then.
+    /// Memory and disk use at that moment.
     pub moment: Moment,
 }
 
@@ -48,7 +47,7 @@ pub struct Filled {
     pub written_bytes_per_key: f64,
     /// Largest resident memory while it was filled.
     pub peak_bytes: f64,
-    /// When it had been left alone for a while.
+    /// After the idle period.
     pub settled: Moment,
     /// After SIGTERM.
     pub after_stop: Restart,
@@ -123,7 +122,7 @@ fn restart(peer: &Peer, server: Server, signal: i32) -> Result<(Server, Restart)
         cpu_ms: sample(&server)?.cpu.as_secs_f64() * 1e3,
         moment: moment(&server)?,
     };
-    // What follows should not be disturbed by what a start leaves to do in the background.
+    // Let background work of the start finish before the next measurement.
     std::thread::sleep(limits::SERVER_RESTART_PAUSE);
     Ok((server, restart))
 }
@@ -164,7 +163,7 @@ fn load(
     }
 }
 
-/// Looks at a server's memory whenever an interval ends.
+/// Samples a server's memory at the end of each interval.
 struct Memory {
     process: u32,
     operations: f64,
@@ -175,7 +174,7 @@ impl Observer for Memory {
     fn interval(&mut self, start: Duration, length: Duration, measures: &Measures) {
         let operations = measures.operations() as f64;
         self.operations += operations;
-        // A server that has ended is told by its clients.
+        // If the server has exited, its clients report that.
         let Ok(sample) = proc::sample(self.process) else { return };
         self.points.push(Point {
             seconds: (start + length).as_secs_f64(),

@@ -11,12 +11,12 @@ use crate::compare::facts::Facts;
 use crate::compare::sheet::{self, line};
 use crate::result::summary::grouped;
 
-/// Everything that was asked and measured.
+/// The parameters and results of the command.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
     /// The machine.
     pub facts: Facts,
-    /// Who took part.
+    /// The servers under test.
     pub peers: Vec<PeerFacts>,
     /// Keys of the filled servers.
     pub keys: u64,
@@ -143,7 +143,7 @@ const RIGHT: f64 = 12.0;
 const TOP: f64 = 12.0;
 const BOTTOM: f64 = 40.0;
 
-/// Memory over time, one line for each peer, from zero: nobody's growth looks larger than it is.
+/// Memory over time, one line per peer. The axis starts at zero, so that growth is not exaggerated.
 fn memory_chart(rewritten: &[Rewritten]) -> String {
     let points = || rewritten.iter().flat_map(|of| &of.points);
     let end = points().map(|point| point.seconds).fold(1.0, f64::max);

@@ -1,4 +1,4 @@
-//! One cluster whose leader is killed again and again.
+//! Kills the leader of one cluster repeatedly.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -11,16 +11,16 @@ use crate::compare::fleet::Fleet;
 use crate::compare::peer::Peer;
 use crate::{interrupt, limits};
 
-/// What one kill did.
+/// The effect of one kill.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Kill {
-    /// The longest time without an answered write.
+    /// The longest time without an acknowledged write.
     pub gap_ms: f64,
-    /// From the kill to the first answer to a write that was sent after it.
+    /// From the kill to the first acknowledgement of a write sent after it.
     pub first_answer_ms: f64,
-    /// Writes that failed or were not answered in time.
+    /// Writes that failed or timed out.
     pub failed: u64,
-    /// From the start of the killed member to its first linearizable answer.
+    /// From the restart of the killed member to its first linearizable read.
     pub back_ms: f64,
 }
 
@@ -31,7 +31,7 @@ pub struct Outcome {
     pub peer: String,
     /// In the order in which they happened.
     pub kills: Vec<Kill>,
-    /// Median time of a write while nothing is wrong.
+    /// Median write latency without faults.
     pub undisturbed_ms: f64,
     /// Failed writes by kind.
     pub failures: BTreeMap<String, u64>,
@@ -87,9 +87,9 @@ fn kill(fleet: &mut Fleet, prober: &Prober) -> Result<(Kill, BTreeMap<String, u6
     let leader = fleet.leader()?;
     let killed = Instant::now();
     fleet.kill(leader);
-    // What was sent while it died may still have been answered by it.
+    // Writes sent while the leader was dying may still have been acknowledged by it.
     let first = wait_for_answer(prober, Instant::now())?;
-    // What was answered first may be followed by silence again.
+    // Another gap may follow the first acknowledgement.
     std::thread::sleep(limits::GAP_TAIL);
     let seen = prober.take();
     let answers: Vec<Instant> = seen.answers.iter().map(|answer| answer.answered).collect();

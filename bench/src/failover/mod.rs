@@ -1,6 +1,5 @@
-//! How long nobody can write after the leader of a cluster was killed. `prober` tries a write every
-//! few milliseconds, `measure` kills, `report` shows, `command` is `mainstay-bench failover` around
-//! them.
+//! `mainstay-bench failover`: how long writes are unavailable after the leader is killed. `prober`
+//! sends a write every few milliseconds, `measure` kills leaders, and `report` formats the results.
 
 pub mod command;
 pub mod measure;

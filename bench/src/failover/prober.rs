@@ -1,6 +1,5 @@
-//! Writes tried at even intervals, whatever became of those before, in turn on all members that can
-//! be reached: when writes are answered is when the cluster can be written to, independent of how
-//! long a client would wait for one of them.
+//! Sends writes at a fixed interval, round-robin over the reachable members and regardless of
+//! earlier results. Availability is thus measured independently of any client timeout.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -19,21 +18,21 @@ use crate::load::template::{self, KeyShape, Template};
 const KEYS: u64 = 1000;
 const VALUE: [u8; 128] = [b'v'; 128];
 
-/// An answered write.
+/// An acknowledged write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Answer {
     /// When it was sent.
     pub sent: Instant,
-    /// When it was answered.
+    /// When it was acknowledged.
     pub answered: Instant,
 }
 
-/// What became of the writes.
+/// The results of the writes.
 #[derive(Clone, Debug, Default)]
 pub struct Seen {
-    /// Those that were answered, in the order of their answers.
+    /// The acknowledged writes, in order of acknowledgement.
     pub answers: Vec<Answer>,
-    /// The others by kind, with when they failed.
+    /// The time and kind of each failure.
     pub failures: Vec<(Instant, String)>,
 }
 
@@ -63,13 +62,13 @@ impl Prober {
         Ok(Self { seen, stop, thread })
     }
 
-    /// Takes what was seen since the last time.
+    /// Takes the results since the last call.
     #[must_use]
     pub fn take(&self) -> Seen {
         std::mem::take(&mut self.seen.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Whether a write that was sent after `moment` was answered; leaves what was seen.
+    /// When the first write sent after `moment` was acknowledged. Keeps the results.
     #[must_use]
     pub fn answered_since(&self, moment: Instant) -> Option<Instant> {
         let seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
@@ -77,10 +76,10 @@ impl Prober {
         after.map(|answer| answer.answered).min()
     }
 
-    /// Ends it.
+    /// Stops the prober.
     ///
     /// # Errors
-    /// Why it ended by itself, if it did.
+    /// The error that ended it early, if any.
     pub fn stop(self) -> Result<(), String> {
         self.stop.store(true, Ordering::Relaxed);
         self.thread.join().unwrap_or_else(|_| Err("the prober panicked".to_owned()))
@@ -114,7 +113,7 @@ fn run(
             ticks.tick().await;
             let turn = number as usize;
             let lane = (0..lanes.len()).map(|offset| &lanes[(turn + offset) % lanes.len()]);
-            // One whose connection broke is left to its reconnection.
+            // Skip members that are reconnecting.
             let Some(lane) = lane.into_iter().find(|lane| !lane.broken.get()) else { continue };
             if state.on_their_way.get() < limits::PROBES_MAX {
                 tokio::task::spawn_local(probe(lane.clone(), state.clone(), number, timeout));
@@ -154,7 +153,7 @@ async fn probe(lane: Rc<Lane>, state: Rc<State>, number: u64, timeout: Duration)
         }
     }
     if result.is_err_and(|error| error.breaks_connection()) && !lane.broken.replace(true) {
-        // Until the member is there again.
+        // Reconnect until the member is back.
         let mut seen = generation;
         while lane.channel.link().generation() == generation {
             lane.channel.link().recover(seen).await;
@@ -164,8 +163,8 @@ async fn probe(lane: Rc<Lane>, state: Rc<State>, number: u64, timeout: Duration)
     }
 }
 
-/// The longest time without an answer from `from` on. It begins with the last answer before
-/// `from`, or with `from` itself when there is none.
+/// The longest time without an acknowledgement after `from`. It starts at the last acknowledgement
+/// before `from`, or at `from` if there is none.
 #[must_use]
 pub fn longest_gap(answers: &[Instant], from: Instant) -> Duration {
     let before = answers.iter().copied().filter(|at| *at <= from).max().unwrap_or(from);
@@ -175,7 +174,7 @@ pub fn longest_gap(answers: &[Instant], from: Instant) -> Duration {
     sorted.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or_default()
 }
 
-/// How often each kind of failure was met.
+/// Counts the failures by kind.
 #[must_use]
 pub fn count(failures: &[(Instant, String)]) -> BTreeMap<String, u64> {
     let mut counts = BTreeMap::new();
@@ -198,7 +197,7 @@ mod tests {
             let expected = Duration::from_millis(expected_ms);
             assert_eq!(longest_gap(&answers, at(from)), expected, "{from}");
         }
-        // What was before is not known any more.
+        // No acknowledgement precedes `from`.
         assert_eq!(longest_gap(&answers[4..], at(520)), Duration::from_millis(1180));
     }
 }

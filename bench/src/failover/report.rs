@@ -11,12 +11,12 @@ use crate::compare::facts::Facts;
 use crate::compare::sheet;
 use crate::result::summary::grouped;
 
-/// Everything that was asked and measured.
+/// The parameters and results of the command.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
     /// The machine.
     pub facts: Facts,
-    /// Who took part.
+    /// The servers under test.
     pub peers: Vec<PeerFacts>,
     /// Members of each cluster.
     pub members: usize,

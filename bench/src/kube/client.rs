@@ -12,25 +12,25 @@ use crate::limits;
 use crate::load::grpc::CallError;
 use crate::load::link::Link;
 
-/// The types of what is sent and received.
+/// The JSON media type.
 pub const JSON: HeaderValue = HeaderValue::from_static("application/json");
-/// What kubelets and controllers speak.
+/// The media type that kubelets and controllers use.
 pub const PROTOBUF: HeaderValue = HeaderValue::from_static("application/vnd.kubernetes.protobuf");
 /// A strategic merge patch.
 pub const STRATEGIC_MERGE: HeaderValue =
     HeaderValue::from_static("application/strategic-merge-patch+json");
 
-/// What to ask.
+/// A request to an API server.
 pub struct Ask<'a> {
     /// The HTTP method.
     pub method: Method,
     /// Path and query.
     pub path: &'a str,
-    /// The type of the body.
+    /// The media type of the body.
     pub content_type: HeaderValue,
-    /// The type of the answer, if it is not the connection's.
+    /// Overrides the connection's `Accept` header.
     pub accept: Option<HeaderValue>,
-    /// The answer may be compressed; it is not unpacked.
+    /// Accept a compressed response. It is not decompressed.
     pub gzip: bool,
     /// The body; empty for none.
     pub body: Bytes,
@@ -58,7 +58,7 @@ pub struct Client {
 }
 
 impl Client {
-    /// Opens the connection, whose answers are to be of the type `accept`; must run inside a tokio
+    /// Opens a connection whose requests send `accept` by default. Must run inside a tokio
     /// `LocalSet`.
     ///
     /// # Errors
@@ -68,16 +68,16 @@ impl Client {
         Ok(Self { link, authority: target.endpoint.authority().to_owned(), accept })
     }
 
-    /// The connection below.
+    /// The underlying connection.
     #[must_use]
     pub fn link(&self) -> &Link {
         &self.link
     }
 
-    /// Asks and returns the whole answer, whatever its status.
+    /// Sends a request and returns the whole response, whatever its status.
     ///
     /// # Errors
-    /// When no whole answer came in time.
+    /// No complete response arrived in time.
     pub async fn ask(
         &self,
         ask: Ask<'_>,
@@ -90,20 +90,20 @@ impl Client {
         tokio::time::timeout(timeout, work).await.unwrap_or(Err(CallError::Timeout))
     }
 
-    /// Asks and returns the body of a success.
+    /// Sends a request and returns the body of a successful response.
     ///
     /// # Errors
-    /// When no whole answer came in time, or its status is no success.
+    /// No complete response arrived in time, or its status is an error.
     pub async fn call(&self, ask: Ask<'_>, timeout: Duration) -> Result<Bytes, CallError> {
         let (status, body) = self.ask(ask, timeout).await?;
         success(status, &body)?;
         Ok(body)
     }
 
-    /// Sends the request; gives the status and the body as it comes.
+    /// Sends a request and returns the status and the body stream.
     ///
     /// # Errors
-    /// When the connection breaks.
+    /// The connection broke.
     pub async fn start(&self, ask: Ask<'_>) -> Result<(StatusCode, RecvStream), CallError> {
         let request = Request::builder()
             .method(ask.method)
@@ -127,7 +127,7 @@ impl Client {
     }
 }
 
-/// Refuses a status that is no success, with the server's words.
+/// Turns an error status into an error with the server's message.
 ///
 /// # Errors
 /// [`CallError::Refused`].

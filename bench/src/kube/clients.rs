@@ -1,4 +1,5 @@
-//! The clients of one loader thread: they make the objects that the load needs, then act by the mix.
+//! The clients of one load thread. They create the objects that the mix needs, then send its
+//! requests.
 
 use std::error::Error;
 use std::rc::Rc;
@@ -38,7 +39,7 @@ pub async fn run(
 ) -> Result<(), String> {
     let plan = &shared.plan;
     let connections = (number..plan.connections).step_by(plan.threads).count();
-    // Nodes connect once their objects are made.
+    // Nodes connect after their objects have been created.
     let connections = if mix.as_nodes { connections.min(16) } else { connections };
     let connected = connect(shared, mix, connections).await.map_err(|error| error.to_string())?;
     surroundings(shared, &connected[0]).await.map_err(|error| error.to_string())?;
@@ -63,7 +64,7 @@ pub async fn run(
     let context = Context::new(number, shared, start)?;
     tokio::time::sleep_until(start.start.into()).await;
 
-    // What goes on by itself ends with this function.
+    // Background tasks end when this function returns.
     let mut beside = JoinSet::new();
     measuring
         .into_iter()
@@ -108,7 +109,7 @@ async fn become_nodes(shared: &Shared, players: &mut [Player]) -> Result<(), Box
     Ok(())
 }
 
-/// Makes the namespaces, and the service account that a controller would make.
+/// Creates the namespaces, and the service account that a controller would create.
 async fn surroundings(shared: &Shared, client: &Client) -> Result<(), CallError> {
     for (path, object) in [
         ("/api/v1/namespaces", objects::namespace(objects::NAMESPACE)),
@@ -120,7 +121,7 @@ async fn surroundings(shared: &Shared, client: &Client) -> Result<(), CallError>
     Ok(())
 }
 
-/// Creates an object, unless it is there; gives the server's answer to it.
+/// Creates an object unless it exists. Returns the created object.
 async fn make(
     client: &Client,
     shared: &Shared,
@@ -163,7 +164,7 @@ async fn open_watches(
     Ok((measuring, idle))
 }
 
-/// Objects of one kind that one client writes alone, each as the server last answered it.
+/// Objects of one kind that only one client writes, as the server last returned them.
 #[derive(Default)]
 struct Owned {
     objects: Vec<(u64, Bytes)>,
@@ -210,7 +211,7 @@ impl Player {
         }
     }
 
-    /// Makes this client's share of the objects that the mix needs.
+    /// Creates this client's share of the objects that the mix needs.
     async fn prepare(&mut self) -> Result<(), CallError> {
         let (keys, step) = (self.shared.plan.key_space, self.shared.plan.clients as u64);
         for number in (self.number..keys).step_by(step as usize) {
@@ -239,7 +240,7 @@ impl Player {
         Ok(())
     }
 
-    /// Makes an object or reads the one that is there.
+    /// Creates an object, or reads it if it exists.
     async fn own(&self, folder: &str, path: &str, object: String) -> Result<Bytes, CallError> {
         match make(&self.client, &self.shared, folder, object).await? {
             Some(made) => Ok(made),
@@ -291,8 +292,8 @@ impl Player {
             }
             Action::NodeStatus => {
                 let path = format!("{NODES}/{}/status", objects::node_name(number));
-                // Times are in whole seconds, and a patch without a new one would not be written: here a
-                // second passes in a millisecond.
+                // Times have whole seconds, and a patch with an unchanged time is not written. So
+                // the time advances by a second per millisecond.
                 let passed = intended.saturating_duration_since(context.start()).as_millis();
                 let passed = Duration::from_secs(u64::try_from(passed).unwrap_or(0));
                 let ask =
@@ -325,7 +326,7 @@ impl Player {
         }
     }
 
-    /// Gives the next of its own Events a count that it has not had, so that each patch is written.
+    /// Patches the client's next Event with a new count, so that each patch is written.
     async fn repeat_event(
         &mut self,
         context: &Context,
@@ -343,7 +344,7 @@ impl Player {
         self.timed(context, "event-repeat", ask, intended).await
     }
 
-    /// A name that no object had before.
+    /// A unique object name.
     fn new_name(&mut self) -> String {
         self.names_made += 1;
         format!("bench-life-{}-{}-{}", std::process::id(), self.number, self.names_made)
@@ -380,20 +381,20 @@ impl Player {
 
 /// What an update writes.
 struct Change<'a> {
-    /// The name of its figures.
+    /// The request kind in the results.
     part: &'static str,
     what: What<'a>,
 }
 
 enum What<'a> {
-    /// A string member of a JSON object, and what it says from now on.
+    /// A string member of a JSON object, and its new value.
     Member(&'static str, &'a str),
     /// The renewTime of a Lease in protobuf.
     RenewTime(OffsetDateTime),
 }
 
 impl What<'_> {
-    /// The body that makes the change: an object as it was received, but for that.
+    /// The update request: the object as received, with the change applied.
     fn ask<'p>(&self, path: &'p str, object: &[u8]) -> Option<Ask<'p>> {
         match self {
             What::Member(member, text) => {
@@ -408,7 +409,7 @@ impl What<'_> {
     }
 }
 
-/// Sends the next owned object back with a change, again after a conflict.
+/// Updates the next owned object, retrying after conflicts.
 async fn update(
     client: &Client,
     context: &Context,
@@ -443,7 +444,7 @@ async fn update(
     Err(CallError::Conflicts(limits::CONFLICT_RETRIES_MAX))
 }
 
-/// Counts an answered request: as an operation, unless events are what is measured.
+/// Records a completed request. It counts as an operation unless watch events are measured.
 fn record(context: &Context, part: &'static str, intended: Instant) {
     let latency = intended.elapsed();
     let events = context.shared().plan.kind.measures_events();

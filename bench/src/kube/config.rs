@@ -1,5 +1,4 @@
-//! Reads a kubeconfig: where the server is, whom to trust, who we are. Client certificates and
-//! nothing else, since that is what a load of many connections can do without a helper program.
+//! Reads the server address, CA and client certificate from a kubeconfig.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -22,7 +21,7 @@ pub struct Target {
     pub endpoint: Endpoint,
     /// How to connect.
     pub tls: Tls,
-    /// Where the authority of its clients is, for loads that sign certificates of nodes.
+    /// The directory of the client CA, for loads that sign node certificates.
     pub certificates: PathBuf,
 }
 
@@ -152,7 +151,7 @@ fn client_config(
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(certificates(authorities)?);
     let key = PrivateKeyDer::from_pem_slice(key).map_err(|error| format!("no key: {error}"))?;
-    // As Go's clients have it, so that each server encrypts with the same cipher.
+    // Prefer the cipher that Go's clients prefer, so that all servers use the same one.
     let mut provider = aws_lc_rs::default_provider();
     provider
         .cipher_suites

@@ -1,4 +1,4 @@
-//! An API server under measurement: Mainstay's, or a kube-apiserver with an etcd of its own.
+//! An API server under test: Mainstay, or a kube-apiserver with its own etcd.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -22,10 +22,10 @@ pub struct Door {
 }
 
 impl Door {
-    /// Starts `peer` on fresh directories beneath `parent` and waits until it says it is ready.
+    /// Starts `peer` on fresh directories beneath `parent` and waits for `/readyz`.
     ///
     /// # Errors
-    /// When something cannot be started or is not ready in time; with the end of its log.
+    /// A process cannot be started or is not ready in time; includes the end of its log.
     pub fn start(peer: &Peer, parent: &Path, label: &str) -> Result<Self, String> {
         let started = Instant::now();
         let mut servers = Vec::new();
@@ -43,10 +43,10 @@ impl Door {
         Self::when_ready(peer, servers, &kubeconfig, started)
     }
 
-    /// Ends a Mainstay by `signal` and starts it again on its directory.
+    /// Stops a Mainstay with `signal` and restarts it on its directory.
     ///
     /// # Errors
-    /// As [`Door::start`].
+    /// As [`ApiServer::start`].
     pub fn restart(mut self, peer: &Peer, signal: i32) -> Result<Self, String> {
         assert_eq!(peer.kind, PeerKind::Mainstay);
         let directory = self.servers.pop().and_then(|server| server.end(signal));
@@ -56,10 +56,10 @@ impl Door {
         Self::when_ready(peer, self.servers, &kubeconfig, started)
     }
 
-    /// Whether there is something at `path`.
+    /// Checks that a GET of `path` succeeds.
     ///
     /// # Errors
-    /// Why there is not.
+    /// The request's error.
     pub fn check(&self, path: &str) -> Result<(), String> {
         probe(&event_loop()?, &self.target, path)
     }
@@ -77,7 +77,7 @@ impl Door {
         Ok(Self { servers, target, ready_after: started.elapsed() })
     }
 
-    /// Where it is, and who we are there.
+    /// Its address and the administrator's credentials.
     #[must_use]
     pub fn target(&self) -> &Target {
         &self.target
@@ -101,7 +101,7 @@ impl Door {
         self.servers.iter().map(Server::log_end).collect::<Vec<_>>().join("\n")
     }
 
-    /// Asks all to end, the API server first, and makes them end if they do not.
+    /// Stops all processes, the API server first.
     pub fn stop(self) {
         self.servers.into_iter().rev().for_each(Server::stop);
     }
@@ -140,7 +140,7 @@ fn start_kube_apiserver(
         format!("--secure-port={secure}"),
         "--bind-address=127.0.0.1".to_owned(),
         "--authorization-mode=Node,RBAC".to_owned(),
-        // As kubeadm has it, and Mainstay.
+        // The default of kubeadm and of Mainstay.
         "--enable-admission-plugins=NodeRestriction".to_owned(),
         "--service-cluster-ip-range=10.0.0.0/24".to_owned(),
         "--service-account-issuer=https://kubernetes.default.svc.cluster.local".to_owned(),
@@ -155,7 +155,7 @@ fn start_kube_apiserver(
     Ok(kubeconfig)
 }
 
-/// Writes an authority, the server's certificate, and an administrator's with a kubeconfig.
+/// Writes a CA, a server certificate, and an administrator's certificate with a kubeconfig.
 fn write_identities(directory: &Path, port: u16) -> Result<PathBuf, String> {
     let failed = |error: rcgen::Error| format!("cannot make certificates: {error}");
     let write = |name: &str, text: &str| {
@@ -204,7 +204,7 @@ fn write_identities(directory: &Path, port: u16) -> Result<PathBuf, String> {
 /// Waits for `/readyz`.
 fn wait_ready(kubeconfig: &Path, started: Instant) -> Result<Target, String> {
     let runtime = event_loop()?;
-    let mut last_error = String::from("no answer yet");
+    let mut last_error = String::from("no response yet");
     let mut known = None;
     while started.elapsed() < limits::SERVER_READY_TIMEOUT {
         if interrupt::requested() {
@@ -220,8 +220,8 @@ fn wait_ready(kubeconfig: &Path, started: Instant) -> Result<Target, String> {
     Err(format!("not ready after {:?}: {last_error}", limits::SERVER_READY_TIMEOUT))
 }
 
-/// Mainstay writes its kubeconfig as it starts. To make TLS settings of it for each attempt would take a fifth of a
-/// processor from the start that is timed.
+/// Parses the kubeconfig, which Mainstay writes at start, only when it has changed. Building TLS
+/// settings for each probe would take a fifth of a core from the start being timed.
 fn read_if_changed<'a>(
     kubeconfig: &Path,
     known: &'a mut Option<(Vec<u8>, Target)>,

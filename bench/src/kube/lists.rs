@@ -1,5 +1,5 @@
-//! Lists as kubelets, controllers and kubectl ask for them. With `resourceVersion=0` where those say so, which
-//! lets a kube-apiserver answer from its cache at once.
+//! Lists as kubelets, controllers and kubectl send them, with `resourceVersion=0` where they use
+//! it, which kube-apiserver serves from its watch cache.
 
 use std::time::Duration;
 
@@ -43,7 +43,7 @@ impl Lister<'_> {
         self.expect(&format!("{PODS}?resourceVersion=0"), Some(accept), objects::NAMESPACE).await
     }
 
-    /// An empty list would be fast: `word` has to be in it.
+    /// Lists and checks that `word` occurs, because an empty list would be misleadingly fast.
     async fn expect(
         &self,
         path: &str,

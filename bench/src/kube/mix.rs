@@ -19,7 +19,7 @@ pub enum Action {
     GetPod,
     /// List all pods of a namespace.
     ListPods,
-    /// The same with leave to compress them, which client-go gives unless it is told not to.
+    /// The same, accepting gzip, which is client-go's default.
     CompressedPods,
     /// List the first 500 of them, as kubectl and informers begin.
     PageOfPods,
@@ -27,13 +27,13 @@ pub enum Action {
     PodsOfNode,
     /// List as many by a label.
     PodsWithLabel,
-    /// The first 500 pods as a table, as `kubectl get` wants them.
+    /// The first 500 pods as a table, as `kubectl get` requests them.
     TableOfPods,
     /// The metadata of all pods in protobuf, as the garbage collector lists them.
     MetadataOfPods,
-    /// Watch all pods until those that there are have come, as informers begin (KEP-3157).
+    /// Watch all pods until the initial events end, as informers do (KEP-3157).
     StreamPods,
-    /// Post an Event about a pod, as schedulers and kubelets do at every turn of its life.
+    /// Post an Event about a pod, as schedulers and kubelets do.
     Event,
     /// Patch the count of an Event that has happened again.
     EventRepeat,
@@ -42,7 +42,7 @@ pub enum Action {
 }
 
 impl Action {
-    /// Those that need pods to be there.
+    /// The actions that need existing pods.
     pub const READ_PODS: [Self; 9] = [
         Self::GetPod,
         Self::ListPods,
@@ -68,7 +68,7 @@ pub struct Mix {
     /// ConfigMaps by name.
     #[serde(default)]
     pub watches_per_node: usize,
-    /// Watchers of all ConfigMaps; the events they receive are what is measured, then.
+    /// Watchers of all ConfigMaps. If there are any, their events are the measured operations.
     #[serde(default)]
     pub watchers: usize,
     /// Watchers of the Leases of all nodes; a cluster has one, its node lifecycle controller.
@@ -204,7 +204,7 @@ impl Mix {
         Ok(())
     }
 
-    /// The action at `point` of the weights laid side by side, `point` below their sum.
+    /// The action at `point` of the cumulative weights. `point` must be below their sum.
     #[must_use]
     pub fn at(&self, mut point: u64) -> Action {
         for (action, weight) in &self.actions {

@@ -1,6 +1,6 @@
-//! Load on a Kubernetes API server: which requests (`mix`), with which objects (`objects`), over
-//! which connection (`config`, `nodes`, `client`), and the clients that send them (`clients`). `command` is
-//! `mainstay-bench kube`; `door` starts the servers of a comparison.
+//! `mainstay-bench kube`: the requests (`mix`), objects (`objects`), connections (`config`,
+//! `nodes`, `client`) and clients (`clients`) of a load on an API server. `api_server` starts the
+//! servers of a comparison.
 
 pub mod client;
 pub mod clients;

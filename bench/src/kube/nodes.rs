@@ -1,5 +1,5 @@
-//! Certificates of nodes, for loads whose clients are who they would be in a cluster: each goes through the
-//! Node authorizer, NodeRestriction and the queues of its priority level, as an administrator does not.
+//! Node certificates. Unlike an administrator's, a node's requests pass through the Node
+//! authorizer, NodeRestriction and the queues of its priority level.
 
 use std::error::Error;
 use std::path::Path;
@@ -13,7 +13,7 @@ use rcgen::{CertificateParams, DnType, ExtendedKeyUsagePurpose, Issuer, KeyPair}
 use super::config::Target;
 use super::objects;
 
-/// The authority that a server checks its clients by.
+/// The server's client CA.
 pub struct Authority(Issuer<'static, KeyPair>);
 
 impl Authority {
@@ -34,10 +34,10 @@ impl Authority {
         })
     }
 
-    /// The same server, reached as node `number`. Its key never leaves this process.
+    /// The same server with the identity of node `number`. The key stays in this process.
     ///
     /// # Errors
-    /// When no certificate can be made.
+    /// The certificate cannot be signed.
     pub fn as_node(&self, target: &Target, number: u64) -> Result<Target, Box<dyn Error>> {
         let mut wanted = CertificateParams::default();
         let name = format!("system:node:{}", objects::node_name(number));
@@ -51,7 +51,7 @@ impl Authority {
         let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
         let identity = CertifiedKey::from_der(chain, key, config.crypto_provider())?;
         config.client_auth_cert_resolver = Arc::new(SingleCertAndKey::from(identity));
-        // The sessions that there are belong to the administrator.
+        // The cached TLS sessions belong to the administrator.
         config.resumption = Resumption::disabled();
         Ok(target)
     }

@@ -74,7 +74,7 @@ pub fn node(number: u64) -> String {
     )
 }
 
-/// Type, status and reason of a well node's conditions.
+/// Type, status and reason of a healthy node's conditions.
 const CONDITIONS: [(&str, &str, &str); 4] = [
     ("MemoryPressure", "False", "KubeletHasSufficientMemory"),
     ("DiskPressure", "False", "KubeletHasNoDiskPressure"),
@@ -91,8 +91,8 @@ fn conditions(now: &str) -> String {
     conditions.join(",")
 }
 
-/// The strategic merge patch by which a kubelet says that its node is still well: it is made of two objects,
-/// and so has only what differs, and the order of the conditions.
+/// A kubelet's status heartbeat: a strategic merge patch with only the changed times and the order
+/// of the conditions.
 #[must_use]
 pub fn node_status_patch(at: OffsetDateTime) -> String {
     let now = time(at);
@@ -124,14 +124,14 @@ pub fn config_map(number: u64) -> String {
     )
 }
 
-/// A stamp: always as long.
+/// A fixed-width timestamp.
 #[must_use]
 pub fn stamp(nanoseconds: u64) -> String {
     format!("{nanoseconds:020}")
 }
 
-/// A pod like many: two containers, requests and limits, a few labels. One that has a node has its name as
-/// the label `set`, too.
+/// A typical pod: two containers, requests and limits, a few labels. A bound pod also has its
+/// node's name as the label `set`.
 #[must_use]
 pub fn pod(name: &str, node: Option<&str>) -> String {
     let member = |name| node.map(|node| format!(r#""{name}":"{node}","#)).unwrap_or_default();
@@ -148,7 +148,7 @@ pub fn pod(name: &str, node: Option<&str>) -> String {
     )
 }
 
-/// What a kubelet says when it has started a container.
+/// The Event that a kubelet posts when it has started a container.
 #[must_use]
 pub fn event(name: &str, pod: &str) -> String {
     let now = time(OffsetDateTime::now_utc());
@@ -172,7 +172,7 @@ pub fn binding(pod: &str, node: &str) -> String {
     )
 }
 
-/// What a kubelet says when a pod runs.
+/// A kubelet's status patch for a running pod.
 #[must_use]
 pub fn pod_status_patch() -> String {
     let now = time(OffsetDateTime::now_utc());

@@ -1,12 +1,12 @@
-//! Objects as protobuf, which is what kubelets and controllers speak.
+//! Edits objects in protobuf, the format of kubelets and controllers.
 
 use time::OffsetDateTime;
 
 use crate::load::wire::{Field, Fields, put_varint};
 
-/// Before every object.
+/// The magic prefix of every object.
 const PREFIX: &[u8] = b"k8s\0";
-/// To the renewTime of a Lease: the object in its envelope, the spec, the time.
+/// The field path to a Lease's renewTime: envelope, spec, time.
 const RENEW_TIME: [u64; 3] = [2, 2, 4];
 
 /// A Lease as it was received, renewed now.
@@ -46,14 +46,14 @@ fn replace(message: &[u8], path: &[u64], value: &[u8], out: &mut Vec<u8>) -> Opt
     found
 }
 
-/// Also an empty one, as Go writes them.
+/// Writes a bytes field, even an empty one, as Go does.
 fn bytes(out: &mut Vec<u8>, field: u64, value: &[u8]) {
     put_varint(out, field << 3 | 2);
     put_varint(out, value.len() as u64);
     out.extend_from_slice(value);
 }
 
-/// Also a zero.
+/// Writes a varint field, even a zero.
 fn number(out: &mut Vec<u8>, field: u64, value: u64) {
     put_varint(out, field << 3);
     put_varint(out, value);

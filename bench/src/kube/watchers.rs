@@ -12,7 +12,7 @@ use super::objects::{self, CONFIG_MAPS, string_member};
 use crate::load::grpc::CallError;
 use crate::load::worker::Context;
 
-/// The longest line taken: an event with an object of the largest size.
+/// The longest accepted line: an event with an object of the largest size.
 const EVENT_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// The path of watch number `slot` of a node: its pods, itself, what every kubelet watches, then
@@ -61,8 +61,8 @@ impl Watch {
             .await
     }
 
-    /// Takes what comes and forgets it; a kubelet's watches are there for the server's sake.
-    /// That it ends is a failure: the server would have less to do than the load says.
+    /// Reads and discards events; the watch exists to load the server. Its end counts as a failure,
+    /// because the server would then have less work than the mix specifies.
     pub async fn idle(mut self, context: Rc<Context>) {
         while let Some(Ok(chunk)) = self.body.data().await {
             if self.body.flow_control().release_capacity(chunk.len()).is_err() {

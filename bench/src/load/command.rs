@@ -1,5 +1,5 @@
-//! The `mainstay-bench etcd` command: runs a plan with a progress bar, prints the summary, writes
-//! the files that were asked for.
+//! The `mainstay-bench etcd` command: runs a plan with a progress bar, prints the summary and
+//! writes the output files.
 
 use std::fs::File;
 use std::io::{BufWriter, IsTerminal};
@@ -89,7 +89,7 @@ impl Cpu {
     }
 }
 
-/// The server's processes, if they are known, when the window began and when it ended.
+/// Samples of the server's processes, if known, at both ends of the window.
 struct Server {
     processes: Vec<u32>,
     samples: [Sample; 2],
@@ -158,7 +158,7 @@ impl Observer for Watcher<'_> {
     }
 }
 
-/// Shown on a terminal only, and only for runs long enough to wonder about.
+/// The progress bar, shown only on a terminal and for runs longer than two seconds.
 fn bar(plan: &Plan, quiet: bool) -> ProgressBar {
     let (length, long) = match plan.end {
         End::After(duration) => (duration.as_millis() as u64, duration > Duration::from_secs(2)),

@@ -1,5 +1,4 @@
-//! gRPC over HTTP/2, as little of it as a load generator needs: unary calls and one streaming
-//! call, over the `h2` crate. Requests arrive as finished frames.
+//! A minimal gRPC client over the `h2` crate: unary and streaming calls with pre-encoded frames.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -47,35 +46,35 @@ pub enum CallError {
     Connect {
         /// host:port
         endpoint: String,
-        /// What the system said.
+        /// The system's error.
         reason: String,
     },
     /// The connection or the stream broke.
     #[error("connection broken: {0}")]
     Transport(String),
-    /// The server answered with a gRPC status other than OK.
+    /// The server responded with a gRPC status other than OK.
     #[error("grpc status {code}: {message}")]
     Status {
         /// The gRPC code.
         code: u32,
-        /// The server's words, cut to a bounded length.
+        /// The server's message, truncated.
         message: String,
     },
-    /// The server answered with an HTTP status that is no success.
+    /// The server responded with an HTTP error status.
     #[error("HTTP {status}: {message}")]
     Refused {
         /// The status code.
         status: u16,
-        /// The server's words, cut to a bounded length.
+        /// The server's message, truncated.
         message: String,
     },
     /// The server broke a rule of the protocol.
     #[error("bad answer: {0}")]
     Protocol(&'static str),
-    /// No answer in time.
+    /// The request timed out.
     #[error("no answer within the request timeout")]
     Timeout,
-    /// Others kept writing the key first.
+    /// An optimistic update conflicted too often.
     #[error("gave up an update after {0} conflicts")]
     Conflicts(u32),
 }
@@ -149,7 +148,7 @@ impl Channel {
         Ok(Self { link, uris, headers })
     }
 
-    /// The connection below.
+    /// The underlying connection.
     #[must_use]
     pub fn link(&self) -> &Link {
         &self.link
@@ -178,7 +177,7 @@ impl Channel {
         read_unary(body).await
     }
 
-    /// A bidirectional call: the sending half, and the receiving half once it answers.
+    /// Starts a bidirectional call and returns both halves once the response headers arrive.
     ///
     /// # Errors
     /// See [`CallError`].
@@ -277,7 +276,7 @@ fn frame_length(bytes: &[u8]) -> Result<Option<usize>, CallError> {
     Ok(Some(length))
 }
 
-/// Splits the bytes of a streaming answer into messages.
+/// Splits a streaming response into messages.
 pub struct FrameReader {
     body: RecvStream,
     buffer: BytesMut,

@@ -15,7 +15,7 @@ use tokio_util::compat::{FuturesAsyncReadCompatExt, TokioAsyncReadCompatExt};
 use super::grpc::{CallError, Endpoint};
 use crate::limits;
 
-/// Whom a TLS connection trusts, who it says it is, and the name it expects.
+/// The TLS settings of a connection.
 #[derive(Clone, Debug)]
 pub struct Tls {
     /// Trusted authorities and our own certificate.
@@ -58,14 +58,14 @@ impl Link {
         Ok(sender)
     }
 
-    /// Which opening of the connection is in use, for [`Link::recover`].
+    /// Counts reconnections, for [`Link::recover`].
     #[must_use]
     pub fn generation(&self) -> u64 {
         self.generation.get()
     }
 
-    /// Waits a little and opens the connection again, unless another client did since
-    /// generation `seen`. Failure is not reported: the next call fails again and is counted.
+    /// Reconnects after a pause, unless another client has done so since `failed_generation`. A
+    /// failure is not reported: the next call fails and is counted.
     pub async fn recover(&self, seen: u64) {
         tokio::time::sleep(limits::RECONNECT_PAUSE).await;
         let _one_at_a_time = self.reconnecting.lock().await;

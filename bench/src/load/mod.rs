@@ -1,6 +1,6 @@
-//! The load generator: what is sent (`template`, `workload`, `watch`), over which wire (`wire`,
-//! `grpc`, `link`), when (`pacer`), what is measured (`recorder`), and the threads that do it (`run`).
-//! `command` is the `mainstay-bench etcd` command around it.
+//! The load generator: requests (`template`, `workload`, `watch`), transport (`wire`, `grpc`,
+//! `link`), scheduling (`pacer`), recording (`recorder`) and threads (`run`). `command` is
+//! `mainstay-bench etcd`.
 
 pub mod command;
 pub mod grpc;

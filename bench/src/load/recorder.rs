@@ -1,5 +1,5 @@
-//! What is measured: every thread records into a slot of its own, the main thread takes the slots
-//! empty once per interval and merges them.
+//! Each thread records into its own slot. The main thread drains and merges the slots once per
+//! interval.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -47,7 +47,7 @@ impl Measures {
         self.latencies.saturating_record(nanoseconds(latency));
     }
 
-    /// Notes the latency of a kind of request. Kinds are words of the source, so they are few.
+    /// Records the latency of a request kind. Kinds are constants, so their number is bounded.
     pub fn part(&mut self, name: &'static str, latency: Duration) {
         let latencies = self.parts.entry(name).or_insert_with(new_histogram);
         latencies.saturating_record(nanoseconds(latency));

@@ -1,5 +1,4 @@
-//! A run: what is asked for (`Plan`), the threads that do it, and the clock that begins and ends
-//! the measuring window.
+//! A run: its parameters (`Plan`), its threads and its measuring window.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
@@ -107,7 +106,7 @@ pub struct Plan {
     pub prefix: String,
     /// Makes the choice of keys repeatable.
     pub seed: u64,
-    /// Time for each request.
+    /// Timeout of each request.
     pub request_timeout: Duration,
     /// Length of an interval of the log.
     pub interval: Duration,
@@ -115,7 +114,7 @@ pub struct Plan {
     pub prepare: bool,
 }
 
-/// Who is told about the progress of a run.
+/// Receives the progress of a run.
 pub trait Observer {
     /// The measuring window begins.
     fn begin(&mut self) {}
@@ -124,11 +123,11 @@ pub trait Observer {
     /// About ten times a second: the time since the window began and the operations until the
     /// last interval.
     fn progress(&mut self, _elapsed: Duration, _operations: u64) {}
-    /// Whether the run may end now, before its time; asked about ten times a second.
+    /// Whether the run should end early. Polled about ten times a second.
     fn has_enough(&self) -> bool {
         false
     }
-    /// The measuring window ended; requests in flight may still be answered.
+    /// The measuring window ended; requests in flight may still complete.
     fn end(&mut self) {}
 }
 
@@ -141,11 +140,11 @@ pub struct Finished {
     pub window: Duration,
     /// Operations completed within it.
     pub window_operations: u64,
-    /// Everything recorded since it began, those answered after it ended included.
+    /// Everything recorded since it began, including requests that completed after its end.
     pub measures: Measures,
     /// Requests that an open loop should have sent within the window but could not.
     pub unsent: u64,
-    /// The person stopped the run early.
+    /// A signal stopped the run early.
     pub interrupted: bool,
 }
 
@@ -168,11 +167,11 @@ pub enum RunError {
     Thread(std::io::Error),
 }
 
-/// What a thread tells the main thread.
+/// A load thread's message to the main thread.
 pub enum Event {
     /// Connected and prepared; waits for the start.
     Ready,
-    /// Ended; an error says why before its time.
+    /// The thread ended, possibly with an error.
     Ended(Result<(), String>),
 }
 
@@ -216,7 +215,7 @@ pub fn run(plan: &Plan, observer: &mut dyn Observer) -> Result<Finished, RunErro
         End::Total(_) => None,
     };
     for start_in in starts {
-        let _ = start_in.send(Start { start, deadline }); // a thread that failed has told so
+        let _ = start_in.send(Start { start, deadline }); // a thread that failed has reported it
     }
     let mut window = Window::new(plan, shared.clone(), start);
     let error = window.watch(&events, deadline, observer);

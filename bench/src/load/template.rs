@@ -63,7 +63,7 @@ impl KeyShape {
     }
 }
 
-/// A gRPC frame with the places to patch.
+/// A gRPC frame with the offsets to patch.
 #[derive(Clone, Debug)]
 pub struct Template {
     frame: Vec<u8>,

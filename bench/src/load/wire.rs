@@ -1,6 +1,6 @@
-//! Protobuf by hand, for the few messages on the hot path: the loader shares the processor with
-//! the server it measures, so it neither allocates nor decodes what it does not look at.
-//! The tests hold it to the messages that prost generates.
+//! Hand-written protobuf for the few messages on the hot path. The load generator shares the CPU
+//! with the server, so it neither allocates nor decodes unused fields. Tests compare it with
+//! prost's encoding.
 
 use thiserror::Error;
 
@@ -115,14 +115,14 @@ pub fn varint_width(value: u64) -> usize {
     (64 - (value | 1).leading_zeros() as usize).div_ceil(7)
 }
 
-/// What a response to a put or a transaction says.
+/// The relevant fields of a `PutResponse` or `TxnResponse`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct WriteAnswer {
-    /// The store's revision at the answer; for a write that happened, its own.
+    /// The revision in the header; for a successful write, the write's revision.
     pub revision: i64,
     /// `TxnResponse.succeeded`; false for other responses.
     pub succeeded: bool,
-    /// The key's modification revision in the first range answer of a transaction.
+    /// The key's modification revision in the transaction's first range response.
     pub current_revision: Option<i64>,
 }
 

@@ -182,7 +182,8 @@ impl Context {
         }))
     }
 
-    /// Waits for the next operation's turn: its intended time, or `None` at the end.
+    /// Waits for the next operation's slot. Returns its intended time, or `None` at the end of the
+    /// run.
     pub async fn next(&self) -> Option<Instant> {
         if self.shared.stop.load(Ordering::Relaxed) {
             return None;
@@ -333,7 +334,7 @@ async fn run_client(
     }
 }
 
-/// One operation, repeated while it meets conflicts; returns how many it met.
+/// Runs one operation, retrying on conflict. Returns the number of conflicts.
 async fn operation(
     context: &Context,
     channel: &Channel,

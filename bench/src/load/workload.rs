@@ -1,4 +1,4 @@
-//! What a client sends: each workload makes the next request and judges its answer.
+//! Workloads: each builds the next request and interprets its response.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -10,12 +10,12 @@ use super::random::Random;
 use super::template::{self, KeyShape, Template, UpdateTemplates};
 use super::wire::{self, WireError};
 
-/// What became of a request that was answered without an error.
+/// The result of a successful request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
     /// The operation is complete.
     Done,
-    /// Somebody else wrote the key first: the newest revision is known now, send it again.
+    /// Another client wrote the key first. The revision has been updated; retry.
     Conflict,
 }
 
@@ -29,10 +29,10 @@ pub trait Workload {
         self.next(random, buffer)
     }
 
-    /// Judges the answer.
+    /// Interprets the response.
     ///
     /// # Errors
-    /// The answer is no valid message.
+    /// The response is not a valid message.
     fn finish(&mut self, response: &[u8]) -> Result<Outcome, WireError>;
 }
 
@@ -101,7 +101,7 @@ pub enum KeyChoice {
         /// How many keys there are.
         key_space: u64,
     },
-    /// Each client goes round its own keys (`first`, `first + step`, …), as kubelets do.
+    /// Each client cycles through its own keys (`first`, `first + step`, …), as kubelets do.
     Own {
         /// The next key.
         next: u64,
@@ -218,7 +218,7 @@ mod tests {
         // TxnResponse{header{revision: 12}, succeeded: true}
         assert_eq!(updates.finish(&[0x0a, 2, 0x18, 12, 0x10, 1]), Ok(Outcome::Done));
         assert_eq!(revisions[4].load(Ordering::Relaxed), 12);
-        // A failed compare without the range that was asked for is no valid answer.
+        // A failed compare must carry the requested range.
         assert_eq!(updates.finish(&[0x0a, 2, 0x18, 12]), Err(WireError));
     }
 }

@@ -54,7 +54,7 @@ impl Latencies {
     }
 }
 
-/// What was asked for.
+/// The parameters of a run.
 #[derive(Clone, Debug, Serialize)]
 pub struct Asked {
     /// Workload name.
@@ -128,7 +128,7 @@ impl Asked {
 /// Requests of one kind.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Part {
-    /// How many were answered.
+    /// The number of completed requests.
     pub requests: u64,
     /// How long they took.
     pub latency: Latencies,
@@ -143,7 +143,7 @@ impl Part {
 /// The result of a run.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
-    /// What was asked for.
+    /// The parameters of the run.
     pub asked: Asked,
     /// Begin of the measuring window, Unix time.
     pub began_unix_seconds: f64,

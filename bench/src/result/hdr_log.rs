@@ -54,10 +54,10 @@ impl<W: Write> HdrLog<W> {
         }
     }
 
-    /// Flushes, and tells the first error of all writes.
+    /// Flushes the log.
     ///
     /// # Errors
-    /// What the file system said.
+    /// The first error of any write.
     pub fn finish(&mut self) -> io::Result<()> {
         match self.failed.take() {
             Some(error) => Err(error),

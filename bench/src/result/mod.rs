@@ -1,5 +1,5 @@
-//! What a run yields: figures as data (`figures`), the latency curve (`curve`), words for people
-//! (`summary`), and two forms for HdrHistogram's tools: intervals (`hdr_log`), text (`percentiles`).
+//! The results of a run: as data (`figures`, `curve`), for a terminal (`summary`), and in
+//! HdrHistogram's formats (`hdr_log`, `percentiles`).
 
 pub mod curve;
 pub mod figures;

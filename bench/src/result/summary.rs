@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use super::figures::{Asked, Figures};
 
-/// A few lines: what was done, how fast, how evenly, what went wrong.
+/// Formats the load, throughput, latency and errors of a run.
 #[must_use]
 pub fn summary(figures: &Figures) -> String {
     let mut out = String::new();
@@ -33,7 +33,7 @@ pub fn summary(figures: &Figures) -> String {
             microseconds(latency.deviation_us),
         );
     }
-    // One kind of request is the whole; its latencies are those above.
+    // With a single request kind, its latencies are those above.
     for (name, part) in figures.parts.iter().filter(|_| figures.parts.len() > 1) {
         let _ = writeln!(
             out,

@@ -1,4 +1,4 @@
-//! The facts of a member as a document's content, and back.
+//! Encodes a member's attributes as a document.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
@@ -8,7 +8,7 @@ use super::MemberInfo;
 const FORMAT: u8 = 1;
 
 impl MemberInfo {
-    /// Name and addresses. Id and vote are told elsewhere.
+    /// Encodes the name and URLs. The id and role are stored elsewhere.
     pub fn encode(&self) -> Bytes {
         let mut bytes = BytesMut::new();
         bytes.put_u8(FORMAT);
@@ -20,7 +20,7 @@ impl MemberInfo {
         bytes.freeze()
     }
 
-    /// `None` if the content makes no sense: that of a member that was removed is empty.
+    /// `None` if the content is malformed or empty; a removed member's document is empty.
     pub fn decode(mut content: &[u8]) -> Option<MemberInfo> {
         if content.try_get_u8().ok()? != FORMAT {
             return None;

@@ -1,4 +1,4 @@
-//! What one shard knows of leases: which there are, and which of its keys hang on them.
+//! One shard's view of leases: which exist and which keys are attached to them.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::ops::Bound;
@@ -7,7 +7,7 @@ use crate::effect::Control;
 use crate::record::{LeaseId, Record};
 use crate::request::KeyRange;
 
-/// A key hangs on the lease of its newest version, committed or not.
+/// A key is attached to the lease of its newest version, committed or not.
 #[derive(Debug, Default)]
 pub struct Attachments {
     known: HashSet<LeaseId>,
@@ -15,7 +15,7 @@ pub struct Attachments {
 }
 
 impl Attachments {
-    /// Notes that a lease was granted, or is gone.
+    /// Records that a lease was granted or revoked.
     pub fn set_known(&mut self, lease: LeaseId, known: bool) {
         if known {
             self.known.insert(lease);
@@ -24,7 +24,7 @@ impl Attachments {
         }
     }
 
-    /// Follows a control that was committed.
+    /// Applies a committed control.
     pub fn apply_control(&mut self, control: &Control) {
         match control {
             Control::LeaseGrant { id, .. } => self.set_known(*id, true),
@@ -40,7 +40,7 @@ impl Attachments {
         self.known.contains(&lease)
     }
 
-    /// Follows a key whose newest version was `before` and is now `after`.
+    /// Updates the attachment of a key whose newest version changed from `before` to `after`.
     pub fn follow(&mut self, key: &[u8], before: Option<&Record>, after: Option<&Record>) {
         let lease_of = |record: Option<&Record>| record.map_or(0, Record::lease);
         let (before, after) = (lease_of(before), lease_of(after));
@@ -65,7 +65,7 @@ impl Attachments {
         }
     }
 
-    /// Up to `max` keys attached to a lease behind `after`, in order.
+    /// Up to `max` keys of a lease after `after`, in order.
     pub fn keys_after<'a>(
         &'a self,
         lease: LeaseId,

@@ -1,12 +1,12 @@
-//! When leases run out: a heap with one valid entry per lease, corrected when it is popped.
+//! The lease expiry heap, with one valid entry per lease that is corrected lazily.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use crate::record::LeaseId;
 
-/// Renewing a lease, the usual thing, does not touch the heap: an entry that comes up too early
-/// is put back at the time that then holds.
+/// Keep-alives do not touch the heap: an entry that pops early is pushed again with the current
+/// deadline.
 #[derive(Debug, Default)]
 pub(super) struct Expiry(BinaryHeap<Reverse<(u64, LeaseId)>>);
 
@@ -24,7 +24,7 @@ impl Expiry {
         self.0.pop().map(|Reverse(entry)| entry)
     }
 
-    /// When the next entry is due; nothing runs out before.
+    /// The earliest deadline in the heap.
     pub(super) fn next_ms(&self) -> Option<u64> {
         self.0.peek().map(|Reverse((at_ms, _))| *at_ms)
     }

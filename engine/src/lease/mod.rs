@@ -1,6 +1,5 @@
-//! Leases: keys that live as long as someone cares for them.
-//! The table (core 0) knows each lease's time; every shard knows which leases there are and which
-//! of its keys are attached. Expiry is found in slices.
+//! Leases. The table on core 0 tracks deadlines, and every shard tracks which leases exist and
+//! which of its keys are attached. Expiry is processed in slices.
 
 mod attachments;
 mod expiry;

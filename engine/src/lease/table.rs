@@ -1,4 +1,4 @@
-//! All leases and their time: the authority, on core 0.
+//! The authoritative lease table, on core 0.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -9,12 +9,12 @@ use crate::error::StoreError;
 use crate::limits::{LEASE_CHECKPOINT_SECONDS, LEASE_TTL_MAX, LEASE_TTL_MIN, LEASES};
 use crate::record::LeaseId;
 
-/// The leases. Times are milliseconds of any clock that does not run backwards.
+/// All leases. Times are milliseconds of a monotonic clock.
 #[derive(Debug)]
 pub struct LeaseTable {
     leases: BTreeMap<LeaseId, Lease>,
     expiry: Expiry,
-    /// The last lease that was looked at for a checkpoint.
+    /// The last lease visited for checkpointing.
     checkpoint_cursor: LeaseId,
     /// Seconds between two checkpoints of a lease.
     checkpoint_seconds: i64,
@@ -31,11 +31,11 @@ struct Lease {
     /// Seconds granted.
     ttl: i64,
     expires_ms: u64,
-    /// The time of this lease's one valid entry in the heap, if it has one.
+    /// The deadline of this lease's valid heap entry, if any.
     queued_ms: Option<u64>,
-    /// Seconds that were left at the last checkpoint; the whole time when there was none.
+    /// Seconds remaining at the last checkpoint, or the full TTL.
     checkpoint: i64,
-    /// The same, of checkpoints that are committed: what others know, and a snapshot may hold.
+    /// Like `checkpoint`, but only committed values, which peers know and snapshots store.
     committed: i64,
     checkpoint_ms: u64,
     state: State,
@@ -43,10 +43,10 @@ struct Lease {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
-    /// The grant is on its way through the log.
+    /// The grant is not committed yet.
     Granting,
     Granted,
-    /// Ran out, or is being revoked: the revocation is on its way through the log.
+    /// Expired or revoked, but the revocation is not committed yet.
     Ending,
 }
 
@@ -59,12 +59,12 @@ pub struct Time {
     pub remaining_ttl: i64,
 }
 
-/// What a keep-alive did.
+/// The result of a keep-alive.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Renewal {
-    /// Seconds that the lease has again.
+    /// The renewed TTL in seconds.
     pub ttl: i64,
-    /// To be logged before this is answered, so that an older checkpoint does not shorten the lease
+    /// Must be logged before the response, so that an older checkpoint cannot shorten the lease
     /// after a restart.
     pub checkpoint: Option<Control>,
 }
@@ -79,13 +79,13 @@ impl LeaseTable {
         }
     }
 
-    /// Gives a lease that is longer than so many seconds a checkpoint after each such interval.
+    /// Sets the checkpoint interval. Only leases with a longer TTL are checkpointed.
     pub fn set_checkpoint_seconds(&mut self, seconds: i64) {
         self.checkpoint_seconds = seconds.max(1);
     }
 
-    /// Reserves a lease of `ttl` seconds, to be logged as the control that this gives and in force
-    /// once that is applied. `id` 0 takes one from `random` instead.
+    /// Reserves a lease of `ttl` seconds and returns the control to log; the lease exists once that
+    /// is applied. `id` 0 picks one with `random`.
     ///
     /// # Errors
     /// `LeaseTtlTooLarge`, `LeaseExists` and `TooManyLeases`.
@@ -110,7 +110,7 @@ impl LeaseTable {
         Ok(Control::LeaseGrant { id, ttl })
     }
 
-    /// A positive id that nothing has. With 2^63 of them the second try is already unlikely.
+    /// An unused positive id. With 2^63 ids a retry is rare.
     fn unused_id(&self, random: &mut impl FnMut() -> u64) -> LeaseId {
         loop {
             let id = (random() >> 1) as LeaseId;
@@ -120,14 +120,14 @@ impl LeaseTable {
         }
     }
 
-    /// Takes a reservation back whose control was not logged.
+    /// Cancels a reservation whose control was not logged.
     pub fn abandon_grant(&mut self, id: LeaseId) {
         if self.leases.get(&id).is_some_and(|lease| lease.state == State::Granting) {
             self.leases.remove(&id);
         }
     }
 
-    /// Follows what was committed. A lease's time begins when its grant is applied.
+    /// Applies a committed control. A lease's TTL starts when its grant is applied.
     pub fn apply(&mut self, control: &Control, now_ms: u64) {
         match control {
             Control::LeaseGrant { id, ttl } => {
@@ -150,7 +150,7 @@ impl LeaseTable {
         }
     }
 
-    /// Puts the lease in the heap at its time, unless it has an entry that comes up earlier.
+    /// Queues the lease at its deadline, unless it has an earlier heap entry.
     fn enqueue(&mut self, id: LeaseId) {
         let Some(lease) = self.leases.get_mut(&id) else { return };
         if lease.queued_ms.is_none_or(|queued_ms| queued_ms > lease.expires_ms) {
@@ -159,9 +159,8 @@ impl LeaseTable {
         }
     }
 
-    /// Starts all leases' time anew, with what their checkpoints left plus `extra_ms`: after a
-    /// restart or an election, when nobody could keep them alive for a while. Revocations and
-    /// grants that were on their way are forgotten with the log's tail that held them.
+    /// Restarts all TTLs from their checkpoints plus `extra_ms`, after a restart or election during
+    /// which clients could not renew. Uncommitted grants and revocations are dropped.
     pub fn restart(&mut self, now_ms: u64, extra_ms: u64) {
         self.expiry = Expiry::default();
         self.leases.retain(|_, lease| lease.state != State::Granting);
@@ -180,10 +179,10 @@ impl LeaseTable {
         self.leases.get(&id).is_some_and(|lease| lease.state == State::Granted)
     }
 
-    /// Gives a lease its whole time again.
+    /// Renews a lease to its full TTL.
     ///
     /// # Errors
-    /// `LeaseNotFound`, also when it has run out and is only waiting for its revocation.
+    /// `LeaseNotFound`, also if it has expired and awaits revocation.
     pub fn keep_alive(&mut self, id: LeaseId, now_ms: u64) -> Result<Renewal, StoreError> {
         let lease = self
             .leases
@@ -199,10 +198,10 @@ impl LeaseTable {
         Ok(Renewal { ttl: lease.ttl, checkpoint })
     }
 
-    /// Begins to end a lease: it can be attached to, kept alive or revoked no more.
+    /// Starts a revocation. The lease can no longer be attached to, renewed or revoked.
     ///
     /// # Errors
-    /// `LeaseNotFound`, also when another revocation is under way.
+    /// `LeaseNotFound`, also if another revocation is in progress.
     pub fn begin_revoke(&mut self, id: LeaseId) -> Result<Control, StoreError> {
         let lease = self
             .leases
@@ -213,8 +212,8 @@ impl LeaseTable {
         Ok(Control::LeaseRevoke { id })
     }
 
-    /// Takes back the beginning of a revocation that was not logged. A lease that has run out
-    /// comes up in [`expired`](Self::expired) again.
+    /// Cancels a revocation that was not logged. [`expired`](Self::expired) returns an expired
+    /// lease again.
     pub fn abandon_revoke(&mut self, id: LeaseId) {
         if let Some(lease) = self.leases.get_mut(&id).filter(|lease| lease.state == State::Ending) {
             lease.state = State::Granted;
@@ -222,9 +221,8 @@ impl LeaseTable {
         }
     }
 
-    /// Leases that have run out, with their revocation begun: to be revoked (or abandoned). Looks
-    /// at `max` at most; if it gives nothing and [`next_expiry_ms`](Self::next_expiry_ms) is past,
-    /// there are more to look at.
+    /// Starts revoking expired leases and returns them. Examines at most `max`; more remain while
+    /// [`next_expiry_ms`](Self::next_expiry_ms) is in the past.
     pub fn expired(&mut self, now_ms: u64, max: usize) -> Vec<LeaseId> {
         let mut ended = Vec::new();
         for _ in 0..max {
@@ -247,7 +245,7 @@ impl LeaseTable {
         ended
     }
 
-    /// No lease runs out before this time: when to call [`expired`](Self::expired) next.
+    /// When to call [`expired`](Self::expired) next. No lease expires earlier.
     pub fn next_expiry_ms(&self) -> Option<u64> {
         self.expiry.next_ms()
     }
@@ -273,8 +271,8 @@ impl LeaseTable {
         self.entries().map(|(id, ..)| id)
     }
 
-    /// Id, seconds granted and seconds left at the last committed checkpoint of all leases, in order of id:
-    /// what a snapshot keeps. [`apply`](Self::apply) of a grant and a checkpoint brings one back.
+    /// Each lease's id, TTL and committed remaining seconds, in id order, for snapshots. Applying a
+    /// grant and a checkpoint restores one.
     pub fn entries(&self) -> impl Iterator<Item = (LeaseId, i64, i64)> {
         self.entries_behind(None)
     }
@@ -301,8 +299,7 @@ impl LeaseTable {
         self.leases.is_empty()
     }
 
-    /// Looks at the next `max` leases, round and round, and gives the checkpoint to be logged for
-    /// those that had none for long.
+    /// Visits the next `max` leases round-robin and returns a checkpoint for those that are due.
     pub fn checkpoint_slice(&mut self, now_ms: u64, max: usize) -> Option<Control> {
         let interval_ms = self.checkpoint_seconds as u64 * 1000;
         let mut remaining = Vec::new();
@@ -314,8 +311,8 @@ impl LeaseTable {
             let long = lease.ttl > self.checkpoint_seconds && lease.state == State::Granted;
             if long && now_ms.saturating_sub(lease.checkpoint_ms) >= interval_ms {
                 lease.checkpoint_ms = now_ms;
-                // From now on a renewal has to take it back.
-                // Rounded up, as in etcd: after a restart it must not run out early.
+                // A later keep-alive must reset this checkpoint. Round up, as etcd does, so that
+                // the lease never expires early after a restart.
                 lease.checkpoint = lease.remaining_ms(now_ms).div_ceil(1000) as i64;
                 remaining.push((id, lease.checkpoint));
             }

@@ -8,7 +8,7 @@ fn no_random() -> u64 {
     panic!("an id was given")
 }
 
-/// Grants a lease at a time, all the way.
+/// Grants a lease and applies the grant.
 fn grant(table: &mut LeaseTable, id: LeaseId, ttl: i64, now_ms: u64) {
     let control = table.begin_grant(id, ttl, no_random).expect("it can be granted");
     table.apply(&control, now_ms);
@@ -70,7 +70,7 @@ fn leases_run_out_unless_they_are_kept_alive() {
     assert_eq!(table.next_expiry_ms(), Some(9_000));
     assert_eq!(table.expired(20_000, 10), [2, 1]);
     assert_eq!(table.next_expiry_ms(), None);
-    // They are there until the revocation is applied, but of no use.
+    // They remain until the revocation is applied, but are unusable.
     assert!(!table.exists(1));
     assert_eq!(table.keep_alive(1, 0), Err(StoreError::LeaseNotFound(1)));
     assert_eq!(table.begin_revoke(1), Err(StoreError::LeaseNotFound(1)));
@@ -117,7 +117,7 @@ fn checkpoints_keep_the_time_that_was_left_over_a_restart() {
     let expected = Control::LeaseCheckpoint { remaining: vec![(1, 700)] };
     assert_eq!(table.checkpoint_slice(300_000, 1), Some(expected.clone()));
     table.apply(&expected, 300_000);
-    // Short leases are passed over; the one after has its turn, then the first again, in time.
+    // Short leases are skipped, and the cursor wraps around.
     let expected = Control::LeaseCheckpoint { remaining: vec![(3, 700)] };
     assert_eq!(table.checkpoint_slice(300_000, 2), Some(expected));
     assert_eq!(table.checkpoint_slice(300_000, 10), None);
@@ -132,7 +132,7 @@ fn checkpoints_keep_the_time_that_was_left_over_a_restart() {
     assert_eq!(table.time(1, 500_000), Ok(Time { granted_ttl: 1_000, remaining_ttl: 701 }));
     assert_eq!(table.time(3, 500_000), Ok(Time { granted_ttl: 1_000, remaining_ttl: 1_001 }));
     assert_eq!(table.next_expiry_ms(), Some(801_000));
-    // Being kept alive takes the checkpoint back, once.
+    // The first keep-alive resets the checkpoint.
     let whole = Control::LeaseCheckpoint { remaining: vec![(1, 1_000)] };
     let renewal = Renewal { ttl: 1_000, checkpoint: Some(whole) };
     assert_eq!(table.keep_alive(1, 600_000), Ok(renewal));

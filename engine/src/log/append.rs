@@ -1,4 +1,4 @@
-//! The writing end of the log as plain data: where the next frame goes and what its header says.
+//! Assigns positions and headers to WAL frames, without I/O.
 
 use super::frame::{FrameHeader, FrameKind, frame_bytes, seal};
 use super::replay::{Place, Reached};
@@ -7,7 +7,7 @@ use super::terms::Terms;
 use crate::limits;
 use crate::record::Revision;
 
-/// What an entry frame says of its batch.
+/// The header fields of an entry frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct EntryMeta {
     pub revision_before: Revision,
@@ -15,18 +15,18 @@ pub struct EntryMeta {
     pub reached: Reached,
 }
 
-/// A frame's contents before it has a place.
+/// A frame that has no position yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FrameMeta {
     pub kind: FrameKind,
     pub payload_length: u32,
     /// [`payload_crc`](super::frame::payload_crc) of the payload.
     pub payload_crc: u32,
-    /// For entries, and for where a log restarts; other frames repeat what has been reached.
+    /// Set for entries and restarts. Other frames repeat the current position.
     pub entry: Option<EntryMeta>,
 }
 
-/// Gives frames their places and chains them.
+/// Positions frames and chains their checksums.
 #[derive(Debug, Clone)]
 pub struct Appender {
     salt: u64,
@@ -36,15 +36,15 @@ pub struct Appender {
     position: u64,
     crc: u32,
     reached: Reached,
-    /// Of the entries that may be replaced, and more.
+    /// The terms of at least all entries that may be overwritten.
     terms: Terms,
-    /// The revision before the segment, or before what is appended to it since the start.
+    /// The revision before the segment, or before this process's first append to it.
     base: Revision,
 }
 
 impl Appender {
-    /// Continues a log at its end, in a segment of `capacity` bytes. A log that is still empty
-    /// (`end.position` 0) begins in segment 1.
+    /// Continues a log at `end`, in a segment of `capacity` bytes. An empty log (`end.position` 0)
+    /// starts in segment 1.
     pub fn new(salt: u64, end: &LogEnd, capacity: u64, reached: Reached) -> Appender {
         let segment = end.segment.max(1);
         let LogEnd { offset, position, crc, .. } = *end;
@@ -53,13 +53,13 @@ impl Appender {
         Appender { salt, segment, capacity, offset, position, crc, reached, terms, base }
     }
 
-    /// Says which terms the entries have that may be replaced.
+    /// Sets the terms of the entries that may be overwritten.
     pub fn with_terms(self, terms: Terms) -> Appender {
         assert_eq!(terms.last(), (self.reached.index, self.reached.term));
         Appender { terms, ..self }
     }
 
-    /// Nothing up to `index` is going to be replaced.
+    /// Entries up to `index` will never be overwritten.
     pub fn forget_terms_before(&mut self, index: u64) {
         self.terms.compact(index);
     }
@@ -74,19 +74,19 @@ impl Appender {
         frame_bytes <= self.capacity - self.offset
     }
 
-    /// Whether an entry that follows `revision_before` may be in the segment: what finds changes in
-    /// it counts revisions from the segment's beginning, in 32 bits.
+    /// Whether an entry after `revision_before` may go in this segment. The key index stores
+    /// revisions as 32-bit offsets from the segment's start.
     pub fn spans(&self, revision_before: Revision) -> bool {
         revision_before - self.base <= limits::LOG_SEGMENT_REVISIONS
     }
 
-    /// Whether an entry takes the place of one that was before it, and of all behind that. It has
-    /// to begin a segment: see [`begin_replacing`](Appender::begin_replacing).
+    /// Whether the entry overwrites an existing entry and all later ones. It must then start a
+    /// segment: see [`begin_replacing`](Appender::begin_replacing).
     pub fn replaces(&self, entry: &EntryMeta) -> bool {
         entry.reached.index <= self.reached.index
     }
 
-    /// Goes back to what was reached before `entry`, so that the segment which begins now says so.
+    /// Rewinds to the position before `entry`, which the new segment's first frame records.
     pub fn begin_replacing(&mut self, entry: &EntryMeta) {
         assert!(self.at_segment_start() && self.replaces(entry));
         let index = entry.reached.index - 1;
@@ -96,7 +96,7 @@ impl Appender {
         self.base = entry.revision_before;
     }
 
-    /// Goes on with the next segment.
+    /// Moves to the next segment.
     pub fn change_segment(&mut self, capacity: u64) {
         self.base = self.reached.revision;
         self.segment += 1;
@@ -108,12 +108,12 @@ impl Appender {
         self.segment
     }
 
-    /// Where the next frame goes.
+    /// The offset of the next frame.
     pub fn offset(&self) -> u64 {
         self.offset
     }
 
-    /// The end of the log, once everything placed is durable.
+    /// The end of the log once all positioned frames are durable.
     pub fn known_end(&self) -> KnownEnd {
         KnownEnd { position: self.position, crc: self.crc }
     }
@@ -123,15 +123,15 @@ impl Appender {
         self.position
     }
 
-    /// Writes the header of the next frame into `frame` (which holds the whole frame, padding
-    /// included) and gives its place.
+    /// Writes the next frame's header into `frame`, which holds the whole padded frame, and returns
+    /// its position.
     pub fn place(&mut self, meta: &FrameMeta, durable_position: u64, frame: &mut [u8]) -> Place {
         assert_eq!(frame.len(), frame_bytes(meta.payload_length as usize));
         self.place_beginning(meta, durable_position, frame)
     }
 
-    /// The same for a frame of which `beginning` is the first block, or more, and the rest is on
-    /// the disk already.
+    /// Like [`place`](Appender::place), when only the first blocks are in `beginning` and the rest
+    /// is already on disk.
     pub fn place_beginning(
         &mut self,
         meta: &FrameMeta,

@@ -1,8 +1,8 @@
-//! Crashes in memory: every image that the writes in flight can leave behind must recover to a
-//! state that the acknowledgements allow, and damage to what was acknowledged must be reported.
+//! In-memory crash tests. Every disk image that in-flight writes can leave must recover to a state
+//! consistent with the acknowledgements, and damage to acknowledged frames must be reported.
 //!
-//! The disk of these tests persists 512-byte sectors in any order. A write that completed is
-//! whole; of one in flight any sectors may be there. What was never written holds what it held.
+//! The model disk persists 512-byte sectors in any order. A completed write is whole; of an
+//! in-flight write any subset of sectors may persist. Unwritten sectors keep their contents.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -23,7 +23,7 @@ use crate::record::Record;
 const SALT: u64 = 0x5a17;
 const SECTOR_BYTES: usize = 512;
 const CAPACITY: usize = 12 * BLOCK_BYTES;
-/// Segments that there are, used or not.
+/// The number of segments, used or not.
 const SEGMENTS: usize = 4;
 /// Writes in flight at once.
 const DEPTH: usize = 3;
@@ -57,7 +57,7 @@ impl SegmentBytes for Memory<'_> {
 struct Image(Vec<Vec<u8>>);
 
 impl Image {
-    /// Unused segments: zeros, or (but for the first) whole frames of older segments.
+    /// Unused segments: zeros or, except for the first, recycled frames of older segments.
     fn unused(recycled: bool) -> Image {
         let mut segments = vec![vec![0; CAPACITY]; SEGMENTS];
         if recycled {
@@ -96,7 +96,7 @@ impl Image {
         Scanner::new(SALT, segments.collect(), known_end).unwrap()
     }
 
-    /// The positions of the frames that count, and where the log ends.
+    /// Scans the image, checks the frames against `writes` and returns the end of the log.
     fn recover(&self, writes: &[Write]) -> Result<LogEnd, LogError> {
         let mut scanner = self.scanner(None);
         let mut count = 0;
@@ -112,7 +112,7 @@ impl Image {
         Ok(end)
     }
 
-    /// What a start does with the rest of a log.
+    /// Zeroes the stale tail, as recovery does.
     fn tidy(&mut self, end: &LogEnd) {
         if end.segment > 0 {
             let current = &mut self.0[end.segment as usize - 1];
@@ -145,7 +145,7 @@ impl Write {
     }
 }
 
-/// Makes frames as the log's writer does, and remembers them.
+/// Builds frames as the WAL writer does and records them.
 struct Writer {
     appender: Appender,
     index: u64,
@@ -158,8 +158,8 @@ impl Writer {
         Writer { appender, index: 0, writes: Vec::new() }
     }
 
-    /// Appends an entry of `size` bytes, and what has to come before it, submitted while
-    /// everything up to `durable_position` was durable.
+    /// Appends an entry of `size` bytes, and a segment start if needed, with the given durable
+    /// position.
     fn append(&mut self, size: usize, durable_position: u64) {
         if !self.appender.at_segment_start() && !self.appender.fits(frame_bytes(size) as u64) {
             self.appender.change_segment(CAPACITY as u64);
@@ -176,8 +176,7 @@ impl Writer {
         self.place(FrameKind::Entry, &payload, entry, durable_position);
     }
 
-    /// Appends what a member of a cluster has in its log: an entry with the next index of `reached`,
-    /// which may be in the place of another one.
+    /// Appends the entry after `reached`, which may overwrite an existing one.
     fn append_entry(&mut self, reached: &mut Reached, term: u64, size: usize) {
         let before = *reached;
         let (index, revision) = (before.index + 1, before.revision + 1);
@@ -225,7 +224,7 @@ impl Writer {
         let membership = Membership::of_voters(&[1, 2, 3]);
         let payload = Restart { start, hard_state, membership }.encode();
         let entry = EntryMeta { revision_before: reached.revision, reached };
-        // Nothing is in flight when it is written.
+        // A restart is written with nothing in flight.
         let durable = self.appender.position();
         self.place(FrameKind::Restart, &payload, Some(entry), durable);
     }
@@ -237,7 +236,7 @@ impl Writer {
         entry: Option<EntryMeta>,
         durable_position: u64,
     ) {
-        // The start of a segment takes a place in flight, too.
+        // A segment start counts towards the depth too.
         let durable_position =
             durable_position.max((self.appender.position() + 1).saturating_sub(DEPTH as u64));
         let mut bytes = vec![0; frame_bytes(payload.len())];
@@ -277,8 +276,8 @@ fn in_flight(writes: &[Write], acknowledged: usize) -> &[Write] {
     &rest[..count]
 }
 
-/// What a member of a cluster writes: entries, some of which are replaced, a change of members, and
-/// a new beginning behind a snapshot.
+/// A cluster member's writes: entries, overwrites, a membership change and a restart after a
+/// snapshot.
 fn sample_of_a_cluster() -> Vec<Write> {
     let mut writer = Writer::new();
     let mut reached = Reached { index: 0, term: 0, revision: 0 };
@@ -304,15 +303,15 @@ fn sample_of_a_cluster() -> Vec<Write> {
     writer.writes
 }
 
-/// Every image that a crash can leave behind, with what had been acknowledged and what was in flight.
+/// Visits every possible crash image, with the number of acknowledged and in-flight writes.
 fn for_every_crash(writes: &[Write], mut look: impl FnMut(&Image, usize, usize)) -> usize {
     let mut images = 0;
     for recycled in [false, true] {
         let mut acknowledged_image = Image::unused(recycled);
         for acknowledged in 0..=writes.len() {
             let flying = in_flight(writes, acknowledged);
-            // Each write in flight torn at each sector, either part there; the others whole or
-            // not there, in every combination.
+            // Tear each in-flight write at each sector, keeping either part, with every subset of
+            // the other writes.
             for torn in 0..flying.len() {
                 for others in 0..1 << flying.len() {
                     for cut in 0..=flying[torn].sectors() {
@@ -347,7 +346,7 @@ fn every_crash_recovers_to_what_the_acknowledgements_allow() {
     assert!(images > 2000, "{images}");
 }
 
-/// What a log means that consists of these writes.
+/// The logical contents of a log.
 #[derive(Debug, Default, PartialEq)]
 struct Meaning {
     begins_after: u64,
@@ -452,13 +451,13 @@ fn damage_before_an_acknowledgement_is_reported_at_its_place() {
             image.0[write.segment - 1][write.offset + byte] ^= 0x10;
             let found = image.recover(&writes);
             if write.position > known_durable {
-                // Nothing on the disk tells that it had been acknowledged.
+                // No later frame proves that it was acknowledged.
                 assert_eq!(found.unwrap().position, write.position - 1);
                 continue;
             }
             match found {
                 Err(LogError::Corrupt { file, offset, expected_index, revision, .. }) => {
-                    // A bad first block is only found when the segment before has ended.
+                    // A damaged first block is reported at the end of the previous segment.
                     let (expected_file, expected_offset) = match (write.segment, write.offset) {
                         (2, 0) => (1, end_of_segment(&writes, 1)),
                         place => place,
@@ -492,7 +491,7 @@ fn a_lost_or_misplaced_acknowledged_write_is_reported() {
             }
             let found = image.recover(&writes);
             assert!(matches!(found, Err(LogError::Corrupt { .. })), "{lost} {found:?}");
-            // An intact frame from elsewhere in the log in its place is no better.
+            // An intact frame from another position is detected too.
             let mut stranger = writes[(lost + 1) % known_durable].clone();
             (stranger.segment, stranger.offset) = (writes[lost].segment, writes[lost].offset);
             stranger.bytes.truncate(writes[lost].bytes.len());
@@ -511,15 +510,15 @@ fn a_missing_segment_is_reported() {
         panic!("accepted")
     };
     assert!(error.to_string().contains("lacks 0000000000000005.log"), "{error}");
-    // Without its first block, the oldest segment that is kept is damaged, not new.
+    // An oldest segment without a first frame is damaged, unless it is segment 1.
     let mut scanner = Scanner::new(SALT, vec![memory(4)], None).unwrap();
     assert!(matches!(scanner.next_frame(), Err(LogError::Corrupt { offset: 0, .. })));
 }
 
 #[test]
 fn a_frame_that_followed_another_one_does_not_connect() {
-    // Two continuations of the same log, as a crash and a lost wipe would leave them: the second
-    // one's third frame, and the first one's fourth, both intact and each at its place.
+    // Two continuations of one log, as a crash and a lost wipe would leave them: the third frame of
+    // one and the fourth of the other, both intact and at the right offsets.
     let (mut first, mut second) = (Writer::new(), Writer::new());
     for (size, other) in [(10, 10), (20, 21), (30, 30)] {
         first.append(size, 0);
@@ -562,7 +561,7 @@ fn a_noted_end_shows_damage_to_the_last_frame() {
     }
 }
 
-/// A small generator (xorshift), so that a seed tells everything.
+/// A seeded xorshift generator.
 struct Random(u64);
 
 impl Random {
@@ -581,7 +580,7 @@ fn crashes_one_after_another_never_lose_or_invent_anything() {
     }
 }
 
-/// Runs a log through several crashes with writes in flight, any sectors of which arrive.
+/// Runs a log through several crashes in which random sectors of in-flight writes persist.
 fn crash_repeatedly(seed: u64) {
     let mut random = Random(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
     let mut image = Image::unused(random.below(2) == 0);

@@ -1,5 +1,5 @@
-//! Bytes back to a batch. Total: any bytes give a batch or an error, never a panic, and no
-//! allocation is larger than the bytes that are there could fill.
+//! Decodes batches. Any input gives a batch or an error, never a panic, and allocations are bounded
+//! by the input size.
 
 use bytes::Bytes;
 
@@ -11,7 +11,7 @@ use super::frame::FrameHeader;
 use crate::effect::{Batch, Change, Control, Effect, Item};
 use crate::record::{LeaseId, Record, Revision};
 
-/// What was expected where.
+/// A decoding error: the offset and what was expected there.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("byte {offset} of the payload: expected {expected}")]
 pub struct DecodeError {
@@ -24,7 +24,8 @@ pub struct DecodeError {
 pub fn decode(header: &FrameHeader, payload: &[u8]) -> Result<Batch, DecodeError> {
     let mut items = Vec::new();
     walk(header, payload, |walked| match walked {
-        // The smallest change takes two bytes, a decoded one far more: let the vector grow.
+        // An encoded change can be two bytes and a decoded one is far larger, so cap the
+        // preallocation.
         Walked::Effect { revision, changes } => items.push(Item::Effect(Effect {
             revision,
             changes: Vec::with_capacity(changes.min(1024)),
@@ -46,9 +47,9 @@ pub fn decode(header: &FrameHeader, payload: &[u8]) -> Result<Batch, DecodeError
     })
 }
 
-/// What comes next in a payload.
+/// An element of a payload.
 pub(super) enum Walked<'a> {
-    /// So many changes of this revision follow.
+    /// The start of an effect with this many changes.
     Effect {
         revision: Revision,
         changes: usize,
@@ -61,7 +62,7 @@ pub(super) enum Walked<'a> {
     Control(Control),
 }
 
-/// Shows everything that is in the payload of an entry frame, in order.
+/// Visits the elements of an entry frame's payload in order.
 pub(super) fn walk<'a>(
     header: &FrameHeader,
     payload: &'a [u8],
@@ -102,7 +103,7 @@ fn walk_items<'a>(
     Ok(())
 }
 
-/// The change of this revision at a place in a payload.
+/// Decodes the change at `offset`, which belongs to `revision`.
 pub(super) fn change_at(
     payload: &[u8],
     offset: usize,
@@ -111,12 +112,12 @@ pub(super) fn change_at(
     change(&mut Reader { bytes: payload, offset }, revision)
 }
 
-/// One change as it is in a payload: nothing is copied.
+/// A change that borrows from its payload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RawChange<'a> {
     pub key: &'a [u8],
     pub revision: Revision,
-    /// Its bytes in the payload.
+    /// Its byte range in the payload.
     pub start: usize,
     pub end: usize,
     /// `None` for a deletion.
@@ -156,7 +157,7 @@ impl RawChange<'_> {
     }
 }
 
-/// Shows every change in the payload of an entry frame that has these revisions, in order.
+/// Visits the changes in an entry frame's payload in order.
 pub fn visit_changes<'a>(
     revision_before: Revision,
     revision_after: Revision,
@@ -171,7 +172,7 @@ pub fn visit_changes<'a>(
     })
 }
 
-/// Shows the keys of deletions that follow each other in a payload: `bytes` are theirs alone.
+/// Visits the keys in `bytes`, which must hold only consecutive deletions.
 pub fn visit_deletions<'a>(
     bytes: &'a [u8],
     mut visit: impl FnMut(&'a [u8]),
@@ -228,7 +229,7 @@ fn control(reader: &mut Reader<'_>) -> Result<Control, DecodeError> {
     Ok(control)
 }
 
-/// Moves `revision` on to the effect's, and gives its number of changes.
+/// Advances `revision` to the effect's and returns its number of changes.
 fn effect_header(
     reader: &mut Reader<'_>,
     revision: &mut Revision,
@@ -314,7 +315,7 @@ impl<'a> Reader<'a> {
         Ok((value >> 1) as i64 ^ -((value & 1) as i64))
     }
 
-    /// A number of things of which each takes at least `bytes_each`.
+    /// Reads a count of elements that take at least `bytes_each` each.
     fn count(&mut self, expected: &'static str, bytes_each: usize) -> Result<usize, DecodeError> {
         let start = self.offset;
         let count = self.varint(expected)?;
@@ -437,7 +438,7 @@ mod tests {
                 prop_assert!(error.offset <= bytes.len());
             }
             if before >= 0 && visit_changes(before, after, &bytes, |_| ()).is_ok() {
-                // Only what follows the last item is not looked at.
+                // `visit_changes` does not check for trailing bytes.
                 let error = decode(&header, &bytes).err().map(|error| error.expected);
                 prop_assert!(matches!(
                     error, None | Some("the end of the payload" | "a header with ascending revisions")
@@ -453,7 +454,7 @@ mod tests {
             let place = place.index(payload.len());
             payload[place] ^= flip;
             if let Ok(decoded) = decode(&header(&batch), &payload) {
-                // Whatever it now says, it must be something that can be written.
+                // Anything that decodes must be encodable.
                 encode(&decoded);
             }
             for length in 0..payload.len() {

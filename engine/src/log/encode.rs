@@ -1,7 +1,7 @@
-//! A batch as bytes. [`decode`](super::decode) is the way back.
+//! Encodes batches; [`decode`](super::decode) is the inverse.
 //!
-//! Numbers are varints (seven bits a byte, lowest first), signed ones as their 64-bit pattern
-//! zigzagged; byte strings carry their length before them. The layout is in storage-format.md.
+//! Numbers are LEB128 varints, zigzagged if signed. Byte strings are length-prefixed. See
+//! storage-format.md for the layout.
 
 use crate::effect::{Batch, Change, Control, Effect, Item};
 use crate::record::{Record, Revision};
@@ -30,7 +30,7 @@ pub struct EncodedEntry {
 /// Bytes of an encoded hard state.
 pub(crate) const HARD_STATE_BYTES: usize = 24;
 
-/// What raft must not forget besides its entries.
+/// Raft's persistent state besides its entries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct HardState {
     pub term: u64,
@@ -51,10 +51,10 @@ impl HardState {
     }
 }
 
-/// Encodes `batch`. The changes' previous records are not part of the log.
+/// Encodes `batch`, without the changes' previous records.
 ///
-/// Panics when the batch contradicts itself: an effect whose revision is not between the batch's
-/// revisions and after the effect before, or a change whose record is of another revision.
+/// Panics if the effects' revisions do not ascend within the batch's range, or a record's revision
+/// differs from its effect's.
 pub fn encode(batch: &Batch) -> EncodedEntry {
     assert!(batch.revision_before <= batch.revision_after, "{}", batch.index);
     let mut payload = Vec::with_capacity(16 + batch.items.iter().map(size_hint).sum::<usize>());
@@ -84,8 +84,8 @@ pub fn encode(batch: &Batch) -> EncodedEntry {
     }
 }
 
-/// The payload of a batch that is one deletion, whatever its revision will be: to be made before
-/// the revision is taken.
+/// Encodes a batch that is a single deletion. The payload does not depend on the revision, so it
+/// can be built before one is assigned.
 pub fn encode_deletion(records: &[Record]) -> Vec<u8> {
     let keys: usize = records.iter().map(|record| record.key().len() + 4).sum();
     let mut payload = Vec::with_capacity(32 + keys);
@@ -94,7 +94,7 @@ pub fn encode_deletion(records: &[Record]) -> Vec<u8> {
     payload
 }
 
-/// The effect of the next revision, which ends `records`.
+/// Encodes an effect that deletes `records` at the next revision.
 fn put_deleted(payload: &mut Vec<u8>, records: &[Record]) {
     payload.push(ITEM_EFFECT);
     put_varint(payload, 1);
@@ -105,7 +105,7 @@ fn put_deleted(payload: &mut Vec<u8>, records: &[Record]) {
     }
 }
 
-/// About how many bytes an item takes: spares the buffer from growing.
+/// Estimates an item's encoded size, for preallocation.
 fn size_hint(item: &Item) -> usize {
     match item {
         Item::Effect(effect) => effect
@@ -133,7 +133,7 @@ fn put_effect(payload: &mut Vec<u8>, effect: &Effect, revision_before: Revision)
         }
         payload.push(CHANGE_PUT);
         put_bytes(payload, record.key());
-        // As a distance, so that a key that is created here takes one byte.
+        // Stored as a distance, so a new key takes one byte.
         put_varint(payload, (effect.revision - record.create_revision()) as u64);
         put_varint(payload, record.version() as u64);
         put_signed(payload, record.lease());

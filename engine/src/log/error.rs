@@ -1,10 +1,10 @@
-//! What can be wrong with a log. Every text names the place and what to do next.
+//! WAL errors. Every message names the location and the remedy.
 
 /// Why a log can't be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum LogError {
-    /// Something that was acknowledged can't be read any more.
+    /// An acknowledged frame is unreadable.
     #[error(
         "the log is damaged: {file}, byte {offset}: {reason} (expected entry {expected_index}, \
          which follows revision {revision}). {evidence}, so this is not the unfinished end of a \
@@ -21,17 +21,17 @@ pub enum LogError {
         expected_index: u64,
         /// The store's revision up to here.
         revision: i64,
-        /// How we know that it had been acknowledged.
+        /// The evidence that the frame was acknowledged.
         evidence: String,
     },
-    /// A frame is intact, but what it says does not fit what came before.
+    /// An intact frame contradicts the preceding ones.
     #[error(
         "the log contradicts itself: {file}, byte {offset}: {reason}. The checksums hold, so this \
          is a defect of the program that wrote it and not of the disk: keep a copy of the data \
          directory, report it, and restore from a snapshot or a backup"
     )]
     Inconsistent { file: String, offset: u64, reason: String },
-    /// A whole segment is not there.
+    /// A segment is missing.
     #[error(
         "the log lacks {missing}: {found} is there but the segment before it is not. Put the file \
          back if it was moved; otherwise restore the data directory from a snapshot or a backup"
@@ -43,7 +43,7 @@ pub enum LogError {
          of Mainstay that wrote it, or a newer one"
     )]
     NewerFormat { file: String, found: u32, supported: u32 },
-    /// The operating system would not read a file.
+    /// A read failed.
     #[error(
         "cannot read {file} at byte {offset}: {reason}. Check the disk (dmesg) and permissions"
     )]

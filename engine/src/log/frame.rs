@@ -1,15 +1,15 @@
-//! A frame: one write to the log, complete in itself and chained to the one before.
+//! A frame is one self-contained WAL write, chained to its predecessor.
 //!
-//! Two checksums: the header's covers the header, which holds the payload's. Both start from a
-//! seed made of the log's salt and the segment's sequence number, so that neither a block of the
-//! segment that this file was recycled from, nor bytes that a client chose, pass for a frame.
+//! The header checksum covers the header, which includes the payload checksum. It is seeded with
+//! the log's salt and the segment's sequence number, so neither a recycled segment's old blocks nor
+//! client data can pass as a frame.
 
 use crate::record::Revision;
 
 /// Frames start at multiples of this many bytes, and are written in multiples of it.
 pub const BLOCK_BYTES: usize = 4096;
 
-/// Bytes of a frame's header; the payload follows at once.
+/// The size of a frame header. The payload follows directly.
 pub const HEADER_BYTES: usize = 80;
 
 const MAGIC: [u8; 4] = *b"MSLF";
@@ -17,16 +17,16 @@ const MAGIC: [u8; 4] = *b"MSLF";
 /// What a frame carries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FrameKind {
-    /// The first frame of a segment. Its `index`, `term` and revisions are those reached before.
+    /// The first frame of a segment. It carries the preceding index, term and revision.
     SegmentStart,
     /// A raft entry: one batch.
     Entry,
     /// Raft's term, vote and commit index.
     HardState,
-    /// A raft entry that says who is a member.
+    /// A Raft membership entry.
     Membership,
-    /// The first frame of a segment, too: what was before it in the log is void, as a snapshot of
-    /// another member holds everything up to its `index`.
+    /// The first frame of a segment that invalidates all earlier ones, because a received snapshot
+    /// covers everything up to its `index`.
     Restart,
 }
 
@@ -97,7 +97,7 @@ pub enum FrameDefect {
     PayloadChecksum,
 }
 
-/// The starting value of all checksums of one segment.
+/// The checksum seed of a segment.
 pub fn seed(salt: u64, segment: u64) -> u32 {
     let mut hasher = crc32fast::Hasher::new();
     hasher.update(&salt.to_le_bytes());
@@ -105,7 +105,7 @@ pub fn seed(salt: u64, segment: u64) -> u32 {
     hasher.finalize()
 }
 
-/// A checksum of a payload that does not yet know its segment; [`seal`] completes it.
+/// The payload checksum. It is independent of the segment; [`seal`] binds it to one.
 pub fn payload_crc(payload: &[u8]) -> u32 {
     crc32fast::hash(payload)
 }
@@ -164,7 +164,7 @@ impl ReadHeader {
     }
 }
 
-/// Reads a header of segment `segment` from the start of `bytes`. Total: any bytes give an answer.
+/// Parses a header of segment `segment` from the start of `bytes`. Never panics.
 pub fn read_header(bytes: &[u8], salt: u64, segment: u64) -> Result<ReadHeader, FrameDefect> {
     let bytes: &[u8; HEADER_BYTES] = bytes.first_chunk().ok_or(FrameDefect::Short)?;
     if bytes[0..4] != MAGIC {

@@ -1,41 +1,41 @@
-//! Where in a segment of the log each key was changed: a sorted file beside the segment.
+//! The key index: a sorted file next to a segment that lists where each key was changed.
 //!
-//! It is a cache. Checksums tell whether it is whole and of this very segment, and whatever is
-//! wrong with it, it can be made again from the segment. The layout is in storage-format.md.
+//! It is a cache. Checksums detect damage and bind it to its segment, from which it can always be
+//! rebuilt. See storage-format.md for the layout.
 
 use super::frame::seed;
 use crate::record::Revision;
 
-/// The version of these files, and the only one that this program uses; it makes others anew.
+/// The only supported file version. Files of other versions are rebuilt.
 pub const KEY_INDEX_VERSION: u32 = 1;
 
 /// Bytes of the header and of each block.
 pub const INDEX_BLOCK_BYTES: usize = 4096;
 
-/// Items in a block: what its checksum leaves room for.
+/// Items per block, leaving space for the checksum.
 pub const BLOCK_ITEMS: usize = (INDEX_BLOCK_BYTES - ITEM_BYTES) / ITEM_BYTES;
 
 const ITEM_BYTES: usize = 16;
 const HEADER_BYTES: usize = 72;
 const MAGIC: [u8; 4] = *b"MSKI";
 
-/// One change of a key. The order is that of the file.
+/// One change of a key. Sorts in file order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct KeyPlace {
     /// [`placement::hash`](crate::placement::hash) of the key.
     pub hash: u64,
     /// Revisions since the segment's [`base`](Header::base).
     pub age: u32,
-    /// Where the frame of the change begins, in blocks of 4 KiB.
+    /// The offset of the change's frame, in 4 KiB blocks.
     pub block: u32,
 }
 
-/// What a key index says about itself.
+/// The header of a key index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Header {
     /// The segment's number.
     pub sequence: u64,
-    /// The revision from which ages are counted: that before the segment.
+    /// The revision before the segment, which ages are relative to.
     pub base: Revision,
     /// The revision after the segment.
     pub revision_after: Revision,
@@ -45,7 +45,7 @@ pub struct Header {
     pub entries: u64,
 }
 
-/// Why bytes are not the index that was looked for.
+/// Why a key index is unusable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum KeyIndexDefect {
     #[error("it is too short")]
@@ -59,7 +59,7 @@ pub enum KeyIndexDefect {
 }
 
 impl Header {
-    /// Blocks of entries, behind the header.
+    /// The number of blocks after the header.
     pub fn blocks(&self) -> u64 {
         self.entries.div_ceil(BLOCK_ITEMS as u64)
     }
@@ -107,7 +107,7 @@ impl Header {
     }
 }
 
-/// The bytes of the file with these entries, which are sorted.
+/// Encodes a file from sorted entries.
 pub fn encode(header: &Header, entries: &[KeyPlace], salt: u64) -> Vec<u8> {
     assert_eq!(header.entries, entries.len() as u64);
     assert!(entries.is_sorted());
@@ -133,7 +133,7 @@ pub fn encode(header: &Header, entries: &[KeyPlace], salt: u64) -> Vec<u8> {
 pub struct Block(Vec<KeyPlace>);
 
 impl Block {
-    /// Reads block `number` (counted from 0, behind the header) of a file with this header.
+    /// Decodes block `number`, counted from 0 after the header.
     pub fn decode(
         bytes: &[u8],
         header: &Header,
@@ -153,7 +153,7 @@ impl Block {
             block: u32_at(item, 12),
         });
         let block = Block(items.collect());
-        // A search relies on it.
+        // Searches rely on the order.
         if block.0.is_empty() || !block.0.is_sorted() {
             return Err(KeyIndexDefect::Stale);
         }
@@ -161,8 +161,8 @@ impl Block {
     }
 }
 
-/// Finds the last entry of `hash` with an age of at most `age`, and its number. `read` gives the
-/// blocks, of which it takes one or two of a file of any size: hashes are spread evenly.
+/// Finds the last entry of `hash` with an age of at most `age`, and its ordinal. Hashes are
+/// uniform, so interpolation usually calls `read` for only one or two blocks.
 pub fn find_last<E>(
     header: &Header,
     hash: u64,
@@ -170,8 +170,7 @@ pub fn find_last<E>(
     mut read: impl FnMut(u64) -> Result<Block, E>,
 ) -> Result<Option<(u64, KeyPlace)>, E> {
     let wanted = KeyPlace { hash, age, block: u32::MAX };
-    // The block that holds the entry, if there is one, is in `low..high`; or it is the last one
-    // below `low`.
+    // The entry, if any, is in blocks `low..high` or is the last one before `low`.
     let (mut low, mut high, mut step) = (0, header.blocks(), 1);
     let mut guess = ((u128::from(hash) * u128::from(high)) >> 64) as u64;
     let (mut lower_seen, mut upper_seen) = (false, false);
@@ -191,7 +190,7 @@ pub fn find_last<E>(
                 break;
             }
         }
-        // From the guess outwards in growing steps, and by halves once there are two ends.
+        // Gallop outwards from the guess, then bisect once both bounds are known.
         guess = match (lower_seen, upper_seen) {
             (true, true) => low.midpoint(high),
             (true, false) => (guess + step).min(high.saturating_sub(1)),
@@ -202,8 +201,7 @@ pub fn find_last<E>(
     Ok(best.filter(|(_, found)| found.hash == hash))
 }
 
-/// Finds the entry before the one with this number, if it has the same hash: what to look at when
-/// another key turns out to have it.
+/// Returns the entry before ordinal `number` if it has the same hash. Used after a hash collision.
 pub fn find_before<E>(
     number: u64,
     hash: u64,
@@ -215,7 +213,7 @@ pub fn find_before<E>(
     Ok(item.filter(|item| item.hash == hash).map(|item| (number, item)))
 }
 
-/// Begun with the segment's seed and the block's number, so that no block passes for another.
+/// Seeded with the segment and the block number, so that a misplaced block is detected.
 fn crc(salt: u64, sequence: u64, block: u64, bytes: &[u8]) -> u32 {
     let mut hasher = crc32fast::Hasher::new_with_initial(seed(salt, sequence));
     hasher.update(&block.to_le_bytes());
@@ -323,7 +321,7 @@ mod tests {
         for length in [0, HEADER_BYTES - 1, 2 * INDEX_BLOCK_BYTES, bytes.len() - 1] {
             assert!(!intact(&bytes[..length]), "{length} bytes");
         }
-        // Blocks that changed places.
+        // Swapped blocks.
         let mut swapped = bytes[..INDEX_BLOCK_BYTES].to_vec();
         swapped.extend_from_slice(&bytes[2 * INDEX_BLOCK_BYTES..]);
         swapped.extend_from_slice(&bytes[INDEX_BLOCK_BYTES..2 * INDEX_BLOCK_BYTES]);
@@ -332,8 +330,7 @@ mod tests {
         assert_eq!(Header::decode(&bytes, SALT + 1, 26), Err(KeyIndexDefect::Checksum));
     }
 
-    /// The file that version 1 writes, byte for byte: it must be read by every later program, or
-    /// the version must change.
+    /// The encoding must match the golden file; any change needs a new version.
     #[test]
     fn version_1_is_what_it_was() {
         let golden = include_bytes!("key_index_v1.bin");

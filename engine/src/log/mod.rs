@@ -1,6 +1,5 @@
-//! The write-ahead log as bytes: what a frame and a segment look like, and which of them count
-//! after a crash. Plain data in, plain data out; `runtime::disk` moves the bytes.
-//! The format and its rules are described in `docs/storage-format.md`.
+//! The WAL format and its recovery rules, without I/O, which is in `runtime::disk`. See
+//! `docs/storage-format.md`.
 
 pub mod append;
 pub mod decode;

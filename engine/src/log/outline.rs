@@ -1,15 +1,15 @@
-//! What is where in a segment, told by its frame headers alone: for segments that a start did not
-//! read because a snapshot holds what is in them.
+//! Derives frame positions from headers alone, for segments that recovery skipped because a
+//! snapshot covers them.
 
 use super::error::LogError;
 use super::frame::{BLOCK_BYTES, FrameHeader, HEADER_BYTES, ReadHeader, frame_bytes, read_header};
 use super::replay::Place;
 use super::segment::SegmentBytes;
 
-/// Bytes read at once: a dozen frames of the smallest kind, or one header of a large one.
+/// Read size: covers sixteen minimal frames, or one header of a large frame.
 const READ_BYTES: usize = 64 << 10;
 
-/// The first frame's header, if it is that of a segment in use.
+/// The header of the segment's first frame; `None` if the segment is unused.
 pub fn read_start(segment: &impl SegmentBytes, salt: u64) -> Result<Option<ReadHeader>, LogError> {
     if segment.length() < BLOCK_BYTES as u64 {
         return Ok(None);
@@ -20,8 +20,8 @@ pub fn read_start(segment: &impl SegmentBytes, salt: u64) -> Result<Option<ReadH
     Ok(start.filter(|start| start.header.kind.begins_segment()))
 }
 
-/// The places of all frames of a segment that is not the last: `next` is the header that the next
-/// segment begins with, and so tells where this one ends. Payloads are not looked at.
+/// The positions of all frames in a segment that has a successor. `next`, the successor's first
+/// header, identifies the last frame. Payloads are not checked.
 pub fn outline(
     segment: &impl SegmentBytes,
     salt: u64,
@@ -81,7 +81,7 @@ fn read(segment: &impl SegmentBytes, offset: u64, buffer: &mut [u8]) -> Result<(
     })
 }
 
-/// A segment that another one follows does not end here.
+/// The error for a segment whose frames end before its successor starts.
 pub(crate) fn damaged(
     segment: &impl SegmentBytes,
     offset: u64,

@@ -1,5 +1,5 @@
-//! A batch as the log has it: looked through, but with nothing copied out of its payload. A start
-//! reads millions of records and keeps the last of each key; each shard makes its own.
+//! A validated batch that still borrows from its encoded payload. Recovery reads millions of
+//! records but keeps only each key's last, and each shard materializes its own.
 
 use super::decode::{self, DecodeError, RawChange, Walked};
 use super::frame::{FrameHeader, FrameKind};
@@ -9,11 +9,11 @@ use crate::record::Revision;
 use crate::sequencer::LogEntry;
 use crate::{placement, prefetch};
 
-/// Another thread has read the payload: the key and the numbers of a change are fetched so many changes ahead.
+/// Prefetch distance in changes. The payload was read by another thread, so it is not cached.
 const AHEAD: usize = 8;
 const HEAD_BYTES: usize = 128;
 
-/// A batch that was read and found in order.
+/// A validated, encoded batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RawBatch {
     header: FrameHeader,
@@ -23,26 +23,26 @@ pub struct RawBatch {
     controls: Vec<(usize, Control)>,
 }
 
-/// Where a change is.
+/// The location of a change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct ChangePlace {
-    /// Of its key, as [`placement::hash`] gives it.
+    /// The key's [`placement::hash`].
     hash: u64,
     revision: Revision,
     /// Bytes from the start of the payload.
     offset: u32,
 }
 
-/// What happens in a batch, in order.
+/// One step of a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step<'a> {
-    /// A change of a key that is wanted, with the key's hash.
+    /// A change of a selected key, with the key's hash.
     Change(u64, RawChange<'a>),
     Control(&'a Control),
 }
 
 impl RawBatch {
-    /// Looks through the payload of an entry frame; fails where [`decode`](decode::decode) does.
+    /// Validates an entry frame's payload. Fails exactly when [`decode`](decode::decode) does.
     pub fn read(header: FrameHeader, payload: Vec<u8>) -> Result<RawBatch, DecodeError> {
         let (mut changes, mut controls) = (Vec::new(), Vec::new());
         decode::walk(&header, &payload, |walked| match walked {
@@ -57,7 +57,7 @@ impl RawBatch {
         Ok(RawBatch { header, payload, changes, controls })
     }
 
-    /// The batch of an entry of raft.
+    /// The batch of a Raft entry.
     pub fn of(entry: &LogEntry) -> Result<RawBatch, DecodeError> {
         let payload = if entry.payload.is_empty() { &EMPTY_BATCH[..] } else { &entry.payload };
         let header = FrameHeader {
@@ -96,7 +96,7 @@ impl RawBatch {
         self.payload
     }
 
-    /// About what it takes in memory.
+    /// Its approximate size in memory.
     pub fn bytes(&self) -> usize {
         self.payload.len() + self.changes.len() * size_of::<ChangePlace>()
     }
@@ -105,12 +105,12 @@ impl RawBatch {
         self.controls.iter().map(|(_, control)| control)
     }
 
-    /// Of the keys of all changes, in order.
+    /// The key hashes of all changes, in order.
     pub fn hashes(&self) -> impl Iterator<Item = u64> {
         self.changes.iter().map(|place| place.hash)
     }
 
-    /// Passes on all controls, and the changes of keys whose hash is wanted, in order.
+    /// Visits, in order, all controls and the changes whose key hash is `wanted`.
     pub fn steps<'a>(&'a self, wanted: impl Fn(u64) -> bool, mut visit: impl FnMut(Step<'a>)) {
         let mut controls = self.controls.iter().peekable();
         for (number, place) in self.changes.iter().enumerate() {
@@ -129,7 +129,7 @@ impl RawBatch {
         controls.for_each(|(_, control)| visit(Step::Control(control)));
     }
 
-    /// With everything copied out.
+    /// Decodes into an owned batch.
     pub fn to_batch(&self) -> Batch {
         decode::decode(&self.header, &self.payload).expect("it was read before")
     }

@@ -1,4 +1,4 @@
-//! From frames to what they mean: the batches to apply, raft's hard state, and what is pending.
+//! Interprets frames: yields committed batches, Raft's hard state and the uncommitted tail.
 
 use std::collections::VecDeque;
 
@@ -21,15 +21,15 @@ use crate::sequencer::LogEntry;
 /// Which entries of the log count as committed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Commitment {
-    /// All that are durable: the member is alone, and always was.
+    /// All durable entries: the member has always been single-node.
     EveryEntry,
-    /// Those up to the commit index of the newest hard state; and all of them as long as the member
-    /// is alone, as nobody can replace what it has then.
+    /// Entries up to the newest hard state's commit index, or all of them while the member is the
+    /// sole voter and nothing can overwrite them.
     HardState(Voter),
 }
 
 impl Commitment {
-    /// Whether there are, or were, others than this member, as far as that is known beforehand.
+    /// Whether any known membership includes another member.
     pub fn has_company(&self) -> bool {
         match self {
             Commitment::EveryEntry => false,
@@ -42,31 +42,31 @@ impl Commitment {
     }
 }
 
-/// Who the log belongs to.
+/// The member that owns the log.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Voter {
     pub id: u64,
-    /// Which life of it this is.
+    /// The member's incarnation.
     pub incarnation: u64,
-    /// Who was a member at these indexes, as is known from elsewhere; the first one is in force where
-    /// the log begins. Never empty.
+    /// Memberships known from other sources, by index. The first applies at the start of the log.
+    /// Never empty.
     pub memberships: Vec<(u64, Membership)>,
     /// Everything up to here is known to be committed.
     pub commit: u64,
 }
 
 impl Voter {
-    /// A member that has no company.
+    /// The sole member of its cluster.
     pub fn alone(id: u64) -> Voter {
         let memberships = vec![(0, Membership::of_voters(&[id]))];
         Voter { id, memberships, ..Voter::default() }
     }
 }
 
-/// Where the log's contents end.
+/// A log position: index, term and revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Reached {
-    /// Of the last entry, 0 when there is none.
+    /// The index of the last entry; 0 if there is none.
     pub index: u64,
     pub term: u64,
     /// The store's revision after it.
@@ -79,22 +79,22 @@ impl Reached {
     }
 }
 
-/// What is known once everything has been replayed.
+/// The result of replay.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Replayed {
     pub hard_state: HardState,
     /// The last entry, committed or not.
     pub reached: Reached,
-    /// The last entry that is committed, and intact up to there: all of it was given out.
+    /// The last committed entry with no damage before it. All entries up to it were yielded.
     pub applied: Reached,
-    /// What was reached before the oldest entry that was read.
+    /// The position before the oldest entry read.
     pub begins_after: Reached,
-    /// The entries behind `applied`. Those that are in `damaged` have no payload; beyond
-    /// [`PENDING_BYTES`](limits::PENDING_BYTES), all are.
+    /// The entries after `applied`. Those in `damaged`, which include all beyond
+    /// [`PENDING_BYTES`](limits::PENDING_BYTES), have no payload.
     pub pending: Vec<LogEntry>,
     /// The terms of all entries that were read.
     pub terms: Terms,
-    /// Who was a member from which index on, as far as that was read, or known before.
+    /// The known memberships, each with the index from which it applies.
     pub memberships: Vec<(u64, Membership)>,
     /// Entries without their payload.
     pub damaged: Vec<Damage>,
@@ -102,13 +102,13 @@ pub struct Replayed {
     pub cut: Option<CutTail>,
 }
 
-/// A frame's place, for the index of the history.
+/// A frame's position, for the history index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Place {
     pub kind: FrameKind,
     pub segment: u64,
     pub offset: u64,
-    /// Where the frame, padding included, ends.
+    /// The frame's end offset, including padding.
     pub end: u64,
     pub index: u64,
     pub term: u64,
@@ -116,7 +116,7 @@ pub struct Place {
     pub revision_after: Revision,
 }
 
-/// What a snapshot holds already: everything up to this entry.
+/// The position up to which a snapshot covers the log.
 pub type Behind = Reached;
 
 /// An entry that is durable and not known to be committed.
@@ -128,11 +128,11 @@ struct Pending {
 enum Content {
     Batch(RawBatch),
     Membership(Vec<u8>),
-    /// It can't be read, or it is one too many: a copy comes from other members.
+    /// Damaged, or over the memory limit: it will be fetched from a peer.
     Absent,
 }
 
-/// Replays a log batch by batch. Memory: one frame, and the entries that are not yet committed.
+/// Replays a log batch by batch, holding one frame and the uncommitted entries in memory.
 pub struct Replay<S> {
     scanner: Scanner<S>,
     commitment: Commitment,
@@ -141,13 +141,13 @@ pub struct Replay<S> {
     pending_bytes: usize,
     begins_after: Option<Reached>,
     behind: Behind,
-    /// The snapshot is not one of this log, unless what says so is replaced.
+    /// The snapshot does not match the log. Cleared if the mismatching entry is overwritten.
     misfit_behind: Option<LogError>,
-    /// Of the newest entry.
+    /// The position of the newest entry.
     reached: Reached,
     applied: Reached,
     terms: Terms,
-    /// Those of the log, with the first one that was known before.
+    /// The memberships from the log and those known beforehand.
     memberships: Vec<(u64, Membership)>,
     damaged: Vec<Damage>,
     places: Vec<Place>,
@@ -178,7 +178,7 @@ impl<S: SegmentBytes> Replay<S> {
         }
     }
 
-    /// Passes over what a snapshot holds: [`next_batch`](Replay::next_batch) begins behind it.
+    /// Skips the entries that a snapshot covers.
     pub fn behind(self, behind: Behind) -> Replay<S> {
         Replay { behind, applied: behind, ..self }
     }
@@ -188,7 +188,7 @@ impl<S: SegmentBytes> Replay<S> {
         Ok(self.next_raw()?.map(|raw| raw.to_batch()))
     }
 
-    /// [`next_batch`](Replay::next_batch) without copying anything out of its payload.
+    /// Like [`next_batch`](Replay::next_batch), without copying out of the payload.
     pub fn next_raw(&mut self) -> Result<Option<RawBatch>, LogError> {
         loop {
             while let Some(first) = self.next_committed() {
@@ -216,7 +216,7 @@ impl<S: SegmentBytes> Replay<S> {
         })
     }
 
-    /// Whether the member is the only one, as raft sees it.
+    /// Whether this member is the only one in the newest membership.
     fn is_alone(&self, voter: &Voter) -> bool {
         self.memberships.last().is_some_and(|(_, membership)| {
             membership.members() == [voter.id]
@@ -225,27 +225,27 @@ impl<S: SegmentBytes> Replay<S> {
         })
     }
 
-    /// What was reached before the oldest entry; `None` until the first frame was seen.
+    /// The position before the oldest entry; `None` until a frame has been read.
     pub fn begins_after(&self) -> Option<Reached> {
         self.begins_after
     }
 
-    /// The newest entry that was read, or what was before the oldest one.
+    /// The position of the newest entry read, or the one before the oldest.
     pub fn reached(&self) -> Reached {
         self.reached
     }
 
-    /// Bytes read and bytes in all: for a progress bar.
+    /// Bytes read and total bytes.
     pub fn progress(&self) -> (u64, u64) {
         self.scanner.progress()
     }
 
-    /// The places of the frames seen since the last call, in order of the log.
+    /// Takes the positions of the frames read since the last call, in log order.
     pub fn take_places(&mut self) -> Vec<Place> {
         std::mem::take(&mut self.places)
     }
 
-    /// What was found, once [`next_batch`](Replay::next_batch) gave `None`.
+    /// The result, after [`next_batch`](Replay::next_batch) returned `None`.
     pub fn finish(self) -> Replayed {
         let pending = self.pending.into_iter().map(Pending::into_entry).collect();
         let HardState { term, vote, commit } = self.hard_state;
@@ -308,7 +308,7 @@ impl<S: SegmentBytes> Replay<S> {
         }
     }
 
-    /// A segment begins: with what was reached, or with less, when a new leader replaces the rest.
+    /// Handles a segment start. It may rewind the log if a new leader overwrote the tail.
     fn begin_segment(&mut self, header: &FrameHeader, offset: u64) -> Result<(), String> {
         let begins_with = Reached::by(header);
         if self.begins_after.is_none() {
@@ -335,7 +335,7 @@ impl<S: SegmentBytes> Replay<S> {
         Ok(())
     }
 
-    /// Everything behind an entry is replaced.
+    /// Discards the entries after `to`.
     fn go_back(&mut self, to: Reached) -> Result<(), String> {
         let known = self.terms.at(to.index).filter(|&term| term == to.term);
         if self.commitment == Commitment::EveryEntry
@@ -364,7 +364,7 @@ impl<S: SegmentBytes> Replay<S> {
         Ok(())
     }
 
-    /// A snapshot of another member took the place of all that was before.
+    /// Handles a restart: a received snapshot replaced everything before it.
     fn restart(&mut self, header: &FrameHeader, membership: Membership) {
         let reached = Reached::by(header);
         self.pending.clear();
@@ -401,7 +401,7 @@ impl<S: SegmentBytes> Replay<S> {
             return Ok(());
         }
         let membership = Membership::decode(payload).ok_or("a membership that makes no sense")?;
-        // What is known from elsewhere was in force at its index, and may be of an earlier one.
+        // A membership known from a snapshot applied at that index but may originate earlier.
         let place = self.memberships.partition_point(|(index, _)| *index < header.index);
         match self.memberships.get_mut(place) {
             Some(known) if known.0 == header.index => known.1 = membership,
@@ -410,11 +410,11 @@ impl<S: SegmentBytes> Replay<S> {
         Ok(())
     }
 
-    /// An entry waits until it is committed.
+    /// Queues an entry until it is committed.
     fn wait(&mut self, header: FrameHeader, payload: Vec<u8>, damaged: bool) -> Result<(), String> {
         let too_many = self.pending_bytes > limits::PENDING_BYTES;
         if too_many && !damaged {
-            // Others have it, too: this member need not hold it in memory until it is committed.
+            // Peers have it, so it need not stay in memory until it commits.
             self.note_damage(&header, true);
         }
         let content = if damaged || too_many {
@@ -431,7 +431,8 @@ impl<S: SegmentBytes> Replay<S> {
         Ok(())
     }
 
-    /// Whether the snapshot is one of this log. If not, the entry that says so may be replaced.
+    /// Checks that the snapshot matches the log. The error is deferred, because the entry may be
+    /// overwritten.
     fn check_behind(&mut self, header: &FrameHeader, offset: u64) {
         let found = Reached::by(header);
         if found.index == self.behind.index && found.index > 0 && found != self.behind {
@@ -482,11 +483,11 @@ impl Pending {
     }
 }
 
-/// An entry as its frame has it.
+/// Builds the entry of a frame.
 pub fn entry_of(header: &FrameHeader, payload: Bytes) -> LogEntry {
     let is_membership = header.kind == FrameKind::Membership;
     let changes_nothing = header.revision_before == header.revision_after;
-    // The batch without anything in it stands for the entry that a term begins with.
+    // An empty batch encodes the no-op entry that starts a term.
     let is_empty = !is_membership && changes_nothing && payload[..] == EMPTY_BATCH;
     LogEntry {
         index: header.index,

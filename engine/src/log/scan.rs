@@ -1,13 +1,12 @@
-//! Reads the frames of a log in order and decides where it ends.
+//! Reads the frames of a log in order and determines where it ends.
 //!
-//! Acknowledgements are given in order, but several writes are in flight at once, so after a crash
-//! a frame may be whole while one before it is torn. The end of the log is therefore the first
-//! frame that is not intact or does not continue the chain, *unless* an intact frame anywhere
-//! behind says (`durable_position`) that the missing one had been durable when it was submitted:
-//! then an acknowledged write is damaged, and that is an error. Nothing is ever skipped.
+//! Writes are acknowledged in order but several are in flight, so after a crash an intact frame may
+//! follow a torn one. The log ends at the first frame that is damaged or breaks the chain, *unless*
+//! a later intact frame's `durable_position` shows that it had been durable. Then an acknowledged
+//! write is damaged, which is an error. No frame is ever skipped.
 //!
-//! A member of a cluster may [put up](Scanner::put_up_with_damage) with an acknowledged entry whose
-//! header is intact: what it was is known, and others have its content.
+//! A cluster member may [tolerate](Scanner::tolerate_damage) an acknowledged entry with an intact
+//! header and a damaged payload, because peers have a copy.
 
 use super::error::LogError;
 use super::frame::{
@@ -17,39 +16,39 @@ use super::frame::{
 use super::segment::{FORMAT_VERSION, Restart, SegmentBytes, SegmentStart, file_name};
 use crate::limits;
 
-/// Bytes read at once.
+/// Read size.
 const READ_BYTES: usize = 1 << 20;
 
-/// One intact frame at its place.
+/// A frame and its offset.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ScannedFrame {
     pub header: FrameHeader,
     pub payload: Vec<u8>,
     /// Bytes from the start of the segment `header.segment`.
     pub offset: u64,
-    /// The payload can't be read, and is empty here.
+    /// The payload is damaged and was left empty.
     pub is_damaged: bool,
 }
 
 /// Where the log ends, and what the next frame must continue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogEnd {
-    /// The segment to go on with; 0 when the log has none that is begun.
+    /// The segment to continue in; 0 if no segment has been started.
     pub segment: u64,
-    /// Where in it the next frame goes.
+    /// The offset of the next frame in that segment.
     pub offset: u64,
     /// The last frame's position, 0 when there is none.
     pub position: u64,
     /// The last frame's checksum.
     pub crc: u32,
-    /// Bytes behind `offset` in `segment` that hold intact frames which were never acknowledged.
-    /// They must be wiped before anything new is written.
+    /// Bytes after `offset` in `segment` that hold intact but unacknowledged frames. They must be
+    /// zeroed before any new write.
     pub stale_bytes: u64,
-    /// The same in segments behind `segment`: those must be deleted.
+    /// Whether later segments hold such frames and must be deleted.
     pub stale_segments: bool,
 }
 
-/// The last frame of a log that was stopped in order, noted beside it.
+/// The last frame of a log, as recorded by a clean shutdown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct KnownEnd {
     pub position: u64,
@@ -57,27 +56,27 @@ pub struct KnownEnd {
     pub crc: u32,
 }
 
-/// An unfinished end that was cut off: worth a line in the server's log.
+/// A torn tail that was discarded.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CutTail {
     pub file: String,
     pub offset: u64,
     pub reason: String,
-    /// Intact frames behind the cut: in flight at the crash, never acknowledged.
+    /// Intact frames after the cut, which were in flight and never acknowledged.
     pub frames: u64,
 }
 
-/// Walks over the frames of a log. Holds one frame's payload and one read buffer at a time.
+/// Iterates over the frames of a log, holding one payload and one read buffer.
 pub struct Scanner<S> {
     salt: u64,
     segments: Vec<S>,
     known_end: Option<KnownEnd>,
-    /// How many damaged entries may still be passed.
+    /// How many more damaged entries are tolerated.
     damages_left: usize,
-    /// Which of `segments`.
+    /// The current index into `segments`.
     current: usize,
     offset: u64,
-    /// The last frame's.
+    /// The position of the last frame.
     position: u64,
     crc: u32,
     index: u64,
@@ -89,17 +88,17 @@ pub struct Scanner<S> {
     cut: Option<CutTail>,
 }
 
-/// What is at a place where a frame should be.
+/// What is at a frame boundary.
 enum Found {
     Frame(ReadHeader, Vec<u8>),
-    /// A header without the payload that it speaks of.
+    /// An intact header with a damaged payload.
     Header(ReadHeader),
     Not(FrameDefect),
 }
 
 impl<S: SegmentBytes> Scanner<S> {
-    /// Takes the segments in order of their sequence numbers. With a `known_end` nothing can have
-    /// been written since, so it need not be looked for; and an earlier end is damage.
+    /// `segments` must be in sequence order. With a `known_end`, the tail need not be scanned and
+    /// an earlier end is damage.
     pub fn new(
         salt: u64,
         segments: Vec<S>,
@@ -132,12 +131,12 @@ impl<S: SegmentBytes> Scanner<S> {
         })
     }
 
-    /// Gives acknowledged entries whose payload is damaged, as such, instead of an error.
+    /// Yields acknowledged entries with damaged payloads, marked as such, instead of failing.
     pub fn put_up_with_damage(self) -> Scanner<S> {
         Scanner { damages_left: limits::DAMAGED_ENTRIES, ..self }
     }
 
-    /// Bytes of all segments, and how many of them are behind us.
+    /// Bytes read and total bytes.
     pub fn progress(&self) -> (u64, u64) {
         let total = self.segments.iter().map(S::length).sum();
         let before: u64 = self.segments.iter().take(self.current).map(S::length).sum();
@@ -174,7 +173,7 @@ impl<S: SegmentBytes> Scanner<S> {
         Ok(None)
     }
 
-    /// Where the log ends. Meaningful once [`next_frame`](Scanner::next_frame) gave `None`.
+    /// The end of the log. Valid after [`next_frame`](Scanner::next_frame) returned `None`.
     pub fn end(&self) -> LogEnd {
         assert!(self.finished, "the scan has not reached the end");
         LogEnd {
@@ -187,12 +186,12 @@ impl<S: SegmentBytes> Scanner<S> {
         }
     }
 
-    /// What was cut off at the end, if anything was.
+    /// The discarded torn tail, if any.
     pub fn cut(&self) -> Option<&CutTail> {
         self.cut.as_ref()
     }
 
-    /// Gives the segments back.
+    /// Returns the segments.
     pub fn into_segments(self) -> Vec<S> {
         self.segments
     }
@@ -202,7 +201,7 @@ impl<S: SegmentBytes> Scanner<S> {
         if start != (self.offset == 0) {
             return false;
         }
-        // The oldest segment that is kept tells where the log begins.
+        // The oldest retained segment defines the start of the chain.
         let beginning = start && self.current == 0 && header.segment > 1;
         beginning || (header.position == self.position + 1 && header.previous_crc == self.crc)
     }
@@ -231,7 +230,7 @@ impl<S: SegmentBytes> Scanner<S> {
         Ok(ScannedFrame { header, payload, offset, is_damaged: false })
     }
 
-    /// Goes on behind a frame; gives where it begins.
+    /// Advances past a frame and returns its offset.
     fn pass(&mut self, read: &ReadHeader) -> u64 {
         let header = &read.header;
         let offset = self.offset;
@@ -243,8 +242,8 @@ impl<S: SegmentBytes> Scanner<S> {
         offset
     }
 
-    /// The frame that comes next lacks its payload: if it is an entry that had been acknowledged,
-    /// and this is put up with, the entry. The chain is one of headers, so it goes on behind it.
+    /// Yields the next frame, whose payload is damaged, if it is an acknowledged entry and damage
+    /// is tolerated. Only headers are chained, so the scan can continue.
     fn pass_damage(&mut self, read: &ReadHeader) -> Result<Option<ScannedFrame>, LogError> {
         if self.damages_left == 0 || !read.header.kind.is_entry() {
             return Ok(None);
@@ -253,7 +252,7 @@ impl<S: SegmentBytes> Scanner<S> {
         let acknowledged = match self.known_end {
             Some(known) => known.position >= missing,
             None => {
-                // What is looked for is behind it; what is found counts only at the log's end.
+                // Look for proof in later frames. The stale ranges only matter at the real end.
                 let (bytes, segments) = (self.stale_bytes, self.stale_segments);
                 let proof = self.look_behind(missing, "");
                 (self.stale_bytes, self.stale_segments) = (bytes, segments);
@@ -291,21 +290,22 @@ impl<S: SegmentBytes> Scanner<S> {
             });
         }
         if kind == FrameKind::Restart && Restart::decode(payload).is_none() {
-            return Err(inconsistent("nobody is a member where the log begins anew".to_owned()));
+            return Err(inconsistent("a restart frame without members".to_owned()));
         }
         Ok(())
     }
 
-    /// Looks at everything behind a place without a frame: is it the end, or damage?
+    /// Decides whether a missing frame is the end of the log or damage.
     fn judge_end(&mut self, defect: String) -> Result<(), LogError> {
         let missing = self.position + 1;
         let first = &self.segments[self.current];
         if self.position == 0 && first.sequence() > 1 {
-            // Older segments were released, which happens only once this one counts.
+            // Older segments are released only after this one has a valid frame.
             return Err(self.corrupt(defect, "Older segments were released already".to_owned()));
         }
         if defect == FrameDefect::HeaderChecksum.to_string() && self.position == 0 {
-            // The first segment of a log is made of zeros, and a header is within one sector.
+            // The first segment starts out as zeros, and a header cannot tear because it fits in
+            // one sector.
             let evidence = "The log's first block is that of another log, or changed".to_owned();
             return Err(self.corrupt(defect, evidence));
         }
@@ -330,8 +330,8 @@ impl<S: SegmentBytes> Scanner<S> {
         Ok(())
     }
 
-    /// Looks for intact frames behind the hole where `missing` should be, and counts those that
-    /// were in flight. An error when one proves that `missing` had been acknowledged.
+    /// Scans for intact frames after the missing one and counts those that were in flight. Fails if
+    /// one proves that `missing` was acknowledged.
     fn look_behind(&mut self, missing: u64, defect: &str) -> Result<u64, LogError> {
         let mut frames = 0;
         for number in self.current..self.segments.len() {
@@ -399,7 +399,7 @@ impl<S: SegmentBytes> Scanner<S> {
     }
 }
 
-/// A stretch of a segment that was read at once.
+/// A read buffer over part of a segment.
 #[derive(Default)]
 struct Window {
     segment: usize,
@@ -408,7 +408,7 @@ struct Window {
 }
 
 impl Window {
-    /// `length` bytes at `offset`; `None` where the segment is shorter.
+    /// Returns `length` bytes at `offset`; `None` if the segment is shorter.
     fn read<S: SegmentBytes>(
         &mut self,
         segment: &S,

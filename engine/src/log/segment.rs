@@ -1,8 +1,7 @@
-//! A segment: one file of the log, named by its sequence number, of a size fixed when it is made.
+//! A segment is one fixed-size WAL file, named by its sequence number.
 //!
-//! Its first block is a frame of kind `SegmentStart`. A file whose first block is anything else is
-//! prepared for later use: all zero, or recycled with the frames of an older segment in it, which
-//! do not count under its new number.
+//! Its first block is a `SegmentStart` frame. A file that starts with anything else is
+//! preallocated: zeros, or a recycled segment whose old frames are invalid under the new number.
 
 use std::io;
 
@@ -11,7 +10,7 @@ use mainstay_raft::Membership;
 use super::decode::decode_hard_state;
 use super::encode::{HARD_STATE_BYTES, HardState};
 
-/// The version of everything under `member/wal`, and the newest that this program reads.
+/// The newest supported format of `member/wal`.
 pub const FORMAT_VERSION: u32 = 1;
 
 /// `0000000000000001.log`: sequence numbers count from 1 and are never used twice.
@@ -36,7 +35,7 @@ const START_BYTES: usize = 16;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SegmentStart {
     pub format_version: u32,
-    /// Bytes of the file.
+    /// The file size.
     pub capacity: u64,
 }
 
@@ -48,7 +47,7 @@ impl SegmentStart {
         bytes
     }
 
-    /// `None` for anything that is not such a payload. A newer version may have more behind it.
+    /// `None` if the payload is too short. Newer versions may append fields.
     pub fn decode(payload: &[u8]) -> Option<SegmentStart> {
         let (words, _) = payload.as_chunks::<4>();
         let [version, _, low, high, ..] = words else { return None };
@@ -60,9 +59,8 @@ impl SegmentStart {
     }
 }
 
-/// The payload of the first frame of a segment with which the log begins anew, behind a snapshot of
-/// another member: that of [`SegmentStart`], and behind it what must not be lost of what was before,
-/// and who was a member then.
+/// The payload of a `Restart` frame: a [`SegmentStart`], then the hard state and membership that
+/// must survive the restart.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Restart {
     pub start: SegmentStart,
@@ -78,7 +76,7 @@ impl Restart {
         bytes
     }
 
-    /// `None` for anything that is not such a payload.
+    /// `None` if the payload is malformed.
     pub fn decode(payload: &[u8]) -> Option<Restart> {
         let start = SegmentStart::decode(payload)?;
         let (hard_state, rest) = payload.get(START_BYTES..)?.split_at_checked(HARD_STATE_BYTES)?;
@@ -88,11 +86,11 @@ impl Restart {
     }
 }
 
-/// A segment's bytes, wherever they are.
+/// Read access to a segment.
 pub trait SegmentBytes {
     fn sequence(&self) -> u64;
 
-    /// For messages: the path of the file.
+    /// The file's path, for messages.
     fn name(&self) -> String;
 
     fn length(&self) -> u64;

@@ -1,17 +1,17 @@
-//! The term of every entry of a log: where each term begins.
+//! The terms of a log's entries, run-length encoded.
 
-/// Terms by index, behind a base.
+/// Terms by index, after a base entry.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Terms {
     /// The entry before the first, and its term.
     base: (u64, u64),
-    /// First index of each term behind the base, and the term.
+    /// The first index of each term after the base, and the term.
     runs: Vec<(u64, u64)>,
     last: u64,
 }
 
 impl Terms {
-    /// Of a log that goes on behind entry `index` of term `term`.
+    /// For a log that continues after entry `index` of term `term`.
     pub fn new(index: u64, term: u64) -> Terms {
         Terms { base: (index, term), runs: Vec::new(), last: index }
     }
@@ -26,17 +26,17 @@ impl Terms {
         (self.last, self.runs.last().map_or(self.base.1, |run| run.1))
     }
 
-    /// First index of each term behind the base, and the term.
+    /// The first index of each term after the base, and the term.
     pub fn runs(&self) -> &[(u64, u64)] {
         &self.runs
     }
 
-    /// The next entry is of `term`.
+    /// Appends one entry of `term`.
     pub fn push(&mut self, term: u64) {
         self.extend(self.last + 1, term);
     }
 
-    /// All entries up to `index` are of `term`, as far as they are not known yet.
+    /// Appends entries of `term` up to `index`.
     pub fn extend(&mut self, index: u64, term: u64) {
         assert!(index > self.last && term >= self.last().1, "terms ascend");
         if self.runs.is_empty() || term != self.last().1 {
@@ -45,7 +45,7 @@ impl Terms {
         self.last = index;
     }
 
-    /// The term of an entry; `None` before the base and behind the end.
+    /// The term of an entry; `None` before the base and after the last entry.
     pub fn at(&self, index: u64) -> Option<u64> {
         if index == self.base.0 {
             return Some(self.base.1);
@@ -55,14 +55,14 @@ impl Terms {
         run.map(|run| run.1)
     }
 
-    /// Drops everything behind `index`.
+    /// Drops the entries after `index`.
     pub fn truncate(&mut self, index: u64) {
         assert!(index >= self.base.0, "only what is not compacted is replaced");
         self.runs.retain(|run| run.0 <= index);
         self.last = self.last.min(index);
     }
 
-    /// Forgets what is before `index`, which becomes the base. No effect where it is not known.
+    /// Makes `index` the base. Does nothing if it is out of range.
     pub fn compact(&mut self, index: u64) {
         let Some(term) = self.at(index) else { return };
         let behind = self.runs.partition_point(|run| run.0 <= index + 1);
@@ -100,7 +100,7 @@ mod tests {
                     assert_eq!(terms.at(index), expected, "{base}..={upto}: {index}");
                 }
                 assert_eq!(terms.last(), (upto, term(upto)));
-                // As raft wants it: the first run begins right behind the base.
+                // Raft requires the first run to start right after the base.
                 assert!(terms.runs().first().is_none_or(|run| run.0 == base + 1));
                 terms.push(9);
                 assert_eq!((terms.at(upto), terms.at(upto + 1)), (Some(term(upto)), Some(9)));

@@ -1,5 +1,5 @@
-//! Letting go of what memory need not hold: old versions, which the log still has, and what was
-//! compacted, which nobody may ask for. A slice at a time.
+//! Incremental eviction of old versions, which stay in the WAL, and compaction, after which they
+//! are unreadable.
 
 use super::index::Mvcc;
 use super::version::{Handle, Versions};
@@ -7,16 +7,15 @@ use crate::error::StoreError;
 use crate::record::Revision;
 
 impl Mvcc {
-    /// The revision that history was compacted to; 0 when it never was. Reads there still work,
-    /// reads below do not.
+    /// The compaction revision, or 0. Reads at it succeed; reads below it fail.
     pub fn compacted_revision(&self) -> Revision {
         self.compacted
     }
 
-    /// Whether history can be compacted to `revision`, when the store is at `current`.
+    /// Checks a compaction to `requested` when the store is at `current`.
     ///
     /// # Errors
-    /// `Compacted`, also when it was compacted to this very revision, and `FutureRevision`.
+    /// `Compacted`, including for the current compaction revision, and `FutureRevision`.
     pub fn check_compaction(
         &self,
         requested: Revision,
@@ -28,27 +27,25 @@ impl Mvcc {
         self.check_revision(requested, current)
     }
 
-    /// The revision from which on every read is answered from memory.
+    /// Reads at or after this revision are served from memory.
     pub fn floor(&self) -> Revision {
         self.floor
     }
 
-    /// Decides that versions which no read at `floor` or later sees may leave memory: they are in
-    /// the log. What is not settled stays, and lower floors than before change nothing.
-    /// [`evict_slice`](Mvcc::evict_slice) does the work.
+    /// Raises the floor, so that versions invisible at `floor` and later may leave memory. It never
+    /// drops or exceeds the settled revision. [`evict_slice`](Mvcc::evict_slice) does the work.
     pub fn evict(&mut self, floor: Revision) {
         self.floor = self.floor.max(floor.min(self.settled));
     }
 
-    /// Decides that history before `revision` may be forgotten; lower revisions than before change
-    /// nothing. [`compact_slice`](Mvcc::compact_slice) does the work.
+    /// Raises the compaction revision. [`compact_slice`](Mvcc::compact_slice) does the work.
     pub fn compact(&mut self, revision: Revision) {
         self.compacted = self.compacted.max(revision);
         self.floor = self.floor.max(revision);
     }
 
-    /// Looks at up to `max_keys` keys with versions below the floor. Gives whether nothing is left
-    /// to do. All the slices together cost as much as was changed, not as there are keys.
+    /// Evicts versions below the floor from up to `max_keys` keys and returns whether it is done.
+    /// The total cost is proportional to the changes, not to the keys.
     pub fn evict_slice(&mut self, max_keys: usize) -> bool {
         let due = self.superseded.upto(self.floor).take(max_keys);
         due.filter_map(|handle| self.entries.find(handle)).for_each(Versions::prefetch_oldest);
@@ -61,8 +58,8 @@ impl Mvcc {
         !self.superseded.has_upto(self.floor)
     }
 
-    /// Looks at up to `max_keys` keys that have something to forget. Gives whether nothing is left
-    /// to do. All the slices together cost as much as there is garbage, not as there are keys.
+    /// Compacts up to `max_keys` keys and returns whether it is done. The total cost is
+    /// proportional to the garbage, not to the keys.
     pub fn compact_slice(&mut self, max_keys: usize) -> bool {
         for _ in 0..max_keys {
             if let Some(handle) = self.superseded.pop_upto(self.floor) {
@@ -82,7 +79,7 @@ impl Mvcc {
     }
 
     fn forget_tombstone(&mut self, handle: Handle) {
-        // A change that came out of order may have left versions.
+        // An out-of-order change may have left older versions.
         self.evict_key(handle);
         let tombstone = self.entries.get(handle).newest();
         assert!(tombstone.is_tombstone(), "a key that lives again is no tombstone");

@@ -1,4 +1,4 @@
-//! The keys of one shard with their versions, and how changes get in.
+//! One shard's keys and their versions.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -10,7 +10,7 @@ use crate::hash_index::HashIndex;
 use crate::placement;
 use crate::record::{Record, Revision};
 
-/// What a shard holds.
+/// The size of a shard.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Usage {
     /// Keys whose newest version is no tombstone.
@@ -23,8 +23,8 @@ pub struct Usage {
     pub version_bytes: usize,
 }
 
-/// Multi-version state: every key's newest version, committed or not, and the versions before it
-/// that a read at the [`floor`](Mvcc::floor) or later sees. The log has the others.
+/// Multi-version state: each key's newest version, committed or not, and the older ones that are
+/// visible at or after the [`floor`](Mvcc::floor). The rest are in the WAL.
 #[derive(Debug, Default)]
 pub struct Mvcc {
     pub(super) entries: Entries,
@@ -32,14 +32,13 @@ pub struct Mvcc {
     hashes: HashIndex,
     pub(super) usage: Usage,
     pub(super) compacted: Revision,
-    /// Reads from here on are answered from memory.
+    /// Reads at or after this revision are served from memory.
     pub(super) floor: Revision,
-    /// Keys in which the change of this revision superseded something, by revision, until the
-    /// floor has reached it. An entry may be out of date: looking at a key twice, or at another
-    /// one, does no harm.
+    /// Keys with a superseded version, by the superseding revision, until the floor reaches it.
+    /// Stale entries are harmless.
     pub(super) superseded: Journal,
-    /// Keys whose newest version is a tombstone below the floor, by its revision. They stay for
-    /// those who read what lived before, until that is compacted.
+    /// Keys whose newest version is a tombstone below the floor, by revision. They remain until
+    /// compaction, so that older reads find the key.
     pub(super) tombstones: BTreeSet<(Revision, Handle)>,
     /// Keys changed by revisions that could still be rolled back, by revision.
     unsettled: VecDeque<(Revision, Handle)>,
@@ -54,7 +53,7 @@ impl Usage {
 }
 
 impl Mvcc {
-    /// What is held.
+    /// The shard's size.
     pub fn usage(&self) -> Usage {
         self.usage
     }
@@ -64,12 +63,12 @@ impl Mvcc {
         self.newest_or_tombstone(key).filter(|record| !record.is_tombstone())
     }
 
-    /// The newest version of a key, committed or not; a tombstone while one is remembered.
+    /// The newest version of a key, committed or not, including a retained tombstone.
     pub fn newest_or_tombstone(&self, key: &[u8]) -> Option<&Record> {
         Some(self.find(key)?.newest())
     }
 
-    /// What a key was worth at `revision` (see [`check_revision`](Self::check_revision)).
+    /// A key's state at `revision`; see [`check_revision`](Self::check_revision).
     pub fn get_at(&self, key: &[u8], revision: Revision) -> Seen<'_> {
         self.find(key).map_or(Seen::Nothing, |versions| versions.at(revision))
     }
@@ -90,10 +89,10 @@ impl Mvcc {
         self.hashes.find(hash, |handle| self.entries.get(handle).prefetch().key() == key)
     }
 
-    /// Makes `record` the newest version of its key and gives the one before (or its tombstone).
-    /// Revisions of one key must ascend; those of different keys may come a little out of order.
-    /// When a snapshot is installed they come in any order: [`settle`](Self::settle) its revision
-    /// first, and compactions up to it may be done with the first one that is later.
+    /// Makes `record` the newest version of its key and returns the previous version or tombstone.
+    /// One key's revisions must ascend; different keys may be slightly out of order. For arbitrary
+    /// order, as from a snapshot, [`settle`](Self::settle) its revision first; compactions up to it
+    /// may then be deferred to the next later one.
     pub fn install(&mut self, record: Record) -> Option<Record> {
         let (revision, tombstone) = (record.mod_revision(), record.is_tombstone());
         self.count_in(&record);
@@ -122,19 +121,18 @@ impl Mvcc {
         Some(before)
     }
 
-    /// Puts a key back as a snapshot holds it: its newest version or tombstone, and the revision of
-    /// the version before (0 if there was none). Fastest in key order. The key must be new.
+    /// Restores a new key from a snapshot: its newest version or tombstone, and the previous
+    /// version's revision (0 if none). Fastest in key order.
     pub fn restore(&mut self, record: Record, previous: Revision) {
         self.restore_hashed(placement::hash(record.key()), record, previous);
     }
 
-    /// Makes room for so many keys at once, rather than bit by bit.
+    /// Reserves index capacity for `keys` keys.
     pub(crate) fn reserve(&mut self, keys: usize) {
         self.hashes.reserve(keys);
     }
 
-    /// Fetches the places of these hashes in the index, and the keys that are there already, side by
-    /// side, before each is needed in turn.
+    /// Prefetches the index slots and existing records of these hashes.
     pub(crate) fn expect(&self, hashes: impl Iterator<Item = u64>) {
         for hash in hashes {
             if let Some(handle) = self.hashes.find(hash, |_| true) {
@@ -153,11 +151,11 @@ impl Mvcc {
         if tombstone {
             self.tombstones.insert((revision, handle));
         }
-        // What a snapshot holds is committed.
+        // Snapshot contents are committed.
         self.settled = self.settled.max(revision);
     }
 
-    /// The key's place in the indexes by number and by hash; that by order is up to the caller.
+    /// Adds a key to the slab and the hash index. The caller adds it to the ordered index.
     pub(super) fn add_key(&mut self, hash: u64, record: Record, previous: Revision) -> Handle {
         let handle = self.entries.insert(Versions::new(record, previous));
         self.hashes.insert(hash, handle);
@@ -173,7 +171,7 @@ impl Mvcc {
         }
     }
 
-    /// Notes that revisions up to this one are committed: they are never rolled back.
+    /// Marks revisions up to `committed` as committed, so they are never rolled back.
     pub fn settle(&mut self, committed: Revision) {
         self.settled = self.settled.max(committed);
         while self.unsettled.front().is_some_and(|&(revision, _)| revision <= committed) {
@@ -181,21 +179,19 @@ impl Mvcc {
         }
     }
 
-    /// Whether nothing can be rolled back, and no key has more than its newest version that a later
-    /// floor would let go of.
+    /// Whether nothing can be rolled back or evicted.
     pub(super) fn is_settled(&self) -> bool {
         self.unsettled.is_empty() && !self.superseded.has_upto(Revision::MAX)
     }
 
-    /// Removes every version newer than `revision`, which must not be less than what is settled.
-    /// Gives, for each key that changed, the newest version that was removed and the one that is
-    /// the newest now.
+    /// Removes every version newer than `revision`, which must be at least the settled revision.
+    /// Returns, per changed key, the newest removed version and the new newest.
     pub fn rollback(&mut self, revision: Revision) -> Vec<(Record, Option<Record>)> {
         assert!(revision >= self.settled, "committed revisions are not rolled back");
         let mut changed = Vec::new();
         while self.unsettled.back().is_some_and(|&(newer, _)| newer > revision) {
             let Some((_, handle)) = self.unsettled.pop_back() else { break };
-            // A key that changed twice is done, or even gone, the second time.
+            // A key that changed twice was already rolled back, or removed.
             let Some(versions) = self.entries.find(handle) else { continue };
             let before = versions.newest().clone();
             if before.mod_revision() > revision {
@@ -221,13 +217,13 @@ impl Mvcc {
             self.tombstones.insert((now.mod_revision(), handle));
         }
         if now.is_tombstone() != before.is_tombstone() {
-            // The leaf stays marked as changed lately: counting looks at each key, no more.
+            // The leaf keeps its later revision, which only makes counting check each key.
             self.order.set_live(now.key(), !now.is_tombstone(), before.mod_revision());
         }
         Some(now)
     }
 
-    /// Takes a key that has no versions left out of the indexes.
+    /// Removes a key with no versions left from the indexes.
     pub(super) fn forget(&mut self, handle: Handle, live: bool) {
         self.hashes.remove(placement::hash(self.entries.get(handle).key()), handle);
         self.order.remove(&self.entries, handle, live);
@@ -277,7 +273,7 @@ fn bytes(record: &Record) -> usize {
     record.key().len() + record.value().len()
 }
 
-/// Appends, or inserts near the end: revisions come nearly in order.
+/// Inserts in revision order, which is usually at or near the end.
 fn push_by_revision(queue: &mut VecDeque<(Revision, Handle)>, revision: Revision, handle: Handle) {
     let later = queue.iter().rev().take_while(|&&(other, _)| other > revision).count();
     queue.insert(queue.len() - later, (revision, handle));

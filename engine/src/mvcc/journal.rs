@@ -1,18 +1,19 @@
-//! Which keys have something to forget, by the revision that made it so.
+//! The queue of keys with superseded versions, by revision.
 
 use std::collections::VecDeque;
 
 use super::version::Handle;
 use crate::record::Revision;
 
-/// Entries per segment. Segments never move: a queue of millions grows without a pause.
+/// Entries per segment. Segments are never reallocated together, so a queue of millions grows
+/// without a pause.
 const SEGMENT: usize = 4096;
 
-/// A queue of keys, in about the order of their revisions. One that is a little out of order waits
-/// for its neighbours: for the next compaction, at worst.
+/// Keys in approximate revision order. An out-of-order entry waits for its predecessors, at worst
+/// until the next compaction.
 #[derive(Debug, Default)]
 pub(super) struct Journal {
-    /// None of them is empty.
+    /// No segment is empty.
     segments: VecDeque<VecDeque<(Revision, Handle)>>,
 }
 
@@ -24,19 +25,19 @@ impl Journal {
         }
     }
 
-    /// Whether there is an entry of a revision up to this one.
+    /// Whether the first entry is at or before `revision`.
     pub(super) fn has_upto(&self, revision: Revision) -> bool {
         let first = self.segments.front().and_then(|segment| segment.front());
         first.is_some_and(|&(first, _)| first <= revision)
     }
 
-    /// What [`pop_upto`](Journal::pop_upto) is going to give.
+    /// The handles that [`pop_upto`](CompactionQueue::pop_upto) would return.
     pub(super) fn upto(&self, revision: Revision) -> impl Iterator<Item = Handle> {
         let entries = self.segments.iter().flatten();
         entries.map_while(move |&(own, handle)| (own <= revision).then_some(handle))
     }
 
-    /// Takes out the first entry if it is of a revision up to this one.
+    /// Pops the first entry if it is at or before `revision`.
     pub(super) fn pop_upto(&mut self, revision: Revision) -> Option<Handle> {
         if !self.has_upto(revision) {
             return None;
@@ -49,7 +50,7 @@ impl Journal {
         entry.map(|(_, handle)| handle)
     }
 
-    /// Forgets the entries at the end that are newer than this revision.
+    /// Drops trailing entries newer than `revision`.
     pub(super) fn rollback(&mut self, revision: Revision) {
         while let Some(segment) = self.segments.back_mut() {
             match segment.back() {

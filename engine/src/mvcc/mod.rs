@@ -1,7 +1,7 @@
-//! What each key of a shard is worth at each revision: versions, their indexes, compaction. Memory
-//! holds newest and young versions; for others it says what has to be looked up in the log.
-//! A hash finds one key, an ordered index of small leaves finds ranges and counts them.
-//! `transaction` evaluates requests against any such state.
+//! Multi-version state of a shard: versions, indexes and compaction. Memory holds the newest and
+//! recent versions; older reads yield lookups in the WAL. A hash index finds single keys, and an
+//! ordered index of small leaves serves ranges and counts. `transaction` evaluates requests against
+//! any such state.
 
 mod compaction;
 mod index;

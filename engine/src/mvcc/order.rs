@@ -1,6 +1,6 @@
-//! The keys in order: leaves of handles, and how many live keys each holds.
+//! The ordered index: leaves of handles, each with a count of live keys.
 //!
-//! Only creating and deleting a key touches this index. Overwriting, the usual change, does not.
+//! Only creating and deleting a key touches it. Updates do not.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -9,12 +9,12 @@ use super::version::{Entries, Handle, fetching_ahead};
 use crate::record::Revision;
 use crate::request::KeyRange;
 
-/// Handles per leaf. Larger leaves make counting faster, smaller ones inserting. (Tests take few,
-/// so that a handful of keys splits and joins leaves.)
+/// Handles per leaf. Larger leaves count faster and smaller ones insert faster. Tests use few, so
+/// that a handful of keys splits and merges leaves.
 const LEAF: usize = if cfg!(test) { 8 } else { 128 };
-/// A leaf this small is joined with the next one when the two fill at most half a leaf.
+/// A leaf this small merges with the next if together they fill at most half a leaf.
 const SMALL: usize = LEAF / 8;
-/// Handles in a leaf that is built at once: with some room, or every leaf would split soon.
+/// Handles per bulk-built leaf, leaving space so that it does not split at once.
 const BUILT: usize = LEAF * 3 / 4;
 
 #[derive(Debug)]
@@ -29,7 +29,7 @@ pub(super) struct Leaf {
     handles: Vec<Handle>,
     /// Keys whose newest version is no tombstone.
     live: usize,
-    /// No key of the leaf began or ceased to live after this revision.
+    /// No key in the leaf was created or deleted after this revision.
     settled: Revision,
 }
 
@@ -46,16 +46,16 @@ impl Leaf {
         Leaf { handles, live, settled }
     }
 
-    /// How many keys live at `revision`, if that can be told without looking at each.
+    /// The number of live keys at `revision`, if known without checking each.
     pub(super) fn live_at(&self, revision: Revision) -> Option<usize> {
         (self.settled <= revision).then_some(self.live)
     }
 }
 
-/// One leaf's part in a range.
+/// A leaf that overlaps a range.
 pub(super) struct LeafPart<'a> {
     pub(super) leaf: &'a Leaf,
-    /// All the keys that a leaf can hold are in the range.
+    /// Whether the range covers the leaf's whole key interval.
     pub(super) whole: bool,
 }
 
@@ -66,7 +66,7 @@ impl Default for Order {
 }
 
 impl Order {
-    /// Adds a new key that lives from `revision` on (or, when not `live`, is a tombstone of it).
+    /// Adds a key created at `revision`, or a tombstone if not `live`.
     pub(super) fn insert(
         &mut self,
         entries: &Entries,
@@ -81,7 +81,7 @@ impl Order {
         leaf.live += usize::from(live);
         leaf.settled = leaf.settled.max(revision);
         if leaf.handles.len() > LEAF {
-            // Keys often come in ascending order: then leave a full leaf behind.
+            // Keys often arrive in ascending order; then leave the lower leaf full.
             let cut = if place == LEAF { LEAF } else { LEAF / 2 };
             let upper = leaf.handles.split_off(cut);
             let lives = |&&handle: &&Handle| !entries.get(handle).newest().is_tombstone();
@@ -94,7 +94,7 @@ impl Order {
         }
     }
 
-    /// [`insert`](Order::insert) that looks at the end first, where the next key in order goes.
+    /// Like [`insert`](Order::insert), with a fast path for a key that sorts last.
     pub(super) fn append_or_insert(
         &mut self,
         entries: &Entries,
@@ -114,8 +114,8 @@ impl Order {
         leaf.settled = leaf.settled.max(revision);
     }
 
-    /// Puts new keys, which come sorted, among the others. Leaves that get none stay as they are:
-    /// to make one anew fetches each of its keys from memory.
+    /// Merges sorted new keys. Leaves without new keys are not rebuilt, which would load each of
+    /// their keys.
     pub(super) fn merge(&mut self, entries: &Entries, new: impl Iterator<Item = Handle> + Clone) {
         let key = |handle: &Handle| entries.get(*handle).key();
         let mut new = fetching_ahead(entries, new).peekable();
@@ -138,7 +138,7 @@ impl Order {
         self.leaves = leaves.into_iter().collect();
     }
 
-    /// Notes that a key began or ceased to live at `revision`.
+    /// Records that a key was created or deleted at `revision`.
     pub(super) fn set_live(&mut self, key: &[u8], live: bool, revision: Revision) {
         let leaf = self.leaf_mut(key);
         if live {
@@ -149,7 +149,7 @@ impl Order {
         leaf.settled = leaf.settled.max(revision);
     }
 
-    /// Forgets a key; `live` says whether its newest version was.
+    /// Removes a key. `live` is whether its newest version was live.
     pub(super) fn remove(&mut self, entries: &Entries, handle: Handle, live: bool) {
         let key = entries.get(handle).key();
         let leaf = self.leaf_mut(key);
@@ -162,7 +162,7 @@ impl Order {
         }
     }
 
-    /// Joins the leaf around `key` with the next one if both are rather empty.
+    /// Merges the leaf of `key` with the next if both are sparse.
     fn join_next(&mut self, key: &[u8]) {
         let beyond = (Bound::Excluded(key), Bound::Unbounded);
         let Some((bound, next)) = self.leaves.range::<[u8], _>(beyond).next() else { return };
@@ -214,7 +214,7 @@ impl Order {
             let (bound, leaf) = leaves.next()?;
             let next = leaves.peek().map(|(next, _)| &next[..]);
             if bound > start && !range.contains(bound) {
-                // An interval has ended; a single key is in its first leaf.
+                // The interval has ended, or the single key was in the first leaf.
                 return None;
             }
             let ends_inside = match range {

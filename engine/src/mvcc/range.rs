@@ -1,4 +1,4 @@
-//! Reading and counting ranges, in slices, and shaping the answer as etcd does.
+//! Reads and counts ranges in slices, and builds responses as etcd does.
 
 use std::cmp::Ordering;
 use std::ops::Bound;
@@ -11,7 +11,7 @@ use super::version::{Seen, Versions, fetching_ahead};
 use crate::record::{Record, Revision};
 use crate::request::{KeyRange, RangeRequest, RangeResponse, SortDirection, SortTarget};
 
-/// A version that only the log has: the newest of `key` at or before `revision`.
+/// A WAL lookup of the newest version of `key` at or before `revision`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Lookup {
     pub key: Bytes,
@@ -23,9 +23,9 @@ pub struct Lookup {
 pub struct Chunk {
     /// The records found, by key.
     pub records: Vec<Record>,
-    /// What has to be looked up, by key, and before which of `records` each belongs.
+    /// Pending lookups in key order, each with its insertion index in `records`.
     pub unresolved: Vec<(usize, Lookup)>,
-    /// Go on after this key; `None` when the range is at its end.
+    /// Resume after this key; `None` at the end of the range.
     pub resume_after: Option<Bytes>,
 }
 
@@ -33,14 +33,14 @@ pub struct Chunk {
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct CountChunk {
     pub count: usize,
-    /// Keys that may have lived, too: those of which a live version is looked up did.
+    /// Keys that count only if their lookup finds a live version.
     pub unresolved: Vec<Lookup>,
-    /// Go on from this key; `None` when the range is at its end.
+    /// Resume at this key; `None` at the end of the range.
     pub resume_from: Option<Bytes>,
 }
 
 impl Chunk {
-    /// Puts what was looked up in its places; one for each of `unresolved`.
+    /// Merges lookup results, one per entry of `unresolved`.
     pub fn resolve(&mut self, found: Vec<Option<Record>>) {
         assert_eq!(self.unresolved.len(), found.len());
         if self.unresolved.is_empty() {
@@ -60,7 +60,7 @@ impl Chunk {
 }
 
 impl Chunk {
-    /// Leaves out records that are not to be seen.
+    /// Keeps only the records that satisfy `keep`.
     pub fn retain(&mut self, keep: impl Fn(&Record) -> bool) {
         let mut kept = 0;
         let mut places = Vec::with_capacity(self.records.len() + 1);
@@ -86,7 +86,7 @@ impl CountChunk {
         }
     }
 
-    /// Counts what was looked up; one for each of `unresolved`.
+    /// Counts lookup results, one per entry of `unresolved`.
     pub fn resolve(&mut self, found: &[Option<Record>]) {
         assert_eq!(self.unresolved.len(), found.len());
         self.unresolved.clear();
@@ -108,7 +108,7 @@ pub struct Settled {
 pub struct SettledChunk {
     /// By key.
     pub entries: Vec<Settled>,
-    /// Go on after this key; `None` at the end.
+    /// Resume after this key; `None` at the end.
     pub resume_after: Option<Bytes>,
 }
 
@@ -118,7 +118,8 @@ impl Mvcc {
         self.versions_in(range, None).map(|versions| versions.newest())
     }
 
-    /// A slice of [`newest_in`](Mvcc::newest_in): up to `max_keys` keys (at least one) behind `after`.
+    /// A slice of [`newest_in`](Mvcc::newest_in): up to `max_keys` keys (at least one) after
+    /// `after`.
     pub fn newest_chunk(&self, range: &KeyRange, after: Option<&[u8]>, max_keys: usize) -> Chunk {
         if let KeyRange::Single(key) = range {
             let records = self.newest_or_tombstone(key).cloned().into_iter().collect();
@@ -134,8 +135,8 @@ impl Mvcc {
         chunk
     }
 
-    /// Whether `range` holds more than about so many keys, deleted ones included. Looks at some
-    /// of their number only.
+    /// Whether `range` holds more than about `keys` keys, including tombstones. Counts whole
+    /// leaves.
     pub fn is_larger_than(&self, range: &KeyRange, keys: usize) -> bool {
         let parts = match range {
             KeyRange::Single(_) => return false,
@@ -151,9 +152,8 @@ impl Mvcc {
         false
     }
 
-    /// A slice of what lived in `range` at `revision`: looks at up to `max_keys` keys (at least
-    /// one) behind `after`. Keys that did not live then are looked at, too, so a slice may hold
-    /// fewer records and yet not be the last.
+    /// A slice of the records in `range` at `revision`. Visits up to `max_keys` keys (at least one)
+    /// after `after`, including ones not live then, so a short slice need not be the last.
     pub fn range_chunk(
         &self,
         range: &KeyRange,
@@ -182,9 +182,9 @@ impl Mvcc {
         chunk
     }
 
-    /// What a snapshot holds of up to `max_keys` keys (at least one) behind `after`, in key order:
-    /// of each the newest version, or tombstone, that was there at `committed`, which must not be
-    /// less than what is settled. Keys that are newer are left out.
+    /// A snapshot slice of up to `max_keys` keys (at least one) after `after`: each key's version
+    /// or tombstone at `committed`, which must be at least the settled revision. Newer keys are
+    /// omitted.
     pub fn settled_chunk(
         &self,
         after: Option<&[u8]>,
@@ -208,10 +208,9 @@ impl Mvcc {
         chunk
     }
 
-    /// A slice of how many keys of `range` lived at `revision`, from `resume_from` of the slice
-    /// before, that does `max_work` steps or a few more. A leaf of about a hundred keys that is
-    /// wholly in the range and in which none began or ceased to live since `revision` is one step,
-    /// otherwise each key.
+    /// A slice of the count of keys in `range` at `revision`, of about `max_work` steps. A leaf is
+    /// one step if it lies wholly in the range and no key in it was created or deleted since
+    /// `revision`; otherwise each key is a step.
     pub fn count_chunk(
         &self,
         range: &KeyRange,
@@ -267,8 +266,8 @@ impl Mvcc {
     }
 }
 
-/// How many records, from the first key on, are enough to answer `request`; `None` if all are
-/// needed because they have to be filtered or sorted first. One more than asked for tells `more`.
+/// How many leading records suffice for `request`: the limit plus one, to determine `more`. `None`
+/// if filtering or sorting needs all.
 pub fn records_needed(request: &RangeRequest) -> Option<usize> {
     if request.count_only {
         return Some(0);
@@ -279,8 +278,8 @@ pub fn records_needed(request: &RangeRequest) -> Option<usize> {
     (plain && request.limit > 0).then(|| request.limit.saturating_add(1))
 }
 
-/// Shapes an answer as etcd does: filters, then sorts, then limits. `records` are in key order and
-/// at least [`records_needed`]; `count` is that of all keys in the range.
+/// Builds a response as etcd does: filter, sort, then limit. `records` are in key order and number
+/// at least [`records_needed`]. `count` is the number of keys in the range.
 pub fn answer(
     request: &RangeRequest,
     mut records: Vec<Record>,
@@ -310,7 +309,7 @@ pub fn answer(
     RangeResponse { revision, records, more, count }
 }
 
-/// The sorting that is left to do for records in key order.
+/// The sort that records in key order still need.
 fn sort_of(request: &RangeRequest) -> Option<(SortTarget, SortDirection)> {
     let by_key = |&(target, way): &(SortTarget, SortDirection)| {
         target == SortTarget::Key && way != SortDirection::Descend

@@ -1,37 +1,37 @@
-//! Keys that come back from the log when a member starts. Nobody reads meanwhile, so no version is
-//! kept but the newest of each key, and new keys are put in order once, at the end.
+//! Bulk restore from the WAL at start-up. There are no readers, so only each key's newest version
+//! is kept and new keys are sorted once at the end.
 
 use super::index::Mvcc;
 use super::sorting;
 use super::version::Handle;
 use crate::record::{Record, Revision};
 
-/// Keys that are being restored; not to be read before [`finish`](Restoring::finish).
+/// Keys being restored. Not readable until [`finish`](Restoring::finish).
 #[derive(Debug)]
 pub struct Restoring {
     mvcc: Mvcc,
-    /// From here on keys are in no order yet.
+    /// Handles from this one on are not in the ordered index yet.
     first_new: Handle,
 }
 
 impl Restoring {
-    /// Goes on from what a snapshot gave. All of that is committed, and nothing was removed since.
+    /// Continues from a loaded snapshot, which must be fully committed and have had no removals.
     pub fn new(mvcc: Mvcc) -> Restoring {
         assert!(mvcc.is_settled() && mvcc.entries.is_dense());
         let first_new = mvcc.entries.len() as Handle;
         Restoring { mvcc, first_new }
     }
 
-    /// Fetches what [`install`](Restoring::install) is going to look at for keys with these hashes.
+    /// Prefetches what [`install`](Restoring::install) will access for these hashes.
     pub fn expect(&self, hashes: impl Iterator<Item = u64>) {
         self.mvcc.expect(hashes);
     }
 
-    /// Whether a key is at this version of this revision, or at a later revision: then no record has
-    /// to be made of it. A snapshot holds much of what the log says while it is written.
+    /// Whether the key already has this version or a later one, so that no record need be built. A
+    /// fuzzy snapshot contains many versions that the WAL repeats.
     ///
-    /// Changes of a key that follow each other in one revision differ in their versions (0 for a
-    /// deletion), so the last one is passed over only where it is the first, and the snapshot has it.
+    /// Successive changes of a key within one revision have different versions (0 for a deletion),
+    /// so the last is skipped only if it is also the first and the snapshot has it.
     pub fn has(&self, hash: u64, key: &[u8], revision: Revision, version: i64) -> bool {
         self.mvcc.handle_of(key, hash).is_some_and(|handle| {
             let newest = self.mvcc.entries.get(handle).newest();
@@ -40,11 +40,10 @@ impl Restoring {
         })
     }
 
-    /// Makes a committed record the only version of its key, whose hash is `hash`, unless that is
-    /// at a later revision already: what a snapshot holds may be newer than the log behind it. One
-    /// of the same revision replaces what is there: a key that a transaction deleted and put ends
-    /// as the last of its records, however often they are installed. Gives what was there before
-    /// and what is there now, or nothing if it was passed over.
+    /// Makes a committed record its key's only version, unless the snapshot has a later one. A
+    /// record of the same revision replaces the existing one, so replay is idempotent for a
+    /// transaction that changes a key repeatedly. Returns the previous and the new version, or
+    /// `None` if skipped.
     pub fn install(&mut self, hash: u64, record: Record) -> Option<(Option<Record>, &Record)> {
         let (revision, tombstone) = (record.mod_revision(), record.is_tombstone());
         let Some(handle) = self.mvcc.handle_of(record.key(), hash) else {
@@ -82,7 +81,7 @@ impl Restoring {
         handle
     }
 
-    /// Notes that everything up to this revision is committed and was installed.
+    /// Marks everything up to `committed` as committed and installed.
     pub fn settle(&mut self, committed: Revision) {
         self.mvcc.settle(committed);
         self.mvcc.evict(committed);
@@ -93,7 +92,7 @@ impl Restoring {
         self.mvcc.compact(revision);
     }
 
-    /// Puts the new keys in order.
+    /// Adds the new keys to the ordered index.
     pub fn finish(self) -> Mvcc {
         let Restoring { mut mvcc, first_new } = self;
         let end = mvcc.entries.len() as Handle;

@@ -1,9 +1,9 @@
-//! Sorting very many keys: by eight bytes of each at a time, as numbers, behind what the keys have
-//! in common. Comparing whole keys instead fetches two of them from memory for every comparison.
+//! Radix-style sort for many keys: compares eight bytes at a time as integers, after the common
+//! prefix. Comparing whole keys would cost two cache misses per comparison.
 
 use super::version::{Entries, Handle, fetching_ahead};
 
-/// So few keys are compared whole.
+/// Runs up to this size are sorted by whole keys.
 const FEW: usize = 24;
 
 /// Bytes of a word.
@@ -16,26 +16,26 @@ struct Item<'a> {
     handle: Handle,
 }
 
-/// Keys that have their first bytes in common.
+/// Keys with a common prefix.
 struct Run {
     start: usize,
     end: usize,
     common: usize,
 }
 
-/// The handles in order of their keys. All keys differ.
+/// Sorts handles by key. All keys must differ.
 pub(super) fn by_key(
     entries: &Entries,
     handles: impl Iterator<Item = Handle> + Clone,
 ) -> impl ExactSizeIterator<Item = Handle> + Clone {
     let item = |handle| Item { word: 0, key: entries.get(handle).key(), handle };
     let mut items: Vec<Item> = fetching_ahead(entries, handles).map(item).collect();
-    // A run is split into runs with more in common, so the loop ends where keys do.
+    // Each split lengthens the common prefix, so the loop terminates.
     let mut runs = vec![Run { start: 0, end: items.len(), common: 0 }];
     while let Some(Run { start, end, common }) = runs.pop() {
         let items = &mut items[start..end];
         if items.len() <= FEW || items.iter().any(|item| item.key.len() < common) {
-            // A key that ends within a word can't be told from one with zeros there.
+            // A key that ends within a word is indistinguishable from one padded with zeros.
             items.sort_unstable_by(|left, right| left.key.cmp(right.key));
             continue;
         }
@@ -55,7 +55,7 @@ pub(super) fn by_key(
     items.into_iter().map(|item| item.handle)
 }
 
-/// How many bytes behind `from` all keys have in common.
+/// The length of the keys' common prefix after `from`.
 fn in_common(items: &[Item<'_>], from: usize) -> usize {
     let first = &items[0].key[from..];
     items.iter().fold(first.len(), |common, item| {
@@ -67,7 +67,7 @@ fn in_common(items: &[Item<'_>], from: usize) -> usize {
     })
 }
 
-/// The first bytes as a number of the same order, filled up with zeros.
+/// The first eight bytes as a big-endian integer, padded with zeros.
 fn word(bytes: &[u8]) -> u64 {
     match bytes.first_chunk::<WORD>() {
         Some(bytes) => u64::from_be_bytes(*bytes),

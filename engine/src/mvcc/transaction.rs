@@ -1,8 +1,7 @@
-//! What a transaction does and answers: etcd's rules, over any state.
+//! Evaluates transactions by etcd's rules, against any state.
 //!
-//! Everything that can fail is checked before anything changes, as etcd does: the branches of
-//! nested transactions are all chosen by the state before the first operation. Requests are
-//! taken as doors let them through, nested no deeper than their decoders allow (100).
+//! As in etcd, every check precedes every change, and the branches of all nested transactions are
+//! chosen from the state before the first operation. The API layer limits nesting to 100 levels.
 
 use std::cell::Cell;
 
@@ -26,7 +25,7 @@ use written::Written;
 
 /// The state that a transaction is evaluated against.
 pub trait View {
-    /// The newest version of `key`, committed or not; a tombstone while one is remembered.
+    /// The newest version of `key`, committed or not, including a retained tombstone.
     fn newest(&self, key: &[u8]) -> Option<Record>;
     /// The newest version of each key in `range`, committed or not, tombstones included, by key.
     fn newest_in(&self, range: &KeyRange, visit: &mut dyn FnMut(&Record));
@@ -39,18 +38,17 @@ pub trait View {
 /// What a transaction did.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Evaluation {
-    /// To be given when the store has committed `visible_at`, an error too.
+    /// The response or error, to be sent once `visible_at` is committed.
     pub result: Result<TransactionResponse, StoreError>,
-    /// In the order of the operations, at the revision `visible_at`; empty when nothing changed
-    /// (and no revision was taken then). `previous` is what was there before the transaction.
+    /// The changes in operation order, at revision `visible_at`. If empty, no revision was taken.
+    /// `previous` is the version before the transaction.
     pub changes: Vec<Change>,
-    /// The largest revision that the answer depends on: its own, or that of anything looked at.
+    /// The largest revision that the response depends on: its own, or that of any version read.
     pub visible_at: Revision,
 }
 
-/// Evaluates `transaction` against `view`, which is at `committed` or later. Changes nothing:
-/// installing the changes is up to the caller. `take_revision` is called once if there is a
-/// change, after every check.
+/// Evaluates `transaction` against `view`, which is at `committed` or later. The caller installs
+/// the changes. `take_revision` is called once, after all checks, if there is a change.
 pub fn evaluate(
     view: &impl View,
     committed: Revision,
@@ -88,7 +86,7 @@ pub fn evaluate(
     Evaluation { result: Ok(response), changes, visible_at }
 }
 
-/// A view that remembers the newest revision seen in it.
+/// A view that tracks the newest revision read.
 struct Looked<'a, V> {
     view: &'a V,
     newest: Cell<Revision>,
@@ -121,7 +119,7 @@ impl<V: View> Looked<'_, V> {
     }
 }
 
-/// Evaluates the compares on the way down, outer transactions first; one entry per transaction.
+/// Evaluates all compares, outer transactions first, with one entry per transaction.
 fn choose_branches<V: View>(
     looked: &Looked<'_, V>,
     transaction: &Transaction,
@@ -179,14 +177,14 @@ fn holds_for(compare: &Compare, record: Option<&Record>) -> bool {
     }
 }
 
-/// The operations that were found possible, in order.
+/// The operations that passed their checks, in order.
 struct SoFar<'a> {
     operations: Vec<&'a Operation>,
     /// Bytes of keys that may still be deleted.
     room: usize,
 }
 
-/// Finds the first operation, in order, that cannot be done.
+/// Fails with the error of the first invalid operation.
 fn check<'a, V: View>(
     looked: &Looked<'_, V>,
     committed: Revision,
@@ -238,12 +236,12 @@ fn will_exist<V: View>(looked: &Looked<'_, V>, key: &[u8], earlier: &[&Operation
     last.unwrap_or_else(|| looked.newest(key).is_some())
 }
 
-/// The second half: nothing fails any more.
+/// The execution phase, which cannot fail.
 struct Run<'a, V, F> {
     looked: &'a Looked<'a, V>,
     written: Written,
     take: Option<F>,
-    /// Once taken.
+    /// 0 until the revision is taken.
     revision: Revision,
 }
 
@@ -269,7 +267,7 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
         TransactionResponse { succeeded, responses, revision: 0 }
     }
 
-    /// The response's revision is left 0 before the first change: it is not known yet.
+    /// Before the first change the response's revision is unknown and left 0.
     fn range(&mut self, request: &RangeRequest) -> RangeResponse {
         assert!(request.revision <= 0, "older revisions are read before the transaction");
         let records = self.live_in(&request.range);
@@ -309,7 +307,7 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
         let records = self.live_in(&delete.range);
         for record in &records {
             let revision = self.take_revision();
-            // What this transaction wrote itself was not there before it.
+            // A version that this transaction wrote is not the previous one.
             let base = if record.mod_revision() == revision {
                 self.looked.newest(record.key())
             } else {
@@ -324,7 +322,7 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
         }
     }
 
-    /// What lives in a range after the operations so far, by key.
+    /// The live records in a range after the operations so far, by key.
     fn live_in(&mut self, range: &KeyRange) -> Vec<Record> {
         let base = self.looked.newest_in(range);
         self.written.apply_to(range, base)
@@ -338,7 +336,7 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
     }
 }
 
-/// `before`: for what was read before the first change.
+/// `before` is the revision of reads that preceded the first change.
 fn fill_in_revisions(response: &mut TransactionResponse, revision: Revision, before: Revision) {
     response.revision = revision;
     for response in &mut response.responses {

@@ -1,4 +1,4 @@
-//! The versions of one key, newest first at hand.
+//! The in-memory versions of one key.
 
 use std::collections::VecDeque;
 
@@ -8,10 +8,10 @@ use crate::slab::Slab;
 /// The versions of all keys.
 pub(super) type Entries = Slab<Versions>;
 
-/// A key's number in [`Entries`]: what the indexes hold.
+/// A key's index in [`Entries`], which the indexes store.
 pub(super) type Handle = u32;
 
-/// The same handles, while the newest versions of those that come soon are fetched.
+/// Yields `handles` while prefetching the records of upcoming ones.
 pub(super) fn fetching_ahead(
     entries: &Entries,
     handles: impl Iterator<Item = Handle> + Clone,
@@ -25,7 +25,7 @@ pub(super) fn fetching_ahead(
     })
 }
 
-/// A key's versions. With a single one, the usual case, it is three words and no allocation.
+/// A key's versions. With one version, the usual case, it is three words and needs no allocation.
 #[derive(Debug)]
 pub(super) struct Versions {
     newest: Record,
@@ -40,18 +40,18 @@ const _: () = assert!(size_of::<Option<Versions>>() == 24);
 #[derive(Debug, Default)]
 struct Older(VecDeque<Record>);
 
-/// What a key was worth at a revision, as far as memory can tell.
+/// A key's state at a revision, as far as memory knows it.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Seen<'a> {
-    /// The version that lived then.
+    /// The version that was live.
     Live(&'a Record),
     /// It did not exist.
     Nothing,
-    /// Only the log knows.
+    /// The version must be looked up in the WAL.
     Evicted {
-        /// The answer is the newest version or tombstone up to here.
+        /// Look up the newest version or tombstone at or before this revision.
         upto: Revision,
-        /// It is known that the key existed.
+        /// Whether the key is known to have been live.
         lived: bool,
     },
 }
@@ -79,7 +79,7 @@ impl Versions {
         self.newest.key()
     }
 
-    /// Begins to fetch, side by side, what a lookup and a new version are going to touch in turn.
+    /// Prefetches what a lookup and an install will access.
     pub(super) fn prefetch(&self) -> &Versions {
         self.newest.prefetch();
         if let Some(older) = self.older.as_deref() {
@@ -88,9 +88,9 @@ impl Versions {
         self
     }
 
-    /// What the key was worth at `revision`.
+    /// The key's state at `revision`.
     pub(super) fn at(&self, revision: Revision) -> Seen<'_> {
-        // What most ask for. To find the revision before it would fetch older versions into the cache.
+        // Fast path that avoids loading the older versions.
         if self.newest.mod_revision() <= revision && !self.newest.is_tombstone() {
             return Seen::Live(&self.newest);
         }
@@ -128,8 +128,8 @@ impl Versions {
         later.checked_sub(1).map(|index| (&older[index], before(index)))
     }
 
-    /// Puts `record` on top and gives what it superseded. A version of the same revision is
-    /// replaced for good: what a transaction overwrote itself was never to be seen.
+    /// Adds `record` as the newest version and returns the superseded one. A version of the same
+    /// revision is dropped, because a transaction's intermediate writes are never visible.
     pub(super) fn install(&mut self, record: Record) -> Superseded {
         assert!(
             self.newest.mod_revision() <= record.mod_revision(),
@@ -147,8 +147,7 @@ impl Versions {
         Superseded::Kept(before)
     }
 
-    /// Makes `record`, which is not older, the only version and gives the one before. The versions
-    /// that are lost are in the log.
+    /// Makes `record`, which must not be older, the only version and returns the previous one.
     pub(super) fn replace(&mut self, record: Record) -> Record {
         assert!(self.older.is_none() && self.newest.mod_revision() <= record.mod_revision());
         if self.newest.mod_revision() < record.mod_revision() {
@@ -177,7 +176,7 @@ impl Versions {
         Left::Some
     }
 
-    /// Begins to fetch the versions that [`evict`](Versions::evict) looks at to drop one.
+    /// Prefetches the versions that [`evict`](Versions::evict) reads to drop one.
     pub(super) fn prefetch_oldest(&self) {
         self.newest.prefetch();
         self.older().skip(1).take(2).for_each(Record::prefetch);
@@ -186,7 +185,7 @@ impl Versions {
     /// Drops the versions that no read at `floor` or later sees, passing each to `removed`.
     pub(super) fn evict(&mut self, floor: Revision, mut removed: impl FnMut(&Record)) {
         let Some(Older(older)) = self.older.as_deref_mut() else { return };
-        // Mostly one goes at a time, so this is faster than to look for the last one.
+        // Usually one version is evicted at a time, so this beats a binary search.
         while let Some(oldest) = older.front() {
             let superseded_at = older.get(1).unwrap_or(&self.newest).mod_revision();
             if superseded_at > floor {

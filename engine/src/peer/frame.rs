@@ -1,13 +1,17 @@
-//! Frames: pieces of messages, each with a header that vouches for it.
+//! Frames: chunks of messages, each with a checksummed header.
 //!
-//! ```text
-//!  0         4       6         8           12       16
-//!  | length  | kind  | version | following | crc32  | payload: `length` bytes
-//! ```
+//! | offset | field |
+//! |---|---|
+//! | 0 | `length` of the payload |
+//! | 4 | `kind` |
+//! | 6 | `version` |
+//! | 8 | `following` |
+//! | 12 | CRC-32 |
+//! | 16 | payload |
 //!
-//! All numbers are little endian. `following` says how many bytes of the same message come in later
-//! frames of the same kind; between them frames of other kinds may come, so that a long message
-//! holds up nothing that is more urgent.
+//! All numbers are little endian. `following` is the number of bytes of the same message in later
+//! frames of the same kind. Frames of other kinds may be interleaved, so a long message does not
+//! delay an urgent one.
 
 use bytes::Bytes;
 use rkyv::util::AlignedVec;
@@ -17,10 +21,10 @@ use super::{LEAST_VERSION, NEWEST_VERSION, limits};
 /// Bytes before a frame's payload.
 pub const HEADER_BYTES: usize = 16;
 
-/// Messages begin at multiples of this many bytes in memory: what rkyv needs to read them in place.
+/// Alignment of messages in memory, which rkyv needs to read them in place.
 pub const ALIGNMENT: usize = 16;
 
-/// What a message is, and so which queue and which bounds it has.
+/// The kind of a message, which selects its queue and size limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     Hello,
@@ -29,11 +33,11 @@ pub enum Kind {
     Pong,
     JoinQuestion,
     JoinAnswer,
-    /// A message of raft that is short.
+    /// A Raft message without entries.
     Raft,
-    /// One with entries.
+    /// A Raft message with entries.
     Append,
-    /// One with a part of a snapshot.
+    /// A Raft message with a part of a snapshot.
     Snapshot,
     Request,
     Answer,
@@ -54,7 +58,7 @@ impl Kind {
         Kind::Answer,
     ];
 
-    /// As frames have it. Numbers are never used again for something else.
+    /// The kind's number on the wire. Numbers are never reused.
     pub fn number(self) -> u16 {
         self as u16 + 1
     }
@@ -77,7 +81,7 @@ impl Kind {
     }
 }
 
-/// What the other end sent that can't be a frame.
+/// Why received bytes are not a valid frame.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum FrameError {
     #[error(
@@ -156,11 +160,11 @@ fn checksum(header: &[u8], payload: &[u8]) -> u32 {
     hasher.finalize()
 }
 
-/// A message as it was sent.
+/// A reassembled message.
 #[derive(Debug, Clone)]
 pub struct Received {
     pub kind: Kind,
-    /// Of the protocol: how the payload is laid out.
+    /// The protocol version, which determines the payload's layout.
     pub version: u16,
     /// In one piece of memory of its own, which begins at a multiple of [`ALIGNMENT`].
     pub payload: Bytes,
@@ -175,21 +179,22 @@ impl Received {
     }
 }
 
-/// A message of which pieces are missing.
+/// A partially received message.
 struct Partial {
     kind: Kind,
     payload: AlignedVec<ALIGNMENT>,
     following: usize,
 }
 
-/// Puts received bytes together to messages.
+/// Reassembles messages from received bytes.
 pub struct Reader {
     buffer: Box<[u8]>,
     start: usize,
     end: usize,
     /// At most one of each kind.
     partial: Vec<Partial>,
-    /// What both ends agreed on; until then only greetings and refusals are taken, of any version.
+    /// The negotiated version. Until it is set, only Hello and Refused frames are accepted, of any
+    /// version.
     agreed: Option<u16>,
 }
 
@@ -201,14 +206,14 @@ impl Default for Reader {
 }
 
 impl Reader {
-    /// From here on frames of all kinds may come, and are of this version.
+    /// Sets the negotiated version and starts accepting frames of all kinds.
     pub fn agree(&mut self, version: u16) {
         assert!((LEAST_VERSION..=NEWEST_VERSION).contains(&version));
         self.agreed = Some(version);
     }
 
-    /// Where the next received bytes go. Never empty, if [`next_message`](Reader::next_message) was asked until it
-    /// gave nothing.
+    /// The buffer for the next received bytes. Never empty after
+    /// [`next_message`](Reader::next_message) has returned `None`.
     pub fn space(&mut self) -> &mut [u8] {
         if self.start == self.end {
             (self.start, self.end) = (0, 0);
@@ -219,13 +224,13 @@ impl Reader {
         &mut self.buffer[self.end..]
     }
 
-    /// So many bytes were received there.
+    /// Records that `count` bytes were received into [`space`](Reader::space).
     pub fn filled(&mut self, count: usize) {
         assert!(count <= self.buffer.len() - self.end);
         self.end += count;
     }
 
-    /// Whether the other end stopped in the middle of something.
+    /// Whether a frame or message is incomplete.
     pub fn is_within_message(&self) -> bool {
         self.start != self.end || !self.partial.is_empty()
     }
@@ -259,14 +264,14 @@ impl Reader {
         Ok(Some((header, at..at + length)))
     }
 
-    /// What can be said before the payload is there.
+    /// Validates a header before its payload has arrived.
     fn check(&self, header: &Header) -> Result<(), FrameError> {
         let (kind, length, version) = (header.kind, header.length, header.version);
         let known = Kind::of_number(kind);
         let limit = match (self.agreed, known) {
             (None, Some(Kind::Hello | Kind::Refused)) => limits::HANDSHAKE_BYTES,
             (None, _) => return Err(FrameError::NoGreeting { kind }),
-            // Of any version: it may be about versions.
+            // A refusal may have any version, since it may report a version mismatch.
             (Some(_), Some(Kind::Refused)) => limits::HANDSHAKE_BYTES,
             (Some(agreed), Some(_)) if version != agreed => {
                 return Err(FrameError::Version { version, agreed });
@@ -279,7 +284,7 @@ impl Reader {
         Ok(())
     }
 
-    /// Adds a piece to its message. Gives the message when it is whole.
+    /// Adds a frame to its message, and returns the message once it is complete.
     fn piece(
         &mut self,
         kind: Kind,
@@ -302,7 +307,7 @@ impl Reader {
         if partial.following != length + following || (length == 0 && following > 0) {
             return Err(FrameError::Order { kind });
         }
-        // Nobody gets memory by announcing much: it grows with what has come.
+        // Allocate in proportion to the bytes received, not to the announced length.
         let more = match partial.following {
             rest if rest <= limits::ASSEMBLED_AT_ONCE => rest,
             rest => rest.min(partial.payload.len().max(limits::ASSEMBLED_AT_ONCE)),

@@ -1,71 +1,70 @@
-//! The words of members.
+//! The messages of the peer protocol.
 
 use crate::cluster::MemberInfo;
 use crate::message::{Outcome, Request};
 
-/// What one member tells another, once both know whom they talk to.
+/// A message between members after the handshake.
 #[derive(Debug, Clone)]
 pub enum PeerMessage {
-    /// Of consensus. May be lost, repeated, late or out of order.
+    /// A Raft message. It may be lost, duplicated, delayed or reordered.
     Raft(mainstay_raft::Message),
-    /// To be decided by the receiver, for one of the sender's clients. It is answered once.
+    /// A client's request forwarded to the leader. It gets one response.
     Request { number: u64, request: Request },
-    /// What came of the request of this number. The answerer had applied everything up to raft's
-    /// `index`: the asker shows the answer when it has, too, so that clients find on it what they were
-    /// told.
+    /// The response to the request with this number. The responder had applied up to `index`; the
+    /// requester releases the response when it has too, so that clients read their writes on it.
     Answer { number: u64, outcome: Outcome, index: u64 },
 }
 
-/// Who somebody is.
+/// A member's identity in the handshake.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Identity {
-    /// 0, together with the member's id, for somebody who asks to join.
+    /// 0, like the member id, in a join request.
     pub cluster_id: u64,
     pub member_id: u64,
-    /// Which life of the member this is.
+    /// See [`mainstay_raft::Config::incarnation`].
     pub incarnation: u64,
-    /// As people call it.
+    /// The member's `--name`.
     pub name: String,
 }
 
-/// The first thing that each end of a connection says.
+/// The first message in each direction of a connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hello {
     pub identity: Identity,
-    /// Whom it takes the other for; 0 from somebody who asks to join.
+    /// The id of the member that the sender expects; 0 in a join request.
     pub to: u64,
     pub least_version: u16,
     pub newest_version: u16,
-    /// Where a dialer itself can be dialed: whom it has dialed may not have heard of it yet.
+    /// The dialer's own peer URLs, since the acceptor may not know it yet.
     pub peer_urls: Vec<String>,
 }
 
-/// Why a member does not talk to somebody.
+/// Why a member refuses a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RefusalReason {
-    /// There is no version of the protocol that both speak.
+    /// The two sides have no protocol version in common.
     Version,
     OtherCluster,
-    /// The member is not the one that was looked for at this place.
+    /// The member at this address is not the expected one.
     OtherMember,
-    /// The member was removed from the cluster for good.
+    /// The member was permanently removed from the cluster.
     Removed,
-    /// There is nothing to say to those who want to join, now.
+    /// The member cannot serve a join request yet.
     NotReady,
-    /// What was said made no sense.
+    /// A message was malformed.
     Malformed,
     /// A reason that this version has no name for.
     Other(u16),
 }
 
-/// A reason, and the words for a person.
+/// A refusal's reason and human-readable text.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refusal {
     pub reason: RefusalReason,
     pub text: String,
 }
 
-/// What somebody is told who asks to join by its own peer URLs.
+/// The response to a join request, which carries the joiner's peer URLs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JoinAnswer {
     pub cluster_id: u64,

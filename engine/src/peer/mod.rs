@@ -1,9 +1,8 @@
-//! What members of a cluster tell each other, as bytes: frames, messages, handshake, queues.
+//! The peer protocol: frames, messages, handshake and send queues.
 //!
-//! All of it is plain data in, plain data out: `wire` turns messages into bytes and back, `frame`
-//! cuts them and puts them together again, `outbox` decides what goes next, `session` is one end of a
-//! connection. The sockets are in [`runtime::peers`](crate::runtime::peers), and
-//! docs/peer-protocol.md has every byte.
+//! It does no I/O: `wire` encodes and decodes messages, `frame` splits and reassembles them,
+//! `outbox` schedules them, and `session` is one end of a connection. The sockets are in
+//! [`runtime::peers`](crate::runtime::peers), and docs/peer-protocol.md specifies the format.
 
 pub mod frame;
 pub mod limits;

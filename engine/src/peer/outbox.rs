@@ -1,8 +1,8 @@
-//! What waits to be sent to one peer, and what goes next.
+//! The send queues of one peer.
 //!
-//! Every kind of message has a queue, and every queue a bound. What is short and urgent (votes,
-//! heartbeats, acknowledgements) always goes first; the others take turns, a frame each, so that
-//! neither a snapshot nor a large answer holds up entries. Messages of one kind keep their order.
+//! Each kind of message has a bounded queue. Votes, heartbeats and acknowledgements always go
+//! first; the other kinds are served round-robin, one frame each, so that neither a snapshot nor a
+//! large response delays entries. Messages of one kind stay in order.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -11,18 +11,18 @@ use super::wire::{self, Encoded};
 use super::{PeerMessage, limits};
 use crate::error::StoreError;
 
-/// What became of a message.
+/// The result of queueing a message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Pushed {
     /// It waits to be sent.
     Queued,
-    /// So many messages are lost: this one, or older ones that it took the place of.
+    /// This many messages were dropped: this one, or older ones that it displaced.
     Dropped(usize),
-    /// It is a request and is not going to be sent: nothing was done, and this is why.
+    /// The request was not queued and had no effect.
     Refused(StoreError),
 }
 
-/// Those kinds that take turns.
+/// The kinds that are served round-robin.
 const TURNS: [Kind; 4] = [Kind::Append, Kind::Request, Kind::Answer, Kind::Snapshot];
 
 #[derive(Debug, Default)]
@@ -37,8 +37,8 @@ impl Queue {
         self.messages.push_back(message);
     }
 
-    /// Drops the oldest messages until there is room for `more` bytes, but never one of which a
-    /// part was sent. How many were dropped.
+    /// Drops the oldest messages, except a partly sent one, until `more` bytes fit. Returns how
+    /// many were dropped.
     fn make_room(&mut self, count: usize, bytes: usize, more: usize) -> usize {
         let mut dropped = 0;
         while !self.messages.is_empty()
@@ -64,17 +64,17 @@ impl Queue {
 /// The queues of one peer.
 #[derive(Debug, Default)]
 pub struct Outbox {
-    /// The version agreed on with whoever is at the other end; nothing is queued while nobody is.
+    /// The negotiated version; `None` while disconnected, when nothing is queued.
     version: Option<u16>,
-    /// The peer has a connection to here, so that answers can come.
+    /// The peer has an inbound connection to this member, on which responses arrive.
     is_heard: bool,
-    /// Frames of the connection itself.
+    /// Connection-level frames.
     control: Vec<u8>,
     urgent: Queue,
     queues: [Queue; TURNS.len()],
     /// Whose turn it is.
     turn: usize,
-    /// Requests without an answer.
+    /// Requests without a response.
     open: BTreeSet<u64>,
 }
 
@@ -85,8 +85,8 @@ impl Outbox {
         self.version = Some(version);
     }
 
-    /// The connection is lost, and with it all that waits. Gives the requests that are not going to
-    /// be answered.
+    /// Drops all queued messages after a lost connection. Returns the requests that will get no
+    /// response.
     pub fn disconnect(&mut self) -> Vec<u64> {
         let open = std::mem::take(&mut self.open);
         *self = Outbox { is_heard: self.is_heard, ..Outbox::default() };
@@ -97,8 +97,8 @@ impl Outbox {
         self.version.is_some()
     }
 
-    /// The peer has a connection to here, or has not any more: gives the requests whose answers are
-    /// lost with it.
+    /// Records whether the peer has an inbound connection. On its loss, returns the requests that
+    /// will get no response.
     pub fn set_heard(&mut self, is_heard: bool) -> Vec<u64> {
         self.is_heard = is_heard;
         if is_heard {
@@ -107,12 +107,12 @@ impl Outbox {
         std::mem::take(&mut self.open).into_iter().collect()
     }
 
-    /// The request of this number is answered. Whether it was waiting for that.
+    /// Completes the request with this number. Returns whether it was pending.
     pub fn answered(&mut self, number: u64) -> bool {
         self.open.remove(&number)
     }
 
-    /// Requests without an answer.
+    /// The number of requests without a response.
     pub fn open_requests(&self) -> usize {
         self.open.len()
     }
@@ -131,7 +131,7 @@ impl Outbox {
             };
         };
         match request {
-            // Its answer would not find the way.
+            // The response could not come back.
             Some(_) if !self.is_heard => return refused(StoreError::NoLeader),
             Some(_) if self.open.len() >= limits::REQUESTS => {
                 return refused(StoreError::TooManyRequests);
@@ -176,7 +176,7 @@ impl Outbox {
         &mut self.queues[place]
     }
 
-    /// Queues a frame of the connection itself, before everything else.
+    /// Queues a connection-level frame ahead of all messages.
     pub fn say(&mut self, frame: &[u8]) {
         self.control.extend_from_slice(frame);
     }
@@ -208,11 +208,11 @@ fn refused(error: StoreError) -> Pushed {
     Pushed::Refused(error)
 }
 
-/// What whoever asked is told instead of an answer that is too long for anybody.
+/// The error that replaces a response that exceeds the size limit.
 fn too_long(message: &PeerMessage, version: u16) -> Option<Encoded> {
     let PeerMessage::Answer { number, index, .. } = message else { return None };
-    let text = "the answer is longer than members send each other: it was done, but to read so much \
-                ask the leader itself, or for less at a time";
+    let text = "the request succeeded, but its response is too large to forward between members: \
+                send it to the leader, or read less at a time";
     let outcome = Err(StoreError::HistoryUnreadable(text.to_owned()));
     wire::encode(&PeerMessage::Answer { number: *number, outcome, index: *index }, version)
 }

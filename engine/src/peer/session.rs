@@ -1,9 +1,9 @@
-//! One end of a connection between members: bytes in, events and bytes out.
+//! One end of a peer connection: bytes in, events and bytes out.
 //!
-//! Whoever dials greets first. The other end looks whether it is the one that was meant, and whether
-//! the greeter is of its cluster; if so it greets back, and if not it says why and closes. Both then speak the
-//! newest version of the protocol that both know. On a connection the dialer sends the messages; the
-//! other end answers pings, and has a connection of its own for what it has to say.
+//! The dialer sends its Hello first. The acceptor checks that it is the expected member and that
+//! the cluster ids match, then sends its own Hello, or a refusal with the reason. Both use the
+//! newest protocol version that they share. Only the dialer sends messages; the acceptor responds
+//! to pings and uses its own connection for its messages.
 
 use std::collections::BTreeSet;
 
@@ -12,10 +12,10 @@ use super::message::{Hello, Identity, JoinAnswer, PeerMessage, Refusal, RefusalR
 use super::wire::{self, WireError};
 use super::{LEAST_VERSION, NEWEST_VERSION};
 
-/// Removed members that are remembered, to be told so. Who is forgotten is told that nobody knows it.
+/// Removed members that are remembered, so that they can be refused as removed.
 const REMOVED: usize = 1024;
 
-/// Whom a member talks to.
+/// The current and removed members.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Roster {
     members: BTreeSet<u64>,
@@ -23,7 +23,7 @@ pub struct Roster {
 }
 
 impl Roster {
-    /// These were removed, as is known from before.
+    /// Adds members that are known to be removed.
     pub fn note_removed(&mut self, ids: impl IntoIterator<Item = u64>) {
         self.removed.extend(ids.into_iter().filter(|id| !self.members.contains(id)));
         while self.removed.len() > REMOVED {
@@ -31,7 +31,7 @@ impl Roster {
         }
     }
 
-    /// These are the members now. Gives those that are not any more.
+    /// Sets the current members. Returns those that were removed.
     pub fn update(&mut self, members: impl IntoIterator<Item = u64>) -> Vec<u64> {
         let members: BTreeSet<u64> = members.into_iter().collect();
         let gone: Vec<u64> = self.members.difference(&members).copied().collect();
@@ -50,40 +50,40 @@ impl Roster {
     }
 }
 
-/// Who is at the other end.
+/// The peer at the other end.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PeerFacts {
     pub identity: Identity,
-    /// Of the protocol, for this connection.
+    /// The negotiated protocol version.
     pub version: u16,
-    /// Where a dialer itself can be dialed.
+    /// The dialer's own peer URLs.
     pub peer_urls: Vec<String>,
 }
 
-/// What has happened.
+/// An event on a connection.
 #[derive(Debug)]
 pub enum Event {
-    /// Both ends know each other.
+    /// The handshake is complete.
     Opened(PeerFacts),
     Message(PeerMessage),
     /// A ping of this number has come back.
     Pong(u64),
-    /// Somebody with these peer URLs wants to know who is a member.
+    /// A join request from a member with these peer URLs.
     JoinQuestion(Vec<String>),
     JoinAnswer(JoinAnswer),
 }
 
-/// Why a connection is over.
+/// Why a connection ended.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SessionError {
     #[error("{0}")]
     Frame(#[from] FrameError),
     #[error("{0}")]
     Wire(#[from] WireError),
-    /// The other end says so.
+    /// The other end refused.
     #[error("it refuses: {}", .0.text)]
     Refused(Refusal),
-    /// This end says so.
+    /// This end refused.
     #[error("refused: {}", .0.text)]
     Refusing(Refusal),
     #[error("a {0:?} message where none may be")]
@@ -93,7 +93,7 @@ pub enum SessionError {
 }
 
 impl SessionError {
-    /// Whether the other end says that this member was removed from the cluster.
+    /// Whether the other end reports that this member was removed from the cluster.
     pub fn says_removed(&self) -> bool {
         matches!(self, SessionError::Refused(refusal) if refusal.reason == RefusalReason::Removed)
     }
@@ -101,7 +101,7 @@ impl SessionError {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Side {
-    /// Called this member, or (0) anybody, to ask who is a member.
+    /// Dialed this member, or (0) any member, to join.
     Dialer(u64),
     Acceptor,
 }
@@ -130,7 +130,7 @@ impl Session {
         session
     }
 
-    /// The end of somebody who is no member yet and asks who is one.
+    /// The dialing end of a join request.
     pub fn ask_to_join(name: &str) -> Session {
         let own = Identity { name: name.to_owned(), ..Identity::default() };
         Session::dial(own, Vec::new(), 0)
@@ -153,23 +153,23 @@ impl Session {
         self.output.extend(wire::hello(&hello));
     }
 
-    /// Where received bytes go; see [`Reader::space`].
+    /// The buffer for received bytes; see [`Reader::space`].
     pub fn space(&mut self) -> &mut [u8] {
         self.reader.space()
     }
 
-    /// So many bytes were received there.
+    /// Records that `count` bytes were received into it.
     pub fn filled(&mut self, count: usize) {
         self.reader.filled(count);
     }
 
-    /// Whether the other end stopped in the middle of something.
+    /// Whether a frame or message is incomplete.
     pub fn is_within_message(&self) -> bool {
         self.reader.is_within_message()
     }
 
-    /// What the session itself has to say, to be sent before anything else, and before the
-    /// connection is closed because of an error.
+    /// The session's own output, to be sent before anything else, including before closing after an
+    /// error.
     pub fn take_output(&mut self) -> Vec<u8> {
         std::mem::take(&mut self.output)
     }
@@ -182,7 +182,7 @@ impl Session {
         }
     }
 
-    /// Tells the other end why it is not talked to any more.
+    /// Ends the session with a refusal.
     pub fn refuse(&mut self, reason: RefusalReason, text: String) {
         self.output.extend(wire::refusal(&Refusal { reason, text }));
         self.state = State::Over;
@@ -220,7 +220,7 @@ impl Session {
         Ok(None)
     }
 
-    /// Says to the other end what is wrong, unless it was it who said so.
+    /// Sends the error to the other end, unless it came from there.
     fn explain(&mut self, error: &SessionError) {
         let refusal = match error {
             SessionError::Refused(_) => return,
@@ -243,8 +243,8 @@ impl Session {
         Ok(Event::Opened(peer))
     }
 
-    /// Whether this is somebody to talk to, and in which version. One that nobody here has heard of
-    /// is, if it is of the cluster: it may even lead by now, and bring the news of itself.
+    /// Validates a Hello and returns the version to use. An unknown member of the same cluster is
+    /// accepted: it may be a new leader whose addition has not been replicated here yet.
     fn check(&self, hello: &Hello, roster: &Roster) -> Result<u16, Refusal> {
         let refuse = |reason, text| Err(Refusal { reason, text });
         let (own, other) = (&self.own, &hello.identity);
@@ -259,7 +259,7 @@ impl Session {
             );
             return refuse(RefusalReason::Version, text);
         }
-        // Somebody who asks to join, at either end, knows nothing yet.
+        // A joiner has no ids yet.
         let asks = match self.side {
             Side::Dialer(to) => to == 0,
             Side::Acceptor => other.member_id == 0,
@@ -333,7 +333,7 @@ impl Session {
         }
     }
 
-    /// Nobody speaks for anybody else.
+    /// A Raft message must name the members of this connection.
     fn check_sender(&self, message: &PeerMessage, peer: &PeerFacts) -> Result<(), SessionError> {
         let PeerMessage::Raft(message) = message else { return Ok(()) };
         let from = peer.identity.member_id;
@@ -345,10 +345,10 @@ impl Session {
     }
 }
 
-/// What a member is told that was removed.
+/// The refusal text for a removed member.
 pub fn removed(id: u64) -> String {
     format!(
-        "member {id:x} was removed from the cluster for good: add it anew, with an empty data directory"
+        "member {id:x} was removed from the cluster permanently: add it again, with an empty data directory"
     )
 }
 

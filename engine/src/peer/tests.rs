@@ -31,7 +31,7 @@ fn give(session: &mut Session, mut bytes: &[u8]) {
     }
 }
 
-/// Hands over what one says, and gives what the other makes of it.
+/// Passes one session's output to the other and returns its next event.
 fn pass(
     from: &mut Session,
     to: &mut Session,
@@ -41,7 +41,7 @@ fn pass(
     to.next_event(roster)
 }
 
-/// Both ends, when all goes well.
+/// Both ends after a successful handshake.
 fn opened() -> (Session, Session, Roster) {
     let roster = roster(&[1, 2, 3]);
     let mut dialer = Session::dial(identity(9, 1, "one"), urls(), 2);
@@ -127,7 +127,7 @@ fn the_dialer_looks_whom_it_has_reached() {
         (greeting(8, 2), "cluster ID mismatch"),
         (greeting(9, 3), "is at the peer URL of member 2"),
         (b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec(), "before the greeting"),
-        (single(Kind::Hello, 1, b"short"), "makes no sense"),
+        (single(Kind::Hello, 1, b"short"), "malformed"),
     ] {
         let mut dialer = Session::dial(identity(9, 1, "one"), urls(), 2);
         let _hello = dialer.take_output();
@@ -186,7 +186,7 @@ fn removed_members_are_told_so() {
     let told = pass(&mut acceptor, &mut dialer, &roster).expect_err("removed");
     assert!(told.says_removed() && told.to_string().contains("member 1 was removed"), "{told}");
 
-    // One that was there while it was removed.
+    // A member that is removed while it is connected.
     let (mut dialer, mut acceptor, _) = opened();
     acceptor.refuse(RefusalReason::Removed, session::removed(1));
     assert!(pass(&mut acceptor, &mut dialer, &roster).expect_err("removed").says_removed());
@@ -205,7 +205,7 @@ fn nobody_speaks_for_others() {
         let error = acceptor.next_event(&roster).expect_err(expected).to_string();
         assert_eq!(error, expected);
     }
-    // The other end of a connection that was dialed only answers pings.
+    // An acceptor only responds to pings.
     let (mut dialer, _, roster) = opened();
     give(&mut dialer, &bytes(&raft(2, 1)));
     let error = dialer.next_event(&roster).expect_err("unexpected");

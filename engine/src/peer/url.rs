@@ -1,4 +1,4 @@
-//! Where a member can be reached.
+//! Peer URLs.
 
 use std::fmt;
 use std::str::FromStr;
@@ -12,7 +12,7 @@ pub struct PeerUrl {
     pub port: u16,
 }
 
-/// A peer URL that is none.
+/// An invalid peer URL.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "peer URL {0:?}: must be http:// or https://, a host and a port, as in http://10.0.0.1:2380"

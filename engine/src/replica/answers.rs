@@ -1,4 +1,4 @@
-//! From a transaction to its answer: evaluation, and what has to be so before the answer is shown.
+//! Evaluates transactions and holds their responses until what they depend on is committed.
 
 use super::confirming::Awaiting;
 use super::{Output, Replica, Ticket, owner};
@@ -9,13 +9,13 @@ use crate::record::Revision;
 use crate::request::Transaction;
 use crate::shard::{self, Done};
 
-/// An answer that depends on what is not committed.
+/// A response that depends on uncommitted revisions.
 #[derive(Debug)]
 pub(super) struct Hidden {
     visible_at: Revision,
     token: Token,
     outcome: Outcome,
-    /// It waits for more than that.
+    /// It also needs a leadership confirmation.
     confirm: bool,
 }
 
@@ -61,15 +61,15 @@ impl Replica {
         }
     }
 
-    /// Answers without having looked at anything.
+    /// Fails a request without evaluating it.
     pub(super) fn refuse(&mut self, ticket: Ticket, error: StoreError, out: &mut Output) {
         self.reply(ticket, Err(error), Due::default(), out);
     }
 
     fn finish_done(&mut self, ticket: Ticket, done: Done, out: &mut Output) {
         let Done { result, effect, visible_at } = done;
-        // The commit of an effect proves that this member led when it was made; without one, nothing
-        // does.
+        // The commit of an effect proves that this member was leader; without an effect, a quorum
+        // must confirm it.
         let confirm = effect.is_none() && self.shared.is_clustered();
         if let Some(effect) = effect {
             self.note_usage();
@@ -89,11 +89,11 @@ impl Replica {
         }
     }
 
-    /// Gives an answer out once everything that it depends on is committed.
+    /// Releases a response once everything that it depends on is committed.
     pub(super) fn settle(&mut self, token: Token, outcome: Outcome, due: Due, out: &mut Output) {
         let Due { visible_at, reign, confirm } = due;
         if reign != self.reign && (visible_at > 0 || confirm) {
-            // What it depends on may be undone.
+            // What it depends on may have been rolled back.
             return self.answer(token, Err(StoreError::LeaderChanged), out);
         }
         if visible_at > self.shared.committed_revision() {
@@ -105,7 +105,7 @@ impl Replica {
             };
             self.hidden.insert(place, Hidden { visible_at, token, outcome, confirm });
             self.show_interest();
-            // Committed meanwhile, before the interest was known? Then nobody would wake us.
+            // A commit that raced with registering the interest would not wake this core.
             if visible_at > self.shared.committed_revision() {
                 return;
             }
@@ -123,7 +123,7 @@ impl Replica {
         }
     }
 
-    /// Nothing stands between an answer and who asked.
+    /// Delivers a response to the local or remote requester.
     pub(super) fn answer(&mut self, token: Token, outcome: Outcome, out: &mut Output) {
         if token & Ticket::REMOTE == 0 {
             out.answers.push((token, outcome));
@@ -142,7 +142,7 @@ impl Replica {
         }
     }
 
-    /// What is not committed is undone: so is whatever depends on it.
+    /// Fails the responses that depend on rolled-back revisions.
     pub(super) fn fail_hidden(&mut self, out: &mut Output) {
         self.reveal(out);
         for hidden in std::mem::take(&mut self.hidden) {

@@ -1,8 +1,10 @@
-//! Applying entries that were evaluated elsewhere: shards install their records, and tell what lived
-//! before each, as watchers want it. Then the batch is handed to all cores like one's own.
+//! Applies committed entries that were evaluated elsewhere. Shards install their records and return
+//! the previous versions, which watchers need. The batch is then published to all cores like a
+//! local one.
 //!
-//! Several entries are on their way at once. Each shard takes them in order. An entry that grants or
-//! ends a lease is handed out before the next begins, as that may attach keys to it.
+//! Several entries are in progress at once, and each shard takes them in order. An entry that
+//! grants or revokes a lease is published before the next begins, which may attach keys to that
+//! lease.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -13,16 +15,16 @@ use crate::message::Message;
 use crate::record::Record;
 use crate::sequencer::{LogEntry, Own};
 
-/// Entries on their way at once: enough to keep all shards busy.
+/// Entries in progress at once: enough to keep all shards busy.
 const JOBS_MAX: usize = 64;
 
 /// Records in one message to a shard: some hundred microseconds' worth.
 const SLICE_RECORDS: usize = if cfg!(test) { 2 } else { 512 };
 
-/// Deletions of more keys than this travel on as one.
+/// Deletions of more keys than this are published as one bulk deletion.
 const MANY_KEYS: usize = if cfg!(test) { 1 } else { 1024 };
 
-/// Something that was applied, in order.
+/// An applied entry.
 #[derive(Debug)]
 pub(super) struct Applied {
     pub(super) batch: SharedBatch,
@@ -45,7 +47,7 @@ struct Job {
     parts: Vec<Part>,
     /// Shards that have not installed everything.
     missing: usize,
-    /// Shards have to have its batch before they take the next.
+    /// Shards must receive its batch before the next entry begins.
     is_barrier: bool,
 }
 
@@ -60,7 +62,7 @@ enum Content {
 #[derive(Debug)]
 struct Part {
     shard: usize,
-    /// Places of its changes: number of the item, and of the change in it.
+    /// Positions of its changes: the item in the batch, and the change in the item.
     places: Vec<(u32, u32)>,
     sent: usize,
     answered: usize,
@@ -85,7 +87,7 @@ impl Applying {
     /// An entry of another leader, or of raft itself, is committed.
     pub(super) fn begin_foreign(&mut self, entry: &LogEntry, cores: usize, mail: &mut Mail<'_>) {
         let (index, term) = (entry.index, entry.term);
-        // It is committed: without it, this member can't go on.
+        // The entry is committed, so this member cannot continue without it.
         let batch = entry.batch();
         let batch = batch.unwrap_or_else(|error| panic!("entry {index} of term {term}: {error}"));
         let mut parts: Vec<Part> = Vec::new();
@@ -127,7 +129,7 @@ impl Applying {
         let place = usize::try_from(number - first).expect("jobs end in order");
         let job = &mut self.jobs[place];
         let index = job.parts.iter().position(|part| part.shard == shard);
-        let index = index.expect("only a shard that was asked answers");
+        let index = index.expect("only a shard of this job responds");
         let part = &mut job.parts[index];
         let Content::Foreign(batch) = &mut job.content else {
             unreachable!("own batches are installed already")
@@ -179,7 +181,7 @@ impl Job {
         let end = (part.sent + SLICE_RECORDS).min(part.places.len());
         let record = |&(item, change): &(u32, u32)| match &batch.items[item as usize] {
             Item::Effect(effect) => effect.changes[change as usize].record.clone(),
-            Item::Deletion(_) | Item::Control(_) => unreachable!("places are those of changes"),
+            Item::Deletion(_) | Item::Control(_) => unreachable!("positions refer to changes"),
         };
         let records = part.places[part.sent..end].iter().map(record).collect();
         part.sent = end;
@@ -187,7 +189,7 @@ impl Job {
     }
 }
 
-/// The end of very many keys as one [`Deletion`], as where it was evaluated.
+/// Converts a batch that deletes very many keys into one [`Deletion`], as on the leader.
 fn with_deletion(mut batch: Batch) -> Batch {
     let [Item::Effect(effect)] = &mut batch.items[..] else { return batch };
     let many = effect.changes.len() > MANY_KEYS;

@@ -1,5 +1,5 @@
-//! A member among others: what raft wants done goes out, what it has committed is applied, and its
-//! changes of mind about who leads are followed.
+//! Drives Raft on a cluster member: carries out its `Ready`, applies committed entries and reacts
+//! to leader changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,35 +17,35 @@ use crate::peer::PeerMessage;
 use crate::sequencer::{Committed, LogWrite, Next};
 use crate::shared::Shared;
 
-/// Entries that one turn applies before others have theirs.
+/// Entries applied in one turn before yielding.
 const APPLIED_AT_ONCE: usize = 64;
 
-/// What this member is to its cluster.
+/// This member's role in request processing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// All of it: whatever is durable is committed.
+    /// A single node: whatever is durable is committed.
     Lone,
-    /// It applies what is committed. Raft may lead already, but not everything before its term is
-    /// applied.
+    /// It applies committed entries. Raft may already be leader while entries of earlier terms are
+    /// not applied yet.
     Following,
     /// It evaluates requests.
     Leading { term: u64 },
-    /// So many cores have yet to undo what is not committed. Nothing is applied meanwhile.
+    /// This many cores have yet to roll back. Nothing is applied meanwhile.
     SteppingDown { missing: usize },
 }
 
-/// How a member that is not alone behaves.
+/// Timeouts and membership rules of a cluster member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rules {
-    /// Milliseconds that a request waits for whoever has to decide it, as in etcd.
+    /// Milliseconds that a request waits for the leader, as in etcd.
     pub request_timeout_ms: u64,
-    /// Milliseconds without a sign of life from a leader, after which there is an election.
+    /// The election timeout in milliseconds.
     pub election_ms: u64,
-    /// Ticks that a member of a new cluster is ahead, so that it need not wait for an election.
+    /// Ticks by which a member of a new cluster advances its first election.
     pub initial_ticks: u32,
-    /// Refuse changes of members that would leave too few of them at work.
+    /// Reject membership changes that would leave the cluster without an active quorum.
     pub strict_reconfig: bool,
-    /// Learners at once.
+    /// The maximum number of learners.
     pub max_learners: usize,
 }
 
@@ -61,24 +61,24 @@ impl Default for Rules {
     }
 }
 
-/// Core 0's part of being one among others.
+/// Core 0's cluster state.
 #[derive(Debug)]
 pub(super) struct Cluster {
     pub(super) phase: Phase,
     pub(super) reign: Reign,
-    /// Raft was told something since it was last asked what to do.
+    /// Raft has had input since its last `Ready` was taken.
     pub(super) stirred: bool,
     /// Everything up to here is committed.
     commit: u64,
-    /// The log was told so up to here.
+    /// The commit index last written to the log.
     noted_commit: u64,
-    /// Who is a member, or what is known of them, has changed.
+    /// The membership or a member's attributes have changed.
     pub(super) members_changed: bool,
-    /// A snapshot is about to take the place of everything.
+    /// A snapshot is about to replace the state.
     pub(super) installing: bool,
-    /// It waits for what is being applied, or undone.
+    /// The installation, while it waits for applies and rollbacks to finish.
     install: Option<Box<Install>>,
-    /// One has just done so: its messages go before anything that is applied next.
+    /// A snapshot was just installed; its messages must precede the next applied entry.
     pub(super) replaced: bool,
     pub(super) applying: Applying,
     pub(super) reading: ReadingIndex,
@@ -90,7 +90,7 @@ pub(super) struct Cluster {
     pub(super) stopping: Stopping,
 }
 
-/// When other members were heard of.
+/// When each peer last sent a message.
 #[derive(Debug, Default)]
 pub(super) struct Heard {
     at_ms: BTreeMap<u64, u64>,
@@ -112,7 +112,7 @@ impl Heard {
         self.at_ms.remove(&peer);
     }
 
-    /// Those that were within the last `span_ms`.
+    /// The peers that sent a message within the last `span_ms`.
     pub(super) fn lately(&self, span_ms: u64) -> BTreeSet<u64> {
         let lately = |at_ms: &u64| self.now_ms.saturating_sub(*at_ms) <= span_ms;
         self.at_ms.iter().filter(|(_, at_ms)| lately(at_ms)).map(|(id, _)| *id).collect()
@@ -144,12 +144,12 @@ impl Cluster {
 }
 
 impl Member {
-    /// Whether this member has others, or had since the start.
+    /// Whether this member has, or has had since its start, other members.
     pub fn is_clustered(&self) -> bool {
         self.sequencer.is_clustered()
     }
 
-    /// Tells all cores who this member is. To be called before they begin.
+    /// Publishes this member's identity to all cores. Must be called before they start.
     pub fn introduce(&self, shared: &Shared) {
         if self.is_clustered() {
             shared.set_clustered();
@@ -163,12 +163,12 @@ impl Member {
         shared.set_roles(node.id(), node.leader(), learner);
     }
 
-    /// How it behaves among others.
+    /// Sets the timeouts and membership rules.
     pub fn set_rules(&mut self, rules: Rules) {
         self.cluster.rules = rules;
     }
 
-    /// Whether requests are decided here.
+    /// Whether this member evaluates requests.
     pub(super) fn leads(&self) -> bool {
         matches!(self.cluster.phase, Phase::Lone | Phase::Leading { .. })
     }
@@ -177,7 +177,8 @@ impl Member {
         now_ms + self.cluster.rules.request_timeout_ms
     }
 
-    /// Goes on with others as soon as everything is durable, if that is wanted.
+    /// Switches a single node to cluster mode if a membership change waits and everything is
+    /// durable.
     pub(super) fn go_on_with_others(&mut self, shared: &Shared) {
         let wanted = self.cluster.phase == Phase::Lone && self.cluster.reconfiguring.has_waiting();
         if !wanted || !self.sequencer.is_settled() {
@@ -193,7 +194,7 @@ impl Member {
         self.cluster.stirred = true;
     }
 
-    /// Everything that raft wants done by now goes out. Gives whether there could be something.
+    /// Carries out Raft's `Ready`. Returns whether Raft had had input.
     fn take_ready(&mut self, shared: &Shared, out: &mut Output) -> bool {
         if !std::mem::take(&mut self.cluster.stirred) {
             return false;
@@ -220,7 +221,7 @@ impl Member {
         true
     }
 
-    /// Begins to apply what is committed, as much as may be on its way.
+    /// Starts applying committed entries, up to the in-progress limit.
     fn begin_applying(&mut self, mail: &mut Mail<'_>) {
         let may_apply = matches!(self.cluster.phase, Phase::Following | Phase::Leading { .. });
         if !may_apply || self.cluster.installing {
@@ -236,13 +237,13 @@ impl Member {
         }
     }
 
-    /// An entry is applied, and its batch handed out.
+    /// Records that an entry is applied and its batch published.
     fn entry_applied(&mut self, index: u64) {
         self.sequencer.tail_mut().applied(index);
         self.sequencer.node_mut().applied(index);
     }
 
-    /// Whether raft leads and all before its term is applied.
+    /// Whether Raft is leader and the whole log, including its term's first entry, is applied.
     fn may_take_lead(&self) -> bool {
         let (node, tail) = (self.sequencer.node(), self.sequencer.tail());
         let applied = tail.applied_index();
@@ -252,8 +253,8 @@ impl Member {
             && node.term_at(applied) == Some(node.term())
     }
 
-    /// What follows from what is applied by now, and from who leads. Gives whether raft was told
-    /// something.
+    /// Advances reads, forwarded requests and membership changes. Returns whether Raft has new
+    /// input.
     fn go_on(&mut self, now_ms: u64, shared: &Shared, mail: &mut Mail<'_>) -> bool {
         let applied = self.sequencer.tail().applied_index();
         self.cluster.reading.applied(applied, mail);
@@ -282,7 +283,7 @@ impl Member {
         self.cluster.stirred
     }
 
-    /// Puts what waits into entries.
+    /// Proposes the queued effects and controls.
     pub(super) fn propose(&mut self, in_flight_max: usize) {
         if !matches!(self.cluster.phase, Phase::Leading { .. }) {
             return;
@@ -292,7 +293,8 @@ impl Member {
         }
     }
 
-    /// Notes in the log what is committed, now and then, so that a restart applies it at once.
+    /// Writes the commit index to the log periodically, so that a restart can apply up to it at
+    /// once.
     pub(super) fn note_commit(&mut self, out: &mut Output) {
         if self.is_clustered() && self.cluster.commit > self.cluster.noted_commit {
             self.cluster.noted_commit = self.cluster.commit;
@@ -303,7 +305,7 @@ impl Member {
 }
 
 impl Replica {
-    /// Raft's time passes: one interval between heartbeats.
+    /// Advances Raft by one heartbeat interval.
     pub fn raft_tick(&mut self, now_ms: u64, out: &mut Output) {
         let member = self.member.as_mut().expect("only core 0 has raft");
         if member.is_clustered() {
@@ -318,7 +320,7 @@ impl Replica {
         self.resume(now_ms, out);
     }
 
-    /// The connection to another member broke: if that one leads, it may be gone.
+    /// Reports a broken peer connection. If that peer is the leader, an election may start early.
     pub fn peer_lost(&mut self, peer: u64, now_ms: u64, out: &mut Output) {
         if let Some(member) = &mut self.member
             && member.is_clustered()
@@ -331,7 +333,7 @@ impl Replica {
         self.resume(now_ms, out);
     }
 
-    /// Another member says something. What makes no sense is dropped.
+    /// Handles a message from a peer. Malformed messages are dropped.
     pub fn peer_message(&mut self, from: u64, message: PeerMessage, now_ms: u64, out: &mut Output) {
         let member = self.member.as_mut().expect("only core 0 has peers");
         member.cluster.heard.note(from, now_ms);
@@ -367,7 +369,7 @@ impl Replica {
         }
     }
 
-    /// The log's writes were handed to the kernel up to that of this number.
+    /// The log's writes up to this number were submitted to the kernel.
     pub fn submitted(&mut self, number: u64, now_ms: u64, out: &mut Output) {
         let member = self.member.as_mut().expect("only core 0 has the log");
         if !member.is_clustered()
@@ -379,7 +381,7 @@ impl Replica {
         }
     }
 
-    /// Does what follows from what raft was told.
+    /// Processes Raft's output until nothing more can be done in this turn.
     pub(super) fn turn(&mut self, now_ms: u64, out: &mut Output) {
         let Some(member) = &mut self.member else { return };
         if !member.is_clustered() {
@@ -389,7 +391,7 @@ impl Replica {
             }
         }
         if std::mem::take(&mut member.cluster.replaced) {
-            // Cores hear of what is applied before they hear of other messages.
+            // Commits are sent before other messages, so the replacement must leave first.
             out.resume = true;
             return;
         }

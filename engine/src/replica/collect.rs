@@ -11,9 +11,9 @@ use crate::shard::Shard;
 pub(super) struct Collecting {
     gather: Gather,
     gathered: Gathered,
-    /// The list that is at work: of all `ranges`, then `leases`.
+    /// The list being collected: an index into `ranges` followed by `leases`.
     list: usize,
-    /// The last key that was looked at in it.
+    /// The last key examined in it.
     after: Option<Bytes>,
 }
 
@@ -32,7 +32,7 @@ impl Collecting {
         self.gathered
     }
 
-    /// Looks at up to `max_keys` keys, or at a list's end. Gives whether that was all.
+    /// Examines up to `max_keys` keys of the current list. Returns whether all lists are done.
     pub(super) fn slice(&mut self, shard: &Shard, committed: Revision, max_keys: usize) -> bool {
         let Gather { ranges, leases, .. } = &self.gather;
         let after = self.after.take();
@@ -40,7 +40,7 @@ impl Collecting {
         let at_lease = self.list.wrapping_sub(ranges.len());
         if let Some(range) = ranges.get(self.list) {
             let chunk = shard.mvcc().newest_chunk(range, after, max_keys);
-            // An old tombstone tells no more than nothing does.
+            // A committed tombstone is the same as no record.
             let tells =
                 |record: &Record| !record.is_tombstone() || record.mod_revision() > committed;
             self.gathered.newest.extend(chunk.records.into_iter().filter(tells));

@@ -1,5 +1,5 @@
-//! What follows from a commit on core 0: on every member what the controls say, and where they were
-//! ordered the answers.
+//! Core 0's handling of a commit: every member applies the controls, and the one that ordered them
+//! responds.
 
 use std::collections::hash_map::Entry;
 
@@ -14,7 +14,7 @@ use crate::record::Revision;
 use crate::sequencer::NOBODY;
 use crate::shared::Shared;
 
-/// Who waits for the commit of a control that was ordered here, and what for.
+/// The waiter for the commit of a control that was ordered here.
 #[derive(Debug)]
 pub(super) enum Pending {
     Compact { ticket: Ticket, revision: Revision, physical: bool },
@@ -22,12 +22,12 @@ pub(super) enum Pending {
     Document { name: Bytes, then: Then },
 }
 
-/// What follows the commit of a document.
+/// What to do when a document is committed.
 #[derive(Debug)]
 pub(super) enum Then {
     Answer(Ticket),
     AnswerMembers(Ticket),
-    /// The change of members goes on that it is about.
+    /// Continue the membership change that wrote it.
     GoOn,
     Nothing,
 }
@@ -46,7 +46,7 @@ impl Pending {
 }
 
 impl Member {
-    /// Does what the controls of a committed batch say. Every member does, whoever ordered them.
+    /// Applies the controls of a committed batch, on every member.
     pub(super) fn follow(&mut self, batch: &Batch, shared: &Shared, now_ms: u64) {
         for item in &batch.items {
             let Item::Control(control) = item else { continue };
@@ -69,7 +69,7 @@ impl Member {
         }
     }
 
-    /// A control that was ordered here is committed, and on its way to every core.
+    /// Completes a control that was ordered here and is committed.
     pub(super) fn ticket_committed(&mut self, ticket: u64, shared: &Shared, mail: &mut Mail<'_>) {
         if ticket == NOBODY {
             return;
@@ -120,7 +120,7 @@ impl Member {
         let revoked = matches!(control, Control::LeaseRevoke { .. });
         let answer = match control {
             Control::LeaseGrant { id, ttl } => Answer::LeaseGranted { id, ttl },
-            // That of a renewal: the whole time.
+            // A keep-alive's checkpoint holds the full TTL.
             Control::LeaseCheckpoint { remaining } => {
                 Answer::TimeToLive(remaining.first().map_or(0, |(_, seconds)| *seconds))
             }
@@ -133,14 +133,14 @@ impl Member {
             self.revoking -= 1;
             if self.revoking == 0 {
                 self.coordinator.revoked(mail);
-                // More may have run out that had to wait for these.
+                // More leases may have expired behind these.
                 self.expiring = true;
                 mail.out.work = true;
             }
         }
     }
 
-    /// A core has dropped all that a compaction to `revision` allows: also all that earlier ones do.
+    /// A core has finished the compaction to `revision`, and so all earlier ones.
     pub(super) fn compaction_done(
         &mut self,
         core: usize,

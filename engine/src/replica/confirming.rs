@@ -1,6 +1,6 @@
-//! Linearizable reads where there are other members: whatever was committed anywhere when a read came
-//! has to be here before it begins (raft's `read_index`). Those that come while others are being
-//! confirmed go on together.
+//! Linearizable reads in a cluster: a read waits until this member has applied everything that was
+//! committed when it arrived (Raft's read index). Reads that arrive during a round share the next
+//! one.
 
 use std::collections::VecDeque;
 
@@ -10,17 +10,18 @@ use crate::limits;
 use crate::message::{Answer, Message, Outcome, Request, Token};
 use crate::request::RangeRequest;
 
-/// Rounds of one core that are under way at once: more would only share the same messages.
+/// Concurrent rounds per core; more would only share the same heartbeats.
 const ROUNDS_MAX: usize = 4;
 
-/// What goes on once it is confirmed that this member has everything.
+/// A request that waits for the read barrier.
 #[derive(Debug)]
 pub(super) enum Awaiting {
     Range {
         token: Token,
         request: Box<RangeRequest>,
     },
-    /// Of a request that changed nothing: was this member still the leader?
+    /// The response to a request without an effect, which is valid only if this member was still
+    /// leader.
     Answer {
         token: Token,
         outcome: Outcome,
@@ -44,7 +45,7 @@ impl Awaiting {
     }
 }
 
-/// What one core has to have confirmed.
+/// One core's requests that wait for the read barrier.
 #[derive(Debug, Default)]
 pub(super) struct Confirming {
     /// For the next round.
@@ -52,7 +53,7 @@ pub(super) struct Confirming {
     /// By number, in order.
     rounds: VecDeque<(u64, Vec<Awaiting>)>,
     next_number: u64,
-    /// In all.
+    /// Waiters in all rounds and in `waiting`.
     count: usize,
 }
 
@@ -83,7 +84,7 @@ impl Replica {
         self.send(0, Message::Confirm { number }, out);
     }
 
-    /// This member has everything that was committed when the round began; or nobody knows.
+    /// Completes a round: the read index is applied, or could not be obtained.
     pub(super) fn confirmed(
         &mut self,
         number: u64,
@@ -116,7 +117,7 @@ impl Replica {
         }
     }
 
-    /// This member leads no more: nobody can tell whether it did when these were answered.
+    /// Fails the unconfirmed responses after a loss of leadership.
     pub(super) fn fail_unconfirmed(&mut self, out: &mut Output) {
         let is_answer = |awaiting: &Awaiting| matches!(awaiting, Awaiting::Answer { .. });
         let confirming = &mut self.confirming;

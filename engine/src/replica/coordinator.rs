@@ -1,10 +1,9 @@
-//! Requests that concern keys of several cores, or too many keys for one turn of a core.
+//! Coordinates requests that touch keys of several cores, or too many keys for one turn of a core.
 //!
-//! The shards hold back what touches the keys concerned and hand over their newest versions, a
-//! slice at a time; the request is evaluated here, or by another thread when it is large, takes
-//! its revision, and is installed everywhere before its effect goes to the sequencer. Requests that
-//! touch the same keys wait for each other at the shards. All shards hear of them in the same
-//! order, so nothing can wait in a circle.
+//! The shards freeze the keys and send their newest versions, a slice at a time. The request is
+//! evaluated here, or on another thread if it is large, takes its revision, and is installed on all
+//! shards before its effect goes to the sequencer. Requests for the same keys queue at the shards.
+//! All shards receive jobs in the same order, so they cannot deadlock.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -25,14 +24,14 @@ use crate::sequencer::Payload;
 use crate::shard::Footprint;
 use crate::shared::Shared;
 
-/// What is to be done.
+/// A request for the coordinator.
 #[derive(Debug)]
 pub(super) enum Work {
     Transact {
         ticket: Ticket,
         transaction: Transaction,
     },
-    /// End leases and delete their keys. A lease that expired has no ticket.
+    /// Revoke leases and delete their keys. An expired lease has no ticket.
     Revoke {
         leases: Vec<(LeaseId, Option<Ticket>)>,
     },
@@ -42,7 +41,7 @@ pub(super) enum Work {
     },
 }
 
-/// What a finished job leaves to the leader.
+/// The outcome of a job, for the member to act on.
 #[derive(Debug)]
 pub(super) enum Finished {
     Answer {
@@ -50,7 +49,7 @@ pub(super) enum Finished {
         outcome: Outcome,
         visible_at: Revision,
     },
-    /// The deletions are on their way to the sequencer; the lease may end behind `after`.
+    /// The deletions go to the sequencer; the revocation is ordered after revision `after`.
     Revoked {
         lease: LeaseId,
         ticket: Option<Ticket>,
@@ -63,11 +62,11 @@ pub(super) enum Finished {
     },
 }
 
-/// What a job gives to the sequencer and to the leader, once it is installed everywhere.
+/// A job's output once all shards have installed it.
 #[derive(Debug, Default)]
 pub(super) struct Results {
     pub(super) effects: Vec<Effect>,
-    /// With what the log is to hold of it.
+    /// With its encoded log payload.
     pub(super) deletion: Option<(Deletion, Payload)>,
     pub(super) finished: Vec<Finished>,
 }
@@ -80,7 +79,7 @@ struct Job {
     /// Shards that have not gathered, or not installed.
     missing: usize,
     gathered: Vec<(usize, Gathered)>,
-    /// While the shards install: what follows.
+    /// The output, held while the shards install.
     results: Results,
 }
 
@@ -88,7 +87,7 @@ struct Job {
 pub(super) struct Coordinator {
     cores: usize,
     waiting: VecDeque<Work>,
-    /// Revocations have their own order: one job of them at a time, until all are committed.
+    /// Revocations run one job at a time, each until it is committed.
     waiting_revocations: VecDeque<Work>,
     revoking: bool,
     jobs: BTreeMap<u64, Job>,
@@ -98,10 +97,10 @@ pub(super) struct Coordinator {
     heavy_runs: bool,
 }
 
-/// Jobs under way at once, but for revocations. Each holds up to its footprint of records.
+/// Concurrent jobs, not counting revocations. Each holds the records of its footprint.
 const JOBS_MAX: usize = 64;
 
-/// Records that are evaluated here: about half a millisecond's worth.
+/// The most records evaluated on this core: about half a millisecond of work.
 const RECORDS_HERE: usize = if cfg!(test) { 3 } else { 1024 };
 
 impl Coordinator {
@@ -118,7 +117,7 @@ impl Coordinator {
         }
     }
 
-    /// Takes work on. Gives it back when too much is waiting.
+    /// Queues work, or returns it if the queue is full.
     pub(super) fn submit(&mut self, work: Work, mail: &mut Mail<'_>) -> Result<(), Work> {
         let waiting = match &work {
             Work::Revoke { .. } => &mut self.waiting_revocations,
@@ -132,7 +131,7 @@ impl Coordinator {
         Ok(())
     }
 
-    /// Whether leases wait for the end of others.
+    /// Whether revocations are queued.
     pub(super) fn has_revocations_waiting(&self) -> bool {
         !self.waiting_revocations.is_empty()
     }
@@ -169,7 +168,7 @@ impl Coordinator {
         self.jobs.insert(id, Job { work, shards, missing, gathered, results });
     }
 
-    /// What to ask of which shard.
+    /// The gather request for each shard.
     fn gathers(&self, job: u64, work: &Work) -> Vec<(usize, Gather)> {
         match work {
             Work::Transact { transaction, .. } => self.transaction_gathers(job, transaction),
@@ -209,7 +208,7 @@ impl Coordinator {
         by_shard.into_iter().collect()
     }
 
-    /// A shard's share of a job's state is here.
+    /// Handles a shard's gathered records.
     pub(super) fn gathered(
         &mut self,
         from: usize,
@@ -219,7 +218,7 @@ impl Coordinator {
         shared: &Shared,
         mail: &mut Mail<'_>,
     ) {
-        // One of a reign that is over is gone.
+        // Jobs of an earlier leadership epoch are gone.
         let Some(current) = self.jobs.get_mut(&job) else { return };
         current.gathered.push((from, gathered));
         current.missing -= 1;
@@ -253,8 +252,8 @@ impl Coordinator {
             Work::Revoke { leases } => {
                 for (place, (lease, ticket)) in leases.iter().enumerate() {
                     results.effects.extend(deletions(&gathered, place, shared));
-                    // Behind everything that has a revision by now: also behind the deletion of a
-                    // key that is not attached any more, so that no key outlives its lease.
+                    // Order it after every revision assigned so far, including the deletion of a
+                    // key that is no longer attached, so that no key outlives its lease.
                     let after = shared.taken_revision();
                     let revoked = Finished::Revoked { lease: *lease, ticket: *ticket, after };
                     results.finished.push(revoked);
@@ -315,7 +314,7 @@ impl Coordinator {
         self.start_heavy(mail);
     }
 
-    /// Sends every shard concerned its changes, none for some, which ends the holding.
+    /// Sends each shard its changes, possibly none, which unfreezes its keys.
     fn install(&mut self, job: u64, mail: &mut Mail<'_>) {
         let current = self.jobs.get_mut(&job).expect("installs what was gathered");
         let mut by_shard: BTreeMap<usize, Vec<Change>> =
@@ -336,8 +335,7 @@ impl Coordinator {
         }
     }
 
-    /// What a job leaves to the leader, once every shard has done its part. It is over then, but
-    /// for the commit of revocations.
+    /// Takes a job's results once every shard has done its part.
     pub(super) fn finish(&mut self, job: u64, mail: &mut Mail<'_>) -> Option<Results> {
         let current = self.jobs.get(&job)?;
         if current.missing > 0 || current.results.finished.is_empty() {
@@ -348,8 +346,8 @@ impl Coordinator {
         Some(results)
     }
 
-    /// This member leads no more: forgets everything, and gives who waits for it. What another thread
-    /// is at will be in vain.
+    /// Drops all jobs after a loss of leadership and returns their waiters. The result of a running
+    /// evaluation is ignored.
     pub(super) fn abandon(&mut self) -> Vec<Ticket> {
         let jobs = std::mem::take(&mut self.jobs).into_values().map(|job| job.work);
         let waiting = self.waiting.drain(..).chain(self.waiting_revocations.drain(..));
@@ -374,8 +372,8 @@ fn attached(gathered: &[(usize, Gathered)], place: usize) -> impl Iterator<Item 
     gathered.iter().flat_map(move |(_, gathered)| &gathered.attached[place])
 }
 
-/// The end of all keys attached to a lease, in key order: at one revision of its own, or at
-/// several when the keys are too large for one effect.
+/// The deletion of a lease's keys in key order: one effect, or several if the keys are too large
+/// for one.
 fn deletions(gathered: &[(usize, Gathered)], place: usize, shared: &Shared) -> Vec<Effect> {
     let mut records: Vec<&Record> = attached(gathered, place).collect();
     records.sort_unstable_by(|left, right| left.key().cmp(right.key()));
@@ -396,7 +394,7 @@ fn deletions(gathered: &[(usize, Gathered)], place: usize, shared: &Shared) -> V
     effects
 }
 
-/// The state of all that a transaction concerns, put together from all shards.
+/// Merges the gathered records into the view that a transaction is evaluated against.
 fn view(
     footprint: Footprint,
     gathered: Vec<(usize, Gathered)>,
@@ -412,7 +410,7 @@ fn view(
     view
 }
 
-/// A refusal for work that could not be taken on.
+/// The error responses for work that could not be queued.
 pub(super) fn refused(work: Work) -> Vec<Finished> {
     let refuse = |ticket| {
         let outcome = Err(StoreError::TooManyRequests);

@@ -1,4 +1,4 @@
-//! What core 0 decides: which requests are taken on, what becomes of them, and who is answered when.
+//! Admits and handles the requests that core 0 serves for all cores.
 
 use bytes::Bytes;
 
@@ -20,17 +20,18 @@ impl Member {
         self.pending.len() >= limits::CONTROLS || self.pending_bytes >= limits::CONTROL_BYTES
     }
 
-    /// Why a request can't be taken on now.
+    /// The error with which a request must be rejected now, if any.
     fn refusal(&self, request: &Request, shared: &Shared) -> Option<StoreError> {
         let (writes, adds) = match request {
             Request::Transact(transaction) => {
                 (owner::writes(transaction), owner::adds(transaction) && shared.no_space())
             }
             Request::LeaseGrant { .. } => (true, shared.no_space()),
-            // What operators need to get out of it, like an alarm's end, is a document.
+            // Documents are exempt from the quota, because operators need them to recover, for
+            // example to disarm an alarm.
             Request::PutDocument { .. } => (true, shared.disk_is_full()),
             Request::Compact { .. } | Request::LeaseRevoke { .. } => (true, false),
-            // It may be logged.
+            // A keep-alive may log a checkpoint.
             Request::LeaseKeepAlive { .. } if self.controls_are_full() => (true, false),
             _ => (false, false),
         };
@@ -54,7 +55,7 @@ impl Member {
         mail: &mut Mail<'_>,
     ) {
         match message {
-            // One of a reign that is over is undone.
+            // An effect of an earlier leadership epoch has been rolled back.
             Message::Effect { effect, reign } if reign == self.cluster.reign => {
                 self.sequencer.effect(effect);
             }
@@ -82,7 +83,7 @@ impl Member {
         }
     }
 
-    /// A core asks: whoever leads decides most of it.
+    /// Handles a request from a core: locally, as leader, or by forwarding it to the leader.
     fn forwarded(
         &mut self,
         ticket: Ticket,
@@ -107,7 +108,7 @@ impl Member {
         reply(ticket, outcome, mail);
     }
 
-    /// A core wants to know up to where everything has to be applied.
+    /// Handles a core's read index request.
     fn confirm(&mut self, asker: (usize, u64), now_ms: u64, mail: &mut Mail<'_>) {
         let (core, number) = asker;
         if !self.is_clustered() {
@@ -196,16 +197,16 @@ impl Member {
             | Request::Usage { .. }
             | Request::SnapshotSlice(_)
             | Request::Confirm => {
-                unreachable!("these are looked after where they are asked")
+                unreachable!("handled on the requesting core")
             }
             Request::Document { .. } | Request::Members { .. } | Request::ClusterStatus => {
-                unreachable!("whoever leads")
+                unreachable!("handled without a leader")
             }
         };
         self.reply_confirmed(ticket, outcome, mail);
     }
 
-    /// Orders what a document is from now on.
+    /// Orders a write of a document.
     pub(super) fn order_document(&mut self, name: Bytes, content: Bytes, then: Then) {
         let ordered = self.ordered_documents.entry(name.clone()).or_default();
         *ordered = (content.clone(), ordered.1 + 1);
@@ -213,7 +214,7 @@ impl Member {
         self.order(control, 0, Pending::Document { name, then });
     }
 
-    /// What a document is once everything ordered so far is committed.
+    /// A document's content once everything ordered so far is committed.
     pub(super) fn ordered_document(&self, name: &Bytes) -> Option<&Bytes> {
         let ordered = self.ordered_documents.get(name).map(|(content, _)| content);
         ordered.or_else(|| self.documents.get(name))
@@ -286,7 +287,7 @@ impl Member {
                 }
                 Finished::LeaseKeys { ticket, lease, keys } => {
                     let outcome = self.lease_status(lease, now_ms, keys).map(Answer::LeaseStatus);
-                    // The shards told their newest state, which may not be committed.
+                    // The shards returned their newest state, which may be uncommitted.
                     self.reply_due(ticket, outcome, shared.taken_revision(), true, mail);
                 }
                 Finished::Revoked { lease, ticket, after } => {
@@ -323,7 +324,7 @@ fn ids_from(random: LeaseId) -> impl FnMut() -> u64 {
     }
 }
 
-/// Answers with what no commit has to come before.
+/// Sends a response that depends on no commit.
 pub(super) fn reply(ticket: Ticket, outcome: Outcome, mail: &mut Mail<'_>) {
     let (token, due) = (ticket.token, Due::default());
     mail.send(ticket.core, Message::Forwarded { token, outcome, due });

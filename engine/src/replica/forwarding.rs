@@ -1,6 +1,6 @@
-//! Requests that the leader decides, asked of another member: they wait until there is a leader, go
-//! to it whole, and their answers are shown when this member has what they tell of. And requests
-//! that other members forward to this one.
+//! Request forwarding. A follower queues a request until there is a leader, sends it whole, and
+//! releases the response once it has applied as far as the leader had. The leader tracks the
+//! requests forwarded to it.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
@@ -16,11 +16,12 @@ struct Asked {
     ticket: Ticket,
     request: Request,
     deadline_ms: u64,
-    /// It was to remove the leader that it was sent to, which went before it could answer.
+    /// The request removes the leader that it was sent to, and that leader went away before
+    /// responding.
     removed_leader: bool,
 }
 
-/// An answer that this member has yet to catch up with.
+/// A response whose index this member has not applied yet.
 #[derive(Debug)]
 struct Early {
     ticket: Ticket,
@@ -30,22 +31,21 @@ struct Early {
 
 #[derive(Debug, Default)]
 pub(super) struct Forwarding {
-    /// For a leader, in order.
+    /// Requests that wait for a leader, in order.
     waiting: VecDeque<Asked>,
-    /// Whoever was asked does not lead: for the next tick.
+    /// Requests whose recipient was not the leader, to be retried at the next tick.
     again: Vec<Asked>,
-    /// At the leader, by number.
+    /// Requests sent to the leader, by number.
     sent: HashMap<u64, Asked>,
     next_number: u64,
     /// By the index that they wait for.
     early: BTreeMap<u64, Vec<Early>>,
     early_count: usize,
-    /// What other members asked: who, and their number of it, by token.
+    /// Requests from other members: sender and its request number, by token.
     remote: HashMap<Token, (u64, u64)>,
     next_token: Token,
 }
 
-/// Whether it may be done twice.
 fn is_idempotent(request: &Request) -> bool {
     use Request::{LeaseKeepAlive, LeaseTimeToLive, Leases};
     matches!(request, LeaseKeepAlive { .. } | LeaseTimeToLive { .. } | Leases)
@@ -56,8 +56,8 @@ fn removes(request: &Request, member: u64) -> bool {
 }
 
 impl Forwarding {
-    /// Numbers requests from somewhere near `seed` on, which is another number at each start: an answer
-    /// to what this member asked before it crashed must not pass for one to something else.
+    /// Numbers requests from `seed`, which differs at each start, so that a response to a request
+    /// from before a crash cannot match a new one.
     pub(super) fn numbered_from(seed: u64) -> Forwarding {
         Forwarding { next_number: seed >> 1, ..Forwarding::default() }
     }
@@ -70,7 +70,7 @@ impl Forwarding {
         self.waiting.len() + self.again.len() + self.sent.len() + self.early_count
     }
 
-    /// Takes a request that only a leader can decide.
+    /// Queues a request for the leader.
     pub(super) fn take(
         &mut self,
         ticket: Ticket,
@@ -85,13 +85,13 @@ impl Forwarding {
         self.waiting.push_back(asked);
     }
 
-    /// What waits for this member to lead, which it does; and whether it was to remove the leader before.
+    /// Takes a queued request once this member is leader, with its `removed_leader` flag.
     pub(super) fn take_waiting(&mut self) -> Option<(Ticket, Request, bool)> {
         let asked = self.waiting.pop_front()?;
         Some((asked.ticket, asked.request, asked.removed_leader))
     }
 
-    /// Sends what waits to the leader.
+    /// Sends the queued requests to the leader.
     pub(super) fn send(&mut self, leader: u64, out: &mut Output) {
         for asked in std::mem::take(&mut self.waiting) {
             self.next_number += 1;
@@ -101,7 +101,8 @@ impl Forwarding {
         }
     }
 
-    /// The leader, or the connection to it, answers. Gives who is to be told who is a member now.
+    /// Handles the leader's response, or a connection failure. Returns a ticket that is to get the
+    /// current member list.
     pub(super) fn answered(
         &mut self,
         leader: u64,
@@ -109,7 +110,7 @@ impl Forwarding {
         applied: u64,
         mail: &mut Mail<'_>,
     ) -> Option<Ticket> {
-        // One that was given up may be answered after all.
+        // The request may have timed out.
         let mut asked = self.sent.remove(&number)?;
         let undone = matches!(outcome, Err(StoreError::NotLeader | StoreError::NoLeader));
         let unknown = matches!(outcome, Err(StoreError::LeaderChanged));
@@ -143,7 +144,7 @@ impl Forwarding {
         }
     }
 
-    /// Time has passed: what found no leader tries again, and nobody waits for ever.
+    /// Retries requests that found no leader and expires overdue ones.
     pub(super) fn tick(&mut self, now_ms: u64, mail: &mut Mail<'_>) {
         self.waiting.extend(self.again.drain(..));
         let late = |asked: &Asked| asked.deadline_ms <= now_ms;
@@ -155,7 +156,7 @@ impl Forwarding {
         for asked in expired {
             reply(asked.ticket, Err(StoreError::TimedOut), mail);
         }
-        // What was done is told, even where it is not to be seen yet.
+        // The request took effect, so release its response even if it is not applied here yet.
         let mut told = 0;
         for early in self.early.values_mut() {
             for early in early.extract_if(.., |early| early.deadline_ms <= now_ms) {
@@ -166,7 +167,7 @@ impl Forwarding {
         self.early_count -= told;
     }
 
-    /// There is no leader to be expected any more.
+    /// Fails all requests, because no leader is expected any more.
     pub(super) fn give_up(&mut self, mail: &mut Mail<'_>) {
         for asked in self.waiting.drain(..).chain(self.again.drain(..)) {
             reply(asked.ticket, Err(StoreError::Stopped), mail);
@@ -174,14 +175,15 @@ impl Forwarding {
         for asked in self.sent.drain().map(|(_, asked)| asked) {
             reply(asked.ticket, Err(StoreError::LeaderChanged), mail);
         }
-        // What was done is told, even where it is not to be seen yet.
+        // These requests took effect, so release their responses even if they are not applied here
+        // yet.
         for early in std::mem::take(&mut self.early).into_values().flatten() {
             reply(early.ticket, early.outcome, mail);
         }
         self.early_count = 0;
     }
 
-    /// Another member asks: under which token it is decided here, if that is not too much.
+    /// Registers a request from another member and returns its token; `None` if there are too many.
     pub(super) fn take_remote(&mut self, from: u64, number: u64) -> Option<Token> {
         if self.remote.len() >= limits::FORWARDED_REQUESTS {
             return None;
@@ -192,7 +194,7 @@ impl Forwarding {
         Some(token)
     }
 
-    /// What another member asked is decided.
+    /// Sends the response to a request from another member.
     pub(super) fn answer_remote(
         &mut self,
         token: Token,
@@ -201,7 +203,7 @@ impl Forwarding {
         out: &mut Output,
     ) {
         let asker = self.remote.remove(&token);
-        let (from, number) = asker.expect("each request is answered once");
+        let (from, number) = asker.expect("each request gets one response");
         out.peer.push((from, PeerMessage::Answer { number, outcome, index }));
     }
 }

@@ -1,4 +1,4 @@
-//! What a core does when another one says something.
+//! Handles messages from other cores.
 
 use super::collect::Collecting;
 use super::reads::SLICE_STEPS;

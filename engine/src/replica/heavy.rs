@@ -1,8 +1,8 @@
-//! Transactions that look at so many keys that no core should evaluate them: another thread does.
+//! Transactions over so many keys that they are evaluated on another thread.
 //!
-//! What they look at is frozen and was collected before, so the evaluation is plain data in and
-//! plain data out, and may take its time. It runs before the transaction has a revision: nothing
-//! that came after may have to wait for it. What mentions the revision is made when it is known.
+//! Their keys are frozen and collected first, so the evaluation is a pure function and may take
+//! long. It runs before the transaction has a revision, so that later writes need not wait for it;
+//! the revision is filled in afterwards.
 
 use crate::effect::{Change, Deleted};
 use crate::error::StoreError;
@@ -28,22 +28,22 @@ pub struct Heavy {
     pub(super) committed: Revision,
 }
 
-/// What came out of it.
+/// The result of a [`Heavy`] evaluation.
 #[derive(Debug)]
 pub struct HeavyDone {
     pub(super) job: u64,
     result: Result<TransactionResponse, StoreError>,
-    /// When it changes nothing.
+    /// Used if it changes nothing.
     visible_at: Revision,
     changes: Vec<Change>,
     deletion: Option<HeavyDeletion>,
 }
 
-/// The end of very many keys, ready but for its revision.
+/// A bulk deletion that lacks only its revision.
 #[derive(Debug)]
 pub(super) struct HeavyDeletion {
     pub(super) deleted: Deleted,
-    /// Everything that lives in these ends.
+    /// All live keys in these ranges are deleted.
     pub(super) ranges: Vec<KeyRange>,
     pub(super) payload: Payload,
 }
@@ -83,12 +83,12 @@ impl Heavy {
 }
 
 impl HeavyDone {
-    /// What the log is going to hold, if that is so much that it should be written ahead.
+    /// The log payload, if it is large enough to be written ahead.
     pub fn payload(&mut self) -> Option<&mut Payload> {
         self.deletion.as_mut().map(|deletion| &mut deletion.payload)
     }
 
-    /// Puts the revision in, which is taken if there is a change.
+    /// Takes a revision if there is a change, and fills it in.
     pub(super) fn settle(self, take: impl FnOnce() -> Revision) -> Settled {
         let HeavyDone { mut result, mut visible_at, mut changes, deletion, .. } = self;
         if !changes.is_empty() || deletion.is_some() {

@@ -1,4 +1,4 @@
-//! Older versions that only the log has: one core, step by step, with a log that answers as told.
+//! Reads of versions that only the log holds, on one core with a scripted log.
 
 use std::collections::BTreeMap;
 
@@ -37,7 +37,7 @@ impl Single {
         Single { replica, next_token: 1 }
     }
 
-    /// Asks, and does whatever can be done without the log's history.
+    /// Sends a request and runs it as far as possible without log lookups.
     fn ask(&mut self, request: Request) -> (Vec<Outcome>, Vec<(u64, Vec<Lookup>)>) {
         let mut out = Output::default();
         self.replica.request(self.next_token, request, 0, &mut out);
@@ -98,7 +98,7 @@ fn reading(success: Vec<Operation>, failure: Vec<Operation>) -> Request {
     Request::Transact(Transaction { compares: Vec::new(), success, failure })
 }
 
-/// What asks for one version, at which revision.
+/// Asserts a single lookup at `revision` and returns its id.
 fn one_lookup(lookups: Vec<(u64, Vec<Lookup>)>, revision: Revision) -> u64 {
     let [(id, lookups)] = &lookups[..] else { panic!("{lookups:?}") };
     assert_eq!(lookups[..], [Lookup { key: "k".into(), revision }]);

@@ -1,5 +1,4 @@
-//! What the log and the snapshots of this member have for others, and a snapshot of another one that
-//! takes the place of everything here.
+//! Serves log entries and snapshots to Raft, and installs a snapshot received from another member.
 
 use bytes::Bytes;
 use mainstay_raft::Damage;
@@ -11,7 +10,7 @@ use crate::message::{Message, Replacement};
 use crate::restored::{Rest, State};
 use crate::sequencer::LogEntry;
 
-/// A snapshot that was received, read, and is durable with the log that goes on behind it.
+/// A received snapshot that is loaded and durable, along with the log that continues it.
 pub struct Installed {
     pub state: State,
     /// Where it ends.
@@ -33,23 +32,24 @@ impl Replica {
         self.resume(now_ms, out);
     }
 
-    /// Entries that were wanted are here, from the first one that was wanted on.
+    /// Delivers requested entries, starting with the first requested one.
     pub fn entries_read(&mut self, entries: Vec<LogEntry>, now_ms: u64, out: &mut Output) {
         let entries = entries.iter().map(LogEntry::to_entry).collect();
         self.with_raft(now_ms, out, |node| node.entries_read(entries));
     }
 
-    /// Entries that were wanted from `from` on are not in the log any more.
+    /// Reports that the requested entries from `from` on are compacted.
     pub fn entries_compacted(&mut self, from: u64, now_ms: u64, out: &mut Output) {
         self.with_raft(now_ms, out, |node| node.entries_compacted(from));
     }
 
-    /// An entry can't be read: others have it.
+    /// Reports an unreadable entry, to be repaired from peers.
     pub fn entry_damaged(&mut self, damage: Damage, now_ms: u64, out: &mut Output) {
         self.with_raft(now_ms, out, |node| node.damaged(damage));
     }
 
-    /// Bytes of a snapshot, known by its index and fingerprint, that `to` wanted; `done`: the last.
+    /// Delivers a part of the snapshot with this index and fingerprint for peer `to`. `done` marks
+    /// the last.
     #[expect(clippy::too_many_arguments, reason = "as raft has it")]
     pub fn snapshot_part(
         &mut self,
@@ -69,13 +69,13 @@ impl Replica {
         self.with_raft(now_ms, out, |node| node.snapshot_unavailable(to));
     }
 
-    /// Whether the log up to `index`, which a snapshot holds, may be given up.
+    /// Whether the log up to `index`, which a snapshot covers, may be deleted.
     pub fn may_compact_log(&mut self, index: u64) -> bool {
         let member = self.member.as_mut().expect("only core 0 has raft");
         !member.is_clustered() || member.sequencer.node_mut().compact(index)
     }
 
-    /// The snapshot that was to be installed is the state now, durably.
+    /// Replaces the state with the durably installed snapshot.
     pub fn snapshot_installed(&mut self, installed: Installed, now_ms: u64, out: &mut Output) {
         let Installed { state: State { shards, rest }, reached } = installed;
         assert_eq!(shards.len(), self.cores, "a shard for each core");
@@ -92,7 +92,7 @@ impl Replica {
         self.resume(now_ms, out);
     }
 
-    /// This core goes on with what another member had.
+    /// Replaces this core's shard with its share of the snapshot.
     pub(super) fn replace(&mut self, replacement: Replacement, out: &mut Output) {
         let Replacement { shard, reached } = replacement;
         assert!(!self.leads() && self.hidden.is_empty(), "a leader has everything");

@@ -1,4 +1,5 @@
-//! What core 0 does for all: order, leases, compaction, documents, coordination.
+//! The state that core 0 holds for all cores: ordering, leases, compaction, documents and
+//! coordination.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -23,7 +24,7 @@ const EXPIRED_AT_ONCE: usize = 256;
 const CHECKPOINT_SLICE: usize = 512;
 const CHECKPOINT_SLICES: usize = 8;
 
-/// Core 0's part for all cores.
+/// Core 0's store-wide state.
 #[derive(Debug)]
 pub struct Member {
     pub(super) sequencer: Sequencer,
@@ -38,14 +39,14 @@ pub struct Member {
     pub(super) next_pending: u64,
     /// Revocations that the current job still has to see committed.
     pub(super) revoking: usize,
-    /// The newest revision that somebody asked to compact to, committed or not.
+    /// The newest requested compaction revision, committed or not.
     pub(super) compact_asked: Revision,
-    /// Cores that have dropped what this revision allows, and who waits for all of them.
+    /// By revision: the cores that have finished the compaction, and its waiters.
     pub(super) compaction: BTreeMap<Revision, Compaction>,
     pub(super) cores: usize,
     /// Bytes of the controls in `pending`.
     pub(super) pending_bytes: usize,
-    /// Leases may have run out since this was looked at.
+    /// Leases may have expired since the last check.
     pub(super) expiring: bool,
     /// Slices of leases that this tick has left to look at for checkpoints.
     pub(super) checkpoint_slices: usize,
@@ -92,26 +93,26 @@ impl Member {
         }
     }
 
-    /// Says apart what this process asks other members from what an earlier one did: `seed` is drawn anew
-    /// at each start.
+    /// Seeds the numbers of forwarded requests, so that they differ from those of an earlier
+    /// process.
     pub(crate) fn number_requests_from(&mut self, seed: u64) {
         self.cluster.forwarding = Forwarding::numbered_from(seed);
     }
 
-    /// The member starts: its leases' time begins anew, and if it is alone it leads at once.
+    /// Starts the member: lease timers restart, and a single node becomes leader at once.
     pub fn start(&mut self, now_ms: u64) {
         self.leases.restart(now_ms, 0);
         if !self.is_clustered() {
             self.sequencer.campaign();
             self.forget_former_members();
         } else if self.sequencer.node().last_index() == 0 {
-            // Nobody leads a cluster that begins: there is no leader to wait for.
+            // A new cluster has no leader to wait for.
             let node = self.sequencer.node_mut();
             (0..self.cluster.rules.initial_ticks).for_each(|_| node.tick());
         }
     }
 
-    /// Notes the remaining time of leases that are longer than so many seconds at such intervals.
+    /// Sets the lease checkpoint interval. Shorter leases get no checkpoints.
     pub fn set_lease_checkpoint_seconds(&mut self, seconds: i64) {
         self.leases.set_checkpoint_seconds(seconds);
     }
@@ -130,14 +131,14 @@ impl Member {
         self.leases.len()
     }
 
-    /// Whether nobody waits for anything that is decided here.
+    /// Whether no request is pending on this member.
     pub(super) fn is_quiet(&self) -> bool {
         let Cluster { applying, reading, forwarding, phase, .. } = &self.cluster;
         let others = applying.is_empty() && reading.is_empty() && forwarding.is_empty();
         let ordered = match phase {
             Phase::Lone | Phase::Leading { .. } => self.sequencer.in_flight() == 0,
             Phase::SteppingDown { .. } => false,
-            // Entries that nobody has committed yet are up to whoever leads next, which may take long.
+            // Uncommitted entries are left to the next leader, which may take long to appear.
             Phase::Following => true,
         };
         self.coordinator.is_quiet() && others && ordered && !self.has_work()
@@ -147,7 +148,7 @@ impl Member {
         self.sequencer.has_work()
     }
 
-    /// Gives what is committed without waiting for the log.
+    /// Packs queued work into batches, and returns those that commit without waiting for the log.
     pub(super) fn pump(&mut self, in_flight_max: usize, out: &mut Output) -> Vec<Committed> {
         let mut committed = Vec::new();
         while self.sequencer.may_append(in_flight_max) {
@@ -158,7 +159,7 @@ impl Member {
         committed
     }
 
-    /// The log is durable up to `index`, of a member that is alone.
+    /// A single node's log is durable up to `index`.
     pub(super) fn persisted(&mut self, index: u64) -> Progress {
         self.sequencer.persisted(index)
     }
@@ -167,18 +168,18 @@ impl Member {
         self.sequencer.submitted(index)
     }
 
-    /// Answers writes as early as their keys' classes allow.
+    /// Sets the durability classes of key prefixes.
     pub fn set_classes(&mut self, classes: Classes) {
         self.sequencer.set_classes(classes);
     }
 
-    /// Whether some answers wait for no more than the beginning of their write.
+    /// Whether some responses wait only for their write to be submitted.
     pub fn waits_for_begun_writes(&self) -> bool {
         self.sequencer.classes().has_replicated()
     }
 
-    /// Goes on behind revisions that may have been shown and are not in the log; see
-    /// docs/durability.md. Gives the revision to go on behind. To be called before the start.
+    /// Skips revisions that may have been visible but are not in the log (see docs/durability.md).
+    /// Returns the revision to continue after. Must be called before the start.
     pub fn skip_what_was_lost(&mut self, reached: Revision) -> Revision {
         let ceiling = self.documents.get(CEILING).and_then(|content| read_ceiling(content));
         let Some(skip) = durability::skip(reached, ceiling.unwrap_or(0)) else { return reached };
@@ -187,7 +188,7 @@ impl Member {
         skip
     }
 
-    /// Says in the log that nothing was shown that is not in it.
+    /// Records in the log that no unlogged revision was visible.
     pub(super) fn close_ceiling(&mut self) {
         self.sequencer.close_ceiling();
     }
@@ -210,13 +211,12 @@ impl Member {
         self.tick_ceiling();
     }
 
-    /// Looks at some leases: for those that ran out, and for those whose time is to be noted. Gives
-    /// whether there are more to look at now.
+    /// Checks some leases for expiry and checkpoints. Returns whether there are more to check.
     pub(super) fn work_slice(&mut self, now_ms: u64, shared: &Shared, mail: &mut Mail<'_>) -> bool {
         if !self.leads() {
             return false;
         }
-        // While the disk stands still, or one bunch ends, more would only wait: later, then.
+        // While the disk is stalled or revocations are queued, more work would only queue.
         if shared.is_overloaded() || self.controls_are_full() {
             (self.expiring, self.checkpoint_slices) = (false, 0);
         }

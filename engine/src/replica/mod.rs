@@ -1,8 +1,8 @@
-//! One core's share of the store: its shard, its watchers, and what it owes to others.
+//! One core's share of the store: its shard, its watchers and its pending requests.
 //!
-//! A replica is a state machine. Requests, messages from other cores, the log's progress and the
-//! time come in by method calls; everything that has to happen outside goes out in [`Output`].
-//! Core 0 also has the [`member`]: order, leases, coordination of requests with several owners.
+//! A replica is a state machine. Requests, messages from other cores, log progress and time come in
+//! as method calls; all external actions go out in [`Output`]. Core 0 also holds the [`member`]:
+//! ordering, leases and cross-shard coordination.
 
 mod answers;
 mod applying;
@@ -70,8 +70,7 @@ use crate::shared::Shared;
 use crate::snapshot::Part;
 use crate::watch::{WatchHub, WatcherId};
 
-/// Keys that each batch looks at for versions to evict, besides two for each of its changes: in the
-/// end as many leave memory as come.
+/// Keys checked for eviction per batch, plus two per change, so that eviction keeps up with writes.
 const EVICTIONS_MIN: usize = 64;
 
 /// One core's share of the store.
@@ -84,45 +83,45 @@ pub struct Replica {
     member: Option<Member>,
     /// Messages of this core to itself.
     own: VecDeque<Message>,
-    /// Answers of this core's requests that depend on what is not committed yet, by that revision.
+    /// Responses that depend on uncommitted revisions, sorted by that revision.
     hidden: VecDeque<Hidden>,
-    /// Transactions whose lease this shard does not know, to be tried again when everything that
-    /// was committed when they came (up to this index) is applied.
+    /// Transactions whose lease this shard does not know, retried once the index that was committed
+    /// at their arrival is applied.
     unknown_lease: VecDeque<(u64, Ticket, Transaction)>,
     /// Leases that are held back for their revocation, and the freeze that does it.
     ending_leases: HashMap<LeaseId, shard::Token>,
     /// How many such leases each of these freezes still holds back.
     ending_freezes: HashMap<shard::Token, usize>,
-    /// The coordinator's wishes that wait behind other freezes.
+    /// Gather requests that wait behind other freezes.
     waiting_gathers: HashMap<shard::Token, Gather>,
     collecting: VecDeque<Collecting>,
-    /// Deletions that nobody looks at any more, to be dropped a few records at a time.
+    /// Bulk deletions that are no longer referenced, to be dropped in slices.
     dropping: Vec<Arc<Deleted>>,
     dropping_records: Vec<Record>,
     /// Index of the newest batch applied here.
     applied_index: u64,
-    /// Reads in progress. They have numbers of their own: one that starts again is another.
+    /// Reads in progress, by a number of their own, which changes when a read restarts.
     reads: HashMap<u64, Gathering>,
     next_read: u64,
-    /// Slices of reads that wait for the log, and what they miss.
+    /// Read slices that wait for log lookups.
     looking_up: HashMap<u64, Looking>,
-    /// Keys that all of these are about.
+    /// The number of keys in those lookups.
     looked_for: usize,
     next_lookup: u64,
     /// Transactions that wait for ranges at older revisions.
     past: HashMap<Token, PastReads>,
-    /// Reads, and answers, that wait for word that this member has everything.
+    /// Reads and responses that wait for a read index.
     confirming: Confirming,
     reign: Reign,
-    /// The reign has ended, but for a deletion that is to be completed.
+    /// The epoch being entered, while the rollback waits for a committed bulk deletion to complete.
     stepping_down: Option<Reign>,
     interested: bool,
-    /// Since [`take_interest_rose`](Replica::take_interest_rose) was asked.
+    /// Set since the last call of [`take_interest_rose`](Replica::take_interest_rose).
     interest_rose: bool,
 }
 
 impl Replica {
-    /// A share with the state that the log held up to `applied_index`, on core `core`.
+    /// The replica of core `core`, with the state recovered up to `applied_index`.
     pub fn new(
         core: usize,
         cores: usize,
@@ -162,7 +161,7 @@ impl Replica {
             next_lookup: 1,
             past: HashMap::new(),
             confirming: Confirming::default(),
-            // A member that is alone leads all the time.
+            // A single node is always leader.
             reign,
             stepping_down: None,
             interested: false,
@@ -205,7 +204,7 @@ impl Replica {
         self.member.as_ref()
     }
 
-    /// A door of this core asks. The answer comes in some output, under the same token.
+    /// Starts a request on this core. Its response appears in an [`Output`] under the same token.
     pub fn request(&mut self, token: Token, request: Request, now_ms: u64, out: &mut Output) {
         self.begin_request(token, request, out);
         self.resume(now_ms, out);
@@ -245,13 +244,13 @@ impl Replica {
         }
     }
 
-    /// Another core says something.
+    /// Handles a message from another core.
     pub fn receive(&mut self, from: usize, message: Message, now_ms: u64, out: &mut Output) {
         self.handle(from, message, now_ms, out);
         self.resume(now_ms, out);
     }
 
-    /// Does what this core has told itself to do, a bounded amount of it.
+    /// Handles a bounded number of this core's messages to itself.
     pub fn resume(&mut self, now_ms: u64, out: &mut Output) {
         const MESSAGES_MAX: usize = 64;
         for _ in 0..MESSAGES_MAX {
@@ -273,19 +272,19 @@ impl Replica {
         self.show_interest();
     }
 
-    /// Whether this core has begun to wait for commits. What came before lies in its rings without
-    /// a wake-up, so it has to look at them.
+    /// Whether this core has started to wait for commits. Earlier commits are in its rings without
+    /// a wake-up, so it must poll them.
     pub fn take_interest_rose(&mut self) -> bool {
         std::mem::take(&mut self.interest_rose)
     }
 
-    /// Nobody waits for the answer to this request any more: a read of many slices ends.
+    /// Cancels a request: a multi-slice read is dropped.
     pub fn forget(&mut self, token: Token) {
         self.reads.retain(|_, read| read.token != token);
         self.past.remove(&token);
     }
 
-    /// Whether nothing waits: no request, nothing to order.
+    /// Whether no request is pending and nothing waits to be ordered.
     pub fn is_quiet(&self) -> bool {
         let decided = self.member.as_ref().is_none_or(Member::is_quiet);
         let working = self.shard.is_ending() || !self.collecting.is_empty();
@@ -316,7 +315,7 @@ impl Replica {
         self.resume(0, out);
     }
 
-    /// The log of a member that is alone is durable up to `index`.
+    /// A single node's log is durable up to `index`.
     pub fn persisted(&mut self, index: u64, now_ms: u64, out: &mut Output) {
         let member = self.member.as_mut().expect("only core 0 has the log");
         let progress = member.persisted(index);
@@ -349,7 +348,7 @@ impl Replica {
         self.resume(now_ms, out);
     }
 
-    /// Forgets some of what was compacted. Gives whether there is more.
+    /// Discards some compacted versions. Returns whether more remain.
     pub fn compact_slice(&mut self, now_ms: u64, out: &mut Output) -> bool {
         const KEYS: usize = 512;
         let revision = self.shard.mvcc().compacted_revision();
@@ -414,8 +413,8 @@ impl Replica {
         out.watchers.extend(self.hub.publish(Arc::clone(batch)));
         self.dropping.extend(self.hub.take_gone());
         out.work |= !self.dropping.is_empty();
-        // Reads as far back as the ring's oldest batch are answered from memory; it is as good a
-        // measure as any of what is recent, and the ring holds the same records.
+        // Versions as recent as the ring's oldest batch stay in memory, since the ring holds the
+        // same records anyway.
         let changes: usize = batch.effects().map(|effect| effect.changes.len()).sum();
         let all = self.shard.evict(self.hub.ring_begins_after(), EVICTIONS_MIN + 2 * changes);
         // The deletion of very many keys leaves the ring in one piece.

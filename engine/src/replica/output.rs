@@ -1,4 +1,4 @@
-//! What goes out of a replica, and names of who asked.
+//! A replica's output, and request identifiers.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -18,8 +18,8 @@ use crate::watch::WatcherId;
 /// What has to happen outside of a replica, in this order.
 #[derive(Debug, Default)]
 pub struct Output {
-    /// Committed: to every other core, before `messages`, which may tell of it. The cores need not
-    /// be woken for it unless they are interested.
+    /// Committed batches for every other core, to be sent before `messages`, which may refer to
+    /// them. Only interested cores need to be woken.
     pub commits: Vec<SharedBatch>,
     /// To other cores, in order.
     pub messages: Vec<(usize, Message)>,
@@ -42,8 +42,8 @@ pub struct Output {
     /// There is work that no one waits for in this turn: call
     /// [`Replica::work_slice`](super::Replica::work_slice) until it says that there is no more.
     pub work: bool,
-    /// There is history to forget: call [`Replica::compact_slice`](super::Replica::compact_slice)
-    /// until it says there is not.
+    /// There are compacted versions to discard: call
+    /// [`Replica::compact_slice`](super::Replica::compact_slice) until it returns false.
     pub compact: bool,
     /// To be read from the log, for [`Replica::entries_read`](super::Replica::entries_read) or
     /// [`Replica::entries_compacted`](super::Replica::entries_compacted).
@@ -51,15 +51,15 @@ pub struct Output {
     /// Of snapshots, for [`Replica::snapshot_part`](super::Replica::snapshot_part) or
     /// [`Replica::snapshot_unavailable`](super::Replica::snapshot_unavailable).
     pub snapshots_wanted: Vec<SnapshotWanted>,
-    /// A snapshot is complete, to begin anew from, for
+    /// A completely received snapshot to install, followed by
     /// [`Replica::snapshot_installed`](super::Replica::snapshot_installed).
     pub install: Option<Box<Install>>,
-    /// Who is a member now, when that or what is known of them has changed.
+    /// The member list, if it or a member's attributes changed.
     pub members: Option<Arc<[MemberInfo]>>,
 }
 
-/// Where core 0's part puts messages: those to its own core wait until it has finished what it is
-/// at.
+/// Collects core 0's outgoing messages. Those to core 0 itself are queued until the current step
+/// ends.
 pub(super) struct Mail<'a> {
     pub(super) own: &'a mut VecDeque<Message>,
     pub(super) out: &'a mut Output,
@@ -75,7 +75,7 @@ impl Mail<'_> {
     }
 }
 
-/// Names a request from any core: who asked, and its token there.
+/// Identifies a request across cores: its core and its token there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Ticket {
     pub core: usize,
@@ -86,7 +86,7 @@ impl Ticket {
     /// Tokens count from 1 at each start: 2^56 of them last for centuries.
     const TOKEN_BITS: u32 = 56;
 
-    /// In the tokens of what another member asked.
+    /// Set in the tokens of requests forwarded by another member.
     pub(super) const REMOTE: Token = 1 << (Self::TOKEN_BITS - 1);
 
     pub(super) fn pack(self) -> shard::RequestId {

@@ -1,5 +1,5 @@
-//! Ranges at older revisions in transactions: read one after the other where the transaction was
-//! asked for, before it goes to those who evaluate it. Nothing can change what they give.
+//! Ranges at older revisions in transactions. They cannot change, so the receiving core reads them
+//! one by one before the transaction is evaluated.
 
 use std::collections::VecDeque;
 
@@ -16,7 +16,7 @@ pub(super) struct PastReads {
     /// Not yet begun, in order.
     waiting: VecDeque<RangeRequest>,
     reading: bool,
-    /// The read is just beginning: whoever began it goes on, if it is over at once.
+    /// A read is being started; if it completes synchronously, the starter continues.
     beginning: bool,
     outcomes: Vec<Result<RangeResponse, StoreError>>,
 }
@@ -39,7 +39,7 @@ impl Replica {
     }
 
     fn next_past(&mut self, token: Token, out: &mut Output) {
-        // A request that nobody waits for any more is gone.
+        // A cancelled request is gone.
         while let Some(past) = self.past.get_mut(&token) {
             if past.reading {
                 return;
@@ -56,8 +56,8 @@ impl Replica {
         self.transact_now(token, past.transaction, out);
     }
 
-    /// One of a transaction's ranges was read. Whether it could be is told when it is evaluated:
-    /// the branch that it is in may not be taken.
+    /// Records the result of one range. An error is reported only on evaluation, because its branch
+    /// may not be taken.
     pub(super) fn past_read(
         &mut self,
         token: Token,

@@ -1,5 +1,4 @@
-//! Reads from their beginning to their answer: asking shards for slices, and the log for what they
-//! do not hold any more.
+//! Drives reads: requests slices from shards, and evicted versions from the log.
 
 use bytes::Bytes;
 
@@ -12,7 +11,7 @@ use crate::mvcc::{Lookup, Seen, range};
 use crate::record::{Record, Revision};
 use crate::request::{HashKv, KeyRange, RangeRequest, RangeResponse};
 
-/// What was asked of the log.
+/// A pending log lookup.
 #[derive(Debug)]
 pub(super) struct Looking {
     read: u64,
@@ -62,7 +61,7 @@ impl Replica {
         self.advance_read(number, out, |_| Ok(None));
     }
 
-    /// What was looked up for some output is here, one for each.
+    /// Delivers the results of a lookup from [`Output`], one per key.
     pub fn history_found(
         &mut self,
         id: u64,
@@ -70,12 +69,12 @@ impl Replica {
         now_ms: u64,
         out: &mut Output,
     ) {
-        let looking = self.looking_up.remove(&id).expect("only what was asked for comes");
+        let looking = self.looking_up.remove(&id).expect("the lookup is pending");
         let Looking { read: number, place, keys } = looking;
         self.looked_for -= keys;
         let compacted = self.shared.compacted_revision();
         self.advance_read(number, out, |read| {
-            // What was compacted meanwhile may have been gone from the log, too.
+            // A concurrent compaction may have removed the versions from the log too.
             let committed = read.revision;
             crate::mvcc::check_revision(read.revision, compacted, committed)?;
             read.looked_up(place, found?);
@@ -107,7 +106,7 @@ impl Replica {
         }
     }
 
-    /// Adds up all that lived at a revision: a read of everything whose records are not kept.
+    /// Aggregates all live records at a revision without retaining them.
     pub(super) fn sum(
         &mut self,
         (token, attempt): (Token, u32),
@@ -129,8 +128,8 @@ impl Replica {
         self.begin_read(read, out);
     }
 
-    /// What lives at a key as of the committed revision, and that revision, as a range of this key would
-    /// answer. `None` when that takes another core, another member or the log.
+    /// The live record of a key at the committed revision, and that revision. `None` if the read
+    /// needs another core, another member or the log.
     pub fn at_hand(&self, key: &[u8], serializable: bool) -> Option<(Option<Record>, Revision)> {
         let needs_confirmation = !serializable && self.shared.is_clustered();
         if needs_confirmation || owner::of_key(key, self.cores) != self.core {
@@ -141,7 +140,7 @@ impl Replica {
         Some((self.live_at(key, committed)?, committed))
     }
 
-    /// What lived at a key of this shard; `None` when only the log knows.
+    /// The live record of a key of this shard at `revision`; `None` if only the log has it.
     fn live_at(&self, key: &[u8], revision: Revision) -> Option<Option<Record>> {
         match self.shard.mvcc().get_at(key, revision) {
             Seen::Live(record) if self.shard.lives(record, revision) => Some(Some(record.clone())),
@@ -150,7 +149,7 @@ impl Replica {
         }
     }
 
-    /// Reads a key of this shard; `None` when only the log knows.
+    /// Reads a key of this shard; `None` if only the log has it.
     fn point_read(
         &self,
         request: &RangeRequest,
@@ -166,7 +165,7 @@ impl Replica {
         Some(Ok(range::answer(request, records, count, committed)))
     }
 
-    /// Lets a read in progress take a shard's contribution, and ask for the next or answer.
+    /// Feeds a shard's result to a read, then requests more or responds.
     pub(super) fn advance_read(
         &mut self,
         number: u64,
@@ -217,8 +216,8 @@ impl Replica {
         }
     }
 
-    /// A read that can't go on: one of the newest state that a compaction has overtaken starts
-    /// again, as its client named no revision that could be compacted.
+    /// Fails a read. One at the newest revision that a compaction overtook restarts instead, since
+    /// its client named no revision.
     pub(super) fn end_read(&mut self, number: u64, error: StoreError, out: &mut Output) {
         const ATTEMPTS_MAX: u32 = 4;
         let Some(read) = self.reads.remove(&number) else { return };

@@ -1,5 +1,5 @@
-//! Core 0's part in linearizable reads: it asks raft, for all cores, up to which entry everything has
-//! to be applied here.
+//! Core 0's part in linearizable reads: it obtains read indexes from Raft for all cores and waits
+//! until they are applied.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -9,7 +9,7 @@ use super::Mail;
 use crate::error::StoreError;
 use crate::message::Message;
 
-/// A core's round.
+/// One core's read round.
 #[derive(Debug, Clone, Copy)]
 struct Asker {
     core: usize,
@@ -19,12 +19,12 @@ struct Asker {
 
 #[derive(Debug, Default)]
 pub(super) struct ReadingIndex {
-    /// Asked of raft, by context.
+    /// Pending in Raft, by context.
     asked: HashMap<u64, Asker>,
     next_context: u64,
-    /// There was no leader, or another one came: to be asked again.
+    /// To be retried: there was no leader, or it changed.
     again: Vec<Asker>,
-    /// Confirmed for those who have applied this index.
+    /// Waiting for their read index to be applied, by index.
     confirmed: BTreeMap<u64, Vec<Asker>>,
 }
 
@@ -37,7 +37,7 @@ impl ReadingIndex {
         self.asked.is_empty() && self.again.is_empty() && self.confirmed.is_empty()
     }
 
-    /// A core asks.
+    /// Starts a core's round.
     pub(super) fn ask(
         &mut self,
         (core, number): (usize, u64),
@@ -59,14 +59,14 @@ impl ReadingIndex {
         }
     }
 
-    /// Raft tells an index.
+    /// Raft returned a read index.
     pub(super) fn found(&mut self, context: u64, index: u64) {
         if let Some(asker) = self.asked.remove(&context) {
             self.confirmed.entry(index).or_default().push(asker);
         }
     }
 
-    /// Raft gives up.
+    /// Raft failed the request.
     pub(super) fn failed(&mut self, context: u64) {
         self.again.extend(self.asked.remove(&context));
     }
@@ -80,7 +80,7 @@ impl ReadingIndex {
         }
     }
 
-    /// Asks again where it failed, if there is somebody to ask. Gives whether raft was asked.
+    /// Retries failed requests if there is a leader. Returns whether Raft got input.
     pub(super) fn retry(&mut self, node: &mut Node, mail: &mut Mail<'_>) -> bool {
         if node.leader() == 0 || self.again.is_empty() {
             return false;
@@ -91,7 +91,7 @@ impl ReadingIndex {
         true
     }
 
-    /// There is nobody to ask any more.
+    /// Fails all requests, because no leader is expected any more.
     pub(super) fn give_up(&mut self, mail: &mut Mail<'_>) {
         let confirmed = std::mem::take(&mut self.confirmed).into_values().flatten();
         let asked = self.asked.drain().map(|(_, asker)| asker);
@@ -100,7 +100,7 @@ impl ReadingIndex {
         }
     }
 
-    /// Nobody waits longer than this.
+    /// Fails overdue requests.
     pub(super) fn expire(&mut self, now_ms: u64, mail: &mut Mail<'_>) {
         let late = |asker: &Asker| asker.deadline_ms <= now_ms;
         let mut expired: Vec<Asker> = self.again.extract_if(.., |asker| late(asker)).collect();

@@ -1,8 +1,8 @@
 //! A read over several shards: slices from each, merged by key at one revision.
 //!
-//! A shard is asked for a slice at a time, so a list of any size holds no core for longer than a
-//! slice takes, and a limited one takes no more from each shard than it may need. What only the
-//! log remembers is looked up slice by slice, too.
+//! Shards are read a slice at a time, so a list of any size blocks no core for longer than one
+//! slice, and a limited read takes no more from each shard than it may need. Evicted versions are
+//! looked up in the log per slice.
 
 use std::collections::VecDeque;
 
@@ -22,7 +22,7 @@ pub(super) const SLICE_KEYS: usize = 512;
 /// Steps of a count that one slice does: a key, or a hundred whose number is known.
 pub(super) const SLICE_STEPS: usize = SLICE_KEYS;
 
-/// What to ask of a shard next.
+/// The next request of a read.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Ask {
     Slice {
@@ -34,21 +34,21 @@ pub(super) enum Ask {
         shard: usize,
         resume_from: Option<Bytes>,
     },
-    /// What is missing in a slice of this shard; the answer is for [`Gathering::looked_up`].
+    /// Versions missing from a slice; the result goes to [`Gathering::looked_up`].
     Lookup {
         place: Place,
         lookups: Vec<Lookup>,
     },
 }
 
-/// What a lookup completes.
+/// The slice that a lookup completes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Place {
     SliceOf(usize),
     CountOf(usize),
 }
 
-/// What a read can make of all records.
+/// An aggregate over all records.
 #[derive(Debug)]
 pub(super) enum Sum {
     Hash(Box<StateHash>),
@@ -56,7 +56,7 @@ pub(super) enum Sum {
 }
 
 impl Sum {
-    /// The same of nothing: a read begins again.
+    /// An empty aggregate of the same kind, for a restarted read.
     pub(super) fn afresh(&self) -> Sum {
         match self {
             Sum::Hash(_) => Sum::Hash(Box::default()),
@@ -68,7 +68,7 @@ impl Sum {
 /// One read in progress.
 #[derive(Debug)]
 pub(super) struct Gathering {
-    /// Whose answer it is, and how often it has begun.
+    /// The request's token, and the number of this attempt.
     pub(super) token: Token,
     pub(super) attempt: u32,
     pub(super) request: RangeRequest,
@@ -77,10 +77,10 @@ pub(super) struct Gathering {
     /// The store's revision when the read began.
     header_revision: Revision,
     parts: Vec<Part>,
-    /// Records that are enough, if not all are needed.
+    /// The number of records that suffices, if not all are needed.
     needed: Option<usize>,
     merged: Vec<Record>,
-    /// Takes the records instead of `merged`, when nobody wants anything but a sum of them.
+    /// Receives the records instead of `merged` if only an aggregate is wanted.
     pub(super) sum: Option<Sum>,
     /// The outcome is for a transaction that waits for it.
     pub(super) past: bool,
@@ -160,7 +160,8 @@ impl Gathering {
         }
     }
 
-    /// Merges what is there. Gives the answer when it is complete, or else adds what to ask for.
+    /// Merges the buffered records. Returns the response if it is complete, or else adds the next
+    /// steps.
     pub(super) fn advance(&mut self, ask: &mut Vec<Ask>) -> Option<RangeResponse> {
         self.merge();
         let enough = self.needed.is_some_and(|needed| self.merged.len() >= needed);
@@ -202,7 +203,7 @@ impl Gathering {
         self.parts.iter().all(|part| part.ended && part.buffer.is_empty())
     }
 
-    /// Moves records to the answer, smallest key first, while every shard's next one is known.
+    /// Moves records to the response in key order, while every shard's next record is known.
     fn merge(&mut self) {
         while self.parts.iter().all(|part| part.ended || !part.buffer.is_empty()) {
             if self.needed.is_some_and(|needed| self.merged.len() >= needed) {
@@ -223,7 +224,7 @@ impl Gathering {
         }
     }
 
-    /// Takes a slice; gives what is missing in it, if anything is.
+    /// Takes a slice, and returns a lookup for its evicted versions, if any.
     pub(super) fn slice_read(&mut self, shard: usize, chunk: Chunk) -> Option<Ask> {
         assert!(self.part(shard).asked);
         if !chunk.unresolved.is_empty() {
@@ -238,7 +239,7 @@ impl Gathering {
         None
     }
 
-    /// Takes a slice of a count; gives what is missing in it, if anything is.
+    /// Takes a slice of a count, and returns a lookup for its evicted versions, if any.
     pub(super) fn slice_counted(&mut self, shard: usize, chunk: CountChunk) -> Option<Ask> {
         assert!(self.counts_missing > 0);
         if !chunk.unresolved.is_empty() {
@@ -258,10 +259,10 @@ impl Gathering {
         Ask::Lookup { place, lookups }
     }
 
-    /// Completes a slice by what was missing in it.
+    /// Completes a slice with the result of its lookup.
     pub(super) fn looked_up(&mut self, place: Place, found: Vec<Option<Record>>) {
         let waits = self.incomplete.iter().position(|slice| slice.place() == place);
-        let nothing_missing = match self.incomplete.swap_remove(waits.expect("it was asked for")) {
+        let nothing_missing = match self.incomplete.swap_remove(waits.expect("the lookup is pending")) {
             Incomplete::Slice(shard, mut chunk) => {
                 chunk.resolve(found);
                 self.slice_read(shard, chunk)
@@ -275,11 +276,11 @@ impl Gathering {
     }
 
     fn part(&mut self, shard: usize) -> &mut Part {
-        self.parts.iter_mut().find(|part| part.shard == shard).expect("only asked shards answer")
+        self.parts.iter_mut().find(|part| part.shard == shard).expect("only shards of this read respond")
     }
 }
 
-/// The revision to read at: the newest committed one, or the one asked for if it can be read.
+/// The revision to read at: the newest committed one, or the requested one if it is readable.
 pub(super) fn read_revision(
     requested: Revision,
     committed: Revision,

@@ -1,7 +1,7 @@
-//! Who is a member: changes one after the other, what is known of members, and handing over the lead.
+//! Membership changes, one at a time; member attributes; leadership transfer.
 //!
-//! A member that is added is written down with its addresses first, so that everybody who hears of
-//! it knows where it is; only then it becomes a member.
+//! An added member's URLs are committed as a document before the membership entry, so that every
+//! member that learns of it can reach it.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -18,18 +18,18 @@ use crate::message::{Answer, Outcome, Request};
 use crate::reconfiguration::{self, Reconfiguration, Situation};
 use crate::shared::Shared;
 
-/// A change that has begun.
+/// The stage of the change in progress.
 #[derive(Debug)]
 enum Stage {
-    /// The document about it is on its way.
+    /// The member's document is being committed.
     Documenting,
-    /// Raft is to take it as soon as it can.
+    /// Waiting for Raft to accept the proposal.
     Proposing,
     /// Its entry has this index.
     Committing(u64),
 }
 
-/// The lead is to go to another member.
+/// A leadership transfer that a client waits for.
 #[derive(Debug)]
 struct Moving {
     ticket: Ticket,
@@ -56,14 +56,15 @@ impl Reconfiguring {
         }
     }
 
-    /// This member leads no more. Gives who waits; but whoever wants the lead to move gets to know.
+    /// Drops all changes after a loss of leadership and returns their waiters. A pending transfer
+    /// stays.
     pub(super) fn abandon(&mut self) -> Vec<Ticket> {
         let current = self.current.take().map(|(ticket, ..)| ticket);
         self.waiting.drain(..).map(|(ticket, _)| ticket).chain(current).collect()
     }
 
-    /// Who waits for a change that is committed up to this index: a leader that removes itself ceases to
-    /// lead by that.
+    /// Takes the waiter of a change that is committed by this index. A leader that removes itself
+    /// steps down at that point.
     fn take_committed(&mut self, committed: u64) -> Option<Ticket> {
         let done = |(_, _, stage): &mut (_, _, Stage)| matches!(stage, Stage::Committing(index) if *index <= committed);
         self.current.take_if(done).map(|(ticket, ..)| ticket)
@@ -71,7 +72,7 @@ impl Reconfiguring {
 }
 
 impl Member {
-    /// Everybody who is a member, as far as this one knows.
+    /// The members, as far as this one knows.
     pub fn members(&self) -> Vec<MemberInfo> {
         let membership = self.sequencer.node().membership();
         let mut members = cluster::members(membership, |name| self.documents.get(name));
@@ -84,7 +85,8 @@ impl Member {
         members
     }
 
-    /// Where members are that have not told it yet, as this one was told before it began.
+    /// Sets the URLs from the initial configuration, used for members that have not published
+    /// theirs.
     pub fn set_initial_members(&mut self, members: Vec<MemberInfo>) {
         self.cluster.initial_members = members;
     }
@@ -102,7 +104,7 @@ impl Member {
         }
     }
 
-    /// Those that were members once.
+    /// The ids of removed members.
     pub fn removed_members(&self) -> Vec<u64> {
         let members = self.sequencer.node().membership().members();
         let documents = self.documents.iter().filter(|(_, content)| content.is_empty());
@@ -110,8 +112,8 @@ impl Member {
         ids.filter(|id| !members.contains(id)).collect()
     }
 
-    /// Empties what is written about those that are no members any more, and writes down so those that nothing was
-    /// written about. Mostly whoever led when they went has done so.
+    /// Marks former members as removed by writing an empty document for each. Usually the leader
+    /// that removed them has done so.
     pub(super) fn forget_former_members(&mut self) {
         let node = self.sequencer.node();
         let members = node.membership().members();
@@ -127,7 +129,7 @@ impl Member {
         }
     }
 
-    /// Answers who waits for the change by which this member ceased to lead.
+    /// Responds to the membership change that ended this member's leadership.
     pub(super) fn finish_change(&mut self, mail: &mut Mail<'_>) {
         let committed = self.sequencer.node().commit();
         if let Some(ticket) = self.cluster.reconfiguring.take_committed(committed) {
@@ -135,8 +137,8 @@ impl Member {
         }
     }
 
-    /// Decides what has waited for this member to lead. Who asked for the removal of the leader before
-    /// may not have heard that it was done.
+    /// Handles a request that waited for this member to lead. A retried removal of the previous
+    /// leader may already have succeeded.
     pub(super) fn decide_waiting(
         &mut self,
         (ticket, request, removed_leader): (Ticket, Request, bool),
@@ -153,7 +155,7 @@ impl Member {
         self.decide(ticket, request, now_ms, shared, mail);
     }
 
-    /// Takes on a change of members.
+    /// Queues a membership change.
     pub(super) fn change_member(
         &mut self,
         ticket: Ticket,
@@ -192,7 +194,7 @@ impl Member {
         }
     }
 
-    /// Goes on with the change that has begun, or begins the next.
+    /// Advances the current change, or begins the next.
     pub(super) fn reconfigure(&mut self, now_ms: u64, shared: &Shared, mail: &mut Mail<'_>) {
         self.follow_move(now_ms, mail);
         if !matches!(self.cluster.phase, Phase::Leading { .. }) {
@@ -226,7 +228,7 @@ impl Member {
     }
 
     fn begin_change(&mut self, ticket: Ticket, change: MemberChange, mail: &mut Mail<'_>) {
-        // Others came before.
+        // Earlier changes may have invalidated it.
         if let Err(error) = self.check_change(&change) {
             return reply(ticket, Err(error), mail);
         }
@@ -258,13 +260,13 @@ impl Member {
             }
             Err(error) => match refusal(error) {
                 Some(error) => Err(error),
-                // Raft's time passes, and it is asked again.
+                // Retried at the next tick.
                 None => Ok(Stage::Proposing),
             },
         }
     }
 
-    /// Writes down what is new about a member.
+    /// Updates a member's attributes.
     pub(super) fn update_member(
         &mut self,
         ticket: Ticket,
@@ -290,7 +292,7 @@ impl Member {
         self.order_document(name, info.encode(), Then::AnswerMembers(ticket));
     }
 
-    /// Hands the lead over to another member.
+    /// Transfers leadership to another member.
     pub(super) fn move_leader(
         &mut self,
         ticket: Ticket,
@@ -330,7 +332,7 @@ impl Member {
     }
 }
 
-/// Why raft does not take a change; `None` if it will in a moment.
+/// Translates Raft's rejection of a change; `None` if it is transient.
 fn refusal(error: ChangeError) -> Option<StoreError> {
     Some(match error {
         ChangeError::Propose(ProposeError::NotLeader) => StoreError::NotLeader,

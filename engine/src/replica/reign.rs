@@ -1,5 +1,5 @@
-//! Beginning and ceasing to lead. While this member leads, its cores evaluate requests ahead of their
-//! commit; when it ceases to, all of them undo what is not committed before anything else goes on.
+//! A core's handling of leadership changes. On the leader, cores evaluate requests before they are
+//! committed. When leadership is lost, they all roll back before anything else is applied.
 
 use super::{Output, Replica, Ticket};
 use crate::error::StoreError;
@@ -14,14 +14,14 @@ impl Replica {
 
     /// Requests are evaluated on this core from now on. Another core may have heard of it first.
     pub(super) fn take_lead(&mut self, reign: Reign) {
-        assert!(!reign.is_multiple_of(2) && reign >= self.reign, "{reign} after {}", self.reign);
-        assert!(self.stepping_down.is_none(), "the reign before has ended everywhere");
+        assert!(!reign.is_multiple_of(2) && reign >= self.reign, "{epoch} after {}", self.reign);
+        assert!(self.stepping_down.is_none(), "the previous epoch has ended on all cores");
         self.reign = reign;
     }
 
-    /// Undoes what is not committed.
+    /// Rolls back uncommitted changes.
     pub(super) fn step_down(&mut self, reign: Reign, out: &mut Output) {
-        assert!(reign.is_multiple_of(2) && reign > self.reign, "{reign} after {}", self.reign);
+        assert!(reign.is_multiple_of(2) && reign > self.reign, "{epoch} after {}", self.reign);
         self.reign = reign;
         self.fail_hidden(out);
         self.fail_unconfirmed(out);
@@ -43,8 +43,8 @@ impl Replica {
         self.finish_stepping_down(out);
     }
 
-    /// A deletion that is committed has to be complete before others change the same keys: nothing
-    /// is frozen any more.
+    /// Reports the rollback once a committed bulk deletion is complete, since nothing is frozen any
+    /// more.
     pub(super) fn finish_stepping_down(&mut self, out: &mut Output) {
         if !self.shard.is_ending()
             && let Some(reign) = self.stepping_down.take()
@@ -53,7 +53,7 @@ impl Replica {
         }
     }
 
-    /// What another leader's entry does here. Gives nothing but what lived before.
+    /// Installs records from another leader's entry and sends the previous versions to core 0.
     pub(super) fn replicate(
         &mut self,
         job: u64,

@@ -1,4 +1,4 @@
-//! Core 0's part in beginning and ceasing to lead.
+//! Core 0's handling of leadership changes and of messages from peers.
 
 use mainstay_raft::Message as RaftMessage;
 
@@ -11,11 +11,11 @@ use crate::sequencer::Sequencer;
 use crate::shared::Shared;
 
 impl Member {
-    /// Evaluates from now on, behind everything in the log.
+    /// Starts evaluating requests after the end of the log.
     pub(super) fn take_lead(&mut self, now_ms: u64, shared: &Shared) -> Reign {
         assert_eq!(self.cluster.phase, Phase::Following);
         self.sequencer.begin_reign();
-        // Nobody could keep leases alive for a while: as in etcd.
+        // As in etcd, leases are extended because no one could renew them during the election.
         self.leases.restart(now_ms, self.cluster.rules.election_ms);
         self.compact_asked = self.compact_asked.max(shared.compacted_revision());
         let term = self.sequencer.node().term();
@@ -25,12 +25,12 @@ impl Member {
         self.cluster.reign
     }
 
-    /// Gives up all that is not committed. Who waits for it is told.
+    /// Abandons uncommitted work and fails its waiters.
     pub(super) fn step_down(&mut self, now_ms: u64, mail: &mut Mail<'_>) -> Reign {
         self.finish_change(mail);
         self.sequencer.end_reign();
         let mut tickets = self.coordinator.abandon();
-        // The compactions that wait for their end are committed, and go on.
+        // Physical compactions that wait for completion are committed and continue.
         tickets.extend(self.pending.drain().filter_map(|(_, (pending, _))| pending.into_ticket()));
         tickets.extend(self.cluster.reconfiguring.abandon());
         for ticket in tickets {
@@ -46,7 +46,7 @@ impl Member {
         self.cluster.reign
     }
 
-    /// A core has undone what was not committed.
+    /// A core has rolled back.
     pub(super) fn stepped_down(&mut self, reign: Reign, shared: &Shared) {
         assert_eq!(reign, self.cluster.reign);
         let Phase::SteppingDown { missing } = &mut self.cluster.phase else {
@@ -61,12 +61,12 @@ impl Member {
         }
     }
 
-    /// What raft of another member says.
+    /// Passes a peer's message to Raft.
     pub(super) fn step(&mut self, from: u64, message: RaftMessage) {
         if !self.is_clustered() || !Sequencer::makes_sense(&message) {
             return;
         }
-        // What it does not like it drops: the sender is broken, or not of this cluster.
+        // Raft drops invalid messages: the sender is faulty or from another cluster.
         let _ = self.sequencer.node_mut().step(from, message);
         self.cluster.stirred = true;
     }
@@ -78,8 +78,7 @@ impl Member {
         self.cluster.stirred = true;
     }
 
-    /// Another member forwards a request: it is decided here under the token that this gives, if it
-    /// can be.
+    /// Accepts a request forwarded by another member and returns its local token, or rejects it.
     pub(super) fn take_remote(
         &mut self,
         from: u64,
@@ -110,7 +109,7 @@ impl Member {
         self.cluster.forwarding.answer_remote(token, outcome, index, out);
     }
 
-    /// Answers with what was found out without changing anything.
+    /// Responds to a request without an effect, once a quorum has confirmed leadership.
     pub(super) fn reply_confirmed(&self, ticket: Ticket, outcome: Outcome, mail: &mut Mail<'_>) {
         let due = Due { visible_at: 0, reign: self.cluster.reign, confirm: self.is_clustered() };
         mail.send(ticket.core, Message::Forwarded { token: ticket.token, outcome, due });

@@ -9,8 +9,8 @@ use crate::snapshot::taking::{SLICE_DOCUMENT_BYTES, SLICE_KEYS, SLICE_LEASES};
 use crate::snapshot::{Document, End, Header, LeaseRow, Part, Slice};
 
 impl Replica {
-    /// Where a snapshot that is taken now begins, but for raft's promises; `None` when there is
-    /// nothing yet. Only core 0 can tell, as it alone moves these numbers.
+    /// The header of a snapshot that starts now, without Raft's hard state; `None` if nothing is
+    /// committed. Core 0 only, since it alone advances these counters.
     pub fn snapshot_header(&self) -> Option<Header> {
         assert!(self.member.is_some(), "only core 0 takes snapshots");
         let shared = &self.shared;
@@ -35,7 +35,7 @@ impl Replica {
         match part {
             Part::Entries { after, .. } => {
                 let committed = self.shared.committed_revision();
-                // The shard's: keys that have ended and are not marked so yet are tombstones.
+                // The shard returns tombstones for keys of a bulk deletion that are not marked yet.
                 Slice::Entries(self.shard.settled_chunk(after.as_deref(), committed, SLICE_KEYS))
             }
             Part::Leases { after } => Slice::Leases(member().leases_behind(after, SLICE_LEASES)),

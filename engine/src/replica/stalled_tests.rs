@@ -1,4 +1,4 @@
-//! A disk that stands still: whatever is asked, what waits for it is bounded.
+//! With a stalled disk, the pending work is bounded for every kind of request.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::message::Outcome;
 use crate::request::{DeleteRange, KeyRange, Operation, Put};
 use crate::sequencer::Sequencer;
 
-/// One core whose log never says that anything is durable.
+/// One core whose log never reports a write as durable.
 struct Stalled {
     replica: Replica,
     next_token: Token,
@@ -38,7 +38,7 @@ impl Stalled {
         Stalled { replica, next_token: 1, answers: Vec::new() }
     }
 
-    /// Asks, and lets everything happen that can.
+    /// Sends a request and runs it as far as possible.
     fn ask(&mut self, request: Request) {
         let mut out = Output::default();
         self.replica.request(self.next_token, request, 0, &mut out);
@@ -51,7 +51,7 @@ impl Stalled {
         self.answers.extend(out.answers.into_iter().map(|(_, outcome)| outcome));
     }
 
-    /// The disk does all that it was given.
+    /// Completes all pending writes.
     fn go_on(&mut self, now_ms: u64) {
         let mut out = Output::default();
         for _ in 0..4 {
@@ -83,7 +83,7 @@ impl Stalled {
         self.answers.iter().filter(refused).count()
     }
 
-    /// Requests that have no answer.
+    /// Requests without a response.
     fn waiting(&self) -> usize {
         self.next_token as usize - 1 - self.answers.len()
     }
@@ -139,7 +139,7 @@ fn what_waits_for_the_disk_is_bounded() {
                 let operation = match number {
                     0 => put("key", 0, 10),
                     1 => Operation::DeleteRange(delete("key".to_owned())),
-                    // It finds a tombstone that is not committed: so its answer has to wait.
+                    // It finds an uncommitted tombstone, so its response has to wait.
                     _ => Operation::DeleteRange(delete("key".to_owned())),
                 };
                 Request::Transact(Transaction::of(operation))

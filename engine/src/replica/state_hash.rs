@@ -1,7 +1,7 @@
-//! One number for everything that lives at a revision: equal states have equal ones.
+//! A hash of all live records at a revision.
 //!
-//! Records are taken in key order, so it depends neither on the number of cores nor on what was
-//! compacted.
+//! Records are hashed in key order, so the result depends neither on the number of cores nor on
+//! compaction.
 
 use xxhash_rust::xxh3::Xxh3;
 

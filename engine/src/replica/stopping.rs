@@ -1,8 +1,8 @@
-//! A member that is about to stop: another one is to lead, and nobody waits here for members that are gone.
+//! Graceful shutdown: transfers leadership, and fails requests that wait for members that are gone.
 
 use super::{Mail, Member, Output, Replica};
 
-/// Ticks without anybody to agree with, after which nobody waits for an agreement any more.
+/// Ticks without a reachable quorum after which a stopping member fails its pending requests.
 const LONELY_TICKS: u32 = 3;
 
 #[derive(Debug, Default)]
@@ -12,7 +12,7 @@ pub(super) struct Stopping {
 }
 
 impl Member {
-    /// Hands the lead over to whoever is the nearest to taking it, if anybody is.
+    /// Transfers leadership to the most up-to-date active voter, if there is one.
     fn hand_over(&mut self) {
         let lately = self.cluster.heard.lately(self.cluster.rules.election_ms);
         let node = self.sequencer.node_mut();
@@ -23,8 +23,7 @@ impl Member {
         }
     }
 
-    /// Whether those who would have to agree were heard of lately: for a leader a majority, for others
-    /// the leader.
+    /// Whether a majority (on the leader) or the leader (on others) was recently active.
     fn has_company(&self) -> bool {
         let lately = self.cluster.heard.lately(self.cluster.rules.election_ms);
         let node = self.sequencer.node();
@@ -34,7 +33,7 @@ impl Member {
         }
     }
 
-    /// While this member stops, whatever only others could decide ends as soon as they are gone.
+    /// During shutdown, fails requests that need other members as soon as those are unreachable.
     pub(super) fn tick_stopping(&mut self, mail: &mut Mail<'_>) {
         if !self.cluster.stopping.has_begun {
             return;
@@ -51,14 +50,14 @@ impl Member {
 }
 
 impl Replica {
-    /// This member has been told to stop. It serves on until its doors are closed.
+    /// Begins the shutdown. The member serves requests until its listeners are closed.
     pub fn stop_soon(&mut self) {
         if let Some(member) = &mut self.member {
             member.cluster.stopping.has_begun = true;
         }
     }
 
-    /// Another member is to lead, if there is one: this one stops, or can't write.
+    /// Transfers leadership, if possible, because this member is stopping or cannot write.
     pub fn hand_over(&mut self, now_ms: u64, out: &mut Output) {
         if let Some(member) = &mut self.member
             && member.is_clustered()

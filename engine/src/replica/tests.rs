@@ -1,7 +1,8 @@
-//! Several cores without threads: every message waits in a queue, a seed decides what happens next.
+//! A deterministic simulation of several cores: messages wait in queues and a seed picks the next
+//! step.
 //!
-//! Because all changes are in the committed batches, a naive replay of them tells what the store
-//! held at each revision, and every answer can be checked against the revision that it names.
+//! A naive replay of the committed batches gives the state at each revision, against which every
+//! response is checked.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
@@ -92,7 +93,7 @@ impl History {
         }
     }
 
-    /// What the log gives for a key: nothing if no revision from the compaction on shows it.
+    /// The log's result for a lookup; `None` if the version is compacted.
     pub(super) fn in_log(&self, lookup: &Lookup, compacted: Revision) -> Option<Record> {
         let at = |revision| {
             let (_, state) = self.states.range(..=revision).next_back()?;
@@ -103,8 +104,8 @@ impl History {
         (at(last) == Some(record)).then(|| record.clone())
     }
 
-    /// Checks what a core has at hand for a read that it is about to be asked. `floor` is the newest
-    /// revision that anybody was told of.
+    /// Checks the fast path `at_hand` for a read that is about to be sent. `floor` is the newest
+    /// revision returned to a client.
     pub(super) fn check_at_hand(&self, replica: &Replica, request: &Request, floor: Revision) {
         let Request::Range(RangeRequest { range, serializable, .. }) = request else { return };
         let KeyRange::Single(key) = range else { return };
@@ -137,7 +138,7 @@ pub(super) struct World {
     history: History,
     asked: HashMap<(usize, Token), (Request, Revision)>,
     next_token: Token,
-    /// Asked of the log, by core and number.
+    /// Pending log lookups, by core and number.
     lookups: Vec<(usize, u64, Vec<Lookup>)>,
     looked_up: usize,
     answered: usize,
@@ -368,7 +369,7 @@ impl World {
         true
     }
 
-    /// The log answers some core.
+    /// Completes one log lookup.
     fn look_up(&mut self) {
         let next = self.random.below(self.lookups.len());
         let (core, id, lookups) = self.lookups.swap_remove(next);
@@ -380,7 +381,7 @@ impl World {
         });
     }
 
-    /// Checks an answer against the history.
+    /// Checks a response against the history.
     fn check(&mut self, core: usize, token: Token, outcome: Outcome) {
         let (request, committed_before) =
             self.asked.remove(&(core, token)).expect("each request is answered once");
@@ -567,7 +568,7 @@ fn a_count_over_old_revisions_comes_in_slices() {
     }
 }
 
-/// Changes of a document are held against what is ordered, committed or not.
+/// A conditional document write is compared with the ordered content, committed or not.
 #[test]
 fn documents_are_swapped_by_one_at_a_time() {
     let mut world = World::new(1, 1);

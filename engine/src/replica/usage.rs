@@ -1,12 +1,12 @@
-//! Which prefixes of the keys take how much, found out in one pass over all keys in their order.
+//! Computes storage usage by key prefix in one ordered pass over all keys.
 
 use std::collections::BTreeSet;
 
 use crate::record::Record;
 use crate::request::PrefixUsage;
 
-/// Adds up records that come by key. Whatever the keys are, this keeps no more than `top` results
-/// and one sum for each level of the present key.
+/// Sums records that arrive in key order. It holds at most `top` results and one sum per level of
+/// the current key.
 #[derive(Debug)]
 pub(super) struct UsageByPrefix {
     /// Levels (parts of a key that end with a slash) that make a prefix.
@@ -23,7 +23,7 @@ impl UsageByPrefix {
         UsageByPrefix { depth, top, open: Vec::new(), largest: BTreeSet::new() }
     }
 
-    /// The same of nothing.
+    /// An empty accumulator with the same settings.
     pub(super) fn afresh(&self) -> UsageByPrefix {
         UsageByPrefix::new(self.depth, self.top)
     }

@@ -1,5 +1,5 @@
-//! A core's part in requests that touch many keys or many cores: holding, collecting, ending, and
-//! other work of which each turn does a slice.
+//! A core's part in requests that touch many keys or cores: freezing, collecting, bulk deletion and
+//! other work done in slices.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -37,8 +37,8 @@ impl Replica {
         self.resume(now_ms, out);
     }
 
-    /// Does a slice of what takes long: collecting and ending very many keys. Gives whether there
-    /// is more.
+    /// Does one slice of background work, such as collecting or deleting very many keys. Returns
+    /// whether more remains.
     pub fn work_slice(&mut self, now_ms: u64, out: &mut Output) -> bool {
         if let Some(collecting) = self.collecting.pop_front() {
             self.collect(collecting, out);
@@ -69,13 +69,12 @@ impl Replica {
         if let Some(token) = completed {
             self.release(token, out);
             self.finish_stepping_down(out);
-            // What this ended may be older than a compaction.
+            // The deleted keys may be older than a compaction.
             out.compact = true;
         }
     }
 
-    /// Holds back whoever would change what the coordinator asks for. Gives whether that is so
-    /// already, or has to wait for others who hold it.
+    /// Freezes what the coordinator requests. Returns false if it must wait for an earlier freeze.
     pub(super) fn hold(&mut self, gather: &Gather) -> bool {
         let token = gather.job;
         if !gather.hold {
@@ -89,13 +88,13 @@ impl Replica {
         self.shard.freeze_leases(token, &gather.leases)
     }
 
-    /// Tells all cores what this one holds, for the quota.
+    /// Publishes this shard's size, for the quota.
     pub(super) fn note_usage(&self) {
         let live_bytes = self.shard.mvcc().usage().live_bytes as u64;
         self.shared.facts()[self.core].live_bytes.store(live_bytes, Ordering::Relaxed);
     }
 
-    /// Gives the coordinator what it asks for, once all of it is collected.
+    /// Collects one slice, and sends the result to the coordinator when it is complete.
     pub(super) fn collect(&mut self, mut collecting: Collecting, out: &mut Output) {
         let committed = self.shared.committed_revision();
         if collecting.slice(&self.shard, committed, COLLECT_KEYS) {

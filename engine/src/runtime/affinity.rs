@@ -1,4 +1,4 @@
-//! Which processors this process may use.
+//! CPU affinity of the process and its threads.
 #![allow(unsafe_code)] // sched_getaffinity has no safe wrapper among the dependencies.
 
 use std::cell::Cell;
@@ -21,10 +21,10 @@ pub(super) fn allowed_cpus() -> io::Result<Vec<usize>> {
     Ok((0..limit).filter(|&cpu| unsafe { libc::CPU_ISSET(cpu, &set) }).collect())
 }
 
-/// Does `work` on a thread that is pinned to `cpu`, as all threads are that it starts.
+/// Runs `work` on a thread pinned to `cpu`. Threads that it spawns inherit the pinning.
 ///
-/// glommio can pin an executor itself, but reads the topology of all processors for each one: some fifty
-/// files for every pair of them.
+/// glommio can pin an executor itself, but then reads the whole CPU topology per executor: about
+/// fifty files per pair of CPUs.
 pub(super) fn pinned<T: Send>(cpu: usize, work: impl FnOnce() -> T + Send) -> io::Result<T> {
     let pin_and_work = || {
         let mut only = CpuSet::new();
@@ -38,12 +38,12 @@ pub(super) fn pinned<T: Send>(cpu: usize, work: impl FnOnce() -> T + Send) -> io
     })
 }
 
-/// Lets the calling thread run where the process may and not where its parent was pinned, behind
-/// others. Only a wish: where the system does not grant it the thread is slower or in the way.
+/// Resets the calling thread's affinity to the process's mask and lowers its priority. Best effort:
+/// a failure only affects performance.
 pub(super) fn stand_back() {
     // SAFETY: cpu_set_t is plain bits, for which all zeroes is a value.
     let mut set: libc::cpu_set_t = unsafe { mem::zeroed() };
-    // SAFETY: getpid can't fail. The process's first thread, which has its number, is not pinned.
+    // SAFETY: getpid cannot fail. The pid names the main thread, which is not pinned.
     let process = unsafe { libc::getpid() };
     // SAFETY: the size is that of the set, which outlives the call.
     let status = unsafe { libc::sched_getaffinity(process, mem::size_of_val(&set), &raw mut set) };
@@ -52,11 +52,11 @@ pub(super) fn stand_back() {
         unsafe { libc::sched_setaffinity(0, mem::size_of_val(&set), &raw const set) };
     }
     const NICE: i32 = 10;
-    // SAFETY: plain numbers; on Linux 0 means the calling thread alone.
+    // SAFETY: the arguments are plain integers; on Linux, 0 means only the calling thread.
     unsafe { libc::setpriority(libc::PRIO_PROCESS, 0, NICE) };
 }
 
-/// [`stand_back`], at the first call on each thread: for threads that do many pieces of work.
+/// Calls [`unpin_and_lower_priority`] once per thread, for pool threads that run many jobs.
 pub(super) fn stand_back_once() {
     thread_local! {
         static DONE: Cell<bool> = const { Cell::new(false) };
@@ -83,7 +83,7 @@ mod tests {
             builder.spawn(move || async move {
                 assert_eq!(super::allowed_cpus().expect("a mask"), [cpu]);
                 let where_to = crate::runtime::blocking(super::allowed_cpus).await;
-                // Two at once: one that takes long holds up no other.
+                // A slow job must not block a concurrent one.
                 let (tell, told) = std::sync::mpsc::channel();
                 let waits = crate::runtime::blocking(move || told.recv());
                 let tells = crate::runtime::blocking(move || tell.send(()));

@@ -1,9 +1,9 @@
-//! Long sleeps of one core. glommio looks at every timer that there is whenever its loop turns, which is
-//! fine for a few; but each connection, each request and each watch has one, and hardly any is ever due. So
-//! these wait here in order, behind a single timer.
+//! Per-core queue of long timeouts. glommio scans all its timers on every loop iteration, but every
+//! connection, request and watch has a timeout that rarely fires. These timeouts share one glommio
+//! timer.
 //!
-//! Most are gone within a millisecond, with their request. They are put in order only if they are still there
-//! when that timer runs out.
+//! Most are cancelled within a millisecond, so they are only sorted if they still exist when the
+//! shared timer fires.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -18,10 +18,10 @@ use slab::Slab;
 use super::spawn_local;
 use super::timer::{executor_sleep, monotonic_us};
 
-/// Alarms that are put in order at once: about a millisecond of work.
+/// Maximum number of unsorted alarms. Sorting that many takes about a millisecond.
 const UNSORTED: usize = 4096;
 
-/// When an alarm is due, and a number of its own.
+/// Deadline and unique sequence number.
 type Key = (u64, u64);
 
 thread_local! {
@@ -29,13 +29,13 @@ thread_local! {
 }
 
 struct Alarms {
-    /// The executor whose they are; a thread may have several, one after the other.
+    /// The owning executor. A thread may run several executors in succession.
     executor: Option<usize>,
     waiting: BTreeMap<Key, Waker>,
-    /// None of them is due before the keeper wakes.
+    /// None of these is due before the driver task wakes.
     unsorted: Slab<(Key, Waker)>,
     next_number: u64,
-    /// Until when the keeper sleeps; `u64::MAX` while nobody waits.
+    /// When the driver task wakes next; `u64::MAX` if there are no alarms.
     asleep_until_us: u64,
     keeper: Option<Waker>,
 }
@@ -52,7 +52,7 @@ impl Alarms {
         }
     }
 
-    /// The keeper, if it sleeps for longer than until then.
+    /// Returns the driver's waker if it would sleep past `due_us`.
     fn keeper_to_wake(&mut self, due_us: u64) -> Option<Waker> {
         if due_us >= self.asleep_until_us {
             return None;
@@ -61,7 +61,7 @@ impl Alarms {
         self.keeper.take()
     }
 
-    /// Gives its place among those that are not in order, if it has one.
+    /// Returns the slot in `unsorted`, if the alarm was stored there.
     fn add(&mut self, key: Key, waker: Waker) -> Option<usize> {
         if self.unsorted.len() < UNSORTED {
             return Some(self.unsorted.insert((key, waker)));
@@ -91,12 +91,12 @@ impl Alarms {
     }
 }
 
-/// Resolves once the time has come.
+/// A future that resolves at a deadline.
 pub(super) struct Alarm {
     due_us: u64,
-    /// Once it waits.
+    /// Set once the alarm is registered.
     number: Option<u64>,
-    /// What [`Alarms::add`] said.
+    /// The result of [`Alarms::add`].
     place: Option<usize>,
 }
 
@@ -111,12 +111,12 @@ impl Future for Alarm {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
-        // The first time it has just begun.
+        // Skip the clock read on the first poll: the alarm was just created.
         if self.number.is_some() && monotonic_us() >= self.due_us {
             return Poll::Ready(());
         }
         let executor = Some(glommio::executor().id());
-        // What is replaced is dropped at the end: a waker may take others along that have an alarm.
+        // Drop replaced wakers after the borrow ends: dropping one may drop tasks that own alarms.
         let (others, _replaced, woken) = ALARMS.with_borrow_mut(|alarms| {
             let others = (alarms.executor != executor).then(|| {
                 let next_number = alarms.next_number;
@@ -142,14 +142,14 @@ impl Future for Alarm {
 impl Drop for Alarm {
     fn drop(&mut self) {
         if let Some(number) = self.number {
-            // At the end of a thread there may be nothing left to take it out of.
+            // The thread-local may already be destroyed at thread exit.
             let _gone = ALARMS
                 .try_with(|alarms| alarms.borrow_mut().remove((self.due_us, number), self.place));
         }
     }
 }
 
-/// Wakes whoever's time has come, for as long as the executor runs.
+/// Wakes due alarms for the lifetime of the executor.
 async fn keep() {
     loop {
         let now_us = monotonic_us();
@@ -160,7 +160,7 @@ async fn keep() {
             (due, first)
         });
         due.into_iter().for_each(Waker::wake);
-        // Without an alarm: until there is one.
+        // Without alarms, sleep until one is added.
         let mut sleeping = pin!((until_us < u64::MAX).then(|| {
             let wait_us = until_us.saturating_sub(monotonic_us()).max(1);
             executor_sleep(Duration::from_micros(wait_us))
@@ -190,7 +190,7 @@ mod tests {
 
     #[test]
     fn everybody_is_woken_in_time_and_who_has_gone_is_forgotten() {
-        // Twice on one thread: the second executor begins anew.
+        // A second executor on the same thread starts with an empty queue.
         for _ in 0..2 {
             let executor = LocalExecutorBuilder::default().make().expect("an executor");
             executor.run(async {

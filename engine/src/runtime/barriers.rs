@@ -1,10 +1,10 @@
-//! The memory barrier that an executor asks of all threads before it sleeps.
+//! Registration for the process-wide memory barrier that an executor issues before it sleeps.
 
 use rustix::thread::{MembarrierCommand, membarrier};
 
-/// Tells the kernel that this process is going to want it. To be called while there is one thread: later
-/// the kernel waits until all processors have been elsewhere, which took 15 to 25 ms of a start.
+/// Registers the process for expedited `membarrier`. Call it while the process is single-threaded:
+/// later the kernel waits for an RCU grace period, which adds 15 to 25 ms to start-up.
 pub fn register() {
-    // Where the system has none, executors say so.
+    // The executors report it if `membarrier` is unavailable.
     let _refused = membarrier(MembarrierCommand::RegisterPrivateExpedited);
 }

@@ -1,4 +1,4 @@
-//! A member among others, in the real world: who it is, its connections, and leaving in good order.
+//! Cluster membership at run time: member identity, peer connections and shutdown after removal.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -15,23 +15,23 @@ use crate::cluster::{ClusterOptions, Initial, MemberInfo};
 use crate::peer::{JoinAnswer, PeerMessage, PeerUrl, UrlError};
 use crate::replica::Rules;
 
-/// How long a member goes on after it was removed: others may have to be told so.
+/// How long a removed member keeps running so that it can replicate its removal.
 const FAREWELL: Duration = Duration::from_secs(1);
 
-/// What a member needs to be one of several.
+/// Configuration for running as a cluster member.
 #[derive(Clone)]
 pub struct Company {
     pub options: ClusterOptions,
-    /// What carries bytes to the others.
+    /// The transport to other members.
     pub network: Arc<dyn PeerNetwork>,
     pub metrics: Arc<PeerMetrics>,
 }
 
-/// Why this member can't go on, once that is so.
+/// Set once this member has been removed from the cluster.
 pub(super) type Removed = Arc<OnceLock<()>>;
 
 impl Company {
-    /// Who a member is that has never been.
+    /// Determines the identity of a member that starts with an empty data directory.
     pub(super) fn first_identity(&self) -> Result<Identity, StartError> {
         let options = &self.options;
         match &options.initial {
@@ -66,9 +66,10 @@ impl Company {
                 Ok(Identity {
                     cluster_id: answer.cluster_id,
                     member_id: answer.member_id,
-                    // One that lost its disk lost its votes with it: the others have to know.
+                    // A member that lost its disk lost its votes too; a new incarnation signals
+                    // that to peers.
                     incarnation: if has_lived { seconds_now() } else { 0 },
-                    // The log tells who votes.
+                    // The voters come from the log.
                     voters: Vec::new(),
                     members: answer.members,
                 })
@@ -76,8 +77,8 @@ impl Company {
         }
     }
 
-    /// Whether this member may begin a cluster: not if the others have one with it, as it may have voted
-    /// in a life that its disk does not know of.
+    /// Refuses to bootstrap if peers know this member as already started: it may have cast votes
+    /// that its empty disk does not record.
     fn check_first_life(&self, id: u64, members: &[MemberInfo]) -> Result<(), StartError> {
         let others = members.iter().filter(|member| member.id != id);
         let urls: Vec<String> = others.flat_map(|other| other.peer_urls.clone()).collect();
@@ -108,7 +109,7 @@ impl Company {
         Duration::from_millis(self.options.heartbeat_ms.max(1))
     }
 
-    /// Connects to the others, on core 0.
+    /// Connects to the peers. Runs on core 0.
     pub(super) fn meet(
         self,
         core: &Rc<CoreState>,
@@ -137,13 +138,13 @@ impl Company {
     }
 }
 
-/// The connections to others.
+/// Open peer connections.
 pub(super) struct Connected {
     peers: Peers,
 }
 
 impl Connected {
-    /// Closes them.
+    /// Closes the connections.
     pub(super) fn part(&self) {
         self.peers.stop();
     }
@@ -155,17 +156,17 @@ fn parse(urls: &[String]) -> Result<Vec<PeerUrl>, StartError> {
     urls.iter().map(parse).collect()
 }
 
-/// By the clock on the wall: later than any life before.
+/// Wall-clock seconds, used as an incarnation number greater than earlier ones.
 fn seconds_now() -> u64 {
     timer::wall_clock().duration_since(UNIX_EPOCH).map_or(1, |since| since.as_secs())
 }
 
-/// What is to be said to others.
+/// The outgoing side of the peer transport.
 struct Links {
     peers: Peers,
     own_id: u64,
     initial: Vec<MemberInfo>,
-    /// It knows of itself as a member: one that has just joined does not yet.
+    /// Whether the applied membership includes this member. False right after joining.
     was_member: Cell<bool>,
     leaving: Leaving,
 }
@@ -181,8 +182,8 @@ impl PeerLinks for Links {
 
     fn set_members(&self, members: &[MemberInfo]) {
         let is_member = members.iter().any(|member| member.id == self.own_id);
-        // One that joins goes through memberships of before its time first: those it was told of when
-        // it began are the ones to talk to.
+        // A joining member first replays old memberships. Until it reaches its own addition, keep
+        // the peers from the join response.
         let told = || self.initial.iter().filter(|one| members.iter().all(|all| all.id != one.id));
         match is_member || self.was_member.get() {
             true => self.peers.set_members(members),
@@ -196,7 +197,7 @@ impl PeerLinks for Links {
     }
 }
 
-/// What others say.
+/// The incoming side of the peer transport.
 struct Listening {
     core: Rc<CoreState>,
     cluster_id: u64,
@@ -233,7 +234,7 @@ impl Handler for Listening {
     }
 }
 
-/// How a member goes that was removed.
+/// Shuts down a member that was removed from the cluster.
 #[derive(Clone)]
 struct Leaving {
     shutdown: Shutdown,

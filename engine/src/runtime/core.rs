@@ -1,4 +1,4 @@
-//! One core's replica in the real world: its messages, its tasks, its waiting requests.
+//! Drives one core's replica: delivers its messages, runs its tasks and tracks pending requests.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -33,27 +33,27 @@ use crate::replica::{Heavy, Member, Output, Replica};
 use crate::shared::Shared;
 use crate::watch::{WatchHub, WatcherId};
 
-/// How often leases are looked at, as in etcd.
+/// Lease expiry check interval, as in etcd.
 const TICK: Duration = Duration::from_millis(500);
 
-/// Between two of a leader's signs of life, unless somebody decides otherwise: as in etcd.
+/// Default Raft heartbeat interval, as in etcd.
 const HEARTBEAT: Duration = Duration::from_millis(100);
 
-/// Messages taken from one ring before other tasks get their turn.
+/// Messages received from one ring before yielding to other tasks.
 const MESSAGES_AT_ONCE: usize = 128;
 
-/// The connections to other members, on core 0.
+/// Peer connections, owned by core 0.
 pub(super) trait PeerLinks {
-    /// Sends as soon as it can. A message of raft may be lost; a request is answered once, by whom it
-    /// was sent to or because that can't be expected any more.
+    /// Queues a message. Raft messages may be lost. A request gets exactly one response: the
+    /// peer's, or an error once none can be expected.
     fn send(&self, to: u64, message: PeerMessage);
-    /// Who is a member now, this one included.
+    /// Sets the current members, including this one.
     fn set_members(&self, members: &[MemberInfo]);
-    /// Who was one once.
+    /// Records members that were removed.
     fn note_removed(&self, members: Vec<u64>);
 }
 
-/// What raft wants of the log and of snapshots, on core 0.
+/// Raft's pending requests for log entries and snapshots, on core 0.
 #[derive(Default)]
 pub(super) struct Wanted {
     pub(super) entries: Vec<EntriesWanted>,
@@ -61,44 +61,44 @@ pub(super) struct Wanted {
     pub(super) install: Option<Box<Install>>,
 }
 
-/// A request that has not been answered, or whose answer nobody has fetched.
+/// A pending request, or one whose response has not been collected.
 #[derive(Default)]
 struct Slot {
     outcome: Option<Outcome>,
     waker: Option<Waker>,
 }
 
-/// One core's share of the store, with everything that happens around it.
+/// One core's replica and the runtime state around it.
 pub(super) struct CoreState {
     number: usize,
     replica: RefCell<Replica>,
-    /// Empty, for the next step: its lists have their memory already.
+    /// An empty `Output`, reused to avoid allocations.
     spare_output: Cell<Option<Box<Output>>>,
     shared: Arc<Shared>,
     mesh: Mesh<Message>,
-    /// The log, on core 0.
+    /// The WAL. Only core 0 has it.
     journal: Option<Journal>,
-    /// Snapshots are to be ended, and whether that is so.
+    /// Set when snapshotting must stop; `snapshots_stopped` is raised once it has.
     snapshots_stop: Cell<bool>,
     snapshots_stopped: Flag,
     pub(super) history: HistoryReader,
     slots: RefCell<ByToken<Slot>>,
     next_token: Cell<Token>,
     watchers: RefCell<ByToken<Waker>>,
-    /// What the log is to be asked for, by the replica's numbers.
+    /// Queued history lookups, with the replica's lookup ids.
     lookups: RefCell<VecDeque<(u64, Vec<Lookup>)>>,
     pump: Flag,
     resume: Flag,
     compact: Flag,
     work: Flag,
     look_up: Flag,
-    /// Bunches that are being looked up.
+    /// Number of lookup batches in progress.
     bunches: Cell<usize>,
     peers: RefCell<Option<Rc<dyn PeerLinks>>>,
     connected: RefCell<Option<Connected>>,
     wanted: RefCell<Wanted>,
     is_wanted: Flag,
-    /// Between two ticks of raft.
+    /// Raft tick interval.
     heartbeat: Cell<Duration>,
 }
 
@@ -138,19 +138,19 @@ impl CoreState {
         })
     }
 
-    /// Sets the interval between a leader's signs of life. To be called before the start.
+    /// Sets the Raft heartbeat interval. Call it before [`start`](Self::start).
     pub(super) fn set_heartbeat(&self, heartbeat: Duration) {
         self.heartbeat.set(heartbeat);
     }
 
-    /// Reaches other members over these connections from now on.
+    /// Installs the peer transport.
     pub(super) fn set_peers(self: &Rc<Self>, peers: Rc<dyn PeerLinks>) {
         peers.set_members(&self.members());
         peers.note_removed(self.removed_members());
         *self.peers.borrow_mut() = Some(peers);
     }
 
-    /// Keeps the connections until the end.
+    /// Holds the peer connections until shutdown.
     pub(super) fn set_connected(&self, connected: Connected) {
         *self.connected.borrow_mut() = Some(connected);
     }
@@ -159,17 +159,17 @@ impl CoreState {
         self.connected.borrow_mut().take()
     }
 
-    /// Who is a member, as core 0 knows it.
+    /// The current members. Core 0 only.
     pub(super) fn members(&self) -> Vec<MemberInfo> {
         self.replica.borrow().member().map(Member::members).unwrap_or_default()
     }
 
-    /// Who was a member once, as core 0 knows it.
+    /// The removed members. Core 0 only.
     fn removed_members(&self) -> Vec<u64> {
         self.replica.borrow().member().map(Member::removed_members).unwrap_or_default()
     }
 
-    /// Resolves when raft wants something of the log or of snapshots: all that it wants.
+    /// Waits for Raft's storage requests and takes all of them.
     pub(super) async fn wanted(&self) -> Wanted {
         self.is_wanted.lowered().await;
         take(&mut *self.wanted.borrow_mut())
@@ -179,14 +179,14 @@ impl CoreState {
         &self.shared
     }
 
-    /// Starts the tasks that keep this core going.
+    /// Spawns this core's background tasks.
     pub(super) fn start(self: &Rc<Self>) {
         spawn_local(Rc::clone(self).exchange_messages());
         spawn_local(Rc::clone(self).resume_work());
         spawn_local(Rc::clone(self).compact());
         spawn_local(Rc::clone(self).work());
         spawn_local(Rc::clone(self).answer_lookups());
-        // The log may have brought back what was compacted before.
+        // WAL replay may have restored versions that were already compacted.
         self.compact.raise();
         if self.journal.is_some() {
             spawn_local(Rc::clone(self).pump_batches());
@@ -201,7 +201,7 @@ impl CoreState {
         spawn_local(Rc::clone(self).tick());
     }
 
-    /// Lets the replica act, and carries out what comes of it.
+    /// Runs one step of the replica and applies its output.
     pub(super) fn drive<R>(self: &Rc<Self>, act: impl FnOnce(&mut Replica, &mut Output) -> R) -> R {
         let _guard = AbortOnPanic;
         let mut out = self.spare_output.take().unwrap_or_default();
@@ -249,7 +249,7 @@ impl CoreState {
             self.is_wanted.raise();
         }
         for (token, outcome) in out.answers.drain(..) {
-            // A request that was dropped has no slot any more.
+            // A cancelled request has no slot.
             if let Some(slot) = self.slots.borrow_mut().get_mut(&token) {
                 slot.outcome = Some(outcome);
                 if let Some(waker) = slot.waker.take() {
@@ -283,7 +283,7 @@ impl CoreState {
         }
     }
 
-    /// What nobody can be told is lost.
+    /// Drops the messages if there is no peer transport.
     fn tell_peers(&self, messages: Vec<(u64, PeerMessage)>, members: Option<&[MemberInfo]>) {
         let peers = self.peers.borrow();
         let Some(peers) = peers.as_ref() else { return };
@@ -306,7 +306,7 @@ impl CoreState {
         self.replica.borrow().at_hand(key, serializable)
     }
 
-    /// Asks the replica and waits for the answer.
+    /// Submits a request to the replica and waits for the response.
     pub(super) async fn ask(self: &Rc<Self>, request: Request) -> Outcome {
         let token = self.next_token.get();
         self.next_token.set(token + 1);
@@ -327,13 +327,13 @@ impl CoreState {
         .await
     }
 
-    /// For what moves a cursor: nothing comes of that to be carried out.
+    /// Gives access to the watch hub for cursor operations, which produce no output.
     pub(super) fn with_hub<R>(&self, act: impl FnOnce(&mut WatchHub) -> R) -> R {
         let _guard = AbortOnPanic;
         act(self.replica.borrow_mut().hub())
     }
 
-    /// Whom to wake when `watcher`, which was told to wait, has something to do.
+    /// Registers the waker of a pending `watcher`.
     pub(super) fn wake_for(&self, watcher: WatcherId, waker: &Waker) {
         self.watchers.borrow_mut().insert(watcher.number(), waker.clone());
     }
@@ -404,8 +404,8 @@ impl CoreState {
         }
     }
 
-    /// Asks the log for older versions, for a few bunches of readers at once: one that has to wait
-    /// for a key index to be made again does not hold up all others.
+    /// Looks up old versions in the WAL. Several batches run concurrently, so one that waits for a
+    /// key index rebuild does not block the others.
     async fn answer_lookups(self: Rc<Self>) {
         loop {
             let bunch = match self.bunches.get() < LOOKUP_BUNCHES {
@@ -431,7 +431,7 @@ impl CoreState {
                 }
             }
             Err(error) if bunch.len() == 1 => self.answer_lookup(bunch[0].0, Err(error)),
-            // What one of them needs can't be read: the others are not to suffer for it.
+            // Retry separately, so that only the reader that hit the error fails.
             Err(_) => {
                 for (id, lookups) in bunch {
                     let found = self.history.look_up(lookups).await;
@@ -448,7 +448,7 @@ impl CoreState {
         self.drive(|replica, out| replica.history_found(id, found, monotonic_ms(), out));
     }
 
-    /// What is waiting, as much of it as is looked up at once, with the replica's numbers.
+    /// Takes the next batch of queued lookups.
     fn next_lookups(&self) -> Vec<(u64, Vec<Lookup>)> {
         let mut waiting = self.lookups.borrow_mut();
         let (mut bunch, mut count) = (Vec::new(), 0);
@@ -461,8 +461,8 @@ impl CoreState {
         bunch
     }
 
-    /// Packs what has come up into batches. One turn of other tasks goes by first, so that
-    /// everything that is about to come goes along.
+    /// Packs pending effects into batches. Yields once first so that runnable requests join the
+    /// batch.
     async fn pump_batches(self: Rc<Self>) {
         let journal = self.journal.as_ref().expect("started on core 0");
         loop {
@@ -495,7 +495,7 @@ impl CoreState {
         }
     }
 
-    /// Raft counts all the time that passes, also that in which this process did not run.
+    /// Ticks Raft for all elapsed time, including time when the process was not scheduled.
     async fn tick_raft(self: Rc<Self>) {
         const TICKS_MAX: u64 = 100;
         let interval_ms = (self.heartbeat.get().as_millis() as u64).max(1);
@@ -519,27 +519,27 @@ impl CoreState {
             self.drive(|replica, out| replica.tick(monotonic_ms(), out));
             self.refresh_facts();
             self.check_space();
-            // Commits that nobody here waits for arrive without a wake-up, and should not pile up.
+            // Drain commit messages, which arrive without a wake-up when this core has no waiter.
             self.mesh.wake_self();
         }
     }
 
-    /// The log, on core 0.
+    /// The WAL. Only core 0 has it.
     pub(super) fn journal(&self) -> Option<&Journal> {
         self.journal.as_ref()
     }
 
-    /// Whether no more snapshots are to be taken; the present one is to be given up.
+    /// Whether snapshotting must stop, abandoning any snapshot in progress.
     pub(super) fn snapshots_have_to_stop(&self) -> bool {
         self.snapshots_stop.get()
     }
 
-    /// No snapshot is being taken any more.
+    /// Signals that no snapshot is in progress any more.
     pub(super) fn snapshots_have_stopped(&self) {
         self.snapshots_stopped.raise();
     }
 
-    /// Lets requests be refused that would fill a full disk, and admits them when it is not.
+    /// Updates the disk-full flag, which makes the store reject requests that add data.
     fn check_space(self: &Rc<Self>) {
         let Some(journal) = &self.journal else { return };
         let full = journal.is_out_of_space();
@@ -551,13 +551,13 @@ impl CoreState {
             (true, false) => eprintln!("there is space for the log again"),
             _ => {}
         }
-        // Another member may have a disk with room.
+        // Another member may have free space.
         if full && self.shared.is_clustered() && self.shared.is_leader() {
             self.drive(|replica, out| replica.hand_over(monotonic_ms(), out));
         }
     }
 
-    /// What a door keeps under this name.
+    /// Reads the document that an API server stored under `name`.
     pub(super) async fn document(self: &Rc<Self>, name: Bytes) -> Option<Bytes> {
         match self.ask(Request::Document { name }).await {
             Ok(Answer::Document(content)) => content,
@@ -565,7 +565,7 @@ impl CoreState {
         }
     }
 
-    /// Brings this core's share of the status up to date.
+    /// Publishes this core's status counters.
     pub(super) fn refresh_facts(&self) {
         let mut replica = self.replica.borrow_mut();
         let facts = &self.shared.facts()[self.number];
@@ -575,7 +575,7 @@ impl CoreState {
         facts.leases.store(leases as u64, Ordering::Relaxed);
     }
 
-    /// Lets another member lead before this one stops, so that nobody waits for an election.
+    /// Transfers leadership before shutdown, to avoid an election timeout.
     pub(super) async fn hand_over(self: &Rc<Self>) {
         const PATIENCE: Duration = Duration::from_secs(1);
         const PAUSE: Duration = Duration::from_millis(5);
@@ -589,7 +589,7 @@ impl CoreState {
         }
     }
 
-    /// Lets go of the log when everything is in it.
+    /// Flushes pending entries and closes the WAL.
     pub(super) async fn close(self: &Rc<Self>) {
         if let Some(journal) = &self.journal {
             self.drive(|replica, out| {
@@ -602,12 +602,12 @@ impl CoreState {
         }
     }
 
-    /// No more snapshots, and no more of the one that is being taken.
+    /// Stops snapshotting and abandons any snapshot in progress.
     pub(super) fn stop_snapshots(&self) {
         self.snapshots_stop.set(true);
     }
 
-    /// Whether everything that was asked has been answered and everything ordered is durable.
+    /// Whether no request is pending and every sequenced entry is durable.
     pub(super) fn is_quiet(&self) -> bool {
         self.slots.borrow().is_empty() && self.replica.borrow().is_quiet()
     }

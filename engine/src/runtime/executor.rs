@@ -1,4 +1,4 @@
-//! One pinned executor per core, and what runs on all of them.
+//! Starts one executor per core and runs the server on each.
 
 use std::future::Future;
 use std::path::PathBuf;
@@ -18,39 +18,37 @@ use crate::durability::Classes;
 use crate::limits::BLOCKING_THREADS;
 use crate::snapshot::policy::Pace;
 
-/// Registered with io_uring for each executor. The sockets do not use it and the log brings
-/// buffers of its own, so this is glommio's minimum and not its 10 MiB.
+/// Memory that glommio registers with io_uring per executor. Sockets and the WAL use their own
+/// buffers, so this is glommio's minimum instead of its 10 MiB default.
 const IO_MEMORY_BYTES: usize = 256 << 10;
 
-/// How long a core without work looks for messages of other cores before it sleeps in the kernel.
-/// Waking it again costs about as much, so a busy exchange of messages stays awake and an idle one
-/// costs nothing. A single core has nobody to look out for.
+/// How long an idle core polls for messages from other cores before it sleeps. A wake-up costs
+/// about as much. A single core never spins.
 const SPIN_US: u64 = 20;
 
-/// How long to wait for an executor to begin before another one is started: twice that at first,
-/// then longer each time; and how many there may be.
+/// Base timeout for an executor to start, doubled per attempt, and the maximum number of attempts.
 const BEGIN_PATIENCE: Duration = Duration::from_millis(100);
 const BEGIN_ATTEMPTS: usize = 8;
 
-/// What a store needs to know to start.
+/// Options for starting a store.
 #[derive(Debug, Clone, Default)]
 pub struct Options {
-    /// Where everything durable lives. Created when it is absent.
+    /// The data directory. Created if absent.
     pub data_dir: PathBuf,
-    /// Executors to run; 0 for one on each processor that this process may use, but one.
+    /// Number of executors; 0 selects the default for the available CPUs.
     pub cores: usize,
-    /// What the store does, beyond where it lives.
+    /// Store behaviour.
     pub settings: Settings,
 }
 
-/// What a store does, as its operator wants it.
+/// Operator settings of a store.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// Bytes of live keys and values from which on nothing may be added; 0 for no limit.
+    /// Size of live keys and values at which writes that add data are rejected; 0 for no limit.
     pub quota_bytes: u64,
-    /// Seconds between two notes of how much time a longer lease has left.
+    /// Interval between checkpoints of the remaining TTL of long leases.
     pub lease_checkpoint_seconds: i64,
-    /// What answers to writes wait for, by prefix of the keys.
+    /// Durability classes by key prefix.
     pub durability: Classes,
 }
 
@@ -62,24 +60,24 @@ impl Default for Settings {
     }
 }
 
-/// How the disk is used.
+/// Disk tuning.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Tuning {
     pub log: LogOptions,
     pub snapshots: Pace,
 }
 
-/// What a door gets, once on each core.
+/// The context that the server receives on each core.
 pub struct Core {
-    /// From 0; the same on every call for this core.
+    /// The core's index, from 0.
     pub number: usize,
     pub cores: usize,
     pub store: Store,
-    /// Tells when to stop accepting, and lets a door say that everything should stop.
+    /// Signals shutdown, and lets the server request it.
     pub shutdown: Shutdown,
 }
 
-/// Why a store could not start: each text says what is wrong, where, and what to do about it.
+/// Why a store could not start. Each message gives the cause and the remedy.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum StartError {
@@ -105,7 +103,7 @@ pub enum StartError {
     Removed,
 }
 
-/// A data directory that this process alone may use, and where its cores are going to run.
+/// A locked data directory and the CPUs of its executors.
 pub struct Opened {
     directory: DataDirectory,
     cpus: Vec<usize>,
@@ -114,7 +112,7 @@ pub struct Opened {
     company: Option<Company>,
 }
 
-/// Opens the data directory, or fails if another process has it, before anything in it is touched.
+/// Locks the data directory without modifying its data. Fails if another process holds it.
 pub fn open(options: &Options) -> Result<Opened, StartError> {
     let cpus = usable_cpus(options.cores)?;
     signal::hold_signals()?;
@@ -133,28 +131,28 @@ where
 }
 
 impl Opened {
-    /// Keeps the disk in another way than usual: for tests and measurements.
+    /// Overrides disk tuning, for tests and benchmarks.
     pub fn tune(self, tuning: Tuning) -> Opened {
         Opened { tuning, ..self }
     }
 
-    /// Whether the data directory says who this member is: then nobody else has to.
+    /// Whether the data directory holds data, and therefore determines the member's identity.
     pub fn has_data(&self) -> Result<bool, StartError> {
         Ok(!self.directory.is_fresh()?)
     }
 
-    /// Whether this member had others when it began.
+    /// Whether the data directory belongs to a cluster member.
     pub fn had_company(&self) -> Result<bool, StartError> {
         let identity = self.directory.identity()?;
         Ok(self.directory.has_members() || identity.is_some_and(|known| known.voters.len() != 1))
     }
 
-    /// Lets the member have others. Without, it is alone.
+    /// Runs as a cluster member instead of a single node.
     pub fn with_company(self, company: Company) -> Opened {
         Opened { company: Some(company), ..self }
     }
 
-    /// Loads the newest snapshot and replays the log behind it, or begins a log.
+    /// Loads the newest snapshot and replays the WAL after it, or creates a new WAL.
     pub fn recover(self) -> Result<Recovered, StartError> {
         let Opened { directory, cpus, settings, tuning, company } = self;
         let is_new = company.is_none() && directory.is_fresh()?;
@@ -165,29 +163,28 @@ impl Opened {
     }
 }
 
-/// A store that is in memory, and whose cores don't run yet.
+/// A recovered store whose executors have not started.
 pub struct Recovered {
     cpus: Vec<usize>,
     seats: Vec<Seat>,
-    /// The directory of a log that was begun just now, by a member that is alone.
+    /// The WAL directory, if this single-node start created it.
     new_log: Option<PathBuf>,
 }
 
 impl Recovered {
-    /// Gives the start up. A log that a lone member has begun for it is removed, so that the directory can
-    /// still become that of a member with company.
+    /// Aborts the start. A WAL that this single-node start created is removed, so the directory can
+    /// still be used for a cluster member.
     pub fn abandon(self) -> Result<(), StartError> {
-        // The seats hold the directory's lock until this is done.
+        // The setups hold the directory lock until this returns.
         match &self.new_log {
             Some(wal) => Ok(disk::remove_unused_log(wal)?),
             None => Ok(()),
         }
     }
 
-    /// Runs `door` on every core until shutdown.
+    /// Runs `server` on every core until shutdown.
     ///
-    /// Returns when every `door` future has returned and everything that was acknowledged, and all
-    /// else that was under way, is in the log.
+    /// Returns once every `server` future has finished and all writes in progress are in the WAL.
     pub fn run<D, F>(self, door: D) -> Result<(), StartError>
     where
         D: Fn(Core) -> F + Clone + Send + 'static,
@@ -212,17 +209,16 @@ impl Recovered {
     }
 }
 
-/// What a door gets that has no store behind it, once on each core.
+/// The context that a server without a store receives on each core.
 pub struct Post {
-    /// From 0; the same on every call for this core.
+    /// The core's index, from 0.
     pub number: usize,
     pub cores: usize,
-    /// Tells when to stop accepting, and lets a door say that everything should stop.
+    /// Signals shutdown, and lets the server request it.
     pub shutdown: Shutdown,
 }
 
-/// Runs `door` on `cores` cores (0 for one on each processor that this process may use, but one) until
-/// shutdown, without a store.
+/// Runs `server` on `cores` cores (0 for the default) until shutdown, without a store.
 pub fn run_without_store<D, F>(cores: usize, door: D) -> Result<(), StartError>
 where
     D: Fn(Post) -> F + Clone + Send + 'static,
@@ -243,7 +239,7 @@ where
     })
 }
 
-/// Runs `body` on each of these processors, with its seat, and waits for the end of all.
+/// Runs `body` with its setup on each of the CPUs and waits for all to finish.
 fn run_seats<T, B, F>(cpus: Vec<usize>, seats: Vec<T>, body: B) -> Result<(), StartError>
 where
     T: Send + 'static,
@@ -259,10 +255,10 @@ where
             .io_memory(IO_MEMORY_BYTES)
             .blocking_thread_pool_placement(PoolPlacement::Unbound(BLOCKING_THREADS));
         let first_task = move || async move {
-            // Another one has begun in its place.
+            // Another attempt started first.
             let Some(seat) = begun.begin(attempt) else { return Ok(()) };
-            // A task that panics unwinds through its executor: the other cores can't go on
-            // without this one.
+            // A panicking task unwinds through its executor, and the other cores cannot continue
+            // without it.
             let _guard = AbortOnPanic;
             super::recycling::begin_on_this_thread();
             let spin_us = if cores > 1 { SPIN_US } else { 0 };
@@ -309,11 +305,10 @@ where
     result
 }
 
-/// What the first executor that begins is to have.
+/// Hands a core's setup to the first executor that starts.
 ///
-/// One that is kept from its processor before it has run anything, for so long that glommio's timer
-/// for taking turns runs out, takes that for a sign that there is nothing to do, and sleeps for ever:
-/// nothing can wake it yet. So another one is started when one does not begin.
+/// If a glommio executor is descheduled before its first task for longer than its preemption timer,
+/// it concludes that it is idle and sleeps forever. Another one is then started.
 struct Begun<T> {
     state: Mutex<(Option<T>, Option<usize>)>,
     changed: Condvar,
@@ -324,7 +319,7 @@ impl<T> Begun<T> {
         Begun { state: Mutex::new((Some(seat), None)), changed: Condvar::new() }
     }
 
-    /// `None` when another attempt was first.
+    /// Returns `None` if another attempt was first.
     fn begin(&self, attempt: usize) -> Option<T> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let seat = state.0.take()?;
@@ -333,7 +328,7 @@ impl<T> Begun<T> {
         Some(seat)
     }
 
-    /// Which attempt has begun, if one does in time.
+    /// Returns the attempt that started within `timeout`, if any.
     fn wait(&self, patience: Duration) -> Option<usize> {
         let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let nobody = |state: &mut (Option<T>, Option<usize>)| state.1.is_none();
@@ -342,11 +337,11 @@ impl<T> Begun<T> {
     }
 }
 
-/// The processors to pin executors to, of those that this process may use.
+/// Selects the CPUs to pin executors to.
 ///
-/// By default one is left to the log's threads, the kernel and whoever else works here: an executor
-/// can't move to another processor, so one that shares its own waits out somebody's time slice in
-/// the middle of a request. The first is left, which mostly has the interrupts, too.
+/// By default one CPU is left for the WAL threads, the kernel and other processes: a pinned
+/// executor that shares its CPU waits out other time slices in the middle of a request. The first
+/// CPU is left because it usually handles interrupts too.
 fn usable_cpus(wanted: usize) -> Result<Vec<usize>, StartError> {
     let mut cpus = affinity::allowed_cpus()?;
     let available = cpus.len();

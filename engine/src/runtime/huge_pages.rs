@@ -1,20 +1,20 @@
-//! Huge pages make a large store faster, and an idle server twice as large: a few kilobytes keep two megabytes.
-//! So they wait until there is much.
+//! Delays transparent huge pages until the process is large. They speed up a large store but double
+//! the resident size of an idle server.
 
 use rustix::param::page_size;
 use rustix::thread::disable_transparent_huge_pages;
 
-/// Bytes that are much: a third more than an idle server has. Whoever works without huge pages pays for it: with a
-/// bound of 128 MiB updates and lists took a fifth more processor time until it was reached.
+/// Resident size at which huge pages are enabled: a third above an idle server. With 128 MiB,
+/// updates and lists used a fifth more CPU until it was reached.
 const MUCH_BYTES: u64 = 48 << 20;
 
-/// Does without them for now. To be called before anything else takes memory.
+/// Disables huge pages. Call it before the first allocations.
 pub fn put_off() {
-    // Where the system has none, or a sandbox minds, all is as before.
+    // Best effort: the kernel or a sandbox may refuse.
     let _refused = disable_transparent_huge_pages(true);
 }
 
-/// Allows them if `bytes` are much; gives whether they are.
+/// Enables huge pages if `bytes` reaches the threshold, and returns whether it does.
 pub(super) fn allow_for(bytes: u64) -> bool {
     let is_much = bytes >= MUCH_BYTES;
     if is_much {
@@ -23,7 +23,7 @@ pub(super) fn allow_for(bytes: u64) -> bool {
     is_much
 }
 
-/// Bytes of this process that are in memory; 0 when the system does not tell.
+/// The resident size of this process; 0 if unknown.
 pub(super) fn resident_bytes() -> u64 {
     let pages = std::fs::read_to_string("/proc/self/statm").ok();
     let pages = pages.and_then(|text| text.split(' ').nth(1)?.parse::<u64>().ok());

@@ -1,7 +1,7 @@
-//! The log as core 0 sees it: writes go in, the numbers of those that are durable come out.
+//! Core 0's handle to the WAL: it takes Raft writes and reports which are durable.
 //!
-//! What goes beside the log (copies of damaged entries to their places, parts of a snapshot that is
-//! received) is done one after the other on a thread, and counts in the order of the writes, too.
+//! Side work (repairing damaged entries, storing snapshot parts) runs sequentially on a blocking
+//! thread and completes in order with the writes.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -23,45 +23,45 @@ use crate::log::{HardState, Membership};
 use crate::sequencer::{LogEntry, LogWrite};
 use crate::shared::Shared;
 
-/// Batches that may be on their way to the disk at once: as many as the log writes at once. What
-/// comes meanwhile waits for one of them, and travels together.
+/// Maximum batches in flight, equal to the WAL's I/O depth. Requests that arrive meanwhile join the
+/// next batch.
 pub(super) const DEPTH: usize = 4;
 
-/// A disk that needs less for a write has one batch at a time. Each write wakes a thread and then this core, which
-/// costs more than all that ten small requests need besides, and what comes meanwhile does not wait for long. On a
-/// slower one it would wait for two writes instead of one.
+/// Below this write latency only one batch is in flight. Each write costs more CPU than ten small
+/// requests, and the added wait is short. On a slower disk a request would wait for two writes
+/// instead of one.
 const FAST_WRITE_US: u64 = 1000;
 
-/// A durable write costs as much processor time as five to ten requests, however small it is. So a busy core
-/// first serves those that are there already, for about as long as a fast disk takes for two writes.
+/// Maximum time that a busy core serves ready requests before it writes a batch: about two writes
+/// of a fast disk. A durable write costs as much CPU as five to ten requests.
 const GATHERING_US: u64 = 500;
 
-/// A write that is not known to be durable.
+/// A Raft write that is not yet known to be durable.
 struct Open {
-    /// The log's number of the last frame of it, or of what was before it.
+    /// The append number of its last frame, or of the preceding one.
     number: u64,
-    /// Raft's; 0 for what nobody waits for.
+    /// Raft's write number; 0 if nothing waits for it.
     write: u64,
-    /// What is done beside the log, up to this number.
+    /// The side work that must complete with it.
     beside: u64,
-    /// Of the first and the last entry in it.
+    /// Its first and last entry index.
     entries: Option<(u64, u64)>,
-    /// What is durable with it.
+    /// The hard state that it makes durable.
     hard_state: Option<HardState>,
     bytes: u64,
     appended_us: u64,
 }
 
-/// What is done beside the log.
+/// Side work.
 enum Work {
     Mend(LogEntry),
     Part(SnapshotPart),
 }
 
-/// Work beside the log, and how far it is.
+/// The queue of side work and its progress.
 struct Beside {
     history: HistoryReader,
-    /// Taken while it is written to.
+    /// Taken while a part is being written.
     partial: RefCell<Option<Partial>>,
     queue: RefCell<VecDeque<Work>>,
     at_work: Cell<bool>,
@@ -71,23 +71,23 @@ struct Beside {
 }
 
 pub(super) struct Journal {
-    /// Until it is closed.
+    /// `None` once closed.
     writer: RefCell<Option<LogWriter>>,
     open: RefCell<VecDeque<Open>>,
     beside: Rc<Beside>,
-    /// Raft's promises that are durable.
+    /// The durable hard state.
     hard_state: Cell<HardState>,
     bytes: Cell<u64>,
     shared: Arc<Shared>,
     durable_index: Cell<u64>,
     durable_number: Cell<u64>,
-    /// Of raft's writes.
+    /// The newest durable Raft write number.
     durable_write: Cell<u64>,
     begun_number: Cell<u64>,
 }
 
 impl Journal {
-    /// Goes on behind `index`, the newest in the log, which has `bytes` behind the last snapshot.
+    /// Continues after `index`, the newest entry. `bytes` is the WAL size since the last snapshot.
     pub(super) fn new(
         mut writer: LogWriter,
         (index, hard_state, bytes): (u64, HardState, u64),
@@ -118,7 +118,7 @@ impl Journal {
         }
     }
 
-    /// Whether there is no room for the log to grow. Looks for some, too.
+    /// Whether the disk is too full for the WAL to grow. Also retries the allocation.
     pub(super) fn is_out_of_space(&self) -> bool {
         let writer = self.writer.borrow();
         let Some(writer) = writer.as_ref() else { return false };
@@ -129,30 +129,30 @@ impl Journal {
         full
     }
 
-    /// Batches that may be on their way now.
+    /// The current limit of batches in flight.
     pub(super) fn depth(&self) -> usize {
         let write_us = self.writer.borrow().as_ref().map_or(0, LogWriter::write_us);
-        // In a cluster they are also on their way to others.
+        // In a cluster, batches also wait for replication.
         if self.shared.is_clustered() || write_us >= FAST_WRITE_US { DEPTH } else { 1 }
     }
 
-    /// How long requests that keep coming may hold the next batch back, to travel with it. Not at all
-    /// while another one is on its way: then they are gathering anyway.
+    /// How long the next batch may wait for more requests. Zero while a batch is in flight, because
+    /// requests accumulate anyway.
     pub(super) fn gathering_us(&self) -> u64 {
         let is_alone = !self.shared.is_clustered();
         if is_alone && self.open.borrow().is_empty() { GATHERING_US } else { 0 }
     }
 
-    /// Writes large payloads ahead; none when the log is closed.
+    /// The stager for large payloads; `None` once closed.
     pub(super) fn stager(&self) -> Option<Stager> {
         self.writer.borrow().as_ref().map(LogWriter::stager)
     }
 
-    /// Hands a write to the log. A log that has failed takes nothing; [`durable`](Journal::durable)
-    /// then tells why.
+    /// Submits a write. A failed WAL drops it, and [`durable`](WalHandle::durable) reports the
+    /// failure.
     pub(super) fn write(&self, write: LogWrite) {
         let mut writer = self.writer.borrow_mut();
-        // Behind the end nothing is logged, and so nothing is acknowledged.
+        // After close nothing is logged, so nothing is acknowledged.
         let Some(writer) = writer.as_mut() else { return };
         let appended_us = monotonic_us();
         let hard_state = write.promised();
@@ -180,8 +180,8 @@ impl Journal {
         self.durable_index.set(durable_up_to(self.durable_index.get(), &all));
     }
 
-    /// Resolves when more has become durable: up to which of raft's writes. A log that fails never
-    /// answers again: the process ends, because what the disk holds then is known only by reading it.
+    /// Waits for more writes to become durable and returns the newest Raft write number. A WAL
+    /// failure exits the process, because only recovery can determine what the disk holds.
     pub(super) async fn durable(&self) -> u64 {
         loop {
             if let Some(write) = self.take_durable() {
@@ -200,7 +200,7 @@ impl Journal {
         }
     }
 
-    /// Resolves when more writes have begun: up to which of raft's.
+    /// Waits for more writes to start and returns the newest Raft write number.
     pub(super) async fn begun(&self) -> u64 {
         loop {
             let begun = self.writer.borrow().as_ref().map(|log| log.begun(self.begun_number.get()));
@@ -219,12 +219,12 @@ impl Journal {
         let durable = self.writer.borrow().as_ref().map(|writer| writer.durable(number));
         match durable {
             Some(durable) => durable.await,
-            // Closed: there will be no more.
+            // The WAL is closed.
             None => std::future::pending().await,
         }
     }
 
-    /// What has become durable since the last time.
+    /// Retires completed writes and returns the newest, if it advanced.
     fn take_durable(&self) -> Option<u64> {
         let (number, beside) = (self.durable_number.get(), self.beside.done.get());
         let mut open = self.open.borrow_mut();
@@ -247,8 +247,7 @@ impl Journal {
         (newest > before).then_some(newest)
     }
 
-    /// Lets the log begin anew behind `reached`, where `membership` is in force. Resolves when that
-    /// is durable.
+    /// Durably restarts the log after `reached` with `membership`.
     pub(super) async fn restart(
         &self,
         reached: Reached,
@@ -276,8 +275,7 @@ impl Journal {
         }
     }
 
-    /// Appends committed entries behind a restart, and notes that they are. Resolves when that is
-    /// durable.
+    /// Durably appends committed entries after a restart, with a hard state that commits them.
     pub(super) async fn append_committed(&self, entries: Vec<LogEntry>) -> Result<(), LogFailure> {
         let Some(last) = entries.last().map(|entry| entry.index) else { return Ok(()) };
         let number = {
@@ -294,7 +292,7 @@ impl Journal {
         Ok(())
     }
 
-    /// Writes this member's promises again, behind everything else. Resolves when that is durable.
+    /// Durably appends the current hard state again.
     pub(super) async fn repeat_hard_state(&self) -> Result<(), LogFailure> {
         let number = {
             let mut writer = self.writer.borrow_mut();
@@ -304,7 +302,7 @@ impl Journal {
         self.durable_after(number - 1).await.map(drop)
     }
 
-    /// The snapshot that is being received. `None` while a part is written.
+    /// Takes the partially received snapshot. `None` while a part is being written.
     pub(super) fn partial(&self) -> Option<Partial> {
         self.beside.partial.borrow_mut().take()
     }
@@ -313,29 +311,29 @@ impl Journal {
         *self.beside.partial.borrow_mut() = Some(partial);
     }
 
-    /// The newest entry that is durable.
+    /// The index of the newest durable entry.
     pub(super) fn durable_index(&self) -> u64 {
         self.durable_index.get()
     }
 
-    /// Raft's promises that are durable.
+    /// The durable hard state.
     pub(super) fn hard_state(&self) -> HardState {
         self.hard_state.get()
     }
 
-    /// Bytes of the entries that are durable, from the snapshot on that the start began with.
+    /// Bytes of durable entries since the snapshot that this process started from.
     pub(super) fn bytes(&self) -> u64 {
         self.bytes.get()
     }
 
-    /// Gives up the log before `index`: a snapshot holds it.
+    /// Releases the WAL before `index`, which a snapshot covers.
     pub(super) fn release_before(&self, index: u64) {
         if let Some(writer) = self.writer.borrow_mut().as_mut() {
             writer.release_before(index);
         }
     }
 
-    /// Waits until everything appended is durable, and lets go of the data directory.
+    /// Waits until all appends are durable and unlocks the data directory.
     pub(super) async fn close(&self) {
         let writer = self.writer.borrow_mut().take();
         if let Some(writer) = writer
@@ -346,7 +344,8 @@ impl Journal {
     }
 }
 
-/// What is durable of a log with entries up to `index`, some of which are to be replaced.
+/// The durable index of a log that ends at `index`, excluding entries that pending writes
+/// overwrite.
 fn durable_up_to(index: u64, open: &VecDeque<Open>) -> u64 {
     let replaced = open.iter().filter_map(|write| write.entries).map(|(first, _)| first - 1);
     replaced.min().map_or(index, |before| before.min(index))
@@ -361,7 +360,7 @@ impl Beside {
             self.asked.set(self.asked.get() + (queue.len() - before) as u64);
             queue.is_empty()
         };
-        // It begins to run at once.
+        // The spawned task starts running immediately.
         if !is_empty && !self.at_work.replace(true) {
             spawn_local(Rc::clone(self).work());
         }
@@ -393,7 +392,7 @@ impl Beside {
         next
     }
 
-    /// A full disk is waited for: nothing of what follows is asked for meanwhile.
+    /// Retries while the disk is full. Later side work waits.
     async fn write_part(&self, part: SnapshotPart) {
         let part = Arc::new(part);
         let mut told = false;

@@ -1,10 +1,10 @@
-//! Waiting within one core: no atomics, no system calls.
+//! Synchronization within one core, without atomics or system calls.
 
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
 use std::task::{Poll, Waker};
 
-/// A flag that one task waits for and others of the same core raise.
+/// A flag that one task waits for and other tasks on the same core raise.
 #[derive(Default)]
 pub(super) struct Flag {
     raised: Cell<bool>,
@@ -19,12 +19,12 @@ impl Flag {
         }
     }
 
-    /// Takes the flag down. Gives whether it was up.
+    /// Clears the flag and returns whether it was raised.
     pub(super) fn lower(&self) -> bool {
         self.raised.replace(false)
     }
 
-    /// Resolves when the flag is up, and takes it down.
+    /// Waits until the flag is raised, then clears it.
     pub(super) async fn lowered(&self) {
         poll_fn(|context| {
             if self.raised.replace(false) {
@@ -37,8 +37,8 @@ impl Flag {
     }
 }
 
-/// Ends the process if it is dropped while the thread panics: a state machine that stopped in the
-/// middle of a step must not be used again, whoever catches the panic.
+/// Aborts the process if dropped during a panic, so that a half-updated state machine is never used
+/// again.
 pub(super) struct AbortOnPanic;
 
 impl Drop for AbortOnPanic {

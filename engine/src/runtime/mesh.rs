@@ -1,9 +1,8 @@
-//! Lock-free rings between every two cores, and the wake-up of a core that sleeps.
+//! Lock-free rings between every pair of cores, and wake-ups of sleeping cores.
 //!
-//! A sender pushes and moves on; it makes a system call only when the receiver has gone to sleep,
-//! and the receiver says so before it does. A full ring makes the sender keep the message in a queue
-//! of its own, in order, until there is room: nothing blocks and nothing is dropped. Those queues
-//! are bounded by what may be uncommitted (see [`limits`]).
+//! A sender makes a system call only if the receiver has announced that it sleeps. If a ring is
+//! full the sender queues messages locally, in order, so nothing blocks or is dropped. The limit on
+//! uncommitted data bounds those queues (see [`limits`]).
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -15,18 +14,18 @@ use rtrb::{Consumer, Producer, PushError, RingBuffer};
 
 use crate::limits;
 
-/// How one core is woken.
+/// Wakes one core's receiver task.
 #[derive(Default)]
 struct Bell {
-    /// The receiver has looked at all its rings, found nothing, and waits for the waker.
+    /// The receiver found all its rings empty and is waiting.
     asleep: AtomicBool,
     waker: AtomicWaker,
 }
 
 impl Bell {
     fn ring(&self) {
-        // Pairs with the fence in `Mesh::sleep`: either the receiver sees the message that was
-        // pushed before this, or this sees that it went to sleep.
+        // Pairs with the fence in `Mesh::sleep`: either the receiver sees the pushed message, or
+        // this sees that it sleeps.
         fence(Ordering::SeqCst);
         if self.asleep.load(Ordering::Relaxed) && self.asleep.swap(false, Ordering::AcqRel) {
             self.waker.wake();
@@ -36,21 +35,21 @@ impl Bell {
 
 /// One core's ends of all its rings.
 pub(super) struct Mesh<T> {
-    /// By destination; none to itself.
+    /// Indexed by destination; `None` for this core.
     senders: Vec<Option<Sender<T>>>,
-    /// By origin; none from itself.
+    /// Indexed by origin; `None` for this core.
     receivers: RefCell<Vec<Option<Consumer<T>>>>,
     own_bell: Arc<Bell>,
 }
 
 struct Sender<T> {
     ring: RefCell<Producer<T>>,
-    /// What found the ring full, oldest first.
+    /// Messages that did not fit in the ring, oldest first.
     overflow: RefCell<VecDeque<T>>,
     bell: Arc<Bell>,
 }
 
-/// The meshes of `cores` cores, to be moved to their threads.
+/// Creates the meshes of `cores` cores.
 pub(super) fn mesh<T>(cores: usize) -> Vec<Mesh<T>> {
     assert!((1..=limits::CORES).contains(&cores));
     let bells: Vec<Arc<Bell>> = (0..cores).map(|_| Arc::default()).collect();
@@ -80,7 +79,7 @@ pub(super) fn mesh<T>(cores: usize) -> Vec<Mesh<T>> {
 }
 
 impl<T> Sender<T> {
-    /// Whether the message found room in the ring.
+    /// Returns whether the message fit in the ring.
     fn push(&self, message: T) -> bool {
         let mut overflow = self.overflow.borrow_mut();
         if !overflow.is_empty() {
@@ -94,7 +93,7 @@ impl<T> Sender<T> {
         true
     }
 
-    /// Moves what is kept at home into the ring. Whether anything remains.
+    /// Moves overflow messages into the ring. Returns whether any remain.
     fn flush(&self) -> bool {
         let mut overflow = self.overflow.borrow_mut();
         let mut ring = self.ring.borrow_mut();
@@ -109,33 +108,33 @@ impl<T> Sender<T> {
 }
 
 impl<T> Mesh<T> {
-    /// Sends without waking the receiver: it sees the message when it next looks.
+    /// Sends without waking the receiver.
     pub(super) fn send_quietly(&self, to: usize, message: T) {
         let sender = self.senders[to].as_ref().expect("a core has no ring to itself");
         if !sender.push(message) {
-            // Whoever sleeps here has to flush it, and the receiver to make room.
+            // This core must flush the overflow, and the receiver must drain the ring.
             self.own_bell.ring();
             sender.bell.ring();
         }
     }
 
-    /// Makes sure that `to` looks at its rings soon.
+    /// Wakes the receiver task of core `to`.
     pub(super) fn wake(&self, to: usize) {
         self.senders[to].as_ref().expect("a core has no ring to itself").bell.ring();
     }
 
-    /// Makes this core look at its rings soon.
+    /// Wakes this core's receiver task.
     pub(super) fn wake_self(&self) {
         self.own_bell.ring();
     }
 
-    /// Whether the ring to `to` is so full that the receiver should look, wanted or not.
+    /// Whether the ring to `to` is half full, so that the receiver should drain it.
     pub(super) fn is_crowded(&self, to: usize) -> bool {
         let sender = self.senders[to].as_ref().expect("a core has no ring to itself");
         sender.ring.borrow().slots() < limits::RING_SLOTS / 2
     }
 
-    /// Retries what found a ring full. Whether anything still waits.
+    /// Retries overflow messages. Returns whether any remain.
     pub(super) fn flush(&self) -> bool {
         let mut waiting = false;
         for sender in self.senders.iter().flatten() {
@@ -147,13 +146,13 @@ impl<T> Mesh<T> {
         waiting
     }
 
-    /// Takes up to `max` messages from each ring. How many there were.
+    /// Receives up to `max` messages from each ring and returns the total.
     pub(super) fn receive(&self, max: usize, mut take: impl FnMut(usize, T)) -> usize {
         let mut count = 0;
         let cores = self.senders.len();
         for from in 0..cores {
             for _ in 0..max {
-                // Borrowed anew each time: `take` may send, and so may what it wakes.
+                // Borrow per message, because `take` may use the mesh.
                 let message = match &mut self.receivers.borrow_mut()[from] {
                     Some(ring) => ring.pop().ok(),
                     None => None,
@@ -172,7 +171,7 @@ impl<T> Mesh<T> {
             || self.senders.iter().flatten().any(overflows)
     }
 
-    /// Resolves when there may be messages, or some that found no room. At once when there are.
+    /// Waits until there may be messages to receive or overflow to flush.
     pub(super) async fn sleep(&self) {
         std::future::poll_fn(|context| {
             self.own_bell.waker.register(context.waker());
@@ -241,7 +240,7 @@ mod tests {
         let mut meshes = mesh::<usize>(2);
         let right = meshes.pop().expect("two");
         let left = meshes.pop().expect("two");
-        // Ping-pong: each side sleeps between messages, so a lost wake-up would hang the test.
+        // Each side sleeps between messages, so a lost wake-up hangs the test.
         let ponger = std::thread::spawn(move || {
             futures_executor_block_on(async {
                 let mut next = 0;
@@ -273,7 +272,7 @@ mod tests {
         ponger.join().expect("no panic");
     }
 
-    /// The smallest executor there is: park the thread until woken.
+    /// A minimal executor that parks the thread.
     fn futures_executor_block_on<F: Future>(future: F) -> F::Output {
         struct Unpark(std::thread::Thread);
         impl std::task::Wake for Unpark {

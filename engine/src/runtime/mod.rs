@@ -1,6 +1,6 @@
-//! The only room with glommio, io_uring, files, sockets and a clock.
-//! `executor` runs doors on pinned cores; `core` keeps one replica going; `disk` holds the log.
-//! `tasks` are what runs on a core, and the `lookout` waits when none can.
+//! The only module that uses glommio, io_uring, files, sockets and clocks. `executor` starts the
+//! cores, `core` drives one replica, `disk` holds the WAL and snapshots, and the `poller` waits
+//! when none of a core's `tasks` is runnable.
 
 mod affinity;
 mod alarms;
@@ -37,8 +37,7 @@ pub use executor::{
 pub use tasks::{spawn_local, yield_now};
 pub use thread::run_blocking;
 
-/// Does work that would hold a core for too long on one of the executor's few blocking threads,
-/// which give way to all cores.
+/// Runs blocking or long work on the executor's low-priority thread pool.
 pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     let behind = move || {
         affinity::stand_back_once();
@@ -48,11 +47,11 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
     glommio::executor().spawn_blocking(behind).await
 }
 
-/// Runs a future of its own on a core that is nobody's, and waits for it: for what has to be known
-/// before a store's cores run.
+/// Runs a future on a temporary executor and waits for it. For work that precedes the store's
+/// start.
 ///
 /// # Errors
-/// There is no such core to be had, or the future panicked.
+/// The executor cannot be created, or the future panicked.
 pub fn run_alone<T, F>(make: impl FnOnce() -> F + Send + 'static) -> std::io::Result<T>
 where
     T: Send + 'static,

@@ -1,22 +1,21 @@
-//! Pauses between the slices of a long piece of work.
+//! Pauses between the slices of a long job.
 
 use std::time::{Duration, Instant};
 
 use super::{timer, yield_now};
 
-/// How long slices may follow each other before the core looks at its sockets, timers and the log.
+/// How long slices may run before the core polls its sockets, timers and the WAL.
 ///
-/// To yield is not enough for that: as long as some task can run, glommio looks every 100
-/// milliseconds only. (Its own timer for this can't be set shorter: when it goes off before the
-/// first task ran, as happens on a busy machine, glommio 0.12 goes to sleep with tasks that could
-/// run.)
+/// Yielding is not enough: while any task is runnable, glommio polls only every 100 ms. Its
+/// preemption timer cannot be shortened, because glommio 0.12 sleeps with runnable tasks if it
+/// fires before the first task has run.
 const LOOK_EVERY: Duration = Duration::from_millis(2);
 
-/// Long enough that a sleep does not end at once. When many timers are in use it takes a
-/// millisecond or two.
+/// Long enough that the sleep does not complete immediately. With many timers it takes one or two
+/// milliseconds.
 const LOOK: Duration = Duration::from_micros(50);
 
-/// One piece of work.
+/// The pacing state of one job.
 pub(super) struct Pacing {
     busy_since: Instant,
 }
@@ -26,7 +25,7 @@ impl Pacing {
         Pacing { busy_since: Instant::now() }
     }
 
-    /// Between two slices: lets other tasks run and, now and then, what came from outside come in.
+    /// Yields to other tasks, and periodically to I/O.
     pub(super) async fn pause(&mut self) {
         if self.busy_since.elapsed() < LOOK_EVERY {
             yield_now().await;

@@ -1,9 +1,8 @@
-//! Memory that a core has just given back is what it gets next.
+//! A per-core LIFO cache of freed memory in front of the allocator.
 //!
-//! A request takes some fifty pieces of memory and gives nearly all of them back. An allocator hands out
-//! the free pieces of one page after the other; among them lie the versions of keys that were dropped a
-//! second after anybody looked at them, so that most of what a request gets is in no cache of the
-//! processor. Here the last pieces of each size lie on a stack in front of the allocator.
+//! A request makes about fifty allocations and frees nearly all of them. The allocator hands out a
+//! page's free blocks in turn, including long-cold ones, so most allocations miss the CPU cache.
+//! This reuses the most recently freed block of each size class first.
 
 #![allow(unsafe_code)] // an allocator is made of nothing else
 
@@ -11,19 +10,18 @@ use std::alloc::{GlobalAlloc, Layout};
 use std::cell::Cell;
 use std::ptr;
 
-/// The largest piece that is kept: futures of requests, and most objects, are smaller.
+/// The largest cached block. Request futures and most objects are smaller.
 const LARGEST_BYTES: usize = 8 << 10;
-/// The alignment of all of them. What wants more is left to the allocator.
+/// The alignment of cached blocks. Larger alignments bypass the cache.
 const ALIGN: usize = 8;
-/// What a core keeps of each size: 2 MiB of all together at most.
+/// Cached bytes per size class and core: at most 2 MiB in total.
 const KEPT_BYTES: usize = 64 << 10;
 const CLASSES: usize = class_of(LARGEST_BYTES).0 + 1;
 
 const _: () = assert!(align_of::<*mut u8>() <= ALIGN && size_of::<*mut u8>() <= class_of(1).1);
 
-/// The number and the bytes of the smallest class with room for `bytes`, which is not 0: steps of 16 up to
-/// 128, then four to each doubling. They are mimalloc's, so that rounding up costs no memory as long as
-/// it is not asked for an alignment.
+/// The index and size of the smallest class that fits `bytes`, which is not 0: steps of 16 up to
+/// 128, then four per doubling. These are mimalloc's classes, so rounding up wastes nothing.
 #[inline]
 const fn class_of(bytes: usize) -> (usize, usize) {
     let last = bytes - 1;
@@ -32,41 +30,41 @@ const fn class_of(bytes: usize) -> (usize, usize) {
     (4 * (shift - 4) + steps, (steps + 1) << shift)
 }
 
-/// Free pieces of one class, each of which begins with the address of the next one.
+/// An intrusive stack of free blocks of one class.
 struct Stack {
     top: Cell<*mut u8>,
-    /// Bytes that it takes yet.
+    /// Remaining capacity in bytes.
     room: Cell<usize>,
 }
 
 thread_local! {
-    // Without a destructor: to register one would take memory.
+    // No destructor, because registering one would allocate.
     static STACKS: [Stack; CLASSES] = const {
         [const { Stack { top: Cell::new(ptr::null_mut()), room: Cell::new(0) } }; CLASSES]
     };
 }
 
-/// Lets this thread keep what it gives back. Once, and for a thread that ends with the process: what it
-/// has kept by then is lost.
+/// Enables the cache on this thread. Call it once, on a thread that lives as long as the process:
+/// cached blocks leak when it exits.
 pub(super) fn begin_on_this_thread() {
     STACKS.with(|stacks| stacks.iter().for_each(|stack| stack.room.set(KEPT_BYTES)));
 }
 
-/// An allocator with these stacks in front of it.
+/// An allocator wrapped with the per-core cache.
 pub struct Recycling<A>(A);
 
 impl<A> Recycling<A> {
-    /// Puts the stacks in front of `allocator`.
+    /// Wraps `allocator`.
     ///
     /// # Safety
-    /// There is one in a process: all would share the same stacks.
-    // SAFETY: nothing is done here; `alloc` and `dealloc` rely on the promise above.
+    /// There must be only one instance per process, because all would share the same stacks.
+    // SAFETY: `alloc` and `dealloc` rely on the caller's guarantee above.
     pub const unsafe fn new(allocator: A) -> Recycling<A> {
         Recycling(allocator)
     }
 }
 
-/// The class of a layout, if it has one, and what the allocator is asked for in its place.
+/// The class of a layout, if any, and the layout to request from the inner allocator.
 #[inline]
 fn classed(layout: Layout) -> (Option<usize>, Layout) {
     if !(1..=LARGEST_BYTES).contains(&layout.size()) || layout.align() > ALIGN {
@@ -77,56 +75,59 @@ fn classed(layout: Layout) -> (Option<usize>, Layout) {
     (Some(class), unsafe { Layout::from_size_align_unchecked(bytes, ALIGN) })
 }
 
-// SAFETY: every piece comes from the allocator behind, and goes back to it, with the layout that `classed`
-// gives, which is as large and as aligned as the one asked for. A piece on a stack is nobody else's.
+// SAFETY: every block is allocated from and returned to the inner allocator with the layout that
+// `classed` gives, which is at least as large and aligned as requested. A stack owns its blocks
+// exclusively.
 unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
-    // Or there would be a copy wherever anything is made or dropped: megabytes of them.
+    // Inlining this at every allocation site would add megabytes of code.
     #[inline(never)]
-    // SAFETY: a kept piece has the size of its class, and leaves the stack as it is given out.
+    // SAFETY: a cached block has the size of its class and leaves the stack when it is returned.
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let (class, layout) = classed(layout);
         let kept = STACKS.with(|stacks| {
             let stack = stacks.get(class?).filter(|stack| !stack.top.get().is_null())?;
             stack.room.set(stack.room.get() + layout.size());
-            // SAFETY: `dealloc` has written an address there, and nobody had the piece since.
+            // SAFETY: `dealloc` stored the next pointer there, and the block has been unused since.
             Some(stack.top.replace(unsafe { stack.top.get().cast::<*mut u8>().read() }))
         });
-        // SAFETY: it is no smaller than the caller's, which is not empty.
+        // SAFETY: the layout is at least as large as the caller's, which is not empty.
         kept.unwrap_or_else(|| unsafe { self.0.alloc(layout) })
     }
 
     #[inline(never)]
-    // SAFETY: the caller gives the layout that it asked with, so the class is the same as then.
+    // SAFETY: the caller passes the layout that it allocated with, so the class is the same.
     unsafe fn dealloc(&self, piece: *mut u8, layout: Layout) {
         let (class, layout) = classed(layout);
         let kept = STACKS.with(|stacks| {
             let stack = stacks.get(class?)?;
             stack.room.set(stack.room.get().checked_sub(layout.size())?);
-            // SAFETY: the piece is ours now, and has the size and the alignment for an address.
+            // SAFETY: the block is free, and is large and aligned enough for a pointer.
             unsafe { piece.cast::<*mut u8>().write(stack.top.replace(piece)) };
             Some(())
         });
         if kept.is_none() {
-            // SAFETY: it came from there with this layout.
+            // SAFETY: the inner allocator returned it for this layout.
             unsafe { self.0.dealloc(piece, layout) };
         }
     }
 
-    // SAFETY: never a kept piece, which is not zero; of the size of its class, since it may be kept later.
+    // SAFETY: bypasses the cache, whose blocks are not zeroed, but uses the class size because the
+    // block may be cached later.
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
-        // SAFETY: as in `alloc`. The allocator knows which of its pages are zero already.
+        // SAFETY: as in `alloc`. The inner allocator knows which pages are already zero.
         unsafe { self.0.alloc_zeroed(classed(layout).1) }
     }
 
-    // SAFETY: a piece with a class stays in place only within it, so `dealloc` finds the right stack.
+    // SAFETY: a block is resized in place only within its class, so `dealloc` finds the right
+    // stack.
     unsafe fn realloc(&self, piece: *mut u8, layout: Layout, bytes: usize) -> *mut u8 {
-        // SAFETY: the caller promises that this is a layout.
+        // SAFETY: the caller guarantees that this is a valid layout.
         let wanted = unsafe { Layout::from_size_align_unchecked(bytes, layout.align()) };
         match (classed(layout).0, classed(wanted).0) {
-            // SAFETY: both layouts are the allocator's as they are.
+            // SAFETY: both layouts go to the inner allocator unchanged.
             (None, None) => unsafe { self.0.realloc(piece, layout, bytes) },
             (before, now) if before == now => piece,
-            // SAFETY: two different pieces, each with room for the smaller size.
+            // SAFETY: the blocks are distinct and both hold the smaller size.
             _ => unsafe {
                 let moved = self.alloc(wanted);
                 if !moved.is_null() {
@@ -149,28 +150,28 @@ mod tests {
 
     use super::*;
 
-    /// Knows what it has given out, and how.
+    /// An allocator that tracks its allocations and their layouts.
     #[derive(Default)]
     struct Strict(RefCell<BTreeMap<*mut u8, Layout>>);
 
-    // SAFETY: all is left to the system's allocator.
+    // SAFETY: delegates to the system allocator.
     unsafe impl GlobalAlloc for Strict {
         unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-            // SAFETY: the caller's promise.
+            // SAFETY: guaranteed by the caller.
             let piece = unsafe { System.alloc(layout) };
             self.0.borrow_mut().insert(piece, layout);
             piece
         }
 
-        // SAFETY: only what was given out is given back.
+        // SAFETY: only tracked allocations are freed.
         unsafe fn dealloc(&self, piece: *mut u8, layout: Layout) {
             assert_eq!(self.0.borrow_mut().remove(&piece), Some(layout));
-            // SAFETY: just checked.
+            // SAFETY: checked by the assertion above.
             unsafe { System.dealloc(piece, layout) };
         }
     }
 
-    /// On a thread of its own, whose stacks are empty.
+    /// Runs a test on a new thread, whose stacks are empty.
     fn with_stacks(test: impl FnOnce(Recycling<Strict>) + Send + 'static) {
         let thread = std::thread::spawn(|| {
             begin_on_this_thread();
@@ -194,7 +195,7 @@ mod tests {
     fn the_last_piece_comes_first_and_few_are_kept() {
         with_stacks(|memory| {
             let (layout, kept) = (Layout::new::<[u8; 1024]>(), KEPT_BYTES / 1024);
-            // SAFETY: each is given back once, as it was asked for.
+            // SAFETY: each block is freed once, with its layout.
             unsafe {
                 let pieces: Vec<_> = (0..2 * kept).map(|_| memory.alloc(layout)).collect();
                 pieces.iter().for_each(|piece| memory.dealloc(*piece, layout));
@@ -215,7 +216,7 @@ mod tests {
                     let before = held.remove(&name);
                     let align = before.map_or(1 << power, |(_, layout)| layout.align());
                     let layout = Layout::from_size_align(bytes, align).unwrap();
-                    // SAFETY: pieces are used within their layouts, and while they are held.
+                    // SAFETY: blocks are used within their layouts while allocated.
                     unsafe {
                         let (piece, expected) = match before {
                             None if other_way => (memory.alloc_zeroed(layout), vec![0; bytes]),

@@ -1,5 +1,4 @@
-//! What was in the store when it stopped: the newest snapshot that can be used, and the log behind
-//! it.
+//! Restores the store from the newest usable snapshot and the WAL after it.
 
 use std::io::{self, IsTerminal, Write};
 use std::path::Path;
@@ -23,24 +22,24 @@ use crate::restored::{Portion, Restart, State, follow};
 use crate::sequencer::LogEntry;
 use crate::snapshot::{SnapshotBytes, SnapshotError};
 
-/// Bytes of batches that are handed over at once: small batches aren't worth waking anybody.
+/// Bytes of batches sent to the shards at once. Smaller portions are not worth a wake-up.
 const PORTION_BYTES: usize = 512 << 10;
 
-/// Portions of the log that wait for a shard.
+/// Portions that may be queued per shard.
 const PORTIONS_READY: usize = 8;
 
-/// What the snapshots gave.
+/// The state loaded from snapshots.
 pub(super) struct Restored {
     pub(super) state: State,
-    /// The newest one, which `state` was loaded from, is the last.
+    /// Usable snapshots, oldest first. `state` was loaded from the last.
     pub(super) kept: Vec<Arc<SnapshotFile>>,
-    /// Those that can't be used.
+    /// The indexes of unusable snapshots.
     pub(super) damaged: Vec<u64>,
     pub(super) problems: Vec<SnapshotError>,
 }
 
 impl Restored {
-    /// Loads the newest snapshot that is whole.
+    /// Loads the newest intact snapshot.
     pub(super) fn from(folder: &SnapshotFolder, cores: usize) -> Result<Restored, DiskError> {
         let mut restored = Restored {
             state: State::new(cores),
@@ -78,8 +77,8 @@ impl Restored {
         Ok(file)
     }
 
-    /// Reads the log behind the snapshot, and opens it for writing. An installation of another
-    /// member's snapshot that was interrupted is brought to its end.
+    /// Replays the WAL after the snapshot and opens it for writing. Completes an interrupted
+    /// snapshot installation.
     pub(super) fn open_log(
         &mut self,
         directory: DataDirectory,
@@ -99,8 +98,8 @@ impl Restored {
                 partial.clear().map_err(received(&path))?;
                 return Ok((log, 0));
             }
-            // The log has all of it: the snapshot took the place of what is damaged in it. Of that behind its
-            // beginning it brought copies.
+            // The WAL already has the snapshot's entries, so the snapshot was sent to replace
+            // damaged ones. Repair those from its copies.
             let mut entries = incoming.entries();
             while let Some(entry) = entries.next_entry().map_err(received(&path))? {
                 log.history
@@ -121,7 +120,8 @@ impl Restored {
         Ok((log, bytes))
     }
 
-    /// A snapshot is the state at its end, and nothing before: with a gap on the way there it is none.
+    /// A snapshot is consistent only after replay to its last index, so no entry up to there may be
+    /// damaged.
     fn check_intact(&self, replayed: &Replayed) -> Result<(), DiskError> {
         let Some(newest) = self.kept.last() else { return Ok(()) };
         let snapshot_end = newest.layout().footer.end.index;
@@ -133,9 +133,10 @@ impl Restored {
         }
     }
 
-    /// Which entries count as committed in a log that the newest snapshot is yet to take the place of, and where that log
-    /// is to be read from: the newest one speaks of other entries, which may have the same indexes, and so the one
-    /// before it tells. Entries that were replaced before that must not be looked at, as they pass for committed.
+    /// The commit rule and start position for a WAL that the newest snapshot has yet to replace.
+    /// They come from the previous snapshot, because the newest may have different entries at the
+    /// same indexes. Overwritten entries before that position must be skipped, or they would count
+    /// as committed.
     fn before_newest(&self, commitment: &Commitment) -> (Commitment, Behind) {
         let before = self.kept.iter().rev().nth(1);
         let behind = before.map_or(Behind::default(), |file| begin_of(file));
@@ -144,14 +145,14 @@ impl Restored {
         (Commitment::HardState(Voter { commit, ..voter.clone() }), behind)
     }
 
-    /// What was received completely and has its name, if that is not over.
+    /// A fully received and renamed snapshot whose installation did not finish.
     fn interrupted(&self, partial: &Partial) -> Result<Option<(Incoming, Snapshot)>, DiskError> {
         let Some(newest) = self.kept.last().filter(|newest| newest.layout().is_foreign()) else {
             return Ok(None);
         };
         let name = (newest.layout().footer.end.index, newest.layout().fingerprint());
         let sent = partial.state().map(|(sent, _)| sent);
-        // Of another one there may be anything: nobody has looked at it yet.
+        // A transfer of a different snapshot is unverified and is ignored.
         let Some(sent) = sent.filter(|sent| (sent.index, sent.fingerprint) == name) else {
             return Ok(None);
         };
@@ -159,7 +160,7 @@ impl Restored {
         Ok(incoming.map(|incoming| (incoming, sent)))
     }
 
-    /// The log begins anew with what came with the snapshot, and the state goes on to its end.
+    /// Restarts the WAL with the snapshot's entries and replays them.
     fn finish(&mut self, log: &mut Log, incoming: &Incoming) -> io::Result<()> {
         let newest = self.kept.last().expect("it was looked at");
         let begins_with = self.behind();
@@ -198,24 +199,24 @@ impl Restored {
         replayed.begins_after = begins_with;
         replayed.pending.clear();
         replayed.damaged.clear();
-        // What was before is of the log that is void.
+        // Older snapshots belong to the replaced log.
         self.kept.drain(..self.kept.len() - 1);
         Ok(())
     }
 
-    /// Another member's snapshot holds no versions from before its end.
+    /// A received snapshot holds no history before its last revision.
     fn forget_what_was_not_sent(&mut self) {
         if let Some(newest) = self.kept.last().filter(|newest| newest.layout().is_foreign()) {
             self.state.forget_history_before(newest.layout().footer.end.revision);
         }
     }
 
-    /// What `state` holds: the log is read from the entry behind it.
+    /// The position of `state`. WAL replay starts after it.
     pub(super) fn behind(&self) -> Behind {
         self.kept.last().map_or(Behind::default(), |newest| begin_of(newest))
     }
 
-    /// Which entries of the log of this member count as committed: what the snapshots tell of it.
+    /// The rule for which WAL entries are committed, derived from the snapshots.
     pub(super) fn commitment(&self, identity: &Identity) -> Result<Commitment, DiskError> {
         let mut memberships = vec![(0, Membership::of_voters(&identity.voters))];
         for file in &self.kept {
@@ -227,15 +228,15 @@ impl Restored {
             id: identity.member_id,
             incarnation: identity.incarnation,
             memberships,
-            // It was committed before the snapshot was completed.
+            // A snapshot's last entry is committed before the snapshot completes.
             commit: self.kept.last().map_or(0, |newest| newest.layout().footer.end.index),
         }))
     }
 
-    /// What raft goes on from; seed and options are up to the caller.
+    /// Raft's restart state. The caller sets the seed and options.
     ///
     /// # Errors
-    /// An entry is damaged, and there is nobody who could have another copy of it.
+    /// An entry is damaged and there is no other member to repair it from.
     pub(super) fn restart(
         &self,
         identity: &Identity,
@@ -253,7 +254,7 @@ impl Restored {
         Ok(restart)
     }
 
-    /// Raft's promises as the snapshot has them, if it is of this member.
+    /// The hard state in the newest snapshot, if this member wrote it.
     pub(super) fn hard_state(&self) -> HardState {
         let own = self.kept.last().filter(|newest| !newest.layout().is_foreign());
         own.map_or(HardState::default(), |newest| {
@@ -263,7 +264,7 @@ impl Restored {
         })
     }
 
-    /// Applies the log: this thread reads it, and each shard has one that follows.
+    /// Replays the WAL: this thread reads it and one thread per shard applies it.
     pub(super) fn replay(&mut self, recovery: &mut Recovery) -> Result<(), DiskError> {
         let behind = self.behind();
         huge_pages::allow_for(recovery.progress().1);
@@ -289,13 +290,13 @@ impl Restored {
     }
 }
 
-/// Where a snapshot begins: the log is read behind that.
+/// A snapshot's start position, after which the WAL is replayed.
 fn begin_of(file: &SnapshotFile) -> Behind {
     let header = file.layout().header;
     Behind { index: header.index, term: header.term, revision: header.revision }
 }
 
-/// Applies batches to a state: this thread reads them, and each shard has one that follows.
+/// Applies batches to `state`: this thread reads them and one thread per shard applies them.
 fn follow_all<E>(
     state: &mut State,
     mut next: impl FnMut() -> Result<Option<RawBatch>, E>,
@@ -325,8 +326,8 @@ fn follow_all<E>(
     })
 }
 
-/// The state that another member sent: its snapshot, and the entries behind the beginning of that.
-/// Exactly what was at the entry that it gives. Blocks, on all processors.
+/// Loads a received snapshot and replays its entries, giving the exact state at the returned
+/// position. Blocks and uses all CPUs.
 pub(super) fn load_incoming(
     incoming: &Incoming,
     file: &SnapshotFile,
@@ -371,8 +372,8 @@ fn follow_incoming(
     Ok(reached)
 }
 
-/// Makes a member the only one of its cluster, with everything that its log holds, whoever was a
-/// member before. The others must never speak to it again.
+/// Makes this member the only one of its cluster and commits its whole log. The former members must
+/// never connect to it again.
 pub(super) fn force_alone(
     mut directory: DataDirectory,
     identity: &Identity,
@@ -427,12 +428,12 @@ pub(super) fn force_alone(
     Ok(directory)
 }
 
-/// What went wrong with a snapshot that was received.
+/// Maps an I/O error of a snapshot installation.
 fn received(path: &Path) -> impl Fn(io::Error) -> DiskError + use<> {
     DiskError::directory(path, "finishing the installation of a snapshot of another member")
 }
 
-/// Whether the log goes on right behind what was loaded.
+/// Checks that there is no gap between the snapshot and the WAL.
 fn check_beginning(
     recovery: &Recovery,
     behind: Behind,
@@ -454,7 +455,7 @@ fn hand_over(followers: &[SyncSender<Portion>], batches: Vec<RawBatch>) {
     }
 }
 
-/// Tells a person who waits how far the replay is.
+/// A terminal progress bar for replay.
 struct Progress {
     started: Instant,
     shown: Option<Instant>,
@@ -478,7 +479,7 @@ impl Progress {
         let percent = done * 100 / total.max(1);
         let bar = "#".repeat(percent as usize / 2);
         eprint!("\rreading the log [{bar:<50}] {percent}% of {} MiB", total >> 20);
-        // A bar that can't be shown is no reason not to start.
+        // Failing to draw the bar is not an error.
         io::stderr().flush().ok();
     }
 

@@ -1,4 +1,4 @@
-//! SIGINT and SIGTERM, and the wish to stop that they cause.
+//! SIGINT, SIGTERM and graceful shutdown.
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
@@ -13,39 +13,39 @@ use futures_util::future::{Either, select};
 
 use super::timer;
 
-/// The signals that mean "stop, cleanly".
+/// The signals that request a graceful shutdown.
 const STOP_SIGNALS: [libc::c_int; 2] = [libc::SIGINT, libc::SIGTERM];
 
-/// A handle on the wish to stop, shared by all cores.
+/// The shutdown state, shared by all cores.
 #[derive(Debug, Clone, Default)]
 pub struct Shutdown(Arc<State>);
 
 #[derive(Debug, Default)]
 struct State {
-    /// A stop signal came; what it asks for follows after the delay.
+    /// A stop signal arrived. Shutdown follows after the delay.
     announced: AtomicBool,
     delay_ms: AtomicU64,
-    /// How long the end of what is under way is waited for; 0 for not at all.
+    /// How long to wait for work in progress; 0 for no wait.
     patience_ms: AtomicU64,
-    /// The delay is over: what is under way ends, and nothing new begins.
+    /// The delay is over: work in progress drains and new work is refused.
     finishing: AtomicBool,
-    /// Pieces of work under way, counted only where somebody waits for them.
+    /// Work in progress, counted only if shutdown waits for it.
     working: AtomicUsize,
     requested: AtomicBool,
     waiting: Mutex<Waiting>,
 }
 
-/// Everybody who waits: each connection and each stream that lives until the end.
+/// The waiters: every connection and long-lived stream.
 #[derive(Debug, Default)]
 struct Waiting {
     next_id: u64,
     wakers: BTreeMap<u64, Waker>,
 }
 
-/// How often it is looked whether work has ended.
+/// Poll interval while draining.
 const LOOK_INTERVAL: Duration = Duration::from_millis(10);
 
-/// A piece of work that a stop waits for, until it is dropped.
+/// A guard that shutdown waits for until it is dropped.
 #[derive(Debug)]
 pub struct Work(Arc<State>);
 
@@ -55,7 +55,7 @@ impl Drop for Work {
     }
 }
 
-/// One who waits; forgotten when dropped, so that there are as many as there are waiters.
+/// Removes a waiter's waker on drop.
 struct Waiter<'a> {
     state: &'a State,
     id: u64,
@@ -74,7 +74,7 @@ impl State {
 }
 
 impl Shutdown {
-    /// Resolves once somebody (a signal, a door that can't go on) wants everything to stop.
+    /// Resolves once a signal or a failing server requests shutdown.
     pub async fn requested(&self) {
         let id = {
             let mut waiting = self.0.lock();
@@ -84,7 +84,7 @@ impl Shutdown {
         let waiter = Waiter { state: &self.0, id };
         let mut known = Waker::noop().clone();
         poll_fn(|context| {
-            // Streams ask with each message, and the lock is one for all cores.
+            // Streams poll this for every message, so avoid the process-wide lock.
             if known.will_wake(context.waker()) && !self.is_requested() {
                 return Poll::Pending;
             }
@@ -103,17 +103,18 @@ impl Shutdown {
         self.0.requested.load(Ordering::SeqCst)
     }
 
-    /// How long a stop signal is known before it has an effect.
+    /// Sets the delay between a stop signal and shutdown.
     pub fn set_delay(&self, delay: Duration) {
         self.0.delay_ms.store(delay.as_millis() as u64, Ordering::Relaxed);
     }
 
-    /// Has a stop wait, after its delay, until all [`work`](Self::work) has ended, for so long at most.
+    /// Makes shutdown wait, after its delay, up to `timeout` for all [`work`](Self::work) to
+    /// finish.
     pub fn finish_work(&self, patience: Duration) {
         self.0.patience_ms.store(patience.as_millis() as u64, Ordering::Relaxed);
     }
 
-    /// Begins a piece of work; `None` when nothing new may begin. Costs nothing unless a stop waits for it.
+    /// Starts a unit of work; `None` while draining. Free unless shutdown waits for work.
     pub fn work(&self) -> Option<Option<Work>> {
         if self.0.patience_ms.load(Ordering::Relaxed) == 0 {
             return Some(None);
@@ -123,7 +124,7 @@ impl Shutdown {
         (!self.0.finishing.load(Ordering::SeqCst)).then_some(Some(work))
     }
 
-    /// Lets what is under way end.
+    /// Drains work in progress.
     async fn finish(&self) {
         let patience = Duration::from_millis(self.0.patience_ms.load(Ordering::Relaxed));
         if patience.is_zero() {
@@ -138,7 +139,7 @@ impl Shutdown {
         let _in_time = timer::timeout(patience, ended).await;
     }
 
-    /// Whether everything stops, or will soon.
+    /// Whether shutdown is in progress or a stop signal has arrived.
     pub fn is_announced(&self) -> bool {
         self.0.announced.load(Ordering::Relaxed) || self.is_requested()
     }
@@ -153,13 +154,13 @@ impl Shutdown {
     }
 }
 
-/// Keeps the stop signals for [`heed_signals`]. To be called before any thread is made: threads
-/// inherit the mask.
+/// Blocks the stop signals for [`handle_signals`]. Call it before spawning threads, which inherit
+/// the mask.
 pub(super) fn hold_signals() -> io::Result<()> {
     glommio::signal::block(&STOP_SIGNALS).map_err(io::Error::from)
 }
 
-/// Has this core watch for stop signals. One is enough.
+/// Handles stop signals on this core. Only one core needs to.
 pub(super) fn heed_signals(shutdown: &Shutdown) {
     let shutdown = shutdown.clone();
     super::spawn_local(async move {
@@ -170,7 +171,7 @@ pub(super) fn heed_signals(shutdown: &Shutdown) {
     });
 }
 
-/// Turns the first stop signal into a wish to stop; the second one ends the process at once.
+/// The first stop signal requests shutdown; the second exits immediately.
 async fn watch_signals(shutdown: Shutdown) -> io::Result<()> {
     let signals = glommio::signal::Signals::new(&STOP_SIGNALS).map_err(io::Error::from)?;
     let first = signals.recv().await.map_err(io::Error::from)?;

@@ -1,5 +1,5 @@
-//! Core 0's keeper of snapshots: takes one when it is due, and gives up what nobody needs any more,
-//! of the snapshots and of the log.
+//! Core 0's snapshot manager: takes snapshots when they are due, and releases old snapshots and WAL
+//! segments.
 
 use std::io;
 use std::pin::pin;
@@ -31,13 +31,13 @@ use crate::restored::State;
 use crate::snapshot::policy::{Kept, Pace, Retention, Situation};
 use crate::snapshot::{Header, Part, Slice, Step, Taking};
 
-/// How often to look whether a snapshot is due.
+/// Interval for checking whether a snapshot is due.
 const TICK: Duration = Duration::from_millis(200);
 
-/// Pauses shorter than this are left for later.
+/// Shorter pauses are deferred.
 const PAUSE_MIN: Duration = Duration::from_millis(2);
 
-/// What the thread works on.
+/// The snapshot thread's state.
 type Work = Option<Draft>;
 
 pub(super) struct Keeper {
@@ -45,28 +45,28 @@ pub(super) struct Keeper {
     folder: SnapshotFolder,
     thread: SnapshotThread<Work>,
     pace: Pace,
-    /// Shared with those who send snapshots to other members.
+    /// Shared with the snapshot senders.
     shelf: Rc<Shelf>,
-    /// They stay for inspection until another one is complete.
+    /// Damaged snapshots, kept for inspection until a new one completes.
     damaged: Vec<u64>,
     obsolete: Vec<u64>,
-    /// The journal's bytes when the newest began.
+    /// The WAL's byte count when the newest snapshot started.
     bytes_before: u64,
-    /// When bytes were last seen to grow, and to how many.
+    /// When the WAL last grew, and its byte count then.
     grown: (u64, u64),
-    /// What was given up last: nothing changes until this does.
+    /// The inputs of the last retention pass, which is skipped while they are unchanged.
     retained: Option<(Revision, usize)>,
-    /// After a failure.
+    /// The earliest retry after a failure.
     not_before_ms: u64,
-    /// The process has grown, and huge pages are allowed to it.
+    /// Whether huge pages have been enabled.
     has_huge_pages: bool,
 }
 
 /// Why a snapshot was not completed.
 enum Ended {
-    /// The store stops.
+    /// The store is shutting down.
     Stopped,
-    /// The state is going to be another one.
+    /// A received snapshot is about to replace the state.
     Overtaken,
     Failed(String),
 }
@@ -78,7 +78,7 @@ impl From<io::Error> for Ended {
 }
 
 impl Keeper {
-    /// Begins to keep snapshots. Runs on core 0's executor.
+    /// Starts the manager on core 0.
     pub(super) fn start(core: Rc<CoreState>, seat: SnapshotSeat) -> io::Result<()> {
         let keeper = Keeper {
             core,
@@ -129,7 +129,7 @@ impl Keeper {
             sleep(TICK).await;
         }
         let core = Rc::clone(&self.core);
-        // Its thread ends before the directory is unlocked.
+        // Join the snapshot thread before the directory is unlocked.
         drop(self);
         core.snapshots_have_stopped();
     }
@@ -156,7 +156,7 @@ impl Keeper {
         due && now_ms >= self.not_before_ms
     }
 
-    /// Takes a snapshot and checks it.
+    /// Takes a snapshot and verifies it.
     async fn take(&mut self) -> Result<(), Ended> {
         let header = self.core.drive(|replica, _| replica.snapshot_header());
         let Some(header) = header else { return Ok(()) };
@@ -184,7 +184,7 @@ impl Keeper {
         Ok(())
     }
 
-    /// Who was a member at an entry, if anybody else is or was.
+    /// The membership at `index`, if this is or was a cluster member.
     fn membership(&self, index: u64) -> Option<Membership> {
         let in_force = self.core.drive(|replica, _| {
             let member = replica.member()?;
@@ -193,7 +193,7 @@ impl Keeper {
         });
         let (has_company, membership) = in_force?;
         let of_cluster = has_company || self.folder.has_members();
-        // One that joins does not know who its cluster was before the entry that it was added by.
+        // A joining member does not know the membership before its own addition.
         let is_known = self.folder.cluster_id() != 0 && !membership.is_empty();
         (of_cluster && is_known).then_some(membership)
     }
@@ -242,7 +242,7 @@ impl Keeper {
         let stop = pin!(self.stop());
         match select(slice, stop).await {
             Either::Left((Ok(Answer::SnapshotSlice(slice)), _)) => Ok(slice),
-            // The core that was asked may be gone already.
+            // The owning core may already have stopped.
             Either::Right((ended, _)) => Err(ended),
             Either::Left((other, _)) => unreachable!("the wrong answer: {other:?}"),
         }
@@ -257,7 +257,7 @@ impl Keeper {
         }
     }
 
-    /// Reads it back: what was before is given up because of it.
+    /// Rereads the snapshot, because older data is released in reliance on it.
     async fn verify(&mut self, file: &Arc<SnapshotFile>) -> Result<(), Ended> {
         let started = Instant::now();
         let mut verification = Verification::new(Arc::clone(file));
@@ -313,7 +313,7 @@ impl Keeper {
         self.core.history.set_base(base.map(|file| Arc::clone(file) as Arc<dyn Base>));
     }
 
-    /// Gives up the snapshots and the log that nobody needs.
+    /// Releases snapshots and WAL segments that are no longer needed.
     async fn retain(&mut self) {
         self.shelf.forget_sent(limits::SNAPSHOT_SENDING_MS);
         let (compacted, Retention { mut delete, base }) = self.retention();
@@ -321,7 +321,7 @@ impl Keeper {
         if self.retained == Some((compacted, count)) {
             return;
         }
-        // Others may still need what is before it: then the oldest one stays the base for a while.
+        // While peers need older entries, the oldest snapshot stays the base.
         let given_up = match base {
             Some(base) => self.give_up_log(base).await,
             None => true,
@@ -343,7 +343,7 @@ impl Keeper {
         self.retained = given_up.then(|| (compacted, self.shelf.kept.borrow().len()));
     }
 
-    /// Gives up the log up to where the base begins, unless others need it. Whether that is done.
+    /// Releases the WAL up to `base` unless peers need it. Returns whether it did.
     async fn give_up_log(&self, base: u64) -> bool {
         let within_bounds = self.core.history.log_bytes() < limits::LOG_BYTES_FOR_PEERS;
         let sending = self.shelf.sending(limits::SNAPSHOT_SENDING_MS);
@@ -351,7 +351,8 @@ impl Keeper {
             let node = replica.member().map(|member| member.sequencer().node());
             node.and_then(|node| node.peers().values().map(|peer| peer.matched).min())
         });
-        // Of what is sent now the receiver needs all that is behind it; of others, what they lack.
+        // A snapshot receiver needs the entries after that snapshot; a lagging peer needs those it
+        // lacks.
         let needed_from = sending.into_iter().chain(lagging.filter(|&matched| matched > 0)).min();
         if within_bounds && needed_from.is_some_and(|needed| needed < base) {
             return false;
@@ -359,23 +360,23 @@ impl Keeper {
         if !self.core.drive(|replica, _| replica.may_compact_log(base)) {
             return false;
         }
-        // What this member promised since the snapshot began may be in what is given up: a vote, say.
+        // The released segments may hold the newest hard state, such as a vote.
         if self.core.shared().is_clustered() && self.journal().repeat_hard_state().await.is_err() {
             return false;
         }
-        // First the base, then what it stands for.
+        // Set the base before releasing the segments that it covers.
         self.set_base(Some(base));
         self.journal().release_before(base + 1);
         true
     }
 
-    /// Lets another member's snapshot take the place of everything here. What goes wrong with it
-    /// ends the process: the next start goes on with what was before, or with the snapshot.
+    /// Replaces the state with a received snapshot. A failure exits the process; the next start
+    /// continues with either the old state or the snapshot.
     async fn install(&mut self, install: &Install) {
         if let Err(error) = self.try_to_install(install).await {
             eprintln!(
-                "a snapshot of another member can't take the place of what is here: {error}\n\
-                 stopping: the next start gets it anew"
+                "cannot install a snapshot from another member: {error}\n\
+                 stopping: the next start fetches it again"
             );
             std::process::exit(1);
         }
@@ -429,7 +430,7 @@ impl Keeper {
         Ok(())
     }
 
-    /// The log goes on behind the snapshot, beginning with the entries that came with it.
+    /// Restarts the WAL after the snapshot's start, with the entries that came with it.
     async fn begin_log_anew(&self, incoming: Incoming, file: &SnapshotFile) -> io::Result<()> {
         let header = file.layout().header;
         let begins_with =
@@ -453,7 +454,7 @@ impl Keeper {
         Ok(())
     }
 
-    /// The log stays; what is damaged in it and came with the snapshot gets whole.
+    /// Keeps the WAL and repairs damaged entries from the snapshot's copies.
     async fn mend(&self, incoming: Incoming) -> io::Result<()> {
         let history = self.core.history.clone();
         let mended = blocking(move || {
@@ -464,14 +465,14 @@ impl Keeper {
             Ok::<(), io::Error>(())
         });
         mended.await?;
-        // Behind the snapshot, which knows nothing of them: the promises of this member.
+        // A received snapshot lacks this member's hard state, so log it again.
         self.journal().repeat_hard_state().await.map_err(io::Error::other)
     }
 }
 
 type Read = (Incoming, Arc<SnapshotFile>, (State, Reached));
 
-/// Checks what was received, gives it its name, and loads it.
+/// Verifies, renames and loads a received snapshot.
 fn read_incoming(
     partial: &Partial,
     folder: &SnapshotFolder,

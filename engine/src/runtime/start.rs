@@ -1,4 +1,4 @@
-//! From a data directory to running cores, and back.
+//! Start-up and shutdown of a store's cores.
 
 use std::io;
 use std::path::Path;
@@ -36,63 +36,63 @@ use crate::shared::Shared;
 use crate::snapshot::policy::Pace;
 use crate::watch::WatchHub;
 
-/// The member's own id and its cluster's, kept in the log under this name.
+/// The name of the document that holds the member and cluster ids.
 const IDENTITY: &[u8] = b"identity";
 
-/// How long a stop waits for requests that are under way.
+/// How long shutdown waits for requests in progress.
 const STOP_WAIT: Duration = Duration::from_secs(5);
 
-/// Everything that one core needs to begin.
+/// Everything that one core needs to start.
 pub(super) struct Seat {
     number: usize,
     shard: Shard,
-    /// Where the log ended. Other cores may be further already when this one begins.
+    /// The recovered position. Other cores may already be ahead when this one starts.
     reached: Reached,
     mesh: Mesh<Message>,
     history: HistoryReader,
     shared: Arc<Shared>,
     doors_open: Arc<AtomicUsize>,
-    /// Of a member that may have others.
+    /// Set if the member has a cluster identity.
     identity: Option<disk::Identity>,
     removed: Removed,
-    /// The revision behind which the store goes on: later than what the log reached when there may
-    /// have been more.
+    /// The revision after which the store resumes. Later than the WAL's if relaxed writes may have
+    /// been lost.
     goes_on_behind: Revision,
     leader: Option<LeaderSeat>,
 }
 
-/// What core 0 needs besides.
+/// What core 0 needs in addition.
 struct LeaderSeat {
     writer: LogWriter,
     hard_state: log::HardState,
-    /// The newest entry in the log.
+    /// The index of the newest WAL entry.
     newest_index: u64,
-    /// A snapshot of another member that is on its way.
+    /// A partially received snapshot.
     partial: Partial,
     leader: Member,
     snapshots: SnapshotSeat,
     company: Option<Company>,
 }
 
-/// The snapshots that there are.
+/// The snapshots found at start-up.
 pub(super) struct SnapshotSeat {
     pub(super) folder: SnapshotFolder,
     pub(super) pace: Pace,
-    /// By index.
+    /// Usable snapshots, by index.
     pub(super) kept: Vec<Arc<SnapshotFile>>,
-    /// Those that can't be used.
+    /// The indexes of unusable snapshots.
     pub(super) damaged: Vec<u64>,
-    /// Bytes of the log behind the newest one.
+    /// WAL bytes after the newest snapshot.
     pub(super) log_bytes: u64,
 }
 
 impl Seat {
-    /// Tells, later, whether this member was removed from its cluster.
+    /// The flag that is set if this member is removed from its cluster.
     pub(super) fn removed(&self) -> Removed {
         Arc::clone(&self.removed)
     }
 
-    /// Takes note of what the operator wants.
+    /// Applies the operator's settings.
     pub(super) fn configure(&mut self, settings: &Settings) {
         self.shared.set_quota_bytes(settings.quota_bytes);
         if let Some(seat) = &mut self.leader {
@@ -102,21 +102,21 @@ impl Seat {
     }
 }
 
-/// Who this member is.
+/// The cluster and member ids.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Identity {
     pub(super) cluster_id: u64,
     pub(super) member_id: u64,
 }
 
-/// Opens the data directory, if this machine can serve from it and nobody else does.
+/// Checks kernel support and locks the data directory.
 pub(super) fn open(data_dir: &Path) -> Result<DataDirectory, StartError> {
     check_io_uring()?;
     check_memlock()?;
     Ok(DataDirectory::open(data_dir)?)
 }
 
-/// Loads the newest snapshot, replays the log behind it, and lays a seat for each core.
+/// Loads the newest snapshot, replays the WAL and returns each core's setup.
 pub(super) fn replay(
     mut directory: DataDirectory,
     cores: usize,
@@ -152,7 +152,7 @@ pub(super) fn replay(
         eprintln!("warning: {warning}");
     }
     let (reached, applied) = (log.replayed.reached, log.replayed.applied);
-    // Those of the log are newer, if there are any behind the snapshot.
+    // A hard state in the WAL is newer than the snapshot's.
     let logged = log.replayed.hard_state;
     let promised = if logged.term > 0 { logged } else { restored.hard_state() };
     let mut replayed = log.replayed;
@@ -174,8 +174,7 @@ pub(super) fn replay(
         Some(identity) => Some(restored.restart(identity, &replayed, partial.state())?),
         None => None,
     };
-    // Between one that ends before the log begins and the log something is missing: it is of as
-    // little use as a damaged one.
+    // A snapshot that precedes the WAL with a gap is as unusable as a damaged one.
     let begins_after = log.history.begins_after_index();
     let (kept, cut_off): (Vec<_>, Vec<_>) =
         restored.kept.into_iter().partition(|file| file.kept().index >= begins_after);
@@ -223,7 +222,7 @@ fn go_on_behind_what_was_lost(leader: &mut Member, shared: &Shared, reached: Rev
     }
 }
 
-/// Who a member is that has been alone until now.
+/// The cluster identity of a member that has been single-node so far.
 fn former_identity(
     document: Option<&Bytes>,
     company: &Company,
@@ -248,7 +247,7 @@ fn lay_seats(
     identity: Option<disk::Identity>,
 ) -> Vec<Seat> {
     let cores = shards.len();
-    // Before any core looks at them: a quota, and how large a snapshot would be, depend on it.
+    // Publish usage before any core runs: quota checks and the snapshot policy read it.
     for (facts, shard) in shared.facts().iter().zip(&shards) {
         facts.note(shard.mvcc().usage());
     }
@@ -314,7 +313,7 @@ pub(super) async fn sit_down(seat: Seat, shutdown: &Shutdown) -> Result<Store, S
         heed_signals(shutdown);
         core.drive(|replica, out| replica.pump(1, out));
     }
-    // Who has seen what was lost is told that history is compacted, if it asks after this.
+    // Wait for the skip, so that a client that saw a lost revision gets `Compacted`.
     while core.drive(|replica, _| replica.hub().revision()) < seat.goes_on_behind {
         timer::sleep(Duration::from_millis(1)).await;
     }
@@ -325,7 +324,7 @@ pub(super) async fn sit_down(seat: Seat, shutdown: &Shutdown) -> Result<Store, S
     Ok(Store::new(core, identity, seat.doors_open))
 }
 
-/// Finds out who this member is; core 0 decides it when it has never been.
+/// Reads the ids. Core 0 generates them on the first start.
 async fn identity(core: &Rc<CoreState>, leads: bool) -> Result<Identity, StartError> {
     let name = Bytes::from_static(IDENTITY);
     loop {
@@ -359,13 +358,13 @@ impl Identity {
     }
 }
 
-/// Ends this core's part: waits for all doors to close and for what is under way.
+/// Stops this core, after all servers have returned and pending requests have finished.
 pub(super) async fn stand_up(store: Store) -> Result<(), StartError> {
     let started = Instant::now();
     store.doors_open().fetch_sub(1, Ordering::SeqCst);
     store.core().hand_over().await;
     store.core().stop_snapshots();
-    // Other cores' doors may still need this core's shard, and all need core 0.
+    // Servers on other cores may still need this core's shard, and all need core 0.
     while store.doors_open().load(Ordering::SeqCst) > 0
         || (!store.core().is_quiet() && started.elapsed() < STOP_WAIT)
     {

@@ -1,4 +1,4 @@
-//! The handle by which doors ask the store.
+//! The store's API for servers.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -21,57 +21,58 @@ use crate::request::{
     TransactionResponse, WatchRequest,
 };
 
-/// One core's handle. Cheap to clone, never leaves its core.
+/// A per-core handle to the store. Cheap to clone; never leaves its core.
 ///
-/// Every answer is as durable as promised before it is given, and shows committed state alone.
+/// Every response is as durable as configured before it is returned, and reflects only committed
+/// state.
 #[derive(Clone)]
 pub struct Store(Rc<Handle>);
 
 struct Handle {
     core: Rc<CoreState>,
     identity: Identity,
-    /// Cores whose door has not returned yet.
+    /// The number of cores whose server has not returned.
     doors_open: Arc<AtomicUsize>,
 }
 
-/// Facts about the store, for status pages and metrics.
+/// Store status, for status pages and metrics.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct StoreStatus {
     pub revision: Revision,
     pub compacted_revision: Revision,
-    /// Of the newest committed entry of the log.
+    /// The index of the newest committed entry.
     pub raft_index: u64,
-    /// Up to here the state shows what is committed.
+    /// The index of the newest applied entry.
     pub raft_applied_index: u64,
     pub raft_term: u64,
     pub cluster_id: u64,
     pub member_id: u64,
-    /// Who leads, as far as this member knows; 0 for nobody.
+    /// The leader's id as known to this member; 0 for none.
     pub leader: u64,
-    /// Whether this member has no vote yet.
+    /// Whether this member is a non-voting learner.
     pub is_learner: bool,
-    /// How often this member has seen somebody begin to lead.
+    /// The number of leader changes that this member has seen.
     pub leader_changes: u64,
-    /// Bytes of the log that are in use: history since the last snapshot that was not needed.
+    /// WAL bytes in use.
     pub log_bytes: u64,
-    /// How long batches took from being handed to the log until they were durable.
+    /// Latency from WAL submission to durability.
     pub log_times: DurationCounts,
-    /// Bytes of batches that became durable since the start.
+    /// Bytes made durable since start-up.
     pub logged_bytes: u64,
-    /// Revisions that are taken and not yet committed.
+    /// Revisions that are assigned but not committed.
     pub uncommitted_revisions: u64,
     /// Bytes of live keys and values in memory.
     pub live_bytes: u64,
-    /// Live bytes from which on nothing may be added; 0 for no limit.
+    /// The limit on live bytes; 0 for none.
     pub quota_bytes: u64,
-    /// Nothing may be added: the quota is reached or the disk full.
+    /// Whether writes that add data are rejected because of the quota or a full disk.
     pub no_space: bool,
     pub keys: u64,
     pub watchers: u64,
     pub leases: u64,
 }
 
-/// Unpacks the one variant that a request is answered with.
+/// Unpacks the response variant that a request must produce.
 macro_rules! answer {
     ($outcome:expr, $pattern:pat => $value:expr) => {
         match $outcome? {
@@ -103,8 +104,7 @@ impl Store {
         answer!(self.core().ask(Request::Range(request)).await, Answer::Range(response) => response)
     }
 
-    /// Reads one key: what lives there, and the store's revision. A `serializable` read does not ask
-    /// other members whether this one has everything.
+    /// Reads one key and the store's revision. A `serializable` read skips the read index check.
     ///
     /// # Errors
     /// Those of [`range`](Store::range).
@@ -118,13 +118,13 @@ impl Store {
         }
         let range = KeyRange::Single(Bytes::copy_from_slice(key));
         let request = RangeRequest { serializable, ..RangeRequest::new(range) };
-        // Boxed, so that what is at hand has no room for it.
+        // Boxed to keep the fast path's future small.
         let mut response = Box::pin(self.range(request)).await?;
         Ok((response.records.pop(), response.revision))
     }
 
-    /// One number for everything that lived at `revision` (0: the newest committed one). Members
-    /// that hold the same have the same one. Takes slices, so it holds no core for long.
+    /// Hashes all keys that were live at `revision` (0 for the newest committed one). Members with
+    /// the same data get the same hash. Runs in slices.
     ///
     /// # Errors
     /// `Compacted` and `FutureRevision`.
@@ -133,8 +133,8 @@ impl Store {
         answer!(self.core().ask(request).await, Answer::HashKv(hash) => hash)
     }
 
-    /// Which prefixes of `depth` levels (`/registry/pods/` has two) take most: the `top` largest,
-    /// by bytes of live keys and values. Looks at every key, in slices.
+    /// The `top` largest prefixes of `depth` levels (`/registry/pods/` has two), by live bytes.
+    /// Scans every key, in slices.
     ///
     /// # Errors
     /// `TooManyRequests`.
@@ -147,8 +147,8 @@ impl Store {
         answer!(self.core().ask(request).await, Answer::Usage(usage) => usage)
     }
 
-    /// Evaluates and commits a transaction; put and delete are transactions of one operation.
-    /// No `async fn`, which would keep room for the transaction while its commit is waited for.
+    /// Evaluates and commits a transaction. Put and delete are single-operation transactions. Not
+    /// an `async fn`, whose future would hold the transaction until the commit.
     pub fn transact(
         &self,
         transaction: Transaction,
@@ -157,8 +157,8 @@ impl Store {
         asking.map(|outcome| answer!(outcome, Answer::Transact(response) => response))
     }
 
-    /// Forgets history up to and including `revision`; with `physical`, answers when the memory
-    /// is free again. Gives the store's revision.
+    /// Compacts history up to and including `revision` and returns the store's revision. With
+    /// `physical`, waits until the memory is freed.
     pub async fn compact(
         &self,
         revision: Revision,
@@ -168,26 +168,27 @@ impl Store {
         answer!(self.core().ask(request).await, Answer::Revision(revision) => revision)
     }
 
-    /// Starts to watch. The watch sees every event after the answer's revision, or from
-    /// `start_revision` on; an error when that is compacted.
+    /// Starts a watch at `start_revision`, or else after the current revision. Fails if that is
+    /// compacted.
     pub async fn watch(&self, request: WatchRequest) -> Result<Watcher, StoreError> {
         Watcher::start(Rc::clone(self.core()), request)
     }
 
-    /// Grants a lease of `ttl` seconds; `id` 0 lets the store choose. Gives id and TTL granted.
+    /// Grants a lease of `ttl` seconds; `id` 0 lets the store choose. Returns the id and the
+    /// granted TTL.
     pub async fn lease_grant(&self, ttl: i64, id: LeaseId) -> Result<(LeaseId, i64), StoreError> {
         let random = random().unwrap_or(1) as LeaseId;
         let request = Request::LeaseGrant { id, ttl, random };
         answer!(self.core().ask(request).await, Answer::LeaseGranted { id, ttl } => (id, ttl))
     }
 
-    /// Ends a lease and deletes its keys. Gives the store's revision.
+    /// Revokes a lease and deletes its keys. Returns the store's revision.
     pub async fn lease_revoke(&self, id: LeaseId) -> Result<Revision, StoreError> {
         let request = Request::LeaseRevoke { id };
         answer!(self.core().ask(request).await, Answer::Revision(revision) => revision)
     }
 
-    /// Gives a lease its whole time again. Gives the TTL granted.
+    /// Renews a lease and returns its granted TTL.
     pub async fn lease_keep_alive(&self, id: LeaseId) -> Result<i64, StoreError> {
         let request = Request::LeaseKeepAlive { id };
         answer!(self.core().ask(request).await, Answer::TimeToLive(ttl) => ttl)
@@ -207,14 +208,14 @@ impl Store {
         answer!(self.core().ask(Request::Leases).await, Answer::Leases(leases) => leases)
     }
 
-    /// From so many bytes of live keys and values on, whatever adds to them is refused with
-    /// `NoSpace`; 0 for no limit. Holds for the whole store, until it stops.
+    /// Sets the live size at which writes that add data fail with `NoSpace`; 0 for no limit.
+    /// Applies to all cores until shutdown.
     pub fn set_quota_bytes(&self, bytes: u64) {
         self.core().shared().set_quota_bytes(bytes);
     }
 
-    /// Whether clients' writes are refused with `Corrupt`, whoever asks for them. Documents are
-    /// written on. Holds for the whole store, until it stops.
+    /// Sets whether key writes fail with `Corrupt`. Documents stay writable. Applies to all cores
+    /// until shutdown.
     pub fn set_corrupt(&self, corrupt: bool) {
         self.core().shared().set_corrupt(corrupt);
     }
@@ -229,13 +230,13 @@ impl Store {
         self.core().shared().committed_revision()
     }
 
-    /// The newest revision that this core's watchers can have seen: at most a moment behind
+    /// The newest revision delivered to this core's watchers. It can briefly lag
     /// [`revision`](Store::revision).
     pub fn published_revision(&self) -> Revision {
         self.core().drive(|replica, _| replica.hub().revision())
     }
 
-    /// Facts of this moment. Counts of other cores may be half a second old.
+    /// The current status. Counts from other cores may be half a second old.
     pub fn status(&self) -> StoreStatus {
         self.core().refresh_facts();
         let shared = self.core().shared();
@@ -268,7 +269,7 @@ impl Store {
         status
     }
 
-    /// The id of its cluster.
+    /// The cluster id.
     pub fn cluster_id(&self) -> u64 {
         self.0.identity.cluster_id
     }
@@ -283,7 +284,7 @@ impl Store {
         self.0.identity.member_id
     }
 
-    /// The member that leads, as far as this one knows; 0 for nobody.
+    /// The leader's id as known to this member; 0 for none.
     pub fn leader(&self) -> u64 {
         match self.is_leader() {
             true => self.member_id(),
@@ -291,31 +292,31 @@ impl Store {
         }
     }
 
-    /// Whether this member leads, as far as it knows.
+    /// Whether this member believes that it is the leader.
     pub fn is_leader(&self) -> bool {
         self.core().shared().is_leader()
     }
 
-    /// Whether this member has no vote.
+    /// Whether this member is a non-voting learner.
     pub fn is_learner(&self) -> bool {
         self.core().shared().is_learner()
     }
 
-    /// How often another member, or none, has become the leader.
+    /// The number of leader changes.
     pub fn leader_changes(&self) -> u64 {
         self.core().shared().leader_changes()
     }
 
-    /// Everybody, in order of id; with `linearizable`, as a quorum knows it.
+    /// All members, by id. With `linearizable`, confirmed by a quorum.
     ///
     /// # Errors
-    /// `NoLeader` and `TimedOut`, if it is to be linearizable.
+    /// `NoLeader` and `TimedOut`, if `linearizable`.
     pub async fn members(&self, linearizable: bool) -> Result<Vec<MemberInfo>, StoreError> {
         let request = Request::Members { linearizable };
         answer!(self.core().ask(request).await, Answer::Members(members) => members)
     }
 
-    /// Changes who is a member, if the leader finds nothing against it. Gives everybody, as of then.
+    /// Changes the membership, subject to the leader's checks. Returns the resulting members.
     ///
     /// # Errors
     /// Those of [`check_change`](crate::reconfiguration::check_change), and `LeaderChanged`.
@@ -327,7 +328,7 @@ impl Store {
         answer!(self.core().ask(request).await, Answer::Members(members) => members)
     }
 
-    /// Changes what is known of a member. Gives everybody, as of then.
+    /// Updates a member's attributes. Returns the resulting members.
     ///
     /// # Errors
     /// Those of [`check_update`](crate::reconfiguration::check_update), and `LeaderChanged`.
@@ -336,7 +337,7 @@ impl Store {
         answer!(self.core().ask(request).await, Answer::Members(members) => members)
     }
 
-    /// Hands the lead over to another voter; answers when that one leads.
+    /// Transfers leadership to another voter and waits until it leads.
     ///
     /// # Errors
     /// `NotLeader`, `BadTransferee`, `TimedOut`.
@@ -344,20 +345,19 @@ impl Store {
         answer!(self.core().ask(Request::MoveLeader { to }).await, Answer::Done => ())
     }
 
-    /// Bytes of the files that the data directory's log and snapshots are in, key indexes and spare
-    /// segments included. The file system is asked, on a thread that may block.
+    /// The on-disk size of the WAL and snapshots, including key indexes and spare segments.
     pub async fn disk_bytes(&self) -> u64 {
         let history = self.core().history.clone();
         super::blocking(move || history.disk_bytes_blocking()).await
     }
 
-    /// State that a door keeps beside the keys (by name, not visible to clients), newest content.
+    /// Reads a document: named server state that is stored beside the keys and hidden from clients.
     pub async fn document(&self, name: &[u8]) -> Option<Bytes> {
         self.core().document(Bytes::copy_from_slice(name)).await
     }
 
-    /// A number that is another one after any document has changed: one atomic load. It changes
-    /// before the change is acknowledged, and [`document`](Store::document) then gives the new content.
+    /// A counter that changes with every document change; one atomic load. It changes before the
+    /// write is acknowledged, and [`document`](Store::document) then returns the new content.
     pub fn documents_version(&self) -> u64 {
         self.core().shared().documents_version()
     }
@@ -368,10 +368,11 @@ impl Store {
         answer!(self.core().ask(request).await, Answer::Done => ())
     }
 
-    /// [`put_document`](Store::put_document), if the document is `expected` (`None`: not there).
+    /// Like [`put_document`](Store::put_document), if the document equals `expected` (`None` for
+    /// absent).
     ///
     /// # Errors
-    /// `DocumentChanged` if it is not, or if another change of it is under way.
+    /// `DocumentChanged` if it differs or another change is in progress.
     pub async fn swap_document(
         &self,
         name: &[u8],

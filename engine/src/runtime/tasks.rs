@@ -1,8 +1,8 @@
-//! The tasks of a core, and how other threads wake them.
+//! Per-core tasks and cross-thread wake-ups.
 //!
-//! glommio hears of a wake-up from another thread only when it has the core, and the
-//! [`lookout`](super::lookout) keeps that while there is traffic. So tasks have wakers of ours, which
-//! on another thread go to the core's [`Inbox`].
+//! glommio sees a wake-up from another thread only when it has control, which the
+//! [`poller`](super::poller) keeps while there is traffic. So tasks get wakers that, on another
+//! thread, go through the core's [`Inbox`].
 
 use std::cell::{Cell, OnceCell};
 use std::future::poll_fn;
@@ -16,22 +16,22 @@ use rustix::event::{EventfdFlags, eventfd};
 
 thread_local! {
     static INBOX: OnceCell<Arc<Inbox>> = const { OnceCell::new() };
-    /// The same, to be compared only; it is still there while the thread ends.
+    /// The inbox's address, only for comparison. It stays readable during thread exit.
     static HOME: Cell<*const Inbox> = const { Cell::new(ptr::null()) };
     static TURNS: Cell<u64> = const { Cell::new(0) };
 }
 
-/// The tasks of one core that other threads have woken.
+/// A core's tasks that other threads have woken.
 pub(super) struct Inbox {
     state: Mutex<Woken>,
-    /// An eventfd, to be watched by its edges. Nobody reads it: it counts to 2^64.
+    /// An edge-triggered eventfd. It is never read: its counter has 64 bits.
     pub(super) bell: OwnedFd,
 }
 
 #[derive(Default)]
 struct Woken {
     tasks: Vec<Waker>,
-    /// The core does not look by itself.
+    /// Whether the core needs the eventfd signal to notice new tasks.
     listens: bool,
 }
 
@@ -41,7 +41,7 @@ impl Inbox {
         Ok(Arc::new(Inbox { state: Mutex::default(), bell }))
     }
 
-    /// Makes it that of this thread's tasks.
+    /// Installs this inbox for the calling thread.
     pub(super) fn adopt(self: &Arc<Self>) {
         assert!(INBOX.with(|own| own.set(self.clone()).is_ok()), "a thread is one core");
         HOME.set(Arc::as_ptr(self));
@@ -61,13 +61,13 @@ impl Inbox {
         }
     }
 
-    /// Whether the bell is to ring from now on. It does not for those who are here already:
-    /// [`deliver`](Inbox::deliver) them before waiting for it, and after each ring.
+    /// Sets whether wake-ups signal the eventfd. Tasks already queued do not, so call
+    /// [`deliver`](Inbox::deliver) before waiting and after each signal.
     pub(super) fn listen(&self, listens: bool) {
         self.lock().listens = listens;
     }
 
-    /// Lets the tasks run that were woken; whether there are any.
+    /// Schedules the queued tasks and returns whether there were any.
     pub(super) fn deliver(&self) -> bool {
         let tasks = take(&mut self.lock().tasks);
         tasks.iter().for_each(Waker::wake_by_ref);
@@ -75,7 +75,7 @@ impl Inbox {
     }
 }
 
-/// Stands before glommio's waker of a task.
+/// Wraps glommio's waker of a task.
 struct Relay {
     task: Waker,
     inbox: Arc<Inbox>,
@@ -94,14 +94,14 @@ impl Wake for Relay {
     }
 }
 
-/// `future` as the whole of a task of this core.
+/// Wraps `future` as the root future of a task on this core.
 pub(super) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
     let mut future = Box::pin(future);
     let inbox = INBOX.with(|own| own.get().cloned());
-    // Weak, as glommio drops a task that nobody can wake any more.
+    // Weak, so that glommio can drop a task that has no wakers left.
     let mut known = Weak::new();
     poll_fn(move |context| {
-        // An executor without a lookout, as some tests have.
+        // Some tests run an executor without a poller.
         let Some(inbox) = &inbox else { return future.as_mut().poll(context) };
         TURNS.set(TURNS.get() + 1);
         let relay = known.upgrade().unwrap_or_else(|| {
@@ -113,17 +113,17 @@ pub(super) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
     })
 }
 
-/// How many turns the tasks of this core have had.
+/// The number of task polls on this core.
 pub(super) fn turns() -> u64 {
     TURNS.get()
 }
 
-/// Runs `future` on this core, beside the caller.
+/// Spawns `future` on this core.
 pub fn spawn_local<F: Future<Output = ()> + 'static>(future: F) {
     glommio::spawn_local(task(future)).detach();
 }
 
-/// Gives a turn to each task of this core that can run now.
+/// Lets every runnable task on this core run once.
 pub async fn yield_now() {
     let mut has_yielded = false;
     poll_fn(|context| {

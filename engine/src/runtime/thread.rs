@@ -1,4 +1,4 @@
-//! Work that takes long and that no core has time for: a thread for each piece of it.
+//! Runs long jobs on dedicated threads.
 
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -14,10 +14,10 @@ struct Slot<T> {
     waker: Option<Waker>,
 }
 
-/// Runs `work` on a thread of its own, behind everything else that is to be done.
+/// Runs the store's `work` on a new low-priority thread.
 pub(super) async fn on_a_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     let guarded = move || {
-        // What the store computes must not be half done.
+        // A panic could leave the store's state half updated.
         let _guard = AbortOnPanic;
         work()
     };
@@ -25,11 +25,11 @@ pub(super) async fn on_a_thread<T: Send + 'static>(work: impl FnOnce() -> T + Se
     result.expect("a machine that can't start a thread can't run the store")
 }
 
-/// Runs a door's `work` on a thread that is pinned to no core and gives way to all of them; the caller
-/// bounds how many there are. The work goes on when the future is dropped. A panic is passed on.
+/// Runs `work` on a new, unpinned, low-priority thread. The caller bounds their number. The work
+/// continues if the future is dropped. A panic is propagated.
 ///
 /// # Errors
-/// When the kernel gives no thread.
+/// The thread cannot be spawned.
 pub async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<T> {

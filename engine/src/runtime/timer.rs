@@ -1,4 +1,4 @@
-//! Time, for doors and for the store's glue: everything else is told what time it is.
+//! Clocks and timers. Code outside the runtime receives the time as an argument.
 
 use std::future::Future;
 use std::pin::pin;
@@ -10,7 +10,7 @@ use futures_util::future::{Either, select};
 use super::alarms::Alarm;
 use super::lookout::Due;
 
-/// Milliseconds of a clock that never goes back; its zero is when it was first asked.
+/// Monotonic milliseconds since the first call.
 pub fn monotonic_ms() -> u64 {
     since_start().as_millis() as u64
 }
@@ -30,7 +30,7 @@ pub fn wall_clock() -> SystemTime {
     SystemTime::now()
 }
 
-/// Sleeps from this long on are many, and few of them end: see [`alarms`](super::alarms).
+/// Sleeps of at least this length are numerous and rarely complete: see [`alarms`](super::alarms).
 const LONG: Duration = Duration::from_millis(250);
 
 /// Resolves when `duration` has passed.
@@ -41,13 +41,13 @@ pub async fn sleep(duration: Duration) {
     }
 }
 
-/// With a timer of glommio.
+/// Sleeps on a glommio timer.
 pub(super) async fn executor_sleep(duration: Duration) {
     let _due = Due::after(duration);
     glommio::timer::sleep(duration).await;
 }
 
-/// `None` when `duration` passed first; the future is dropped then.
+/// Runs `future` for at most `duration`. On timeout, drops it and returns `None`.
 pub async fn timeout<F: Future>(duration: Duration, future: F) -> Option<F::Output> {
     match select(pin!(future), pin!(sleep(duration))).await {
         Either::Left((output, _)) => Some(output),

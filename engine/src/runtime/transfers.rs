@@ -1,4 +1,4 @@
-//! Core 0 gives raft what it wants of the log and of snapshots, for other members.
+//! Serves Raft's requests for log entries and snapshot parts on core 0.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -12,18 +12,18 @@ use super::timer::monotonic_ms;
 use super::{blocking, spawn_local};
 use crate::replica::Replica;
 
-/// The snapshots of this member, and what others want of them.
+/// This member's snapshots and the state of transfers.
 #[derive(Default)]
 pub(super) struct Shelf {
-    /// By index.
+    /// Usable snapshots, by index.
     pub(super) kept: RefCell<Vec<Arc<SnapshotFile>>>,
-    /// There is none that another member could use.
+    /// Set when a peer needs a snapshot and none is usable.
     pub(super) needed: Cell<bool>,
-    /// One of another member is to take the place of everything here.
+    /// A received snapshot that is waiting to be installed.
     pub(super) install: RefCell<Option<Box<Install>>>,
     outgoing: RefCell<Option<Arc<Outgoing>>>,
     preparing: Cell<bool>,
-    /// When a part was last wanted.
+    /// When a part was last requested.
     sent_ms: Cell<u64>,
 }
 
@@ -32,7 +32,7 @@ impl Shelf {
         Shelf { kept: RefCell::new(kept), ..Shelf::default() }
     }
 
-    /// The beginning of the snapshot that is being sent, if a part was wanted within `within_ms`.
+    /// The start index of the snapshot being sent, if a part was requested within `within_ms`.
     pub(super) fn sending(&self, within_ms: u64) -> Option<u64> {
         let fresh = monotonic_ms() - self.sent_ms.get() <= within_ms;
         let outgoing = self.outgoing.borrow();
@@ -40,7 +40,7 @@ impl Shelf {
         Some(outgoing.snapshot().layout().header.index)
     }
 
-    /// Lets go of what was sent and is not wanted any more.
+    /// Drops a prepared transfer that has been idle for `after_ms`.
     pub(super) fn forget_sent(&self, after_ms: u64) {
         if self.sending(after_ms).is_none() {
             self.outgoing.take();
@@ -48,7 +48,7 @@ impl Shelf {
     }
 }
 
-/// Serves what raft wants, as long as this core runs.
+/// Serves Raft's requests for the lifetime of the core.
 pub(super) async fn serve(core: Rc<CoreState>, shelf: Rc<Shelf>, folder: SnapshotFolder) {
     loop {
         let wanted = core.wanted().await;
@@ -71,7 +71,7 @@ async fn read_entries(core: Rc<CoreState>, wanted: EntriesWanted) {
         match read {
             Ok(EntriesRead::Entries(entries)) => replica.entries_read(entries, now_ms, out),
             Ok(EntriesRead::Damaged(damage)) => replica.entry_damaged(damage, now_ms, out),
-            // Of those that were replaced meanwhile: who needed them asks anew.
+            // If the entries were overwritten, Raft requests them again.
             Ok(EntriesRead::Compacted | EntriesRead::Absent) => {
                 replica.entries_compacted(wanted.from, now_ms, out);
             }
@@ -86,7 +86,7 @@ async fn read_entries(core: Rc<CoreState>, wanted: EntriesWanted) {
     });
 }
 
-/// Of the entry no more is known than what raft remembers.
+/// Describes an unreadable entry from what Raft remembers of it.
 fn unreadable(replica: &Replica, index: u64, error: &HistoryError) -> Option<Damage> {
     eprintln!("warning: entry {index}: {error}");
     let term = replica.member()?.sequencer().node().term_at(index)?;
@@ -122,7 +122,7 @@ async fn send_part(
     });
 }
 
-/// What is sent to whoever wants this.
+/// Returns the prepared transfer for this request.
 async fn outgoing(
     core: &Rc<CoreState>,
     shelf: &Shelf,
@@ -157,8 +157,8 @@ async fn outgoing(
     prepared
 }
 
-/// The snapshot that a transfer goes on with, or the oldest one that is of use: all history behind
-/// it comes with the log.
+/// Picks the snapshot of a resumed transfer, or else the oldest usable one, so that the receiver
+/// gets the most history through the log.
 fn choose(
     core: &Rc<CoreState>,
     shelf: &Shelf,
@@ -172,7 +172,7 @@ fn choose(
     same.or_else(|| usable.next()).cloned()
 }
 
-/// Whether another member can use a snapshot, and raft knows where it stands.
+/// Whether a peer can use the snapshot and Raft knows the term of its last entry.
 fn is_usable(core: &Rc<CoreState>, file: &SnapshotFile) -> bool {
     let (header, end) = (file.layout().header, file.layout().footer.end);
     let begins_after = core.history.begins_after_index();

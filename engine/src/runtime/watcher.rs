@@ -1,4 +1,4 @@
-//! A door's cursor into the store's history.
+//! A watch: a cursor into the store's history.
 
 use std::future::{self, poll_fn};
 use std::rc::Rc;
@@ -18,20 +18,20 @@ use crate::record::Revision;
 use crate::request::{WatchBatch, WatchRequest};
 use crate::watch::{FromLog, Step, WatcherId};
 
-/// How long to wait for what is about to be in the log.
+/// Delay before rereading a revision that is about to reach the WAL.
 const AGAIN: Duration = Duration::from_millis(2);
 
 /// A cursor into the store's history.
 ///
-/// It holds no events: a watcher that is not asked for the [`next`](Watcher::next) costs a few
-/// hundred bytes, however much happens meanwhile.
+/// It buffers no events: a watcher that is not polled costs a few hundred bytes however far it
+/// falls behind.
 pub struct Watcher {
     core: Rc<CoreState>,
     id: WatcherId,
     created_revision: Revision,
-    /// Bytes of the log to read next time.
+    /// The size of the next WAL read.
     log_bytes: usize,
-    /// The next events, while they are on their way from the log.
+    /// A WAL read in progress.
     from_log: Option<LocalBoxFuture<'static, Result<Option<WatchBatch>, StoreError>>>,
 }
 
@@ -48,21 +48,21 @@ impl Watcher {
         })
     }
 
-    /// The store's revision when the watch began: with no start revision, the first event is later.
+    /// The store's revision when the watch started. Without a start revision, all events are later.
     pub fn created_revision(&self) -> Revision {
         self.created_revision
     }
 
-    /// The next events, in revision order, at most about `max_bytes` of them (whole revisions, at
-    /// least one). Waits while there are none. Safe to drop and call again: nothing is lost.
+    /// Waits for the next events, in revision order: whole revisions, at least one, and about
+    /// `max_bytes` at most. Cancel-safe.
     ///
     /// # Errors
-    /// `Compacted` when the watcher is so slow that what it needs next has been compacted.
+    /// `Compacted` if the next revision has been compacted.
     pub async fn next(&mut self, max_bytes: usize) -> Result<WatchBatch, StoreError> {
         poll_fn(|context| self.poll_next(context, max_bytes)).await
     }
 
-    /// [`next`](Watcher::next), for who has many watchers and no future for each.
+    /// The polling form of [`next`](Watcher::next).
     pub fn poll_next(
         &mut self,
         context: &mut Context<'_>,
@@ -104,15 +104,14 @@ impl Watcher {
         let read = ready!(from_log.as_mut().poll(context));
         self.from_log = match &read {
             Ok(_) => None,
-            // For good: the cursor may be past events that nobody got.
+            // The error is permanent: the cursor may have moved past undelivered events.
             Err(error) => Some(Box::pin(future::ready(Err(error.clone())))),
         };
         Poll::Ready(read)
     }
 
-    /// The revision up to which everything has been handed out by [`next`](Watcher::next), when the
-    /// watcher is level with the store; `None` while there is something to deliver. What a progress
-    /// notification may say.
+    /// The revision up to which all events have been delivered, for progress notifications; `None`
+    /// while events are pending.
     pub fn synced_revision(&self) -> Option<Revision> {
         if self.from_log.is_some() {
             return None;
@@ -127,15 +126,15 @@ impl Drop for Watcher {
     }
 }
 
-/// What was read beyond a full batch is read again for the next one. So a watcher that wants most of the log
-/// reads little at a time, and one that wants little reads much.
+/// Adapts the read size. Data beyond a full batch is read again, so a watcher that matches most
+/// events reads little at a time and a selective one reads more.
 fn next_log_bytes(log_bytes: usize, batch: &WatchBatch, max_bytes: usize) -> usize {
     let bytes: usize = batch.events.iter().map(|event| event.record.key_and_value().len()).sum();
     let next = if bytes >= max_bytes / 4 { log_bytes / 2 } else { log_bytes * 2 };
     next.max(max_bytes).clamp(1, limits::WATCH_LOG_BYTES)
 }
 
-/// Reads on in the log, where everything is that memory does not hold any more. `None`: ask again.
+/// Reads events that are no longer in memory from the WAL. `None` means retry.
 async fn read_log(
     core: Rc<CoreState>,
     id: WatcherId,
@@ -143,11 +142,11 @@ async fn read_log(
     log_bytes: usize,
     max_bytes: usize,
 ) -> Result<Option<WatchBatch>, StoreError> {
-    // Before: what is not committed may be replaced while it is read.
+    // Load this before the read, during which uncommitted entries may be overwritten.
     let committed = core.shared().committed_revision();
     let read = core.history.read_from(from_revision, log_bytes).await;
     let batches = read.map_err(|error| {
-        // What is compacted may be gone from the log, and that is what the watcher is told.
+        // A compacted revision may have left the WAL; report that as `Compacted`.
         let compacted = core.shared().compacted_revision();
         match from_revision < compacted {
             true => StoreError::Compacted { requested: 0, compacted },
@@ -157,7 +156,7 @@ async fn read_log(
     let batches: Vec<_> =
         batches.into_iter().take_while(|batch| batch.revision_after <= committed).collect();
     if batches.first().is_none_or(|batch| batch.revision_before >= from_revision) {
-        // It is not there yet, or a release came between: a moment later that is settled.
+        // The revision is not durable yet, or a segment was just released.
         sleep(AGAIN).await;
         return Ok(None);
     }
@@ -165,7 +164,7 @@ async fn read_log(
     with_previous(&core, from_log).await.map(Some)
 }
 
-/// Looks up which versions lived before.
+/// Looks up the previous version of each event's key.
 async fn with_previous(core: &CoreState, from_log: FromLog) -> Result<WatchBatch, StoreError> {
     let FromLog { mut batch, mut previous_missing } = from_log;
     while !previous_missing.is_empty() {
@@ -180,7 +179,7 @@ async fn with_previous(core: &CoreState, from_log: FromLog) -> Result<WatchBatch
         };
         let found = core.history.look_up(numbers.iter().map(lookup).collect()).await;
         if core.shared().compacted_revision() > compacted {
-            // What was compacted meanwhile may have been gone from the log, too.
+            // A concurrent compaction may have removed those versions, so retry.
             continue;
         }
         previous_missing.truncate(first);

@@ -1,4 +1,5 @@
-//! A member that is alone: what its own log holds is committed, or even what is on its way there.
+//! Commitment on a single node: a batch commits when it is durable, or earlier in a relaxed
+//! durability class.
 
 use std::sync::Arc;
 
@@ -53,7 +54,7 @@ impl Sequencer {
         let skipped_after = self.skipped_after.take();
         let items = match skipped_after {
             None => Vec::new(),
-            // Who has seen what is skipped has to read everything anew.
+            // Clients that saw a skipped revision must list again.
             Some(_) => [ceiling(revision), Control::Compact { revision }].map(Item::Control).into(),
         };
         let tickets = vec![NOBODY; items.len()];
@@ -118,12 +119,12 @@ impl Sequencer {
                 self.ceiling_durable = self.ceiling_ordered;
             }
         }
-        // A ceiling may be there that some waited for.
+        // Some batches may have waited for this ceiling.
         let more = self.commit();
         Progress { committed: committed.into_iter().chain(more).collect(), durable_bytes }
     }
 
-    /// The log's writes were handed to the kernel up to `index`.
+    /// The log's writes were submitted to the kernel up to `index`.
     pub fn submitted(&mut self, index: u64) -> Progress {
         self.submitted_index = self.submitted_index.max(index);
         Progress { committed: self.commit(), durable_bytes: 0 }
@@ -152,7 +153,7 @@ impl Sequencer {
 }
 
 impl InFlight {
-    /// Whether the batch, all before which are committed, may be shown.
+    /// Whether the batch may become visible, given that all earlier ones are committed.
     fn may_commit(
         &self,
         durable: u64,

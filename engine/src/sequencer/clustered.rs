@@ -1,4 +1,4 @@
-//! A member that has others: entries are committed when a quorum holds them.
+//! Commitment in a cluster: an entry commits when a quorum holds it.
 
 use std::sync::Arc;
 
@@ -13,12 +13,12 @@ use crate::effect::{Batch, Effect, Item};
 use crate::record::Revision;
 
 impl Sequencer {
-    /// Whether this member has others, or had since the start.
+    /// Whether this member has, or has had since its start, other members.
     pub fn is_clustered(&self) -> bool {
         self.tail.is_some()
     }
 
-    /// Goes on with others: what is in the log behind `index` is `pending`, of which `damaged` have no
+    /// Starts in cluster mode. `pending` are the entries after `index`; those in `damaged` have no
     /// payload.
     pub(crate) fn with_others(
         mut self,
@@ -31,19 +31,19 @@ impl Sequencer {
         self
     }
 
-    /// Prepares to go on with others: nothing is appended until everything is durable.
+    /// Prepares for cluster mode: pauses appends until everything is durable.
     pub(crate) fn hold(&mut self) {
         self.held = true;
         self.classes = Classes::default();
         self.close_ceiling();
     }
 
-    /// Whether everything is durable, and nothing may be lost that was shown.
+    /// Whether everything is durable and the ceiling is closed.
     pub(crate) fn is_settled(&self) -> bool {
         self.in_flight.is_empty() && !self.has_open_ceiling()
     }
 
-    /// Is alone no more.
+    /// Switches a single node to cluster mode.
     pub(crate) fn go_on_with_others(&mut self) {
         assert!(self.held && self.is_settled() && self.tail.is_none());
         let (index, revision) = (self.node.last_index(), self.next_revision - 1);
@@ -56,14 +56,14 @@ impl Sequencer {
     }
 
     pub(crate) fn tail(&self) -> &Tail {
-        self.tail.as_ref().expect("a member that has others")
+        self.tail.as_ref().expect("the member is clustered")
     }
 
     pub(crate) fn tail_mut(&mut self) -> &mut Tail {
-        self.tail.as_mut().expect("a member that has others")
+        self.tail.as_mut().expect("the member is clustered")
     }
 
-    /// Whether a message holds entries that make sense to the store.
+    /// Whether the entries of a message have valid revision trailers.
     pub(crate) fn makes_sense(message: &Message) -> bool {
         let sensible = |entry: &Entry| {
             entry.kind != EntryKind::Normal
@@ -77,7 +77,7 @@ impl Sequencer {
         }
     }
 
-    /// Begins to evaluate behind everything in the log, all of which is applied.
+    /// Starts ordering after the end of the log, all of which is applied.
     pub(crate) fn begin_reign(&mut self) {
         let tail = self.tail();
         assert_eq!(tail.applied_index(), tail.last_index(), "all is applied");
@@ -85,14 +85,14 @@ impl Sequencer {
         assert!(self.effects.is_empty() && self.controls.is_empty());
     }
 
-    /// Forgets what is queued: this member leads no more.
+    /// Drops queued items after a loss of leadership.
     pub(crate) fn end_reign(&mut self) {
         self.effects.clear();
         self.controls.clear();
         self.tail_mut().disown();
     }
 
-    /// Everything queued without a gap becomes the next entry. Gives whether there was something.
+    /// Proposes the gapless prefix of the queue as the next entry. Returns whether there was one.
     pub(crate) fn propose_next(&mut self) -> bool {
         if self.node.may_propose().is_err() {
             return false;
@@ -127,10 +127,10 @@ impl Sequencer {
         true
     }
 
-    /// What raft wants done, with what of it is for the log.
+    /// Takes Raft's `Ready`, with its log write split off.
     pub(crate) fn take_ready(&mut self) -> (Option<LogWrite>, Ready) {
         let mut ready = self.node.ready();
-        let tail = self.tail.as_mut().expect("a member that has others");
+        let tail = self.tail.as_mut().expect("the member is clustered");
         let entries = std::mem::take(&mut ready.entries);
         let entries: Vec<LogEntry> = entries.iter().map(|entry| tail.append(entry)).collect();
         if ready.write == 0 {
@@ -154,8 +154,8 @@ impl Sequencer {
     }
 }
 
-/// An intact copy, as the log has it. The store's revision at an entry without a batch is known to
-/// the log alone, if the entry is applied here.
+/// Converts an intact copy to its log form. If the entry is applied and has no batch, only the log
+/// knows its revision.
 fn repair(tail: &mut Tail, entry: &Entry) -> LogEntry {
     if let Some(mended) = tail.mend(entry) {
         return mended;
@@ -165,10 +165,10 @@ fn repair(tail: &mut Tail, entry: &Entry) -> LogEntry {
         .map(|(before, _)| before)
         .or_else(|| tail.get(entry.index).map(|known| known.revision_before));
     let fits = LogEntry::of(entry, before.unwrap_or(0));
-    fits.unwrap_or_else(|| panic!("the copy of entry {} makes no sense", entry.index))
+    fits.unwrap_or_else(|| panic!("the copy of entry {} is malformed", entry.index))
 }
 
-/// About what of it counts as uncommitted.
+/// The item's share of the uncommitted bytes.
 fn bytes_of(item: &Item) -> usize {
     match item {
         Item::Effect(effect) => Effect::bytes(effect),

@@ -1,4 +1,4 @@
-//! The end of the log: entries that are not applied, whoever made them.
+//! The entries at the end of the log that are not applied yet.
 
 use std::collections::VecDeque;
 
@@ -8,7 +8,7 @@ use super::write::LogEntry;
 use crate::effect::SharedBatch;
 use crate::record::Revision;
 
-/// What a leader knows of an entry that it made itself: it was evaluated here.
+/// An entry that this member evaluated as leader.
 #[derive(Debug)]
 pub(crate) struct Own {
     pub(crate) batch: SharedBatch,
@@ -29,7 +29,7 @@ pub(crate) enum Next {
 struct Waiting {
     entry: LogEntry,
     own: Option<Own>,
-    /// Its payload could not be read: a copy is to come from other members.
+    /// Its payload is unreadable and must be repaired from a peer.
     is_absent: bool,
 }
 
@@ -42,14 +42,14 @@ pub(crate) struct Tail {
     entries: VecDeque<Waiting>,
     /// So many of these are being applied.
     taken: usize,
-    /// Writes that are under way: their numbers, and the log's end with them.
+    /// Pending writes: their numbers and the last index that each covers.
     writes: VecDeque<(u64, u64)>,
     durable_index: u64,
 }
 
 impl Tail {
-    /// Behind what is applied; `pending` is in the log already, without a payload where it is one of
-    /// the `damaged`.
+    /// A tail after the applied `index`. `pending` is already in the log; entries in `damaged` have
+    /// no payload.
     pub(crate) fn new(
         index: u64,
         revision: Revision,
@@ -100,8 +100,8 @@ impl Tail {
         self.entries.push_back(Waiting { entry, own, is_absent: false });
     }
 
-    /// Takes an entry that raft wants written: one of those that are here, one behind the end, or one
-    /// that replaces others. Gives it as the log has it.
+    /// Takes an entry that Raft wants written: a known one, the next one, or one that replaces
+    /// others. Returns its log form.
     pub(crate) fn append(&mut self, entry: &Entry) -> LogEntry {
         if let Some(known) = self.get(entry.index)
             && known.term == entry.term
@@ -120,8 +120,8 @@ impl Tail {
         self.get(index).expect("it is not applied").clone()
     }
 
-    /// Takes a copy of an entry whose payload could not be read. Gives it as the log has it; `None` if
-    /// it is not missed.
+    /// Repairs an unreadable entry from a copy and returns its log form; `None` if it is not
+    /// damaged.
     pub(crate) fn mend(&mut self, copy: &Entry) -> Option<LogEntry> {
         let place = usize::try_from(copy.index.checked_sub(self.index + 1)?).ok()?;
         let waiting = self.entries.get_mut(place)?;
@@ -175,13 +175,13 @@ impl Tail {
         self.revision = first.entry.revision_after;
     }
 
-    /// This member leads no more: what it made is undone, and applied like anybody's if it is
-    /// committed after all.
+    /// After a loss of leadership, own entries are rolled back; if they commit, they are applied
+    /// like another leader's.
     pub(crate) fn disown(&mut self) {
         self.entries.iter_mut().for_each(|waiting| waiting.own = None);
     }
 
-    /// Everything up to a snapshot is applied by it.
+    /// Marks everything up to an installed snapshot as applied.
     pub(crate) fn restart(&mut self, index: u64, revision: Revision) {
         assert!(self.taken == 0 && index > self.index, "nothing is being applied meanwhile");
         let known = self.entries.iter().position(|waiting| waiting.entry.index == index);
@@ -197,7 +197,7 @@ impl Tail {
         self.durable_index = self.durable_index.max(index);
     }
 
-    /// The log is asked to write, with this number, up to its end.
+    /// Records a write that covers the log up to its current end.
     pub(crate) fn write(&mut self, number: u64) {
         self.writes.push_back((number, self.last_index()));
     }

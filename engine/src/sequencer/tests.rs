@@ -145,7 +145,7 @@ fn a_ceiling_is_taken_back_when_nothing_relaxed_is_written() {
     let closing = sequencer.pack().expect("the closing ceiling");
     let [Item::Control(control)] = &closing.batch.items[..] else { panic!("{closing:?}") };
     assert_eq!(ceiling_of(control), Some(2));
-    // Beyond it nothing is shown, though the old one is still in force on the disk.
+    // No later revision becomes visible, though the old ceiling is still on the disk.
     sequencer.effect(put("m", 3));
     let next = sequencer.pack().expect("with a ceiling of its own");
     assert_eq!(next.batch.items.len(), 2);
@@ -203,7 +203,7 @@ fn what_was_shown_is_in_the_log_or_its_revision_is_never_used_again() {
             if let Some(skip) = crate::durability::skip(reached, ceiling) {
                 sequencer.skip_to(skip);
                 revision = skip;
-                // Whoever saw something resumes before what the compaction allows.
+                // A client that saw a lost revision resumes below the compaction revision.
                 assert!(shown.iter().all(|shown| shown + 1 < skip), "seed {seed}");
             }
             assert!(shown.iter().all(|&shown| shown <= revision), "seed {seed}");
@@ -254,7 +254,7 @@ fn what_was_shown_is_in_the_log_or_its_revision_is_never_used_again() {
                 .flat_map(|batch| batch.effects().map(|effect| effect.revision))
                 .collect();
             lost += shown.difference(&held).count();
-            // Those that were never shown may come again.
+            // Revisions that were never visible may be reused.
             used = shown.union(&held).copied().collect();
         }
     }

@@ -1,7 +1,7 @@
-//! What the log is to hold.
+//! Log writes and entries.
 //!
 //! Raft carries an entry's payload with the store's revisions before and after it as a trailer; the
-//! log keeps those in the frame's header.
+//! log stores them in the frame header.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use mainstay_raft::{Entry, EntryKind, HardState, SnapshotPart};
@@ -18,18 +18,18 @@ const TRAILER_BYTES: usize = 16;
 /// One write: all of it durable, in this order, before its number is reported.
 #[derive(Debug, Default)]
 pub struct LogWrite {
-    /// Raft's; they ascend. 0 for what nobody waits for.
+    /// Raft's write number, ascending; 0 if nothing waits for the write.
     pub number: u64,
     pub hard_state: Option<HardState>,
-    /// To append. One with an index that was there before replaces that one and all behind it.
+    /// Entries to append. One at an existing index replaces that entry and all later ones.
     pub entries: Vec<LogEntry>,
-    /// To be put in the place of damaged ones. Nothing behind them changes.
+    /// Copies that replace damaged entries. Later entries stay.
     pub repairs: Vec<LogEntry>,
     /// Of a snapshot that is being received.
     pub snapshot_parts: Vec<SnapshotPart>,
 }
 
-/// An entry, as a frame has it.
+/// An entry as the log stores it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogEntry {
     pub index: u64,
@@ -44,8 +44,8 @@ pub struct LogEntry {
 }
 
 impl LogWrite {
-    /// What the log is to hold of raft's promises. The commit index of a write may speak of entries that
-    /// come with it: what is on the disk must not call those committed whose places they take.
+    /// The hard state to persist. Its commit index is capped below this write's entries, so that
+    /// the disk never marks as committed the entries that they replace.
     pub fn promised(&self) -> Option<log::HardState> {
         let before = self.entries.first().map_or(u64::MAX, |first| first.index - 1);
         self.hard_state.map(|state| log::HardState {
@@ -57,8 +57,8 @@ impl LogWrite {
 }
 
 impl LogEntry {
-    /// As the log has it; `revision` is the store's before the entry. `None` for an entry that
-    /// makes no sense there.
+    /// Converts a Raft entry that follows the store's `revision`. `None` if it is malformed or does
+    /// not follow it.
     pub fn of(entry: &Entry, revision: Revision) -> Option<LogEntry> {
         let mut log_entry = LogEntry {
             index: entry.index,
@@ -109,7 +109,7 @@ impl LogEntry {
         })
     }
 
-    /// As raft has it.
+    /// Converts back to a Raft entry.
     pub fn to_entry(&self) -> Entry {
         let (index, term, kind) = (self.index, self.term, self.kind);
         let data = if kind == EntryKind::Normal && !self.payload.is_empty() {

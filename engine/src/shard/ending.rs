@@ -1,8 +1,7 @@
-//! Keys that a deletion has ended and that are not all marked so yet.
+//! Bulk deletions whose tombstones are not all installed yet.
 //!
-//! A deletion of very many keys takes effect on a shard at once, by this note; their tombstones
-//! follow a slice at a time. Until they are there, whoever reads at the deletion's revision or
-//! later has to leave out what the note covers.
+//! A bulk deletion takes effect on a shard at once, through one marker, and its tombstones follow
+//! in slices. Until then, reads at or after its revision must filter out the keys that it covers.
 
 use bytes::Bytes;
 
@@ -16,7 +15,7 @@ pub(super) struct Ending {
     token: Token,
     revision: Revision,
     ranges: Vec<KeyRange>,
-    /// Ranges that are done, and the last key that was looked at in the one after.
+    /// The number of finished ranges; `after` is the position in the next.
     done: usize,
     after: Option<Bytes>,
 }
@@ -34,20 +33,20 @@ impl Ending {
 }
 
 impl Shard {
-    /// Ends everything that lives in `ranges`, which are frozen under `token`, at `revision`.
-    /// [`end_slice`](Shard::end_slice) has to be called until it says that all is done.
+    /// Deletes all keys in `ranges`, which are frozen under `token`, at `revision`. Call
+    /// [`end_slice`](Shard::end_slice) until it is complete.
     pub fn begin_ending(&mut self, token: Token, revision: Revision, ranges: Vec<KeyRange>) {
         assert!(self.gate.is_frozen(token), "only what is frozen can be ended");
         self.endings.push_back(Ending { token, revision, ranges, done: 0, after: None });
     }
 
-    /// Whether there are keys that have ended and are not marked so.
+    /// Whether any bulk deletion has tombstones left to install.
     pub fn is_ending(&self) -> bool {
         !self.endings.is_empty()
     }
 
-    /// Marks up to `max_keys` more keys. Gives the token of a deletion that this completed: it can
-    /// be released.
+    /// Installs up to `max_keys` tombstones. Returns the token of a deletion that this completes,
+    /// which can then be released.
     pub fn end_slice(&mut self, max_keys: usize) -> Option<Token> {
         let ending = self.endings.front_mut()?;
         if let Some(range) = ending.ranges.get(ending.done) {
@@ -67,8 +66,7 @@ impl Shard {
         if complete { self.endings.pop_front().map(|ending| ending.token) } else { None }
     }
 
-    /// What a snapshot holds of a slice of the keys, as
-    /// [`Mvcc::settled_chunk`](crate::mvcc::Mvcc::settled_chunk) gives it.
+    /// Like [`Mvcc::settled_chunk`](crate::mvcc::Mvcc::settled_chunk), with bulk deletions applied.
     pub fn settled_chunk(
         &self,
         after: Option<&[u8]>,
@@ -87,13 +85,13 @@ impl Shard {
         chunk
     }
 
-    /// Whether a version that the keys' own history shows at `revision` lived then.
+    /// Whether a version that MVCC returned for `revision` is not covered by a bulk deletion.
     pub fn lives(&self, record: &Record, revision: Revision) -> bool {
         !self.endings.iter().any(|ending| ending.revision <= revision && ending.covers(record))
     }
 
-    /// A slice of a count, as [`Mvcc::count_chunk`](crate::mvcc::Mvcc::count_chunk) gives it.
-    /// Where keys are ending, each of them has to be looked at.
+    /// Like [`Mvcc::count_chunk`](crate::mvcc::Mvcc::count_chunk). Where a bulk deletion is in
+    /// progress, each key is checked.
     pub fn count_chunk(
         &self,
         range: &KeyRange,

@@ -1,4 +1,4 @@
-//! What a request or a freeze touches.
+//! The keys and leases that a request or a freeze accesses.
 
 use crate::lease::Attachments;
 use crate::mvcc::Mvcc;
@@ -11,12 +11,12 @@ pub struct Footprint {
     pub ranges: Vec<KeyRange>,
     /// Leases that keys may be attached to.
     pub leases: Vec<LeaseId>,
-    /// Leases that are touched with all the keys attached to them; ascending.
+    /// Leases that are frozen together with all their keys, ascending.
     pub whole_leases: Vec<LeaseId>,
 }
 
 impl Footprint {
-    /// Both branches of a transaction, and of those nested in it, count.
+    /// Includes both branches of the transaction and of nested ones.
     pub fn of(transaction: &Transaction) -> Footprint {
         let mut footprint = Footprint::default();
         footprint.add(transaction);
@@ -39,7 +39,7 @@ impl Footprint {
         }
     }
 
-    /// Whether the two may not go on side by side.
+    /// Whether the two footprints conflict.
     pub(super) fn conflicts(&self, other: &Footprint, held: &Held<'_>) -> bool {
         self.ranges.iter().any(|range| other.ranges.iter().any(|theirs| range.overlaps(theirs)))
             || self.holds_lease_of(other, held)
@@ -60,7 +60,7 @@ impl Footprint {
     }
 }
 
-/// Which keys hang on which leases.
+/// A view of which keys are attached to which leases.
 pub(super) struct Held<'a> {
     pub(super) mvcc: &'a Mvcc,
     pub(super) attachments: &'a Attachments,

@@ -1,4 +1,4 @@
-//! Freezes, and what waits for them in the order in which it came.
+//! Freezes (range and lease locks) and their FIFO wait queue.
 
 use std::collections::VecDeque;
 
@@ -13,7 +13,7 @@ pub(super) enum Waiting {
     Freeze(Token),
 }
 
-/// Nothing overtakes what it conflicts with: neither a freeze in force nor anything that waits.
+/// A request never overtakes a conflicting freeze or a conflicting waiter.
 #[derive(Debug, Default)]
 pub(super) struct Gate {
     frozen: Vec<(Token, Footprint)>,
@@ -21,12 +21,12 @@ pub(super) struct Gate {
 }
 
 impl Gate {
-    /// Nothing is frozen: the usual case, to be told at once.
+    /// Fast check that nothing is frozen.
     pub(super) fn is_open(&self) -> bool {
         self.frozen.is_empty()
     }
 
-    /// Whether requests have to be refused. (Freezes are bounded by their coordinator.)
+    /// Whether the queue is full. The coordinator bounds the number of freezes.
     pub(super) fn is_full(&self) -> bool {
         self.waiting.len() >= DEFERRED_REQUESTS
     }
@@ -35,7 +35,7 @@ impl Gate {
         self.is_blocked(footprint, self.waiting.len(), held)
     }
 
-    /// Whether a freeze, or one of the first `earlier` that wait, stands in the way.
+    /// Whether a freeze, or one of the first `earlier` waiters, conflicts.
     fn is_blocked(&self, footprint: &Footprint, earlier: usize, held: &Held<'_>) -> bool {
         let frozen = self.frozen.iter().map(|(_, frozen)| frozen);
         let waiting = self.waiting.iter().take(earlier).map(|(waiting, _)| waiting);
@@ -60,8 +60,8 @@ impl Gate {
         self.waiting.retain(|(_, waiting)| !matches!(waiting, Waiting::Freeze(t) if *t == token));
     }
 
-    /// Takes out the first, from `index` on, that nothing stands in the way of, and moves `index`
-    /// to where it was. One pass is enough: what leaves or freezes concerns those behind it only.
+    /// Removes the first unblocked waiter at or after `index` and sets `index` to its position. One
+    /// pass suffices, because a waiter only affects later ones.
     pub(super) fn next_unblocked(
         &mut self,
         index: &mut usize,
@@ -76,7 +76,7 @@ impl Gate {
         None
     }
 
-    /// Ends all freezes and gives the requests that waited.
+    /// Drops all freezes and returns the waiting requests.
     pub(super) fn clear(&mut self) -> Vec<RequestId> {
         self.frozen.clear();
         let requests = self.waiting.drain(..).filter_map(|(_, waiting)| match waiting {

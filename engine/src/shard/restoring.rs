@@ -10,10 +10,10 @@ use crate::log::decode::RawChange;
 use crate::log::raw::{RawBatch, Step};
 use crate::mvcc;
 
-/// Changes whose keys are fetched together.
+/// Changes that are prefetched together.
 const BUNCH: usize = 64;
 
-/// A shard's keys and leases as the log tells of them; see [`mvcc::Restoring`].
+/// A shard's keys and leases during replay; see [`mvcc::Restoring`].
 #[derive(Debug)]
 pub struct Restoring {
     mvcc: mvcc::Restoring,
@@ -21,14 +21,14 @@ pub struct Restoring {
 }
 
 impl Restoring {
-    /// Goes on from a shard that is empty or was loaded from a snapshot.
+    /// Continues from an empty shard or one loaded from a snapshot.
     pub fn new(shard: Shard) -> Restoring {
         let Shard { mvcc, attachments, gate, endings } = shard;
         assert!(gate.is_open() && endings.is_empty(), "nobody uses a shard before it is restored");
         Restoring { mvcc: mvcc::Restoring::new(mvcc), attachments }
     }
 
-    /// Follows the next batch of the log, in which keys with a `wanted` hash are this shard's.
+    /// Replays a batch. `wanted` selects this shard's key hashes.
     pub fn follow(&mut self, batch: &RawBatch, wanted: impl Fn(u64) -> bool) {
         let mut ahead = batch.hashes().filter(|&hash| wanted(hash));
         let mut changes = 0_usize;

@@ -8,7 +8,7 @@ use crate::mvcc::Gathered;
 use crate::mvcc::tests::{Random, nothing_evicted, range_at, with_past};
 use crate::request::{DeleteRange, Operation, Past, Put, RangeRequest, RangeResponse};
 
-/// A shard, and the counter that the whole store would share.
+/// A shard and the store's revision counter.
 #[derive(Default)]
 struct Fixture {
     shard: Shard,
@@ -159,7 +159,7 @@ fn what_conflicts_with_a_freeze_waits_in_order() {
     assert_eq!(store.ask(put("z", 0)), Outcome::Deferred);
     let read = Operation::Range(RangeRequest::new(single("m")));
     assert_eq!(store.ask(read), Outcome::Deferred);
-    // History does not change: reading it waits for nobody.
+    // Historical reads never wait.
     store.committed = store.revision;
     let outcome = Ok(RangeResponse::default());
     store.done(Operation::Past(Past { revision: 2, outcome }));

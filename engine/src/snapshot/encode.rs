@@ -1,4 +1,4 @@
-//! From entries to the bytes of a snapshot file, front to back.
+//! Encodes a snapshot file sequentially.
 
 use mainstay_raft::Membership;
 
@@ -13,18 +13,17 @@ use super::rows::{
 use crate::mvcc::Settled;
 use crate::record::Record;
 
-/// Bytes of keys and values (and of their rows) that fill a block. One key is found by reading one
-/// block, so small is good; a directory entry for every hundred keys costs nothing to speak of.
-/// (Tests take little, so that a handful of keys makes several blocks.)
+/// Target size of a record block. A lookup reads one block, so small is good, and a directory entry
+/// per hundred keys is negligible. Tests use less so that a few keys span several blocks.
 const BLOCK_BYTES: usize = if cfg!(test) { 1 << 10 } else { 64 << 10 };
 
-/// What a row takes besides key and value.
+/// The size of a row without key and value.
 const ROW_BYTES: usize = size_of::<super::rows::ArchivedRecordRow<'static>>();
 
 /// Leases, or directory entries, in one block.
 const ROWS_PER_BLOCK: usize = if cfg!(test) { 8 } else { 2048 };
 
-/// What is remembered of a block for the directory.
+/// A block's directory entry.
 struct Written {
     offset: u64,
     payload_length: u32,
@@ -35,26 +34,26 @@ struct Written {
     first_key: Box<[u8]>,
 }
 
-/// Makes a snapshot file. The bytes collect in [`pending`](Encoder::pending) until they are taken.
+/// Encodes a snapshot. Output accumulates in [`pending`](Encoder::pending) until it is taken.
 pub struct Encoder {
     seed: u32,
     runs: u32,
     pending: Vec<u8>,
-    /// Bytes of the file that were taken.
+    /// Bytes of output already taken.
     taken: u64,
     previous_crc: u32,
     blocks: Vec<Written>,
     run: u32,
     entries: Vec<Settled>,
     entries_bytes: usize,
-    /// Of the current run.
+    /// The last record of the current run.
     last: Option<Record>,
     leases: Vec<LeaseRow>,
     footer: Footer,
 }
 
 impl Encoder {
-    /// Begins a file for the data directory with this salt.
+    /// Starts a file for the data directory with this salt.
     pub fn new(salt: u64, header: &Header) -> Encoder {
         let encoded = header.encode(salt);
         Encoder {
@@ -73,18 +72,18 @@ impl Encoder {
         }
     }
 
-    /// The bytes that are made and not yet taken.
+    /// The output that has not been taken.
     pub fn pending(&self) -> &[u8] {
         &self.pending
     }
 
-    /// Takes note that the first `length` pending bytes are written.
+    /// Discards the first `length` pending bytes, once they are written.
     pub fn take(&mut self, length: usize) {
         self.pending.drain(..length);
         self.taken += length as u64;
     }
 
-    /// Adds an entry of a run. Runs come one after the other, and the keys of each in order.
+    /// Adds an entry. Runs must ascend, and so must the keys within each.
     pub fn add_entry(&mut self, run: u32, entry: Settled) {
         assert!(run >= self.run && run < self.runs, "runs come in order");
         if run > self.run {
@@ -108,7 +107,7 @@ impl Encoder {
         }
     }
 
-    /// Adds leases, behind all entries, in order of their ids.
+    /// Adds leases, after all entries and in id order.
     pub fn add_leases(&mut self, leases: &[LeaseRow]) {
         self.end_records();
         self.footer.leases += leases.len() as u64;
@@ -120,7 +119,7 @@ impl Encoder {
         }
     }
 
-    /// Adds documents, behind all leases, in order of their names. Each call makes a block.
+    /// Adds documents, after all leases and in name order. Each call makes one block.
     pub fn add_documents(&mut self, documents: &[Document]) {
         self.end_records();
         self.end_leases();
@@ -136,15 +135,15 @@ impl Encoder {
         self.block(BlockKind::Documents, 0, count, &[], &archive(&DocumentRows { rows }));
     }
 
-    /// Adds who is a member where the snapshot begins, behind everything else: for a snapshot of a
-    /// member of a cluster.
+    /// Adds the membership at the snapshot's first index, after everything else. Cluster snapshots
+    /// only.
     pub fn add_membership(&mut self, membership: &Membership) {
         self.end_records();
         self.end_leases();
         self.block(BlockKind::Membership, 0, 1, &[], &membership.encode());
     }
 
-    /// Adds directory and footer. Gives the last bytes of the file.
+    /// Adds the directory and footer and returns the remaining output.
     pub fn finish(mut self, end: End) -> Vec<u8> {
         self.end_records();
         self.end_leases();

@@ -1,6 +1,6 @@
-//! Why a snapshot can't be used. Every text names the file and the byte.
+//! Snapshot errors. Every message names the file and offset.
 
-/// A snapshot that is not what was written, or can't be read.
+/// Why a snapshot cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SnapshotError {

@@ -1,85 +1,83 @@
-//! The fixed parts of a snapshot file: header, block headers, footer.
+//! The fixed parts of a snapshot file: header, block headers and footer.
 //!
-//! All checksums begin with a seed made of the directory's salt and the snapshot's index, so that
-//! no file of another directory, and none under another name, passes for this one. Each block's
-//! header holds the checksum of the header before, and of its payload: the footer, which holds the
-//! last one, so vouches for every byte.
+//! All checksums are seeded with the directory's salt and the snapshot's index, so a file from
+//! another directory or under another name is rejected. Each block header holds the checksums of
+//! its payload and of the previous header, so the footer, which holds the last, covers every byte.
 
 use crate::record::Revision;
 
-/// The newest version of snapshot files, and the newest that this program reads.
+/// The newest supported snapshot format.
 pub const FORMAT_VERSION: u32 = 2;
 
-/// The version of those of a member that has no cluster, as there always were.
+/// The format of single-node snapshots.
 const VERSION_ALONE: u32 = 1;
 
-/// The version of those that other members of the cluster may use, too.
+/// The format of snapshots that other cluster members can use.
 const VERSION_CLUSTER: u32 = 2;
 
-/// Blocks start at multiples of this many bytes: what rkyv needs to read them in place.
+/// Block alignment, which rkyv needs for in-place access.
 pub const ALIGNMENT: usize = 16;
 
-/// The file is a multiple of this long, so that it can be written with direct I/O.
+/// The file length is a multiple of this, for direct I/O.
 pub const FILE_ALIGNMENT: usize = 4096;
 
 pub const HEADER_BYTES: usize = 128;
 
-/// Where in the header the salt of the file's checksums is, from version 2 on.
+/// The header offset of the checksum salt, from format 2 on.
 const SALT_OFFSET: usize = 76;
 
 pub const BLOCK_HEADER_BYTES: usize = 32;
 pub const FOOTER_BYTES: usize = 96;
 
-/// The largest payload of a block: one record as large as the log can hold, with its key.
+/// The largest block payload: the largest record that the WAL can hold, with its key.
 pub const PAYLOAD_BYTES_MAX: usize = crate::limits::LOG_PAYLOAD_BYTES + (64 << 10);
 
-/// Runs that a file may have: far more than there can be cores.
+/// Maximum number of runs; far above any core count.
 pub const RUNS_MAX: u32 = 1 << 16;
 
 const MAGIC: [u8; 8] = *b"MSTYSNAP";
 const BLOCK_MAGIC: [u8; 4] = *b"MSSB";
 const FOOTER_MAGIC: [u8; 8] = *b"MSTYDONE";
 
-/// What is known when a snapshot begins.
+/// The state at the start of a snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Header {
-    /// Raft's index, its term and the store's revision that are committed as it begins: whoever
-    /// loads it goes on with the entry behind this one.
+    /// The committed index at the start; `term` and `revision` belong to it. Replay continues with
+    /// the next entry.
     pub index: u64,
     pub term: u64,
     pub revision: Revision,
-    /// What history had been compacted to.
+    /// The compaction revision.
     pub compacted: Revision,
-    /// Raft's promises, durable as it begins.
+    /// The durable hard state at the start.
     pub raft_term: u64,
     pub raft_vote: u64,
     pub raft_commit: u64,
-    /// How many sorted runs of records there are: one of each shard.
+    /// The number of sorted record runs, one per shard.
     pub runs: u32,
-    /// The cluster that this is the state of; 0 for a member that has none, whose snapshots say
-    /// nothing of members.
+    /// The cluster id; 0 for a single-node snapshot, which has no membership.
     pub cluster_id: u64,
 }
 
-/// Whose data directory it is in which a snapshot is looked at.
+/// The data directory in which a snapshot is opened.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Owner {
     pub salt: u64,
-    /// Snapshots of other members of this cluster are as good as its own; 0 for no cluster.
+    /// Snapshots from other members of this cluster are accepted too; 0 if single-node.
     pub cluster_id: u64,
 }
 
-/// A member without a cluster.
+/// A single-node owner with this salt.
 impl From<u64> for Owner {
     fn from(salt: u64) -> Owner {
         Owner { salt, cluster_id: 0 }
     }
 }
 
-/// What is known when a snapshot is complete.
+/// The state at the end of a snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct End {
-    /// What was committed when its last slice was taken. The log must hold it.
+    /// The committed index when the last slice was taken. The WAL must reach it.
     pub index: u64,
     pub revision: Revision,
 }
@@ -88,7 +86,7 @@ pub struct End {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Footer {
     pub end: End,
-    /// Where the directory's blocks begin; they go on up to the footer.
+    /// The offset of the directory blocks, which extend to the footer.
     pub directory_offset: u64,
     /// All blocks, those of the directory included.
     pub blocks: u32,
@@ -97,7 +95,7 @@ pub struct Footer {
     pub records: u64,
     pub leases: u64,
     pub documents: u64,
-    /// Bytes of the keys and values of records that are no tombstones.
+    /// Bytes of the keys and values of live records.
     pub live_bytes: u64,
     pub file_bytes: u64,
 }
@@ -108,7 +106,7 @@ pub enum BlockKind {
     Records,
     Leases,
     Documents,
-    /// An encoded [`mainstay_raft::Membership`]: in force where the snapshot begins.
+    /// The encoded [`mainstay_raft::Membership`] at the snapshot's first index.
     Membership,
     Directory,
 }
@@ -136,10 +134,10 @@ impl BlockKind {
     }
 }
 
-/// The beginning of a block, without its own checksum.
+/// A block header, without its own checksum.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BlockHeader {
-    /// Of the payload and its padding.
+    /// The checksum of the payload and its padding.
     pub payload_crc: u32,
     /// The header checksum of the block before, the file header's for the first.
     pub previous_crc: u32,
@@ -148,11 +146,11 @@ pub struct BlockHeader {
     pub kind: BlockKind,
     /// Bytes, without the padding.
     pub payload_length: u32,
-    /// Which run the records are of; 0 for other kinds.
+    /// The run of a record block; 0 for other kinds.
     pub run: u32,
 }
 
-/// The starting value of all checksums of one snapshot.
+/// The checksum seed of a snapshot.
 pub fn seed(salt: u64, index: u64) -> u32 {
     let mut hasher = crc32fast::Hasher::new();
     hasher.update(b"snapshot");
@@ -177,7 +175,7 @@ pub fn block_bytes(payload_length: usize) -> usize {
     BLOCK_HEADER_BYTES + payload_length.next_multiple_of(ALIGNMENT)
 }
 
-/// Little-endian fields, one behind the other.
+/// A cursor over little-endian fields.
 struct Fields<'a> {
     bytes: &'a [u8],
     offset: usize,
@@ -215,7 +213,7 @@ pub struct Read<T> {
     pub crc: u32,
 }
 
-/// Why bytes are not what they should be.
+/// Why bytes fail to decode.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Defect {
     #[error("the file is too short")]
@@ -256,7 +254,7 @@ impl Header {
         Read { value: bytes, crc }
     }
 
-    /// The index that a header says its snapshot has; to be believed once it was decoded with it.
+    /// The index in a header, unverified until the header is decoded with it.
     pub fn claimed_index(bytes: &[u8]) -> Option<u64> {
         let bytes: &[u8; HEADER_BYTES] = bytes.first_chunk()?;
         (bytes[0..8] == MAGIC).then(|| Fields { bytes, offset: 16 }.u64())
@@ -266,8 +264,7 @@ impl Header {
         if self.cluster_id == 0 { VERSION_ALONE } else { VERSION_CLUSTER }
     }
 
-    /// The header, and the salt that the file's checksums begin with. Total: any bytes give an
-    /// answer.
+    /// Decodes the header and returns it with the checksum salt. Never panics.
     pub fn decode(bytes: &[u8], owner: Owner, index: u64) -> Result<(Read<Header>, u64), Defect> {
         let bytes: &[u8; HEADER_BYTES] = bytes.first_chunk().ok_or(Defect::Short)?;
         if bytes[0..8] != MAGIC {
@@ -314,7 +311,7 @@ impl Header {
     }
 }
 
-/// Of everything but the field that holds it.
+/// Covers the header except the checksum field.
 fn header_crc(seed: u32, bytes: &[u8; HEADER_BYTES]) -> u32 {
     checksum(checksum(seed, &bytes[..12]), &bytes[16..])
 }
@@ -347,7 +344,7 @@ impl BlockHeader {
         Read { value: bytes, crc }
     }
 
-    /// Total: any bytes give an answer.
+    /// Never panics.
     pub fn decode(bytes: &[u8], seed: u32) -> Result<Read<BlockHeader>, Defect> {
         let bytes: &[u8; BLOCK_HEADER_BYTES] = bytes.first_chunk().ok_or(Defect::Short)?;
         if bytes[0..4] != BLOCK_MAGIC {
@@ -394,7 +391,7 @@ impl Footer {
         bytes
     }
 
-    /// Total: any bytes give an answer.
+    /// Never panics.
     pub fn decode(bytes: &[u8], seed: u32) -> Result<Footer, Defect> {
         let bytes: &[u8; FOOTER_BYTES] = bytes.first_chunk().ok_or(Defect::Short)?;
         if bytes[0..8] != FOOTER_MAGIC {
@@ -425,7 +422,7 @@ impl Footer {
     }
 }
 
-/// `000000000000001a.snap`: named by the index behind which the log goes on.
+/// `000000000000001a.snap`: named by the index after which replay starts.
 pub fn file_name(index: u64) -> String {
     format!("{index:016x}.snap")
 }

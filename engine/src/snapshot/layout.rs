@@ -1,5 +1,5 @@
-//! A snapshot file as it is read: what is where, and blocks that are checked before they are
-//! believed. Total: whatever the bytes are, there is a result or an error that names the place.
+//! Reads a snapshot's layout and verifies each block before use. Any input gives a result or an
+//! error with an offset, never a panic.
 
 use std::io;
 
@@ -19,9 +19,9 @@ use super::rows::{
 use crate::mvcc::Settled;
 use crate::placement;
 
-/// A snapshot's bytes, wherever they are.
+/// Read access to a snapshot.
 pub trait SnapshotBytes {
-    /// For messages: the path of the file.
+    /// The file's path, for messages.
     fn name(&self) -> String;
 
     fn length(&self) -> u64;
@@ -30,7 +30,7 @@ pub trait SnapshotBytes {
     fn read(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()>;
 }
 
-/// Where a block is and what it must be.
+/// A block's position and expected header.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Block {
     pub offset: u64,
@@ -49,24 +49,24 @@ impl Block {
     }
 }
 
-/// The checked outline of a snapshot: everything but its contents.
+/// The verified header, footer and directory of a snapshot.
 #[derive(Debug, Clone)]
 pub struct Layout {
     pub header: Header,
     pub footer: Footer,
-    /// Without the directory's own; in the order of the file.
+    /// All blocks except the directory's, in file order.
     blocks: Vec<Block>,
     header_crc: u32,
-    /// Of all bytes of the footer.
+    /// The checksum of the whole footer.
     footer_crc: u32,
-    /// Another member has written it.
+    /// Whether another member wrote it.
     is_foreign: bool,
     seed: u32,
     name: String,
 }
 
 impl Layout {
-    /// Reads header, footer and directory of the snapshot `index` in the directory of this owner.
+    /// Reads the header, footer and directory of snapshot `index`.
     pub fn read(
         bytes: &impl SnapshotBytes,
         owner: impl Into<Owner>,
@@ -112,7 +112,7 @@ impl Layout {
         Ok(layout)
     }
 
-    /// Equal numbers promise equal bytes: the footer's checksums vouch for all of them.
+    /// Identifies the contents: the footer's checksums cover every byte.
     pub fn fingerprint(&self) -> u64 {
         u64::from(self.header_crc) << 32 | u64::from(self.footer_crc)
     }
@@ -122,7 +122,7 @@ impl Layout {
         self.is_foreign
     }
 
-    /// Who was a member where the snapshot begins; `None` in one of a member without a cluster.
+    /// The membership at the snapshot's first index; `None` for a single-node snapshot.
     pub fn membership(
         &self,
         bytes: &impl SnapshotBytes,
@@ -154,7 +154,7 @@ impl Layout {
 
     /// The runs that may hold keys of shard `shard` of `shards`.
     pub fn runs_of_shard(&self, shard: usize, shards: usize) -> std::ops::Range<u32> {
-        // Both cut the same range of hashes into equal parts.
+        // Runs and shards both divide the hash space into equal ranges.
         let (runs, shard, shards) = (u128::from(self.header.runs), shard as u128, shards as u128);
         let first = shard * runs / shards;
         let end = ((shard + 1) * runs).div_ceil(shards);
@@ -166,7 +166,7 @@ impl Layout {
         &self.blocks[..end]
     }
 
-    /// What is wrong, `offset` bytes into the file.
+    /// A damage error at `offset`.
     fn damaged(&self, offset: u64, reason: &str) -> SnapshotError {
         refuse_text(&self.name, offset, reason.to_owned())
     }
@@ -180,7 +180,7 @@ impl Layout {
         let mut number = None;
         let mut previous_crc = 0;
         let mut expected_offset = HEADER_BYTES as u64;
-        // What is less than a block's header is the padding before the footer.
+        // Anything shorter than a block header is padding.
         while offset + BLOCK_HEADER_BYTES as u64 <= footer_offset {
             let header = read(bytes, offset, BLOCK_HEADER_BYTES)?;
             if header.iter().all(|&byte| byte == 0) {
@@ -278,8 +278,8 @@ impl Layout {
         Ok(&padded[..length])
     }
 
-    /// Checks a block's bytes, header and padding included, and gives its payload. The bytes must
-    /// begin at an address that is a multiple of [`ALIGNMENT`].
+    /// Verifies a block, including header and padding, and returns its payload. `bytes` must be
+    /// aligned to [`ALIGNMENT`].
     fn payload<'a>(&self, number: usize, bytes: &'a [u8]) -> Result<&'a [u8], SnapshotError> {
         let block = &self.blocks[number];
         assert!(bytes.as_ptr().addr().is_multiple_of(ALIGNMENT) && bytes.len() == block.bytes());
@@ -301,13 +301,13 @@ impl Layout {
         self.check_payload(block.offset, &header.value, bytes)
     }
 
-    /// Whether a block is what was written. The bytes must begin as [`entries`](Self::entries)
-    /// wants them.
+    /// Verifies a block. `bytes` must be aligned to [`ALIGNMENT`].
     pub fn check(&self, number: usize, bytes: &[u8]) -> Result<(), SnapshotError> {
         self.payload(number, bytes).map(drop)
     }
 
-    /// Checks a block of records (its bytes begin at a multiple of [`ALIGNMENT`]) and passes its entries to `visit`, by key.
+    /// Verifies a record block and visits its entries in key order. `bytes` must be aligned to
+    /// [`ALIGNMENT`].
     pub fn entries(
         &self,
         number: usize,
@@ -343,7 +343,7 @@ impl Layout {
         Ok(())
     }
 
-    /// [`entries`](Self::entries) of a block that is read for this.
+    /// Reads a block and calls [`entries`](Self::entries).
     pub fn read_entries(
         &self,
         bytes: &impl SnapshotBytes,
@@ -426,7 +426,7 @@ impl Layout {
         Ok(documents)
     }
 
-    /// Kinds come in the order of their numbers.
+    /// Blocks are sorted by kind number.
     fn of_kind(&self, kind: BlockKind) -> std::ops::Range<usize> {
         let first = self.blocks.partition_point(|block| block.kind.number() < kind.number());
         let end = self.blocks.partition_point(|block| block.kind.number() <= kind.number());
@@ -434,7 +434,7 @@ impl Layout {
     }
 }
 
-/// A block of the directory's contents; `None` for one that no snapshot has.
+/// Converts a directory row; `None` if it is invalid.
 fn directory_block(row: &ArchivedDirectoryRow<'_>) -> Option<Block> {
     let kind = BlockKind::from_number(row.kind.to_native())?;
     let payload_length = row.payload_length.to_native();

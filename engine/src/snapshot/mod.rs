@@ -1,6 +1,6 @@
-//! Snapshots: the newest state as one file, from which a start and old reads go on, so that the log
-//! before it may go. `format`, `rows`, `encode` and `layout` are its bytes; `taking` says what is to
-//! be written next; `policy` when to take one, and what of the older ones and of the log stays.
+//! Snapshots store the newest state in one file, so that the WAL before them can be released.
+//! `format`, `rows`, `encode` and `layout` define the file, `taking` sequences the writing, and
+//! `policy` decides when to take one and what to retain.
 
 pub mod encode;
 pub mod error;

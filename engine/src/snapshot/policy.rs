@@ -1,20 +1,20 @@
-//! When to take a snapshot, how fast, and what of the older ones and of the log stays.
+//! When to take a snapshot, how fast to write it, and which snapshots and WAL segments to retain.
 
 use std::time::Duration;
 
 use crate::limits;
 use crate::record::Revision;
 
-/// How many bytes of log are worth a snapshot, and how fast one is written.
+/// Snapshot thresholds and write rate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Pace {
-    /// Log behind the last snapshot that makes one due in any case, bytes at least.
+    /// Minimum WAL bytes since the last snapshot that make one due.
     pub log_bytes: u64,
-    /// The same after a compaction, and when nothing is written for a while.
+    /// The lower threshold that applies after a compaction or while idle.
     pub quiet_log_bytes: u64,
-    /// How long nothing was written then.
+    /// Time without writes that counts as idle.
     pub idle_ms: u64,
-    /// Bytes of a snapshot that are written in a second, at most.
+    /// Maximum write rate.
     pub bytes_per_second: u64,
 }
 
@@ -29,14 +29,14 @@ impl Default for Pace {
     }
 }
 
-/// What the decision is made of.
+/// The inputs of the decision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Situation {
-    /// Bytes of the log behind the beginning of the newest snapshot, or in all.
+    /// WAL bytes since the start of the newest snapshot, or in total.
     pub log_bytes: u64,
-    /// Bytes of keys and values that live: about what a snapshot takes.
+    /// Bytes of live keys and values: about the size of a snapshot.
     pub live_bytes: u64,
-    /// Since something was written last.
+    /// Time since the last write.
     pub idle_ms: u64,
     pub compacted: Revision,
     /// The revision at the end of the newest snapshot; `None` when there is none.
@@ -44,24 +44,23 @@ pub struct Situation {
 }
 
 impl Pace {
-    /// Whether a snapshot should be taken now.
+    /// Whether a snapshot is due.
     ///
-    /// A snapshot costs a write of everything that lives, so the more lives, the more log has to
-    /// come together: the disk never writes more than about three times for snapshots what it
-    /// writes for the log, and a start never replays more than half of what it loads.
+    /// A snapshot writes all live data, so the threshold grows with it: snapshots write at most
+    /// about three times as much as the WAL, and recovery replays at most half as much as it loads.
     pub fn is_due(&self, situation: &Situation) -> bool {
         let Situation { log_bytes, live_bytes, idle_ms, compacted, newest_end } = *situation;
         if log_bytes >= self.log_bytes.max(live_bytes / 2) {
             return true;
         }
-        // What the newest snapshot begins with is all that a compaction can free: another one lets
-        // the next compaction free more.
+        // Compaction can only release the WAL up to a snapshot, so a newer one lets it release
+        // more.
         let compacted_beyond = compacted > 0 && newest_end.is_none_or(|end| end < compacted);
         let quiet = idle_ms >= self.idle_ms;
         (quiet || compacted_beyond) && log_bytes >= self.quiet_log_bytes.max(live_bytes / 8)
     }
 
-    /// How long to pause when `bytes` were written `elapsed` after the beginning.
+    /// How long to pause after writing `bytes` in `elapsed`.
     pub fn pause(&self, bytes: u64, elapsed: Duration) -> Duration {
         let planned = Duration::from_secs_f64(bytes as f64 / self.bytes_per_second as f64);
         planned.saturating_sub(elapsed)
@@ -71,29 +70,27 @@ impl Pace {
 /// A complete snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Kept {
-    /// Raft's index at its beginning: the log goes on with the next one.
+    /// Its first index. Replay continues with the next.
     pub index: u64,
     /// The store's revision at its end.
     pub end: Revision,
 }
 
-/// What stays when history is compacted to some revision.
+/// What to retain for a given compaction revision.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Retention {
-    /// Indexes of snapshots that nobody needs any more.
+    /// Indexes of snapshots to delete.
     pub delete: Vec<u64>,
-    /// The newest snapshot that ends before what is compacted (the compacted revision itself can
-    /// still be watched, so its entry stays): versions from before the
-    /// compaction that can still be read are in it, or in the log behind its beginning.
+    /// The newest snapshot that ends before the compaction revision, which can itself still be
+    /// watched. Every older version that is still readable is in it or in the WAL after its start.
     pub base: Option<u64>,
 }
 
 impl Retention {
-    /// Of `snapshots`, in order of their indexes. The newest is kept for the next start, the base
-    /// for reading, and the first one behind the compaction to be the next base: however often
-    /// snapshots are taken, one is always about to come of age, so that the log does not grow
-    /// without bounds. The log before the base's beginning may go; without a base all of it is
-    /// history that can be asked for.
+    /// Decides for `snapshots`, sorted by index. Retains the newest for recovery, the base for
+    /// reads, and the first one after the compaction as the next base, which bounds the WAL however
+    /// often snapshots are taken. The WAL before the base can be released; without a base, all of
+    /// it is readable history.
     pub fn of(snapshots: &[Kept], compacted: Revision) -> Retention {
         assert!(snapshots.is_sorted_by_key(|snapshot| snapshot.index));
         let base = snapshots.iter().rfind(|snapshot| snapshot.end < compacted);

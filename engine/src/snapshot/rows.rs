@@ -1,4 +1,4 @@
-//! What blocks hold, as rkyv archives: read in place, checked before anything is believed.
+//! Block contents as rkyv archives, validated and then read in place.
 
 use bytes::Bytes;
 use rkyv::rancor::Error;
@@ -9,14 +9,14 @@ use rkyv::{Archive, Serialize};
 use crate::mvcc::Settled;
 use crate::record::{LeaseId, Record};
 
-/// A door's document.
+/// A named document of server state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Document {
     pub name: Bytes,
     pub content: Bytes,
 }
 
-/// A lease as a snapshot keeps it.
+/// A lease in a snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Archive, Serialize)]
 pub struct LeaseRow {
     pub id: LeaseId,
@@ -35,7 +35,7 @@ pub(super) struct RecordRow<'a> {
     pub(super) lease: i64,
     pub(super) previous: i64,
     pub(super) key_length: u32,
-    /// The key, and behind it the value: as a record has them.
+    /// The key followed by the value.
     #[rkyv(with = InlineAsBox)]
     pub(super) joined: &'a [u8],
 }
@@ -59,7 +59,7 @@ pub(super) struct DirectoryRow<'a> {
     pub(super) run: u32,
     /// Rows in the block.
     pub(super) rows: u32,
-    /// Of a block of records; empty for others.
+    /// The first key of a record block; empty for other kinds.
     #[rkyv(with = InlineAsBox)]
     pub(super) first_key: &'a [u8],
 }
@@ -100,12 +100,12 @@ impl<'a> RecordRow<'a> {
 }
 
 impl ArchivedRecordRow<'_> {
-    /// The key, if the row's lengths fit together.
+    /// The key, if the row's lengths are consistent.
     pub(super) fn key(&self) -> Option<&[u8]> {
         self.joined.get().get(..self.key_length.to_native() as usize)
     }
 
-    /// The entry, if it is one that could have been written.
+    /// The entry, if the row is valid.
     pub(super) fn entry(&self) -> Option<Settled> {
         let key_length = self.key_length.to_native() as usize;
         let (create, modified) = (self.create_revision.to_native(), self.mod_revision.to_native());
@@ -138,8 +138,8 @@ where
     rkyv::to_bytes::<Error>(rows).expect("memory is all that writing rows needs")
 }
 
-/// Reads rows in place. The bytes must begin at a multiple of
-/// [`ALIGNMENT`](super::format::ALIGNMENT); `None` when they are not such rows.
+/// Validates and accesses rows in place; `None` if they are invalid. `payload` must be aligned to
+/// [`ALIGNMENT`](super::format::ALIGNMENT).
 pub(super) fn access<T>(payload: &[u8]) -> Option<&T>
 where
     T: rkyv::Portable

@@ -1,8 +1,8 @@
-//! Which part of the store is to be written to a snapshot next, and when it is complete.
+//! Sequences the slices of a snapshot.
 //!
-//! A snapshot is fuzzy but exact: its slices are taken one after the other while writing goes on, so
-//! a later slice may hold what came after an earlier one. Whoever loads it replays the log from its
-//! beginning on, and skips what a key has already; from its end on everything is as it was.
+//! A snapshot is fuzzy: slices are taken while writes continue, so later ones may hold newer
+//! versions. Loading replays the WAL from the snapshot's first index and skips versions that a key
+//! already has. From its last index on, the state is exact.
 
 use bytes::Bytes;
 
@@ -11,23 +11,23 @@ use super::rows::{Document, LeaseRow};
 use crate::mvcc::SettledChunk;
 use crate::record::LeaseId;
 
-/// Keys in one slice: some ten microseconds of a core.
+/// Keys per slice: tens of microseconds of work.
 pub const SLICE_KEYS: usize = 256;
 
 /// Leases in one slice.
 pub const SLICE_LEASES: usize = 1024;
 
-/// Bytes of documents in one slice, or a single one that is larger.
+/// Document bytes per slice, unless a single document is larger.
 pub const SLICE_DOCUMENT_BYTES: usize = 1 << 20;
 
-/// A slice of the store, to be asked for.
+/// A request for one slice.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Part {
-    /// Up to [`SLICE_KEYS`] keys of a shard behind a key.
+    /// Up to [`SLICE_KEYS`] keys of a shard, after a key.
     Entries { shard: usize, after: Option<Bytes> },
-    /// Up to [`SLICE_LEASES`] leases behind an id.
+    /// Up to [`SLICE_LEASES`] leases, after an id.
     Leases { after: Option<LeaseId> },
-    /// Documents behind a name.
+    /// Documents after a name.
     Documents { after: Option<Bytes> },
 }
 
@@ -44,13 +44,13 @@ pub enum Slice {
 /// What to do next.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Step {
-    /// Ask for this, write it, and call [`Taking::took`].
+    /// Fetch and write this slice, then call [`Taking::took`].
     Take(Part),
-    /// Everything is taken: call [`Taking::end`] with what is committed now.
+    /// All slices are taken: call [`Taking::end`] with the committed position.
     End,
     /// Wait until the log is durable up to the end's index.
     AwaitDurable(End),
-    /// Complete the file: it is valid.
+    /// Finish the file.
     Complete(End),
 }
 
@@ -72,7 +72,7 @@ impl Taking {
         &self.header
     }
 
-    /// What is next, when the log is durable up to `durable_index`.
+    /// The next step, given the WAL's durable index.
     pub fn step(&self, durable_index: u64) -> Step {
         match (&self.next, self.end) {
             (Some(part), _) => Step::Take(part.clone()),
@@ -82,7 +82,7 @@ impl Taking {
         }
     }
 
-    /// Takes note of a slice of what [`step`](Taking::step) asked for.
+    /// Records the slice that [`step`](Taking::step) requested.
     pub fn took(&mut self, slice: &Slice) {
         let part = self.next.take().expect("nothing is taken behind the end");
         self.next = match (part, slice) {
@@ -107,7 +107,7 @@ impl Taking {
         };
     }
 
-    /// Everything is taken, and `end` is committed now.
+    /// Records the committed position after the last slice.
     pub fn end(&mut self, end: End) {
         assert!(self.next.is_none() && self.end.is_none());
         assert!(end.index >= self.header.index && end.revision >= self.header.revision);

@@ -1,4 +1,4 @@
-//! What is written reads back; and what is not what was written is refused, whatever it is.
+//! Snapshots round-trip, and any modification is detected.
 
 use std::io;
 
@@ -39,7 +39,7 @@ struct Contents {
     runs: Vec<Vec<Settled>>,
     leases: Vec<LeaseRow>,
     documents: Vec<Document>,
-    /// With these members, if it is not 0.
+    /// If not 0, the snapshot has a membership block.
     cluster_id: u64,
 }
 
@@ -68,7 +68,7 @@ impl Contents {
         for (run, entries) in self.runs.iter().enumerate() {
             for entry in entries {
                 encoder.add_entry(run as u32, entry.clone());
-                // As a writer does: what is pending goes out piece by piece.
+                // Drain the output in pieces, as the writer does.
                 let length = encoder.pending().len().min(700);
                 file.extend_from_slice(&encoder.pending()[..length]);
                 encoder.take(length);
@@ -182,7 +182,7 @@ proptest! {
             let expected = all.iter().find(|entry| entry.record.key() == &key[..]);
             prop_assert_eq!(layout.find(&bytes, key), Ok(expected.map(|&entry| entry.clone())));
         }
-        // With any number of shards, each finds its keys in the runs that it is told.
+        // For any shard count, a shard's runs contain its keys.
         for shards in 1..6usize {
             for entry in &all {
                 let hash = placement::hash(entry.record.key());
@@ -211,14 +211,14 @@ fn every_changed_byte_is_noticed() {
         assert_eq!(Contents::read(&good, owner, INDEX), Ok(contents));
         for place in 0..good.0.len() {
             let mut bytes = Memory(good.0.clone());
-            // Any change will do; this walks through all single bits and some more.
+            // Cycles through all single-bit flips and a whole-byte flip.
             bytes.0[place] ^= if place % 9 == 8 { 0xff } else { 1 << (place % 9) };
             match Contents::read(&bytes, owner, INDEX) {
                 Err(SnapshotError::Damaged { file, offset, .. }) => {
                     assert_eq!(file, "member/snap/x.snap");
                     assert!(offset <= good.0.len() as u64, "byte {place}: {offset}");
                 }
-                // The version is covered by the checksum, so a changed one is damage, too.
+                // The checksum covers the version, so a changed version is damage too.
                 other => panic!("byte {place} was changed and the result is {other:?}"),
             }
         }
@@ -292,7 +292,7 @@ fn a_snapshot_is_of_one_directory_and_has_one_name() {
 
 #[test]
 fn a_newer_format_is_told_apart_from_damage() {
-    // From the second version on the header says with which salt its checksums begin.
+    // From format 2 on, the header contains the salt.
     let header = Header { cluster_id: 8, ..example().header() };
     let mut bytes = header.encode(SALT).value;
     bytes[8] = 9;

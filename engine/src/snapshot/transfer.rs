@@ -1,15 +1,14 @@
-//! What travels when a member sends its state to another one: the file of a snapshot, and the
-//! entries of the log between its beginning and its end, with which it is exactly the state at its
-//! end.
+//! The byte stream of a snapshot transfer: the snapshot file, then the log entries between its
+//! first and last index, which make it exact.
 //!
 //! ```text
 //!   prologue | file | entry | entry | ...
 //! ```
 //!
-//! Numbers are little endian. The prologue has 32 bytes: magic, bytes of the file, bytes of the
-//! entries (u64 each), a checksum (u32), and zeros. An entry has a header of 48 bytes before its
-//! payload: index, term, revisions before and after, kind (u32), payload length, the payload's
-//! checksum, and the checksum of all of these.
+//! Numbers are little endian. The 32-byte prologue holds the magic, the file length and the
+//! entries' length (u64 each), a checksum (u32) and zeros. Each entry has a 48-byte header before
+//! its payload: index, term, revisions before and after, kind (u32), payload length, payload
+//! checksum and header checksum.
 
 use bytes::Bytes;
 use mainstay_raft::EntryKind;
@@ -24,7 +23,7 @@ const MAGIC: [u8; 8] = *b"MSTYSEND";
 const KIND_BATCH: u32 = 0;
 const KIND_MEMBERSHIP: u32 = 1;
 
-/// What is in a transfer.
+/// The lengths of a transfer's parts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Prologue {
     pub file_bytes: u64,
@@ -42,7 +41,7 @@ impl Prologue {
         bytes
     }
 
-    /// `None` for anything that is not such a beginning.
+    /// `None` if the bytes are not a valid prologue.
     pub fn decode(bytes: &[u8]) -> Option<Prologue> {
         let bytes: &[u8; PROLOGUE_BYTES] = bytes.first_chunk()?;
         let number = |at: usize| bytes[at..].first_chunk().map(|word| u64::from_le_bytes(*word));
@@ -50,13 +49,13 @@ impl Prologue {
         (prologue.encode() == *bytes).then_some(prologue)
     }
 
-    /// Bytes of the whole transfer; `None` for a size that nothing has.
+    /// The total length; `None` on overflow.
     pub fn total_bytes(&self) -> Option<u64> {
         self.file_bytes.checked_add(self.entries_bytes)?.checked_add(PROLOGUE_BYTES as u64)
     }
 }
 
-/// The header of an entry, and how long its payload is.
+/// A decoded entry header.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EntryHeader {
     entry: LogEntry,
@@ -64,7 +63,7 @@ pub struct EntryHeader {
     pub payload_length: usize,
 }
 
-/// What precedes an entry's payload.
+/// Encodes an entry's header.
 pub fn entry_header(entry: &LogEntry) -> [u8; ENTRY_HEADER_BYTES] {
     let mut bytes = [0; ENTRY_HEADER_BYTES];
     bytes[0..8].copy_from_slice(&entry.index.to_le_bytes());
@@ -85,7 +84,7 @@ pub fn entry_header(entry: &LogEntry) -> [u8; ENTRY_HEADER_BYTES] {
 }
 
 impl EntryHeader {
-    /// `None` for anything that is no such header.
+    /// `None` if the bytes are not a valid header.
     pub fn decode(bytes: &[u8]) -> Option<EntryHeader> {
         let bytes: &[u8; ENTRY_HEADER_BYTES] = bytes.first_chunk()?;
         let u64_at = |at: usize| bytes[at..].first_chunk().map(|word| u64::from_le_bytes(*word));
@@ -112,7 +111,7 @@ impl EntryHeader {
         fits.then_some(EntryHeader { entry, payload_crc: u32_at(40)?, payload_length })
     }
 
-    /// The whole entry; `None` if this is not its payload.
+    /// Attaches the payload; `None` if it does not match the header.
     pub fn with(self, payload: Bytes) -> Option<LogEntry> {
         let same =
             payload.len() == self.payload_length && crc32fast::hash(&payload) == self.payload_crc;

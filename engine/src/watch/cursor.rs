@@ -1,4 +1,4 @@
-//! One watcher: what it wants, and how far it is.
+//! One watcher's filter and position.
 
 use super::ring::bytes_of_record;
 use crate::effect::{Change, Revised};
@@ -8,10 +8,10 @@ use crate::request::{Event, KeyRange, WatchBatch, WatchRequest};
 
 #[derive(Debug)]
 pub(super) struct Cursor {
-    /// Nothing before this revision was asked for.
+    /// The start revision of the watch.
     pub(super) from: Revision,
-    /// The first and the last revision in which there may be something to deliver; before, after
-    /// and (if the hub said so) between them there is nothing. `None`: level with the store.
+    /// The first and last revision that may have undelivered events; `None` if the watcher is
+    /// synced.
     pub(super) span: Option<(Revision, Revision)>,
     pub(super) previous: bool,
     no_put: bool,
@@ -34,7 +34,7 @@ impl Touched {
         Touched { first: revision, last: revision, put: !delete, delete }
     }
 
-    /// Both parts; `later` is not before this one.
+    /// Merges with a `later` part.
     pub(super) fn and(self, later: Touched) -> Touched {
         Touched {
             first: self.first,
@@ -58,7 +58,7 @@ impl Cursor {
         }
     }
 
-    /// Takes note of a new batch. Gives whether the watcher was level and has something to do now.
+    /// Records a new batch. Returns whether a synced watcher now has events.
     pub(super) fn extend(&mut self, touched: Touched) -> bool {
         let wanted = (touched.put && !self.no_put) || (touched.delete && !self.no_delete);
         if !wanted || touched.last < self.from {
@@ -70,8 +70,8 @@ impl Cursor {
         was_level
     }
 
-    /// What happened from `first` to `last` will never be known here. Gives whether the watcher was
-    /// level, and misses some of it.
+    /// Records that the events from `first` to `last` are unavailable. Returns whether a synced
+    /// watcher misses some.
     pub(super) fn miss(&mut self, first: Revision, last: Revision) -> bool {
         let first = first.max(self.from);
         match &mut self.span {
@@ -87,9 +87,9 @@ impl Cursor {
         }
     }
 
-    /// Collects events from effects that begin at the span's first revision: whole revisions, at
-    /// least one, until there are about `max_bytes`. `end` is the last revision that the effects
-    /// reach. Gives `None` if nothing of it was wanted and the watcher is level with `head`.
+    /// Collects events from effects that start at the span's first revision: whole revisions, at
+    /// least one, up to about `max_bytes`. `end` is the effects' last revision. Returns `None` if
+    /// nothing matched and the watcher is synced with `head`.
     pub(super) fn collect<'a>(
         &mut self,
         range: &KeyRange,

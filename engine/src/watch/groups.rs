@@ -1,4 +1,4 @@
-//! Watchers of the same range are a group; the index finds the groups that a key concerns.
+//! Groups watchers by range and finds the groups that match a key.
 
 use bytes::Bytes;
 
@@ -19,14 +19,14 @@ pub(super) struct Groups {
 #[derive(Debug)]
 pub(super) struct Group {
     pub(super) range: KeyRange,
-    /// The first watcher; each knows the next.
+    /// The head of the linked list of watchers.
     pub(super) first: Option<u32>,
-    /// Where the batch that is being published has noted that it concerns this group.
+    /// The group's index in the notes of the batch being published.
     pub(super) noted: Option<u32>,
 }
 
 impl Groups {
-    /// The group of a range, made if there is none.
+    /// Returns the group of a range, creating it if necessary.
     pub(super) fn of(&mut self, range: &KeyRange) -> u32 {
         let hash = hash_of(range);
         if let Some(group) = self.by_range.find(hash, |group| self.get(group).range == *range) {
@@ -75,8 +75,7 @@ impl Groups {
     }
 }
 
-/// A range of memory of its own: a watcher may live for months, and must not keep the network
-/// buffer that its request came in.
+/// Copies a range, so that a long-lived watcher does not pin its request's network buffer.
 fn own(range: &KeyRange) -> KeyRange {
     let copy = |key: &Bytes| Bytes::copy_from_slice(key);
     match range {

@@ -1,4 +1,4 @@
-//! One core's watchers and the committed batches that they have yet to see.
+//! One core's watchers and the recent committed batches.
 
 use std::sync::Arc;
 
@@ -16,28 +16,27 @@ use crate::slab::Slab;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct WatcherId {
     index: u32,
-    /// Tells a watcher from the one that had its place before.
+    /// Distinguishes watchers that reuse a slot.
     generation: u32,
 }
 
 impl WatcherId {
-    /// No other watcher of this core has the same at the same time.
+    /// Unique among this core's current watchers.
     pub(crate) fn number(self) -> u64 {
         u64::from(self.generation) << 32 | u64::from(self.index)
     }
 }
 
-/// What a watcher gets to do.
+/// A watcher's next step.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Step {
-    /// Events to deliver; perhaps none, when the cursor only moved: ask again then.
+    /// Events to deliver. If empty, the cursor only advanced: call again.
     Batch(WatchBatch),
-    /// It is level with the store. [`WatchHub::publish`] will name it when that changes.
+    /// The watcher is synced. [`WatchHub::publish`] returns it when that changes.
     Wait,
-    /// Batches from this revision on have to be read from the log, for
-    /// [`WatchHub::deliver_from_log`].
+    /// Read batches from this revision from the WAL and call [`WatchHub::deliver_from_log`].
     Behind { from_revision: Revision },
-    /// What it needs next was compacted. The watcher cannot go on.
+    /// The next revision was compacted, so the watch ends.
     Compacted { compacted: Revision },
 }
 
@@ -46,18 +45,18 @@ pub enum Step {
 pub struct FromLog {
     /// As in [`Step::Batch`].
     pub batch: WatchBatch,
-    /// Events whose `previous` the watcher wants and the log's entry does not hold: what lived at
-    /// the revision before the event's, unless that is compacted. The others have none.
+    /// Indexes of events whose requested `previous` must be looked up at the preceding revision,
+    /// unless that is compacted. The other events have none.
     pub previous_missing: Vec<usize>,
 }
 
-/// The events of which something may have lived before: all but those that create a key. A key
-/// that its transaction deleted first is created as well.
+/// The events that may have a previous version: all except creations, unless the same transaction
+/// deleted the key first.
 fn may_have_previous<'a>(
     batch: &WatchBatch,
     revised: impl Iterator<Item = Revised<'a>>,
 ) -> Vec<usize> {
-    // The log gives deletions as effects, too.
+    // The WAL returns bulk deletions as effects.
     let effects = revised.filter_map(|revised| match revised {
         Revised::Effect(effect) => Some(effect),
         Revised::Deletion(_) => None,
@@ -89,12 +88,12 @@ struct Watcher {
     cursor: Cursor,
     generation: u32,
     group: u32,
-    /// Its neighbours among the group's watchers.
+    /// Its neighbours in the group's list.
     before: Option<u32>,
     after: Option<u32>,
 }
 
-/// The watchers of one core. All hubs are given the same batches, which they share.
+/// The watchers of one core. All hubs share the same batches.
 #[derive(Debug)]
 pub struct WatchHub {
     ring: Ring,
@@ -104,7 +103,7 @@ pub struct WatchHub {
     /// The last revision that was published.
     head: Revision,
     compacted: Revision,
-    /// Deletions that watchers can't see here any more.
+    /// Deletions evicted from the ring, waiting to be dropped.
     gone: Vec<Arc<Deleted>>,
 }
 
@@ -114,7 +113,7 @@ impl WatchHub {
         WatchHub::with_ring_bytes(revision, compacted, WATCH_RING_BYTES)
     }
 
-    /// The same with a bound of its own on the recent batches kept.
+    /// Like [`new`](WatchHub::new), with a custom ring size.
     pub fn with_ring_bytes(revision: Revision, compacted: Revision, max_bytes: usize) -> WatchHub {
         WatchHub {
             ring: Ring::new(max_bytes),
@@ -147,11 +146,11 @@ impl WatchHub {
         self.len() == 0
     }
 
-    /// Begins a watch in a store whose newest committed revision is `committed` (which may not be
-    /// published here yet). Without a start revision the first event is one after `committed`.
+    /// Starts a watch. `committed` is the store's newest committed revision, which may not be
+    /// published here yet. Without a start revision, events begin after it.
     ///
     /// # Errors
-    /// `Compacted` if the start revision is.
+    /// `Compacted` if the start revision is compacted.
     pub fn subscribe(
         &mut self,
         request: &WatchRequest,
@@ -206,8 +205,8 @@ impl WatchHub {
         same.expect("a watcher is not used after it was unsubscribed")
     }
 
-    /// Takes the next committed batch and gives the watchers that were level and now have
-    /// something to do. Touches those alone whose range a change is in.
+    /// Publishes the next committed batch and returns the synced watchers that now have events.
+    /// Only matching watchers are visited.
     pub fn publish(&mut self, batch: SharedBatch) -> Vec<WatcherId> {
         assert!(
             batch.revision_before == self.head,
@@ -234,11 +233,11 @@ impl WatchHub {
         self.extend_cursors(&notes)
     }
 
-    /// Goes on at a later revision, of which nothing is known but the state: watchers that have not
-    /// seen all before it are told that it is compacted. Gives those that waited for events.
+    /// Jumps to a later revision without its events. Watchers that miss any get `Compacted`.
+    /// Returns the watchers to wake.
     pub fn restart(&mut self, revision: Revision) -> Vec<WatcherId> {
         let missed_from = self.head + 1;
-        // Not even the events of this revision are known.
+        // The events of `revision` itself are unavailable too.
         (self.head, self.compacted) = (revision, self.compacted.max(revision + 1));
         self.gone.extend(self.ring.clear());
         let mut wake = Vec::new();
@@ -250,12 +249,12 @@ impl WatchHub {
         wake
     }
 
-    /// Deletions that have left the ring: dropping one may take long.
+    /// Takes the deletions evicted from the ring. Dropping one may take long.
     pub fn take_gone(&mut self) -> Vec<Arc<Deleted>> {
         std::mem::take(&mut self.gone)
     }
 
-    /// Notes the groups that a deletion concerns. It is alone in its batch.
+    /// Notes the groups that a deletion matches. A deletion is the only item of its batch.
     fn note_deletion(&mut self, deletion: &Deletion, notes: &mut Vec<(u32, Touched)>) {
         let revision = deletion.revision;
         let touched = Touched { first: revision, last: revision, put: false, delete: true };
@@ -264,7 +263,7 @@ impl WatchHub {
         notes.extend(concerned.map(|(group, _)| (group, touched)));
     }
 
-    /// Notes which groups a change concerns, once for each group in a batch.
+    /// Notes the groups that a change matches, once per group and batch.
     fn note(&mut self, change: &Change, notes: &mut Vec<(u32, Touched)>) {
         let touched = Touched::by(change);
         let known = notes.len();
@@ -320,8 +319,8 @@ impl WatchHub {
         }
     }
 
-    /// Does [`next`](Self::next) with batches from the log, in order and without a gap, that begin
-    /// at or before the revision that [`Step::Behind`] named.
+    /// Like [`next`](Self::next), with contiguous WAL batches that start at or before the revision
+    /// in [`Step::Behind`].
     pub fn deliver_from_log(
         &mut self,
         id: WatcherId,
@@ -348,8 +347,7 @@ impl WatchHub {
         FromLog { batch, previous_missing }
     }
 
-    /// The revision up to which everything was handed out, when the watcher is level with the
-    /// store as far as it is published here; `None` while there may be something to deliver.
+    /// The published revision, if the watcher has received all events up to it.
     pub fn synced_revision(&self, id: WatcherId) -> Option<Revision> {
         self.get(id).cursor.span.is_none().then_some(self.head)
     }

@@ -1,5 +1,5 @@
-//! Finds the intervals that hold a key: a treap by start in which each node knows how far its
-//! subtree reaches. A thousand nested prefixes or a million disjoint ones are both fine.
+//! Finds the intervals that contain a key: a treap ordered by start, augmented with each subtree's
+//! greatest end. It handles deeply nested and very many disjoint intervals.
 
 use bytes::Bytes;
 
@@ -12,13 +12,13 @@ const NONE: u32 = u32::MAX;
 pub(super) struct Intervals {
     nodes: Slab<Node>,
     root: u32,
-    /// Priorities are any numbers that have nothing to do with the starts.
+    /// The state of the priority generator.
     next_priority: u64,
-    /// Around the key that was looked for last: the next one is mostly of the same resource.
+    /// The region of the last lookup. The next key is usually of the same resource.
     last: Option<Stretch>,
 }
 
-/// Keys that lie in the same intervals.
+/// A key range whose keys all lie in the same intervals.
 #[derive(Debug)]
 struct Stretch {
     start: Bytes,
@@ -26,7 +26,7 @@ struct Stretch {
     values: Vec<u32>,
 }
 
-/// The search for a key. Any other key between the nearest bounds that it meets would take the same way.
+/// A search. Any key between the nearest bounds that it meets takes the same path.
 struct Search<'a> {
     key: &'a [u8],
     start: Option<&'a Bytes>,
@@ -35,7 +35,7 @@ struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    /// Whether the key comes before a bound; `None` is behind all.
+    /// Whether the key precedes `bound`, where `None` is infinity. Narrows the region.
     fn is_before(&mut self, bound: Option<&'a Bytes>) -> bool {
         let Some(bound) = bound else { return true };
         let is_before = self.key < &bound[..];
@@ -67,7 +67,7 @@ impl Default for Intervals {
 }
 
 impl Intervals {
-    /// Adds a range under a value; no two ranges have the same.
+    /// Adds a range under a unique value.
     pub(super) fn insert(&mut self, range: &KeyRange, value: u32) {
         let (start, end) = match range {
             KeyRange::Interval { start, end } => (start.clone(), Some(end.clone())),

@@ -1,6 +1,5 @@
-//! Who sees which event. A watcher is a cursor and a filter, never a queue.
-//! Recent batches lie in a ring, the index finds the watchers of a change, older batches come
-//! from the log.
+//! Watches. A watcher is a cursor and a filter, never a queue. Recent batches are in a ring, an
+//! index finds the watchers of a change, and older batches come from the WAL.
 
 mod cursor;
 mod groups;

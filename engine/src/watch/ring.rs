@@ -19,8 +19,8 @@ impl Ring {
         Ring { batches: VecDeque::new(), bytes: 0, max_bytes }
     }
 
-    /// Adds the next batch and lets the oldest go until the bound holds. The newest always stays.
-    /// Gives the deletions that went, for whoever has the time to drop them.
+    /// Adds a batch and evicts the oldest until the bound holds, always keeping the newest. Returns
+    /// evicted deletions, which are slow to drop.
     pub(super) fn push(&mut self, batch: SharedBatch) -> Vec<Arc<Deleted>> {
         let mut gone = Vec::new();
         if batch.revision_before == batch.revision_after {
@@ -30,15 +30,15 @@ impl Ring {
         self.batches.push_back(batch);
         while self.bytes > self.max_bytes && self.batches.len() > 1 {
             let Some(batch) = self.batches.pop_front() else { break };
-            // Counted anew: its records are in no cache by now, and this fetches them side by side, where
-            // dropping them would wait for one after the other.
+            // Recomputing the size also prefetches the cold records, which the drop would otherwise
+            // load one by one.
             self.bytes -= bytes_of(&batch);
             gone.extend(deleted(&batch).cloned());
         }
         gone
     }
 
-    /// Lets go of everything. Gives the deletions.
+    /// Removes all batches and returns their deletions.
     pub(super) fn clear(&mut self) -> Vec<Arc<Deleted>> {
         self.bytes = 0;
         let batches = std::mem::take(&mut self.batches);
@@ -55,10 +55,10 @@ impl Ring {
         self.batches.front().is_some_and(|batch| batch.revision_before < revision)
     }
 
-    /// What happened from a revision on, in order.
+    /// The effects from a revision on, in order.
     pub(super) fn revised_from(&self, revision: Revision) -> impl Iterator<Item = Revised<'_>> {
         let first = match self.batches.back() {
-            // Most watchers are level but for the newest.
+            // Most watchers need only the newest batch.
             Some(newest) if newest.revision_before < revision => self.batches.len() - 1,
             _ => self.batches.partition_point(|batch| batch.revision_after < revision),
         };
@@ -66,9 +66,9 @@ impl Ring {
     }
 }
 
-/// What a batch did from a revision on, in order.
+/// A batch's effects from a revision on, in order.
 pub(super) fn revised_from(batch: &Batch, revision: Revision) -> impl Iterator<Item = Revised<'_>> {
-    // Revisions have no gaps, so the wanted one has at least this many items before it.
+    // Revisions have no gaps, so at least this many items precede it.
     let skip = usize::try_from(revision - batch.revision_before - 1).unwrap_or(0);
     let items = batch.items.get(skip..).unwrap_or_default();
     let revised = items.iter().filter_map(|item| match item {
@@ -79,7 +79,7 @@ pub(super) fn revised_from(batch: &Batch, revision: Revision) -> impl Iterator<I
     revised.skip_while(move |revised| revised.revision() < revision)
 }
 
-/// What a batch that is a deletion ended.
+/// The deleted records, if the batch is a bulk deletion.
 fn deleted(batch: &Batch) -> Option<&Arc<Deleted>> {
     match batch.items.first() {
         Some(Item::Deletion(deletion)) => Some(&deletion.deleted),
@@ -94,7 +94,7 @@ fn bytes_of(batch: &Batch) -> usize {
     size_of::<Batch>() + deleted + records.flatten().map(bytes_of_record).sum::<usize>()
 }
 
-/// About what a record takes, in memory or on the wire.
+/// A record's approximate size in memory or on the wire.
 pub(super) fn bytes_of_record(record: &Record) -> usize {
     64 + record.key().len() + record.value().len()
 }

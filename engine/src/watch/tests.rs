@@ -11,7 +11,7 @@ use crate::mvcc::tests::Random;
 use crate::record::{Record, Revision};
 use crate::request::{Event, KeyRange, WatchRequest};
 
-/// Makes batches, and remembers everything.
+/// Builds batches and records them.
 struct Store {
     live: BTreeMap<Vec<u8>, Record>,
     log: Vec<SharedBatch>,
@@ -23,8 +23,7 @@ impl Store {
         Store { live: BTreeMap::new(), log: Vec::new(), revision: 1 }
     }
 
-    /// A batch with one effect for each list of keys; a key that lives already is deleted when it
-    /// is written `-key`.
+    /// A batch with one effect per list of keys. `-key` deletes an existing key.
     fn batch(&mut self, effects: &[&[&str]]) -> SharedBatch {
         let revision_before = self.revision;
         let mut items = Vec::new();
@@ -61,7 +60,7 @@ impl Store {
         Some(Change { record, previous })
     }
 
-    /// What a watcher has to see after one revision and up to another.
+    /// The events that a watcher must receive for revisions `from..=to`.
     fn expected(&self, request: &WatchRequest, from: Revision, to: Revision) -> Vec<Event> {
         let changes = self.log.iter().flat_map(|batch| batch.effects()).flat_map(|e| &e.changes);
         changes
@@ -78,7 +77,8 @@ impl Store {
             .collect()
     }
 
-    /// What a reader of the log gets: batches without previous versions, some before `from` too.
+    /// Batches as the WAL returns them: without previous versions, and possibly starting before
+    /// `from`.
     fn read_log(&self, from: Revision, most: usize) -> Vec<SharedBatch> {
         let first = self.log.iter().position(|batch| batch.revision_after >= from);
         let without_previous = |batch: &SharedBatch| {
@@ -175,10 +175,10 @@ fn a_woken_watcher_looks_at_nothing_before_its_event() {
     let others: Vec<&[&str]> = vec![&["other"]; crate::limits::WATCH_STEP_CHANGES];
     hub.publish(store.batch(&others));
     hub.publish(store.batch(&[&["other"], &["mine"], &["other"]]));
-    // Had it to look at the others it would need a second step.
+    // Scanning the other changes would take a second step.
     assert_eq!(keys(hub.next(id, 1)), ["mine"]);
     assert_eq!(hub.next(id, 1), Step::Wait);
-    // One that begins in the past has to look, a step at a time.
+    // A watch that starts in the past scans, one step at a time.
     let id = hub.subscribe(&watch(single("mine"), 2), hub.revision()).expect("not compacted");
     assert_eq!(keys(hub.next(id, 1)), Vec::<String>::new());
     assert_eq!(keys(hub.next(id, 1)), ["mine"]);
@@ -213,7 +213,7 @@ fn compaction_ends_only_those_who_need_what_is_gone() {
 fn a_watch_begins_after_what_is_committed() {
     let mut store = Store::new();
     let mut hub = WatchHub::new(1, 0);
-    // Revision 2 is committed but has not come here yet.
+    // Revision 2 is committed but not yet published here.
     let id = hub.subscribe(&watch(single("a"), 0), 2).expect("nothing is compacted");
     assert_eq!(hub.publish(store.batch(&[&["a"]])), []);
     assert_eq!(hub.publish(store.batch(&[&["a"]])), [id]);
@@ -363,7 +363,7 @@ fn step(hub: &mut WatchHub, store: &Store, client: &mut Client, random: &mut Ran
         }
         Step::Compacted { .. } => panic!("nothing is compacted"),
     };
-    // All that it wanted up to the batch's revision, and no more.
+    // Exactly the matching events up to the batch's revision.
     let expected = store.expected(&client.request, client.from, batch.revision);
     assert_eq!(batch.events, expected, "{context}");
     if let Some(synced) = hub.synced_revision(client.id) {

@@ -1,8 +1,8 @@
-//! Stories in `tests/cases`: commands, each followed by what came of it.
+//! Data-driven tests in `tests/cases`.
 //!
-//! Lines that begin with `>` are commands, `#` begins a comment, everything else is what the command
-//! before it is expected to tell. `UPDATE_CASES=1 cargo test -p mainstay-raft cases` writes down what
-//! is told now; read the difference before believing it.
+//! A line that begins with `>` is a command, `#` begins a comment, and all other lines are the
+//! expected output of the preceding command. `UPDATE_CASES=1 cargo test -p mainstay-raft cases`
+//! rewrites the expected output; review the diff.
 
 use std::path::{Path, PathBuf};
 
@@ -158,7 +158,7 @@ fn peers(cluster: &mut Cluster, id: u64) {
     }
 }
 
-/// The story as it is told now.
+/// Runs a script and returns it with the actual output.
 fn told(story: &str) -> String {
     let mut cluster = Cluster::default();
     let mut text = String::new();
@@ -199,9 +199,9 @@ fn cases() {
         } else if told != story {
             let differs = story.lines().zip(told.lines()).position(|(left, right)| left != right);
             let line = differs.map_or("the end".into(), |line| (line + 1).to_string());
-            eprintln!("{name}: differs at line {line}. Told now:\n{told}");
+            eprintln!("{name}: differs at line {line}. Actual output:\n{told}");
             wrong.push(name);
         }
     }
-    assert!(wrong.is_empty(), "{wrong:?}; UPDATE_CASES=1 writes them anew");
+    assert!(wrong.is_empty(), "{wrong:?}; UPDATE_CASES=1 rewrites them");
 }

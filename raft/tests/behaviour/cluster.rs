@@ -1,4 +1,4 @@
-//! A few nodes whose every step is taken by hand, and told in words.
+//! A cluster that a test steps manually, with a transcript of what happens.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Write as _;
@@ -33,13 +33,13 @@ pub(crate) struct Member {
 pub(crate) struct Cluster {
     pub(crate) members: BTreeMap<u64, Member>,
     pub(crate) options: Options,
-    /// On their way, in order.
+    /// Messages in transit, in order.
     pub(crate) messages: VecDeque<Message>,
     /// Nothing gets to or from these.
     pub(crate) isolated: BTreeSet<u64>,
     /// Writes are done when the test says so.
     pub(crate) slow_disks: bool,
-    /// What happened since it was last taken.
+    /// The transcript since it was last taken.
     pub(crate) told: String,
 }
 
@@ -213,7 +213,7 @@ impl Cluster {
         writeln!(self.told, "{text}").expect("memory");
     }
 
-    /// Takes what a node wants done; its disk may be slow. Whether there was anything.
+    /// Processes a node's `Ready`. Returns whether there was any work.
     pub(crate) fn ready(&mut self, id: u64) -> bool {
         let Some(node) = &mut self.member(id).node else { return false };
         let ready = node.ready();
@@ -259,7 +259,7 @@ impl Cluster {
         }
     }
 
-    /// What an owner answers from its disk, at once.
+    /// Serves the node's requests for entries and snapshot parts.
     fn answer(&mut self, id: u64, ready: &Ready) {
         for wanted in &ready.entries_wanted {
             let disk = &self.member(id).disk;
@@ -364,7 +364,7 @@ impl Cluster {
         true
     }
 
-    /// Lets everything happen that can happen without time passing.
+    /// Runs until nothing more happens without a tick.
     pub(crate) fn settle(&mut self) {
         for _ in 0..10_000 {
             let ids: Vec<u64> = self.members.keys().copied().collect();

@@ -1,4 +1,4 @@
-//! Mistakes that the simulation or a reader once found in the core: each has a test.
+//! Regression tests.
 
 use bytes::Bytes;
 use mainstay_raft::{Body, Change, Options, PeerState, Role, Transition};
@@ -22,8 +22,8 @@ fn tick_and_settle(cluster: &mut Cluster, count: usize) {
     }
 }
 
-/// What was known to agree with the leader of one term was taken for agreeing with that of the next,
-/// by a member that had been a candidate in between.
+/// The verified index of one term must not carry over to the next term's leader through a
+/// candidacy.
 #[test]
 fn a_candidate_forgets_what_it_shared_with_the_last_leader() {
     let mut cluster = Cluster::new(&[1, 2, 3], &[], plain());
@@ -50,7 +50,7 @@ fn a_candidate_forgets_what_it_shared_with_the_last_leader() {
     assert_eq!(cluster.node(2).commit(), 1, "3 never said that these are its entries");
 }
 
-/// A follower that lost messages waited for ever when the leader had compacted what they held.
+/// A follower whose lost appends have been compacted must get a snapshot.
 #[test]
 fn lost_messages_whose_entries_are_compacted_end_in_a_snapshot() {
     let options = Options { inflight_messages: 2, message_bytes: 1, ..plain() };
@@ -67,7 +67,7 @@ fn lost_messages_whose_entries_are_compacted_end_in_a_snapshot() {
     assert_eq!(cluster.node(3).commit(), 9);
 }
 
-/// Entries that the owner had read came when the peer had got further by itself.
+/// Entries read by the owner arrive after the peer has advanced past them.
 #[test]
 fn entries_that_come_too_late_are_dropped() {
     let options = Options { cache_bytes: 0, ..plain() };
@@ -79,7 +79,7 @@ fn entries_that_come_too_late_are_dropped() {
     cluster.node(1).written(ready.write);
     let wanted = cluster.node(1).ready().entries_wanted[0];
     assert_eq!((wanted.from, wanted.to), (2, 4));
-    // An answer from before says that 2 has them all.
+    // A delayed response reports that 2 has them all.
     let body = Body::AppendResponse { verified: 4, durable: 4 };
     let answer = mainstay_raft::Message { from: 2, to: 1, term: 1, incarnation: 0, body };
     cluster.node(1).step(2, answer).expect("sensible");
@@ -87,7 +87,7 @@ fn entries_that_come_too_late_are_dropped() {
     assert_eq!(cluster.node(1).peers()[&2].next, 5);
 }
 
-/// Entries that the owner had read came when the log began right behind the first of them: a leader ended by that.
+/// Entries read by the owner arrive after the first of them was compacted.
 #[test]
 fn entries_whose_beginning_was_given_up_meanwhile_are_dropped() {
     let options = Options { cache_bytes: 0, ..plain() };
@@ -106,8 +106,7 @@ fn entries_whose_beginning_was_given_up_meanwhile_are_dropped() {
     assert_eq!(cluster.node(1).ready().snapshots_wanted[0].to, 3);
 }
 
-/// A write of a client that is alone wakes each member as rarely as can be: entry, acknowledgement, and the news that it is
-/// committed, which nobody answers.
+/// A single write costs three messages per peer: append, acknowledgement and commit notification.
 #[test]
 fn one_write_takes_three_messages_for_each_peer() {
     let mut cluster = Cluster::new(&[1, 2, 3], &[], plain());
@@ -120,7 +119,7 @@ fn one_write_takes_three_messages_for_each_peer() {
     assert_eq!(messages, 6, "{}", cluster.told);
 }
 
-/// Reads that were lost on their way to the leader were counted as pending for ever.
+/// A forwarded read that is lost must expire.
 #[test]
 fn a_read_that_is_lost_fails_in_the_end() {
     let options = Options { pending_reads: 1, ..plain() };
@@ -141,7 +140,7 @@ fn a_read_that_is_lost_fails_in_the_end() {
     cluster.node(2).read_index(9).expect("room again");
 }
 
-/// A member that a lease relies on voted for itself when its owner told it to campaign.
+/// A member that granted a lease must not vote for itself when its owner calls `campaign`.
 #[test]
 fn nobody_breaks_a_lease_by_a_campaign_of_its_own() {
     let options = Options { lease_reads: true, pre_vote: false, ..Options::default() };
@@ -152,7 +151,6 @@ fn nobody_breaks_a_lease_by_a_campaign_of_its_own() {
     assert_eq!((cluster.node(2).role(), cluster.node(2).term()), (Role::Follower, 1));
 }
 
-/// An answer to an earlier pre-vote was counted as one to the present.
 #[test]
 fn old_answers_to_a_pre_vote_do_not_count() {
     let options = Options { pre_vote: true, ..plain() };
@@ -171,8 +169,8 @@ fn old_answers_to_a_pre_vote_do_not_count() {
     assert_eq!(cluster.node(1).role(), Role::Candidate);
 }
 
-/// A member that joined compacted its log before the first membership that it knew; as a leader it
-/// had no snapshot that anybody could use.
+/// A joined member must not compact before the first membership that it knows, or it would have no
+/// usable snapshot as leader.
 #[test]
 fn who_joined_keeps_the_log_from_before_it_knew_its_cluster() {
     let mut cluster = Cluster::new(&[1, 2], &[3], plain());
@@ -187,8 +185,8 @@ fn who_joined_keeps_the_log_from_before_it_knew_its_cluster() {
     assert!(cluster.node(3).compact(5));
 }
 
-/// Whoever sees the leader's connections break need not wait for an election timeout; and if the
-/// leader is well, nothing comes of it.
+/// A broken connection to the leader shortens the election timeout, and is harmless if the leader
+/// is healthy.
 #[test]
 fn a_leader_whose_connections_broke_is_replaced_at_once() {
     for (alive, expected) in [(false, 2), (true, 1)] {
@@ -215,7 +213,7 @@ fn a_leader_whose_connections_broke_is_replaced_at_once() {
     }
 }
 
-/// Leases rest on voters that wait.
+/// Leases need voters to wait a full election timeout.
 #[test]
 fn with_leases_nobody_suspects_the_leader() {
     let options = Options { lease_reads: true, ..Options::default() };
@@ -236,8 +234,8 @@ fn with_leases_nobody_suspects_the_leader() {
     assert_eq!(cluster.node(2).leader(), 1);
 }
 
-/// A peer that took a probe before it was durable there, and whose word that it is was lost, was not
-/// asked again: a leader that waited for it to commit its first entry waited for ever.
+/// If a peer accepts a probe before it is durable and the later acknowledgement is lost, the leader
+/// must probe again.
 #[test]
 fn a_lost_word_of_what_is_durable_is_asked_for_again() {
     let mut cluster = Cluster::new(&[1, 2, 3], &[], plain());

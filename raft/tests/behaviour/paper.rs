@@ -59,7 +59,7 @@ fn follower(terms: &[u64], commit: u64) -> Node {
     })
 }
 
-/// What a node answers to a message once everything is written.
+/// A node's responses to a message once its writes are durable.
 fn answers(node: &mut Node, message: Message) -> Vec<Message> {
     node.step(message.from, message).expect("sensible");
     let mut messages = Vec::new();

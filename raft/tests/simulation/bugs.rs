@@ -1,7 +1,7 @@
-//! Mistakes that an owner, a network or a core could make. The simulation has to notice each.
+//! Planted bugs in the owner, network or node, each of which the simulation must detect.
 //!
-//! They are made around the core, so that there is no door for them in it: what the core would
-//! forget, its disk forgets; what it would not check, a message is made to pass.
+//! They are injected around the node, which has no hooks for them: its disk drops state, or a
+//! message is altered to pass a check.
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Bug {
@@ -9,13 +9,13 @@ pub(crate) enum Bug {
     ForgetsVote,
     /// Acknowledges what is not on the disk yet.
     AcknowledgesBeforeWriting,
-    /// A leader answers reads from what it has, without asking whether it still leads.
+    /// A leader serves reads without confirming its leadership.
     ReadsWithoutAsking,
-    /// A read is answered before everything up to its index is applied.
+    /// A read is served before its index is applied.
     ReadsBeforeApplying,
     /// Counts copies of entries of older terms (Raft paper, figure 8).
     CommitsOlderTermByCounting,
-    /// An entry in the place of another one does not replace it on the disk.
+    /// A conflicting entry is not replaced on the disk.
     ForgetsTruncation,
     /// A member that lost its disk comes back as if nothing had happened.
     ComesBackEmptyAsItself,
@@ -23,7 +23,7 @@ pub(crate) enum Bug {
     TakesDamageForTheEnd,
     /// Votes for candidates whose log lacks entries.
     VotesForAnyLog,
-    /// Appends behind an entry that is another one than the leader's.
+    /// Appends after an entry that does not match the leader's.
     AppendsBehindAnything,
     /// Clocks run faster and slower than leases assume.
     LeasesWithWildClocks,

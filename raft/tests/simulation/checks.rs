@@ -1,4 +1,4 @@
-//! What must hold at every moment (Raft paper, figure 3), and what clients may see.
+//! Safety properties (Raft paper, figure 3) and linearizability.
 
 use std::collections::BTreeMap;
 
@@ -15,9 +15,8 @@ pub(crate) struct Checks {
     pub(crate) committed: BTreeMap<u64, (Entry, State)>,
     /// The term of the member that applied it first: only leaders of later ones have to have it.
     terms: BTreeMap<u64, u64>,
-    /// The greatest index that any finished operation depends on: every operation that begins from
-    /// now on has to come after it. All operations are in the order of one log, so this is what
-    /// linearizability comes down to.
+    /// The greatest index that a completed operation depends on. Linearizability requires every
+    /// later operation to be ordered after it.
     pub(crate) floor: u64,
 }
 
@@ -67,7 +66,7 @@ impl Checks {
         assert_eq!(*expected, state, "State Machine Safety: {who} installed another state");
     }
 
-    /// A client got an answer that depends on `index`, and asked when `floor` was the floor.
+    /// Checks a response that depends on `index`, for a request that began at `floor`.
     pub(crate) fn answered(&mut self, what: &str, index: u64, floor: u64) {
         let enough = if what == "read" { index >= floor } else { index > floor };
         assert!(enough, "Linearizability: a {what} at {index} began when {floor} was known");

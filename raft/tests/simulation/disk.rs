@@ -44,7 +44,7 @@ impl State {
     }
 }
 
-/// What was asked for at once.
+/// The content of one numbered write.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Write {
     pub(crate) number: u64,
@@ -84,7 +84,7 @@ pub(crate) struct Disk {
     pub(crate) partial: Option<(Snapshot, Vec<u8>)>,
 }
 
-/// Puts entries where they belong; one in the place of another cuts off all behind.
+/// Appends entries; one at an existing index truncates the log there.
 pub(crate) fn append(log: &mut BTreeMap<u64, Entry>, entries: &[Entry]) {
     for entry in entries {
         log.split_off(&entry.index);
@@ -144,7 +144,7 @@ impl Disk {
         self.damaged = self.damaged.split_off(&(index + 1));
     }
 
-    /// Begins anew from the complete snapshot.
+    /// Installs the completely received snapshot.
     pub(crate) fn install(&mut self, keeps_tail: bool) -> State {
         let (snapshot, bytes) = self.partial.take().expect("complete");
         let state = State::decode(&bytes);
@@ -172,7 +172,7 @@ impl Disk {
         found
     }
 
-    /// What a start finds.
+    /// The configuration recovered at start.
     pub(crate) fn config(&mut self, id: u64, options: &Options, bug: Option<Bug>) -> Config {
         if bug == Some(Bug::TakesDamageForTheEnd)
             && let Some(first) = self.damaged.pop_first()

@@ -1,11 +1,12 @@
-//! Whole clusters in one thread, in a world that a seed decides: messages are lost, repeated, late and
-//! out of order; members crash and lose what was not written, or find their disks damaged or empty;
-//! clocks differ; members come and go. Checked all the while: the five properties of the Raft paper's
-//! figure 3, and that clients see a linearizable store; at the end: that the cluster recovers.
+//! Deterministic simulation of whole clusters: messages are lost, duplicated, delayed and
+//! reordered; members crash, lose unwritten data or find their disks damaged or empty; clocks
+//! drift; membership changes. The five properties of the Raft paper's figure 3 and linearizability
+//! are checked throughout, and recovery at the end.
 //!
-//! * `RAFT_SEED=7 cargo test -p mainstay-raft --test simulation replay -- --nocapture` tells one story.
-//! * `RAFT_SEEDS=10000 cargo test -p mainstay-raft --test simulation` tries more of them.
-//! * `RAFT_FIRST_SEED=50000` begins elsewhere.
+//! * `RAFT_SEED=7 cargo test -p mainstay-raft --test simulation replay -- --nocapture` traces one
+//!   seed.
+//! * `RAFT_SEEDS=10000 cargo test -p mainstay-raft --test simulation` runs more seeds.
+//! * `RAFT_FIRST_SEED=50000` sets the first seed.
 
 mod bugs;
 mod checks;
@@ -24,11 +25,11 @@ use mainstay_raft::Options;
 use random::Random;
 use world::{Disasters, Statistics, TICK, Weather, World};
 
-/// Ticks of trouble, and how many more a cluster may take to recover.
+/// Ticks with faults, and ticks allowed for recovery afterwards.
 const TROUBLE_TICKS: u64 = 500;
 const RECOVERY_TICKS: u64 = 3000;
 
-/// Seeds in which each planted mistake has to show.
+/// Seeds within which each planted bug must be detected.
 const SEEDS_PER_BUG: u64 = 1000;
 
 fn number(name: &str, default: u64) -> u64 {
@@ -174,7 +175,7 @@ fn run(seed: u64, bug: Option<Bug>, trace: bool) -> Statistics {
 }
 
 thread_local! {
-    /// Panics of this thread are expected, and counted instead of told.
+    /// Panics on this thread are expected and not printed.
     static QUIET: Cell<bool> = const { Cell::new(false) };
 }
 
@@ -229,7 +230,7 @@ fn every_seed_is_safe_and_recovers() {
     }
 }
 
-/// Tells the story of one seed, with a planted mistake if `RAFT_BUG` names one.
+/// Traces one seed, with the planted bug that `RAFT_BUG` names, if any.
 #[test]
 fn replay() {
     let name = std::env::var("RAFT_BUG").unwrap_or_default();
@@ -251,7 +252,7 @@ fn every_planted_mistake_is_noticed() {
     let only = std::env::var("RAFT_BUG").ok();
     let all = Bug::ALL.into_iter();
     for bug in all.filter(|bug| only.as_ref().is_none_or(|name| format!("{bug:?}") == *name)) {
-        // A cluster that only stands still has not shown the mistake, but what came of it.
+        // A mere stall does not count as detection.
         let broken =
             |seed| attempt(seed, Some(bug)).err().filter(|what| !what.contains("Progress"));
         let noticed = (0..SEEDS_PER_BUG).find_map(|seed| Some((seed, broken(seed)?)));

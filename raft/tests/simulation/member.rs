@@ -11,7 +11,7 @@ pub(crate) struct Member {
     pub(crate) id: u64,
     /// `None` while it is down.
     pub(crate) node: Option<Node>,
-    /// Counts starts: what was begun before a crash does not end after it.
+    /// Counts starts and crashes, so that events of an earlier run are dropped.
     pub(crate) life: u64,
     pub(crate) disk: Disk,
     pub(crate) pending: VecDeque<Write>,
@@ -22,9 +22,9 @@ pub(crate) struct Member {
     pub(crate) state: State,
     /// Time between ticks.
     pub(crate) tick: u64,
-    /// Waiting to be applied far enough, with the answer's lower bound.
+    /// Reads that wait for their index to be applied, with their lower bounds.
     pub(crate) reads: Vec<(ReadState, u64)>,
-    /// Reads asked of the core: their lower bounds, by context.
+    /// Lower bounds of the reads that wait for a read index, by context.
     pub(crate) asked: BTreeMap<u64, u64>,
     /// Term and lower bound of proposals that wait, by index.
     pub(crate) proposals: BTreeMap<u64, (u64, u64)>,
@@ -65,7 +65,7 @@ impl Member {
         self.node = Some(Node::new(config));
     }
 
-    /// Stops at once. Of the unfinished writes the oldest `kept` made it.
+    /// Crashes. The oldest `surviving` pending writes reach the disk.
     pub(crate) fn crash(&mut self, kept: usize, bug: Option<Bug>) {
         for write in self.pending.drain(..).take(kept).collect::<Vec<_>>() {
             self.disk.write(write, bug);
@@ -102,7 +102,7 @@ impl Member {
         entry.map_or(self.disk.membership.0, |entry| entry.index)
     }
 
-    /// Whether a lost disk is made good.
+    /// Whether the member has recovered from a lost disk.
     pub(crate) fn has_recovered(&self) -> bool {
         let Some(node) = &self.node else { return false };
         let membership = node.membership();

@@ -1,4 +1,4 @@
-//! Who makes things go wrong, within what has to be survived.
+//! Fault injection, within the limits that Raft must tolerate.
 
 use std::collections::BTreeSet;
 
@@ -50,7 +50,7 @@ impl World {
         self.log(|| format!("{id} is stopped until {until}"));
     }
 
-    /// Some lose patience at the same time.
+    /// Several members time out at once.
     fn call_elections(&mut self) {
         for id in self.up() {
             if self.random.chance(400) {
@@ -157,8 +157,8 @@ impl World {
         })
     }
 
-    /// Whether another member may be struck: fewer than half of the voters, no change of members
-    /// under way anywhere, and nobody has an outdated idea of who they are.
+    /// Whether `victim` may suffer a disk fault: fewer than half of the voters are affected, and
+    /// all members agree on a committed membership.
     fn may_strike(&mut self, victim: u64) -> bool {
         for member in self.members.values_mut() {
             if member.lost && member.has_recovered() {
@@ -223,7 +223,7 @@ impl World {
         self.crash(id);
         self.log(|| format!("{id} loses its disk"));
         let membership = match self.bug.is_some() {
-            // One that does not know what happened begins like the first time.
+            // With a planted bug, the member restarts with its initial membership.
             true => self.members[&id].disk.membership.1.clone(),
             false => Membership::default(),
         };
@@ -233,7 +233,7 @@ impl World {
         self.at(delay, Event::Start { id });
     }
 
-    /// Nothing goes wrong any more, and everybody who belongs to the cluster comes back.
+    /// Stops injecting faults and restarts all members.
     pub(crate) fn heal(&mut self) {
         self.healing = true;
         self.blocked.clear();

@@ -1,4 +1,4 @@
-//! What the owner of a node does: writes, applies, reads, takes snapshots; and what clients ask it.
+//! The simulated owner of a node (writes, applies, reads, snapshots) and its clients.
 
 use bytes::Bytes;
 use mainstay_raft::{Damage, EntriesWanted, Node, ReadState, Ready, Snapshot, SnapshotWanted};
@@ -204,7 +204,7 @@ impl World {
         self.with(id, |node| match (entries.is_empty(), damage) {
             (false, _) => node.entries_read(entries),
             (true, Some(damage)) => node.damaged(damage),
-            // Cut off meanwhile: whoever needed them asks anew.
+            // Truncated meanwhile; the node requests the entries again.
             (true, None) => node.entries_compacted(from),
         });
     }
@@ -239,7 +239,7 @@ impl World {
         let leaders: Vec<u64> = up.iter().copied().filter(|id| self.members[id].leads()).collect();
         self.operations += 1;
         let somebody = self.random.pick(&up);
-        // Whoever believes to lead is asked most: it may be wrong.
+        // Prefer members that believe they lead, since they may be stale.
         let leader = self.random.pick(&leaders);
         match self.random.between(0, 9) {
             0..=3 => {

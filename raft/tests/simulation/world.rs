@@ -39,7 +39,7 @@ fn subject(event: &Event) -> Option<u64> {
     }
 }
 
-/// How bad things are, for one seed.
+/// Fault rates and delays for one seed.
 #[derive(Debug, Clone)]
 pub(crate) struct Weather {
     pub(crate) loss: u64,
@@ -54,7 +54,7 @@ pub(crate) struct Weather {
     pub(crate) snapshot_every: u64,
     /// At most so much time between two things that clients do.
     pub(crate) idle: u64,
-    /// At most so much time between disasters.
+    /// The longest time between two faults.
     pub(crate) calm: u64,
     pub(crate) disasters: Disasters,
 }

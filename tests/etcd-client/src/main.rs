@@ -1,7 +1,7 @@
-//! Drives a server through the `etcd-client` crate: one line for each area that works, an exit
-//! status of 1 and the reason for the first that does not.
+//! Exercises a server through the `etcd-client` crate. Prints one line per passing area, and exits
+//! with status 1 and the reason at the first failure.
 //!
-//! Usage: etcd-client-check ADDRESS, as in 127.0.0.1:2379. The server must be fresh.
+//! Usage: `etcd-client-check ADDRESS`, such as 127.0.0.1:2379. The server must be empty.
 
 mod admin;
 mod kv;
@@ -12,7 +12,7 @@ use etcd_client::{Client, Error};
 
 type Checked = Result<(), Error>;
 
-/// Runs an area and says so.
+/// Runs each check and prints its name.
 macro_rules! run {
     ($client:expr, $($check:path),* $(,)?) => {
         $(
@@ -49,7 +49,7 @@ async fn main() -> Checked {
     Ok(())
 }
 
-/// Fails the run with what was expected.
+/// Fails the run with the given message unless `holds`.
 fn ensure(holds: bool, what: &str) {
     assert!(holds, "{what}");
 }

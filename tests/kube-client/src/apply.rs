@@ -1,4 +1,4 @@
-//! Server-side apply: who owns which field, conflicts, and fields that nobody wants any more.
+//! Server-side apply: field ownership, conflicts, and removal of unowned fields.
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Patch, PatchParams};
@@ -25,6 +25,6 @@ pub async fn fields_have_owners(client: Client) {
     let managers = map.metadata.managed_fields.unwrap_or_default();
     let mut managers: Vec<_> = managers.into_iter().filter_map(|entry| entry.manager).collect();
     managers.sort();
-    // One still says that there is data, though none of it.
+    // Manager `one` still owns the empty `data` map.
     assert_eq!(managers, ["one", "two"]);
 }

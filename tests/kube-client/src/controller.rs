@@ -1,4 +1,5 @@
-//! An operator: it keeps a ConfigMap for each object of its own kind, mends it, and says goodbye.
+//! A sample operator that maintains a ConfigMap for each custom object and cleans up with a
+//! finalizer.
 
 use std::sync::Arc;
 

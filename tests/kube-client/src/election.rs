@@ -1,4 +1,5 @@
-//! Two candidates for one Lease, which only the rule that a write must know the newest version keeps apart.
+//! Leader election between two candidates on one Lease, which relies only on optimistic
+//! concurrency.
 
 use std::time::Duration;
 
@@ -14,13 +15,13 @@ const LEASE_SECONDS: i32 = 2;
 
 pub async fn one_leads_at_a_time(client: Client) {
     let leases: Api<Lease> = Api::default_namespaced(client);
-    // All see the same state, and write at the same time.
+    // Both candidates read the same state and write concurrently.
     let (one, two) = tokio::join!(stand(&leases, "one"), stand(&leases, "two"));
     assert!(one != two, "both or neither lead: {one} {two}");
     let (leader, other) = if one { ("one", "two") } else { ("two", "one") };
     assert!(stand(&leases, leader).await, "the leader goes on");
     assert!(!stand(&leases, other).await, "the other waits");
-    // The leader is silent from here on.
+    // The leader stops renewing.
     until("the other leads", async || stand(&leases, other).await).await;
     assert!(!stand(&leases, leader).await, "the first one has lost it");
     let spec = leases.get("leader").await.expect("the lease").spec.expect("a spec");
@@ -28,7 +29,7 @@ pub async fn one_leads_at_a_time(client: Client) {
     assert_eq!(spec.lease_transitions, Some(1));
 }
 
-/// Tries to become or to remain the leader.
+/// Tries to acquire or renew the lease.
 async fn stand(leases: &Api<Lease>, name: &str) -> bool {
     let now = Timestamp::now();
     let found = leases.get_opt("leader").await.expect("an answer");

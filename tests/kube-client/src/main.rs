@@ -1,7 +1,7 @@
-//! What operators written in Rust do with a cluster, by the crate `kube` and its runtime.
+//! Exercises a cluster with the `kube` crate and its runtime, as a Rust operator would.
 //!
-//! Arguments: a kubeconfig, and the address of the etcd door behind it. Prints a line `ok ...` for each part
-//! that works, and panics at the first one that does not.
+//! Arguments: a kubeconfig and the address of the etcd API behind it. Prints `ok ...` for each
+//! passing part and panics at the first failure.
 
 mod apply;
 mod controller;
@@ -14,7 +14,7 @@ use std::time::Duration;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
 
-/// For whatever comes a little later on a busy machine.
+/// The timeout for asynchronous effects on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 #[tokio::main(flavor = "current_thread")]
@@ -39,7 +39,7 @@ async fn main() {
     println!("ok controller");
 }
 
-/// Waits for a state, with more requests if it takes them.
+/// Polls until the condition holds.
 async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
     let waiting = async {
         while !is_so().await {

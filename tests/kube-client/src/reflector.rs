@@ -1,4 +1,4 @@
-//! A cache that follows what happens, also over a connection that breaks and a history that is gone.
+//! A reflector cache across broken connections and compacted history.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -15,7 +15,7 @@ use crate::relay::{self, Relay};
 use crate::until;
 
 pub async fn lists_then_watches(config: &Config, etcd: &str) {
-    // So that the list takes two requests.
+    // The small page size makes the list take two requests.
     follow(config, etcd, "listed", watcher::Config::default().page_size(2)).await;
 }
 
@@ -70,7 +70,7 @@ async fn follow_in(tasks: &LocalSet, config: &Config, etcd: &str, set: &str, how
         }
     });
 
-    // What the cache holds: names without the set's, and values.
+    // The cache's names, without the set prefix, and values.
     let cached = || {
         let mut cached: Vec<(String, String)> = store
             .state()
@@ -102,14 +102,14 @@ async fn follow_in(tasks: &LocalSet, config: &Config, etcd: &str, set: &str, how
     delete("b").await;
     shows("changes", &[("a", "1"), ("c", "")]).await;
 
-    // The watch goes on where it was.
+    // The watch resumes from its last resource version.
     relay.cut().await;
     change("a", "2").await;
     relay.mend(tasks).await;
     shows("a change while the connection was broken", &[("a", "2"), ("c", "")]).await;
     assert_eq!(beginnings.get(), 1, "nothing was listed again");
 
-    // It can't, and begins anew.
+    // After a compaction, the watch cannot resume and relists.
     relay.cut().await;
     delete("a").await;
     create("d").await;

@@ -1,4 +1,4 @@
-//! A relay in front of the server, so that connections can break without anybody's wish.
+//! A TCP relay in front of the server, for breaking connections.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -11,7 +11,7 @@ use tokio::task::{JoinHandle, LocalSet};
 pub struct Relay {
     pub port: u16,
     server: String,
-    /// What goes on now; nothing while it is cut.
+    /// The accept task; `None` while the relay is cut.
     listening: RefCell<Option<JoinHandle<()>>>,
     connections: Rc<RefCell<Vec<JoinHandle<()>>>>,
 }
@@ -39,7 +39,7 @@ impl Relay {
         *self.listening.borrow_mut() = Some(task);
     }
 
-    /// Breaks all connections, and takes no new ones.
+    /// Breaks all connections and stops accepting new ones.
     pub async fn cut(&self) {
         let listening = self.listening.borrow_mut().take();
         let connections = self.connections.take();
@@ -55,14 +55,14 @@ impl Relay {
     }
 }
 
-/// Forgets all revisions before this one, so that nobody can go on from them.
+/// Compacts the history up to `revision`, so that watches cannot resume from before it.
 pub async fn compact(etcd: &str, revision: &str) {
     let body = format!("{{\"revision\": {revision}}}");
     let request = format!(
         "POST /v3/kv/compaction HTTP/1.1\r\nHost: {etcd}\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{body}",
         body.len()
     );
-    let mut connection = TcpStream::connect(etcd).await.expect("the etcd door");
+    let mut connection = TcpStream::connect(etcd).await.expect("the etcd API");
     connection.write_all(request.as_bytes()).await.expect("a request");
     let mut answer = String::new();
     connection.read_to_string(&mut answer).await.expect("an answer");

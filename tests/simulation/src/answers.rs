@@ -1,7 +1,7 @@
-//! Every answer is held against the log's order: it names a revision, that revision must be no older
-//! than what was committed when it was asked and no newer than what is committed now, and what it
-//! says must be what the model says of that revision. Since every change has a revision of its own,
-//! this is linearizability, without a search.
+//! Checks every response against the log order. Its revision must lie between the committed
+//! revision at the time of the request and the current one, and its content must match the model at
+//! that revision. Every change has its own revision, so this checks linearizability without a
+//! search.
 
 use std::collections::hash_map::DefaultHasher;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,29 +18,29 @@ use super::bugs::Bug;
 use super::evaluate::{check, check_range};
 use super::world::{Asked, World};
 
-/// What is remembered of answers.
+/// State kept to check responses.
 #[derive(Default)]
 pub(super) struct Ledger {
-    /// Revisions of which a client knows that it made them.
+    /// Revisions that a response attributed to a client.
     explained: BTreeSet<Revision>,
     /// The revision at the last start.
     started_at: Revision,
-    /// Changes that clients asked for and never heard of.
+    /// Writes whose outcome the client never learned.
     unknown: usize,
-    /// Leases that clients asked to end.
+    /// Leases that clients have revoked.
     pub(super) revokes: BTreeSet<LeaseId>,
-    /// No lease ends earlier by itself, ms.
+    /// The earliest time at which each lease may expire, in ms.
     pub(super) deadlines: BTreeMap<LeaseId, u64>,
-    /// The store's hash of states, by one of our own.
+    /// The store's hash of each state, keyed by the simulator's own hash.
     hashes: BTreeMap<u64, u64>,
-    /// For a planted mistake.
+    /// For the planted stale read.
     last_range: Option<(KeyRange, RangeResponse)>,
 }
 
 impl World {
     pub(super) fn answered(&mut self, core: usize, token: Token, outcome: Outcome) {
         let asked = self.asked.remove(&(core, token));
-        let asked = asked.unwrap_or_else(|| panic!("nobody asked, and {outcome:?} is the answer"));
+        let asked = asked.unwrap_or_else(|| panic!("response without a request: {outcome:?}"));
         if let Ok(Answer::SnapshotSlice(slice)) = outcome {
             return self.slice_taken(slice);
         }
@@ -128,7 +128,7 @@ impl World {
         if !writes {
             return;
         }
-        assert!(revision > asked.committed, "a revision from before it was asked for");
+        assert!(revision > asked.committed, "the revision predates the request");
         assert!(self.ledger.explained.insert(revision), "two clients made revision {revision}");
         let by_key = |records: &[Record]| {
             let mut records = records.to_vec();
@@ -154,7 +154,7 @@ impl World {
         assert_eq!(same, 1, "one hash of two states, at {}", answer.revision);
     }
 
-    /// Attached keys are those of some revision between question and answer.
+    /// The attached keys must be those of some revision between request and response.
     fn check_attached(&self, asked: &Asked, id: LeaseId, keys: &[bytes::Bytes]) {
         for key in keys {
             let mut revisions = asked.committed..=self.model.revision;
@@ -204,13 +204,13 @@ impl World {
         }
     }
 
-    /// Those who asked before a crash never hear of it.
+    /// Requests pending at a crash never get a response.
     pub(super) fn forget_unanswered(&mut self) {
         self.ledger.started_at = self.model.revision;
         self.ledger.unknown = 0;
     }
 
-    /// Everything is at rest.
+    /// Final checks, once the store is idle.
     pub(super) fn check_end(&mut self) {
         let forgotten: Vec<_> = self.asked.keys().copied().collect();
         let unknown = self.ledger.unknown + forgotten.len();
@@ -228,17 +228,17 @@ impl World {
                     .all(Record::is_tombstone)
         });
         let strange: Vec<Revision> = strange.collect();
-        assert!(strange.len() <= unknown, "nobody asked for the revisions {strange:?}");
+        assert!(strange.len() <= unknown, "no request explains the revisions {strange:?}");
         assert_eq!(self.shared.committed_revision(), self.model.revision);
         self.drain_watches();
         self.check_memory();
     }
 
-    /// What no read at the floor or later sees has left memory.
+    /// Versions that no read at or above the floor can see must have left memory.
     fn check_memory(&mut self) {
         let mut versions = 0;
-        // Tombstones of a deletion are made while others write: they wait for these neighbours in
-        // the journal of what is to be evicted.
+        // A deletion's tombstones are created during other writes, and wait behind them in the
+        // compaction queue.
         let mut allowed = self.model.keys() + self.model.deleted_keys;
         let mut floor = Revision::MAX;
         let mut told = Vec::new();
@@ -274,7 +274,7 @@ fn mentions(request: &Request, lease: LeaseId) -> bool {
     }
 }
 
-/// Whether a transaction's answer says that it changed something.
+/// Whether a transaction's response reports a change.
 fn wrote(response: &TransactionResponse) -> bool {
     response.responses.iter().any(|response| match response {
         OperationResponse::Put { .. } => true,

@@ -1,27 +1,27 @@
-//! Mistakes that can be planted at the seams of the simulation, to see that they are noticed.
+//! Bugs that can be planted in the simulation, to check that it detects them.
 
-/// What the store does wrong on purpose.
+/// A planted bug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Bug {
-    /// What was handed to the disk counts as durable.
+    /// A submitted write counts as durable.
     AckBeforeSync,
-    /// The last frame of the log is not seen at a start.
+    /// Recovery drops the last frame of the log.
     DropFrameAtRecovery,
-    /// A changed byte of the log passes for what was written.
+    /// A corrupt byte in the log is accepted.
     ChecksumIgnored,
-    /// A batch of the log is not applied at a start.
+    /// Recovery skips a batch.
     ReplaySkipsBatch,
     /// A key is missing in a snapshot.
     SnapshotMissesKey,
-    /// The first slice of a snapshot is older than the snapshot's beginning.
+    /// The first slice of a snapshot predates the snapshot's start.
     SnapshotSliceOld,
-    /// More of the log is released than the snapshots stand for.
+    /// More of the log is released than snapshots cover.
     ReleaseTooMuch,
-    /// Frames behind the end of the log are left where they are.
+    /// Frames after the end of the log are not erased.
     TailNotWiped,
-    /// A start takes a revision again.
+    /// A revision is reused after a restart.
     RevisionReused,
-    /// A watcher is told of a revision whose events it has not seen.
+    /// A watcher gets a progress notification ahead of its events.
     ProgressAhead,
     /// A watcher misses an event.
     EventLost,
@@ -29,13 +29,13 @@ pub enum Bug {
     EventTwice,
     /// A watcher is not woken.
     WakeLost,
-    /// An older version is taken for the one that was asked for.
+    /// A history lookup returns an older version.
     WrongVersion,
-    /// A range gives what it gave before.
+    /// A range returns its previous result.
     StaleRead,
-    /// An answer is given out before it is committed.
+    /// A response is sent before its commit.
     AnswerTooEarly,
-    /// Leases run out early.
+    /// Leases expire early.
     ClockFast,
     /// A restart forgets the leases.
     LeasesForgotten,
@@ -63,7 +63,7 @@ impl Bug {
         Bug::LeasesForgotten,
     ];
 
-    /// For the command line.
+    /// The name on the command line.
     pub fn name(self) -> String {
         let mut name = String::new();
         for letter in format!("{self:?}").chars() {

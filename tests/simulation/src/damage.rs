@@ -1,9 +1,9 @@
-//! Damage that the store claims to notice: on a copy of the disk something is changed, and a start
-//! from it must be refused, or find exactly what there was.
+//! Corruption that the store must detect. A copy of the disk is altered; recovery must refuse it or
+//! find exactly the original state.
 //!
-//! A frame of the log that a later one knew to be durable can't be the unfinished end of the log: a
-//! bit that flips in it, or another frame in its place, is damage. (The last frames are in no way
-//! different from ones that were never finished.) A snapshot vouches for each of its bytes.
+//! A frame that a later frame proves durable cannot be a torn tail, so a flipped bit or a
+//! misdirected frame there is corruption. (Corruption of the last frames looks like a torn write.)
+//! Every byte of a snapshot is checksummed.
 
 use mainstay_engine::log::frame::{HEADER_BYTES, frame_bytes};
 use mainstay_engine::log::replay::{Commitment, Replay};
@@ -28,7 +28,7 @@ pub(super) fn check(disk: &Disk, model: &Model, random: &mut Random, faults: &mu
     }
 }
 
-/// The frames that a later one knew to be durable, of entry `from` and behind.
+/// The frames from entry `from` on that a later frame proves durable.
 fn proven(disk: &Disk, from: u64) -> Vec<ScannedFrame> {
     let mut frames = frames(disk).unwrap_or_default();
     let durable = frames.last().map_or(0, |frame| frame.header.durable_position);
@@ -57,8 +57,8 @@ fn is_refused(disk: &Disk) -> bool {
     }
 }
 
-/// Changes something on the disk that a later frame proves to have been durable: mostly in what an entry
-/// holds, sometimes anywhere, from entry `from` on.
+/// Corrupts a provably durable frame from entry `from` on: usually an entry's payload, sometimes
+/// any part.
 pub(super) fn strike(disk: &mut Disk, from: u64, random: &mut Random, faults: &mut Faults) {
     match random.below(8) {
         0 => drop(misdirect_frame(disk, from, random, faults)),
@@ -89,7 +89,7 @@ fn flip_log(disk: &Disk, random: &mut Random, faults: &mut Faults) {
     }
 }
 
-/// Gives what happened, if anything did.
+/// Flips a bit and describes it. Returns `None` if no frame qualifies.
 fn flip_bit(
     disk: &mut Disk,
     from: u64,
@@ -114,7 +114,7 @@ fn misdirect(disk: &Disk, random: &mut Random, faults: &mut Faults) {
     }
 }
 
-/// A frame lands where another one was.
+/// Overwrites a frame with another one.
 fn misdirect_frame(
     disk: &mut Disk,
     from: u64,
@@ -153,7 +153,7 @@ fn flip_snapshot(disk: &Disk, model: &Model, random: &mut Random, faults: &mut F
     if let (Ok(read), Ok(whole)) = (read, whole) {
         assert_eq!(read, whole, "bit {bit} of snapshot {newest} flipped unnoticed");
     }
-    // An older one, and more of the log, do as well; or the start is refused.
+    // Recovery may use an older snapshot and more of the log, or refuse to start.
     let Ok(recovered) = recover(&damaged, 2, None) else { return };
     if recovered.reached.index == model.index {
         check_state(&recovered.state, model);

@@ -1,20 +1,19 @@
-//! A disk of plain bytes that does what disks do when the power goes.
+//! A simulated disk with power failures.
 //!
-//! What is believed of real disks, and so what the store has to live with:
+//! The fault model:
 //!
-//! * A write that was submitted and not reported complete may be on the disk in whole, in part or
-//!   not at all after a crash. Parts are sectors of 512 bytes: a sector is old or new, never mixed.
-//! * Writes in flight reach the disk in any order. A later one may be whole while an earlier one is
-//!   lost; one may have reached the disk long before it is reported.
-//! * A write that was reported complete is durable. (The log writes with `O_DSYNC`, or reports only
-//!   after `fdatasync`; a disk that lies about that is beyond help.)
-//! * A segment that was made ready is on the disk with its name before anything is written to it. Its
-//!   contents may be zeros, or frames of an older segment.
-//! * A snapshot has its name only when all of it is durable; an unfinished one is gone after a crash.
-//! * Creating a segment fails while there is no space; what exists can still be written.
-//! * A disk may be slow for as long as it likes. Writes end late, then, and nothing else happens.
-//! * A bit may flip, and a write may land elsewhere. That is damage, and has to be noticed wherever
-//!   something that was written later proves that the log had been whole: see `damage`.
+//! * After a crash, an unacknowledged write may be complete, partial or absent. Sectors of 512
+//!   bytes are atomic.
+//! * Writes in flight reach the disk in any order, possibly long before they are acknowledged.
+//! * An acknowledged write is durable. (The log uses `O_DSYNC` or `fdatasync`; disks that ignore
+//!   them are not supported.)
+//! * A prepared segment and its name are durable before its first write. It may contain zeros or
+//!   frames of an older segment.
+//! * A snapshot gets its name only once it is durable; an unfinished one is gone after a crash.
+//! * Creating a segment fails when the disk is full; existing segments can still be written.
+//! * Writes may be delayed without bound.
+//! * A bit may flip, and a write may be misdirected. This must be detected wherever a later write
+//!   proves that the log was intact: see `damage`.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -28,7 +27,7 @@ use super::report::Faults;
 
 const SECTOR_BYTES: usize = 512;
 
-/// Submitted, and not reported complete.
+/// A submitted write that is not yet acknowledged.
 #[derive(Debug, Clone)]
 struct Write {
     number: u64,
@@ -49,7 +48,7 @@ pub(super) struct Disk {
 }
 
 impl Disk {
-    /// Makes a segment ready, with these contents. Gives whether there was space.
+    /// Creates a segment with these contents. Returns false if the disk is full.
     pub(super) fn create_segment(&mut self, sequence: u64, contents: Vec<u8>) -> bool {
         if self.full {
             return false;
@@ -83,26 +82,26 @@ impl Disk {
         self.in_flight.len()
     }
 
-    /// One of the writes in flight ends: its number.
+    /// Completes the `which`-th write in flight and returns its number.
     pub(super) fn complete(&mut self, which: usize) -> u64 {
         let write = self.in_flight.remove(which);
         self.put(write.segment, write.offset, &write.bytes);
         write.number
     }
 
-    /// The write of this number ends.
+    /// Completes the write with this number.
     pub(super) fn finish(&mut self, number: u64) {
         let which = self.in_flight.iter().position(|write| write.number == number);
         self.complete(which.expect("it is in flight"));
     }
 
-    /// Changes bytes at once and durably: what a start does with nothing else under way.
+    /// Writes synchronously, as recovery does.
     pub(super) fn put(&mut self, segment: u64, offset: usize, bytes: &[u8]) {
         let contents = self.segments.get_mut(&segment).expect("writes are to segments that exist");
         contents[offset..offset + bytes.len()].copy_from_slice(bytes);
     }
 
-    /// The power goes: everything in flight may have happened, in part or not at all.
+    /// Simulates a power failure: each write in flight is complete, torn or lost.
     pub(super) fn crash(&mut self, random: &mut Random, faults: &mut Faults) {
         for write in std::mem::take(&mut self.in_flight) {
             let sectors = write.bytes.len() / SECTOR_BYTES;
@@ -132,7 +131,7 @@ impl Disk {
         }
     }
 
-    /// A snapshot gets its name.
+    /// Stores a completed snapshot.
     pub(super) fn put_snapshot(&mut self, index: u64, bytes: Vec<u8>) {
         self.snapshots.insert(index, Arc::new(bytes));
     }

@@ -1,4 +1,4 @@
-//! etcd's transactions once more, in the plainest way: over a model, one operation after the other.
+//! A naive reference implementation of etcd's transactions over the model.
 
 use std::collections::BTreeMap;
 
@@ -10,25 +10,25 @@ use mainstay_engine::{Record, Revision};
 
 use super::model::Model;
 
-/// What a transaction has to do and to say.
+/// The expected result of a transaction.
 pub(super) struct Expected {
     /// In the order of the operations.
     pub(super) changes: Vec<Record>,
-    /// The first response that is not as it should be.
+    /// The first mismatch in the response.
     pub(super) wrong: Option<String>,
 }
 
 struct State<'a> {
     model: &'a Model,
-    /// What was there before.
+    /// The revision before the transaction.
     before: Revision,
-    /// The transaction's own.
+    /// The transaction's revision.
     revision: Revision,
     written: BTreeMap<Vec<u8>, Option<Record>>,
     changes: Vec<Record>,
 }
 
-/// Holds an answer against what the transaction does at `revision` to what `before` left.
+/// Checks a response against the transaction evaluated at `revision` on the state at `before`.
 pub(super) fn check(
     model: &Model,
     transaction: &Transaction,
@@ -132,7 +132,7 @@ impl State<'_> {
         records
     }
 
-    /// Compares look at what was there before the first operation, nested ones too.
+    /// Compares, including nested ones, see the state before the first operation.
     fn holds(&self, compare: &Compare) -> bool {
         let records = self.model.range(&compare.range, self.before);
         if records.is_empty() {
@@ -162,7 +162,7 @@ fn one_holds(compare: &Compare, record: Option<&Record>) -> bool {
     }
 }
 
-/// Holds a range's answer against all that lived in the range.
+/// Checks a range response against all live records in the range.
 pub(super) fn check_range(
     request: &RangeRequest,
     records: &[Record],

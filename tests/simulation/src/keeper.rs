@@ -1,4 +1,4 @@
-//! Snapshots: taken slice by slice while everything goes on, and what is given up because of them.
+//! Takes snapshots in slices, concurrently with requests, and releases the data that they cover.
 
 use mainstay_engine::message::Request;
 use mainstay_engine::mvcc::SettledChunk;
@@ -14,7 +14,7 @@ use super::world::World;
 struct Draft {
     taking: Taking,
     encoder: Encoder,
-    /// A slice was asked for.
+    /// A slice has been requested.
     waiting: bool,
     run: u32,
     entries: usize,
@@ -22,12 +22,12 @@ struct Draft {
 
 pub(super) struct Keeper {
     draft: Option<Draft>,
-    /// By index.
+    /// The snapshots in index order.
     kept: Vec<Snapshot>,
     damaged: Vec<u64>,
-    /// The log's bytes when the newest began.
+    /// The log's byte count when the newest snapshot began.
     bytes_before: u64,
-    /// For a planted mistake: the only slice of an earlier snapshot's first run.
+    /// For a planted bug: the only slice of an earlier snapshot's first run.
     old_slice: Option<SettledChunk>,
 }
 
@@ -47,7 +47,7 @@ impl Keeper {
 }
 
 impl World {
-    /// Does what is next for a snapshot, or begins one.
+    /// Performs the next snapshot step, or begins a snapshot.
     pub(super) fn keep(&mut self) {
         self.retain();
         let Some(draft) = &mut self.keeper.draft else { return self.begin_snapshot() };
@@ -108,7 +108,7 @@ impl World {
         self.keeper.draft = Some(Draft { taking, encoder, waiting: false, run: 0, entries: 0 });
     }
 
-    /// A slice is here.
+    /// Handles a snapshot slice.
     pub(super) fn slice_taken(&mut self, slice: Slice) {
         let Some(draft) = &mut self.keeper.draft else { return };
         draft.waiting = false;
@@ -136,7 +136,7 @@ impl World {
         }
     }
 
-    /// Gives up the snapshots and the log that nobody needs.
+    /// Releases the snapshots and log segments that are no longer needed.
     fn retain(&mut self) {
         let Retention { delete, mut base } =
             self.keeper.retention(self.shared.compacted_revision());
@@ -151,7 +151,7 @@ impl World {
         delete.into_iter().for_each(|index| self.disk.delete_snapshot(index));
     }
 
-    /// The version of a key at a revision, as the disk has it.
+    /// The version of a key at a revision, from the disk.
     pub(super) fn find(&self, key: &[u8], revision: Revision) -> Option<Record> {
         let wrong = i64::from(self.bug == Some(Bug::WrongVersion) && revision > 3);
         if let Ok(found) = self.log.places.find(&self.disk, key, revision - wrong) {

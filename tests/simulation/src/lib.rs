@@ -1,8 +1,8 @@
-//! One store in a world that a seed decides: the production source of the engine (all but its
-//! `runtime`) on virtual cores, with a virtual clock, and a disk that fails as disks do.
+//! Deterministic simulation of one store. The production code of the engine (except its `runtime`)
+//! runs on virtual cores with a virtual clock and a faulty disk.
 //!
-//! `disk` says what can go wrong; `model` and `answers` say what may never happen; `bugs` are
-//! mistakes that are planted to see that they are noticed. `run` is a whole history.
+//! `disk` defines the fault model. `model` and `responses` define the invariants. `bugs` are
+//! planted to check that they are detected. `run` runs one history.
 
 mod answers;
 pub mod bugs;
@@ -32,7 +32,7 @@ pub use bugs::Bug;
 pub use report::Report;
 use world::World;
 
-/// What went wrong, and how to see it again.
+/// A failed history and how to reproduce it.
 #[derive(Debug)]
 pub struct Failure {
     pub seed: u64,
@@ -53,7 +53,7 @@ impl Failure {
 }
 
 thread_local! {
-    /// Why this thread panicked last.
+    /// The message of this thread's last panic.
     static REASON: RefCell<String> = const { RefCell::new(String::new()) };
 }
 
@@ -70,7 +70,7 @@ pub fn run(seed: u64, requests: usize, bug: Option<Bug>) -> Result<Report, Failu
     caught(history).map_err(|reason| Failure { seed, requests, bug, reason })
 }
 
-/// Runs a history on a thread of its own. Why it panicked, if it did.
+/// Runs a history on its own thread, and returns a panic's message as the error.
 fn caught<T: Send + 'static>(history: impl FnOnce() -> T + Send + 'static) -> Result<T, String> {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
@@ -92,7 +92,7 @@ fn caught<T: Send + 'static>(history: impl FnOnce() -> T + Send + 'static) -> Re
 
 const THREAD: &str = "simulation";
 
-/// Plants a mistake in one history after the other: after how many it was noticed, and how.
+/// Plants a bug in successive histories. Returns how many it took to detect it, and the failure.
 pub fn catch(bug: Bug, first: u64, seeds: u64, requests: usize) -> Option<(u64, Failure)> {
     (0..seeds).find_map(|number| {
         let failure = run(first + number, requests, Some(bug)).err()?;

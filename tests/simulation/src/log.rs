@@ -1,5 +1,5 @@
-//! The log's writer on the simulated disk: the places and headers of frames are the engine's, which
-//! write ends when is the seed's.
+//! The WAL writer on the simulated disk. The engine lays out the frames; the seed decides when each
+//! write completes.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -26,7 +26,7 @@ pub(super) const SALT: u64 = 0x5eed;
 /// Frames in flight at once.
 const DEPTH: usize = 6;
 
-/// A frame that has no place yet.
+/// A frame that has no position yet.
 struct Waiting {
     meta: FrameMeta,
     payload: Bytes,
@@ -34,7 +34,7 @@ struct Waiting {
 }
 
 struct InFlight {
-    /// The disk's number.
+    /// The disk's write number.
     write: u64,
     position: u64,
     place: Place,
@@ -42,7 +42,7 @@ struct InFlight {
     done: bool,
 }
 
-/// Where revisions and keys are in the durable log.
+/// The positions of revisions and keys in the durable log.
 #[derive(Default)]
 pub(super) struct Places {
     entries: Vec<Place>,
@@ -53,7 +53,7 @@ pub(super) struct Places {
 }
 
 impl Places {
-    /// Takes note of a frame whose bytes are on the disk.
+    /// Indexes a frame that is on the disk.
     pub(super) fn add(&mut self, place: Place, disk: &Disk) {
         match place.kind {
             FrameKind::SegmentStart | FrameKind::Restart => {
@@ -74,7 +74,7 @@ impl Places {
         }
     }
 
-    /// Gives up the segments that hold nothing but entries before `index`; never the newest.
+    /// Releases the segments that hold only entries before `index`, except the newest.
     pub(super) fn release_before(&mut self, index: u64, disk: &mut Disk) -> usize {
         let mut released = 0;
         while self.segments.get(1).is_some_and(|&(_, first)| first <= index) {
@@ -146,11 +146,11 @@ impl Places {
     }
 }
 
-/// It is in a segment that was given up.
+/// The data is in a released segment.
 #[derive(Debug)]
 pub(super) struct Released;
 
-/// A frame, if it is whole.
+/// Reads a frame, if it is intact.
 fn frame_at<'a>(disk: &'a Disk, place: &Place) -> Option<(FrameHeader, &'a [u8])> {
     let bytes = disk.segment(place.segment)?;
     let frame = &bytes[place.offset as usize..place.end as usize];
@@ -160,7 +160,8 @@ fn frame_at<'a>(disk: &'a Disk, place: &Place) -> Option<(FrameHeader, &'a [u8])
     Some((read.header, payload))
 }
 
-/// Makes a segment ready for a frame of so many bytes, and more. Gives its room, if there is space for it.
+/// Prepares a segment that fits a frame of `frame_bytes`. Returns its capacity, or `None` if the
+/// disk is full.
 pub(super) fn make_ready(
     disk: &mut Disk,
     sequence: u64,
@@ -169,7 +170,7 @@ pub(super) fn make_ready(
     random: &mut Random,
 ) -> Option<u64> {
     let needed = frame_bytes + BLOCK_BYTES as u64;
-    // One that was made ready before a crash may be there.
+    // A segment prepared before a crash may exist.
     match disk.segment(sequence).map(|segment| segment.len() as u64) {
         Some(room) if room >= needed => return Some(room),
         Some(_) => disk.remove_segment(sequence),
@@ -188,14 +189,14 @@ pub(super) fn make_ready(
     disk.create_segment(sequence, contents).then_some(capacity)
 }
 
-/// The writing end.
+/// The log writer.
 pub(super) struct Log {
     appender: Appender,
     segment_bytes: u64,
     waiting: VecDeque<Waiting>,
     in_flight: VecDeque<InFlight>,
     durable_position: u64,
-    /// The newest entry that is durable, or passes for it.
+    /// The newest entry reported as durable.
     durable_index: u64,
     hard_state: HardState,
     pub(super) places: Places,
@@ -254,8 +255,7 @@ impl Log {
         self.waiting.push_back(Waiting { meta, payload, hard_state });
     }
 
-    /// Hands what waits to the disk, as far as it takes more. Gives what counts as durable if that
-    /// changed.
+    /// Submits waiting frames up to the queue depth. Returns the durable index if it advanced.
     pub(super) fn submit(&mut self, disk: &mut Disk, random: &mut Random) -> Option<u64> {
         while self.in_flight.len() < DEPTH
             && let Some(first) = self.waiting.front()
@@ -312,7 +312,7 @@ impl Log {
         self.in_flight.push_back(InFlight { write, position, place, hard_state, done });
     }
 
-    /// A write ended. Gives up to which index the log is durable if that changed.
+    /// Handles a completed write. Returns the durable index if it advanced.
     pub(super) fn written(&mut self, write: u64, disk: &Disk) -> Option<u64> {
         let ended = self.in_flight.iter_mut().find(|in_flight| in_flight.write == write);
         ended.expect("it was in flight").done = true;

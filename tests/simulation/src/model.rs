@@ -1,5 +1,5 @@
-//! What the store holds at every revision, as the log's order says: the naive truth that every
-//! answer is held against.
+//! The reference model: the store's contents at every revision, in log order. Every response is
+//! checked against it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -15,7 +15,7 @@ pub(super) enum Logged {
     Control(Control),
 }
 
-/// What a batch says, whether it comes from the log or was not there yet.
+/// The items of a batch, in the same form whether or not it was read from the log.
 pub(super) fn logged(batch: &Batch) -> Vec<Logged> {
     let item = |item: &Item| match item {
         Item::Effect(effect) => {
@@ -45,10 +45,10 @@ pub(super) struct Model {
     /// Seconds granted.
     pub(super) leases: BTreeMap<LeaseId, i64>,
     pub(super) leases_ever: BTreeSet<LeaseId>,
-    /// Revisions that ended a lease's keys.
+    /// Revisions that deleted a lease's keys.
     pub(super) ended: BTreeSet<Revision>,
     pub(super) deletions: usize,
-    /// Keys that deletions of very many keys ended.
+    /// Keys removed by bulk deletions.
     pub(super) deleted_keys: usize,
 }
 
@@ -57,7 +57,7 @@ impl Model {
         Model { revision: 1, ..Model::default() }
     }
 
-    /// What the store says is committed. Gives the leases that ended.
+    /// Applies a batch that the store committed. Returns the leases that ended.
     pub(super) fn commit(&mut self, batch: &Batch) -> Vec<LeaseId> {
         for item in &batch.items {
             match item {
@@ -88,7 +88,7 @@ impl Model {
         self.note(batch, false)
     }
 
-    /// What the log held at a start.
+    /// Applies a batch that was recovered from the log.
     pub(super) fn recover(&mut self, batch: &Batch) -> Vec<LeaseId> {
         self.note(batch, true)
     }
@@ -170,7 +170,7 @@ impl Model {
         self.at(key, Revision::MAX)
     }
 
-    /// What a key was worth.
+    /// The live version of a key at a revision.
     pub(super) fn at(&self, key: &[u8], revision: Revision) -> Option<&Record> {
         let versions = self.versions.get(key)?;
         let after = versions.partition_point(|record| record.mod_revision() <= revision);

@@ -1,4 +1,4 @@
-//! Where every decision of a simulation comes from: one number.
+//! The seeded generator behind every decision of a simulation.
 
 /// xorshift64*: small, seeded, good enough to pick from a list.
 #[derive(Debug, Clone)]
@@ -27,7 +27,7 @@ impl Random {
         self.below(100) < percent
     }
 
-    /// The number of one of these weights, as often as it is heavy.
+    /// The index of one of these weights, with a probability proportional to it.
     pub fn weighted(&mut self, weights: &[usize]) -> usize {
         let mut drawn = self.below(weights.iter().sum());
         for (number, &weight) in weights.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! A start: the newest whole snapshot and the log behind it, by the engine's own code.
+//! Recovery from the newest intact snapshot and the log after it, with the engine's own code.
 
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ impl Snapshot {
         Snapshot::open_of(disk, SALT, index)
     }
 
-    /// Of the data directory of this owner.
+    /// Opens a snapshot of this owner's data directory.
     pub(super) fn open_of(
         disk: &Disk,
         owner: impl Into<Owner>,
@@ -40,7 +40,7 @@ impl Snapshot {
         Ok(Snapshot { image, layout })
     }
 
-    /// The entry at which it ends, and what tells its bytes from others.
+    /// The index at which it ends, and its fingerprint.
     pub(super) fn name(&self) -> (u64, u64) {
         (self.layout.footer.end.index, self.layout.fingerprint())
     }
@@ -59,22 +59,22 @@ impl Snapshot {
     }
 }
 
-/// What a start finds.
+/// The result of recovery.
 pub(super) struct Recovered {
     pub(super) state: State,
     pub(super) reached: Reached,
     pub(super) promised: HardState,
     pub(super) end: LogEnd,
-    /// All that the log still has.
+    /// All batches still in the log.
     pub(super) batches: Vec<Batch>,
     pub(super) places: Places,
-    /// By index; the newest is what the state was loaded from.
+    /// In index order; the state was loaded from the newest.
     pub(super) snapshots: Vec<Snapshot>,
     /// Snapshots that can't be used.
     pub(super) damaged: Vec<u64>,
 }
 
-/// Finds out what the disk holds, for so many cores. Changes nothing.
+/// Recovers the disk's contents for `cores` cores, without modifying it.
 pub(super) fn recover(disk: &Disk, cores: usize, bug: Option<Bug>) -> Result<Recovered, String> {
     let mut state = State::new(cores);
     let (mut snapshots, mut damaged) = (Vec::new(), Vec::new());
@@ -163,8 +163,8 @@ pub(super) fn load(snapshot: &Snapshot, cores: usize) -> Result<State, SnapshotE
     Ok(state)
 }
 
-/// Makes the disk ready for a log that goes on behind `end`: wipes what does not count there. Gives
-/// the room that the segment to go on with has.
+/// Prepares the disk for appends after `end` by erasing the stale tail. Returns the capacity of the
+/// current segment.
 pub(super) fn prepare(disk: &mut Disk, end: &LogEnd, bug: Option<Bug>) -> u64 {
     if end.position == 0 {
         let old: Vec<u64> = disk.segments().collect();

@@ -1,4 +1,4 @@
-//! What simulations did, in numbers.
+//! Counters of single-store simulations.
 
 use std::ops::AddAssign;
 
@@ -8,16 +8,16 @@ pub struct Faults {
     pub crashes: usize,
     /// Starts with another number of cores than before.
     pub resized: usize,
-    /// Writes in flight at a crash that did not reach the disk, or in part, or in whole.
+    /// Writes in flight at a crash that were lost, torn or complete.
     pub lost: usize,
     pub torn: usize,
     pub late: usize,
     pub slow: usize,
     pub full: usize,
     pub clock_jumps: usize,
-    /// Requests that nobody waited for any more.
+    /// Requests whose client stopped waiting.
     pub abandoned: usize,
-    /// Damage that has to be noticed: bits of the log, bits of a snapshot, a frame elsewhere.
+    /// Corruption that must be detected: log bits, snapshot bits, misdirected frames.
     pub log_bits: usize,
     pub snapshot_bits: usize,
     pub misdirected: usize,
@@ -85,7 +85,7 @@ impl AddAssign for Report {
 }
 
 impl Report {
-    /// Lines of a table: what, and how many.
+    /// The label and value of each counter.
     pub fn rows(&self) -> Vec<(&'static str, usize)> {
         let faults = &self.faults;
         vec![
@@ -93,7 +93,7 @@ impl Report {
             ("steps", self.steps),
             ("simulated hours", (self.simulated_ms / 3_600_000) as usize),
             ("operations", self.operations),
-            ("answers checked", self.answers),
+            ("responses checked", self.answers),
             ("  transactions evaluated again", self.transactions),
             ("  reads at older revisions", self.old_reads),
             ("  hashes compared", self.hashes),

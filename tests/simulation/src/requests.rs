@@ -1,4 +1,4 @@
-//! What clients ask: drawn from a seed, shaped by its swarm.
+//! Client requests, drawn from the seed and weighted by its swarm.
 
 use bytes::Bytes;
 use mainstay_engine::Revision;
@@ -11,13 +11,13 @@ use mainstay_engine::request::{
 use super::random::Random;
 use super::swarm::Swarm;
 
-/// Leases have few ids, so that they are used.
+/// Few lease IDs, so that requests hit existing leases.
 const LEASES: usize = 5;
 
 /// Keys that one transaction of a bulk puts.
 pub(super) const BULK_AT_ONCE: usize = 100;
 
-/// Draws requests against a store of which this is known.
+/// Draws requests, given the store's revisions.
 pub(super) struct Requests<'a> {
     pub(super) random: &'a mut Random,
     pub(super) swarm: &'a Swarm,
@@ -153,7 +153,7 @@ impl Requests<'_> {
         self.transaction_of(depth, &mut touched)
     }
 
-    /// No key is changed twice: doors refuse that.
+    /// No key is changed twice, because the etcd API rejects that.
     fn transaction_of(&mut self, depth: usize, touched: &mut Vec<KeyRange>) -> Transaction {
         let compares = (0..self.random.below(3)).map(|_| self.compare()).collect();
         let mut branch = |requests: &mut Self| {

@@ -1,4 +1,4 @@
-//! The power goes, and comes back: what was acknowledged is there, and nothing that was not asked.
+//! Power failure and restart: every acknowledged write survives, and nothing unrequested appears.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use super::recovery::{self, Recovered, prepare};
 use super::swarm::Swarm;
 use super::world::{Machine, World};
 
-/// Puts a machine together that goes on behind what was recovered.
+/// Builds a machine from the recovered state.
 pub(super) fn boot(
     recovered: Recovered,
     disk: &mut Disk,
@@ -67,8 +67,7 @@ pub(super) fn boot(
 }
 
 impl World {
-    /// Everything ends in the midst of what it is at, and a machine with some number of cores goes
-    /// on with what the disk holds.
+    /// Crashes the machine and restarts it from its disk with a random number of cores.
     pub(super) fn crash(&mut self) {
         self.report.faults.crashes += 1;
         self.disk.crash(&mut self.random, &mut self.report.faults);
@@ -95,7 +94,7 @@ impl World {
         self.watch_again();
     }
 
-    /// What the log holds is what was committed, and what was on its way.
+    /// Checks that the log holds everything committed, and otherwise only submitted batches.
     fn check_log(&mut self, recovered: &Recovered) {
         let committed = self.model.index;
         let reached = recovered.reached.index;
@@ -121,7 +120,7 @@ impl World {
         self.submitted.clear();
     }
 
-    /// Mistakes of the disk, or of who reads it.
+    /// Plants the bugs of the disk and of recovery.
     fn plant(&mut self) {
         let index = self.model.index;
         match self.bug {
@@ -147,7 +146,7 @@ impl World {
     }
 }
 
-/// Deletions come back as the effects that they stand for, by key.
+/// Compares entries. A deletion is recovered as its effects, in key order.
 fn same(found: &[Logged], expected: &[Logged]) -> bool {
     let sorted = |records: &[Record]| {
         let mut records = records.to_vec();
@@ -164,7 +163,7 @@ fn same(found: &[Logged], expected: &[Logged]) -> bool {
         })
 }
 
-/// What shards hold together is what lives.
+/// Checks that the shards together hold exactly the live keys.
 pub(super) fn check_state(state: &State, model: &Model) {
     let everything = KeyRange::prefix(b"");
     let newest = state.shards.iter().flat_map(|shard| shard.mvcc().newest_in(&everything));

@@ -1,26 +1,26 @@
-//! Each seed's own mix of operations and faults: a history in which everything happens a little
-//! finds less than many in which some things happen a lot and others never.
+//! Swarm testing: each seed draws its own mix of operations and faults. Many histories with skewed
+//! mixes find more than histories with a little of everything.
 
 use super::random::Random;
 
-/// What happens how often. Weights are relative to each other within their group.
+/// The parameters of a history. Weights are relative within their group.
 #[derive(Debug, Clone)]
 pub(super) struct Swarm {
     pub(super) requests: usize,
     pub(super) cores_max: usize,
     pub(super) keys: usize,
     pub(super) value_bytes: usize,
-    /// Keys that are put at the beginning, to be deleted in one go.
+    /// Keys written at the start, for a bulk deletion.
     pub(super) bulk: usize,
     pub(super) ring_bytes: usize,
     pub(super) segment_bytes: u64,
     pub(super) checkpoint_seconds: i64,
     pub(super) ttl_max: usize,
-    /// What is asked: see `requests`.
+    /// The weight of each request kind; see `requests`.
     pub(super) asked: [usize; KINDS],
     /// Steps between two requests, at most.
     pub(super) pace: usize,
-    /// How often the disk has its turn.
+    /// The weight of disk steps.
     pub(super) disk_speed: usize,
     /// Of 10,000 steps.
     pub(super) crashes: usize,

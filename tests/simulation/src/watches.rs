@@ -1,4 +1,4 @@
-//! Watchers: what they see is what was committed, in order, once, all of it, wherever they begin.
+//! Checks that watchers receive every committed change once and in order, from any start revision.
 
 use bytes::Bytes;
 use mainstay_engine::request::{WatchBatch, WatchRequest};
@@ -15,9 +15,9 @@ const BATCHES: usize = 5;
 pub(super) struct Watch {
     request: WatchRequest,
     place: Option<(usize, WatcherId)>,
-    /// The first revision that it has not been told of.
+    /// The first revision that it has not received.
     next: Revision,
-    /// It was woken, or never told to wait.
+    /// It may have events to poll.
     pub(super) awake: bool,
 }
 
@@ -45,7 +45,7 @@ impl World {
         self.subscribe(self.watches.len() - 1);
     }
 
-    /// After a start clients go on where they were.
+    /// Resumes all watches after a restart.
     pub(super) fn watch_again(&mut self) {
         for number in (0..self.watches.len()).rev() {
             let watch = &mut self.watches[number];
@@ -75,7 +75,7 @@ impl World {
         }
         let number = self.random.below(self.watches.len());
         if self.random.chance(1) {
-            // The client goes away, and comes back at another core.
+            // The client reconnects to another core.
             if let Some((core, id)) = self.watches[number].place {
                 self.replicas[core].unsubscribe(id);
             }
@@ -89,7 +89,7 @@ impl World {
         }
     }
 
-    /// Takes what there is for a watcher. Gives whether it is still there.
+    /// Polls a watcher's next message. Returns whether the watch is still open.
     fn poll(&mut self, number: usize) -> bool {
         let max_bytes = [1, 300, 100_000][self.random.below(3)];
         let (core, id) = self.watches[number].place.expect("it is subscribed");
@@ -123,7 +123,7 @@ impl World {
         true
     }
 
-    /// Looks up which versions lived before.
+    /// Looks up the previous versions.
     fn complete(&self, from_log: FromLog) -> WatchBatch {
         let FromLog { mut batch, previous_missing } = from_log;
         let compacted = self.shared.compacted_revision().max(1);
@@ -172,7 +172,7 @@ impl World {
         self.watches[number].next = upto + 1;
     }
 
-    /// What a watcher may be told to have seen.
+    /// Checks a watcher's progress notification.
     fn check_progress(&mut self, number: usize) {
         let watch = &self.watches[number];
         let (core, id) = watch.place.expect("it is subscribed");
@@ -185,7 +185,7 @@ impl World {
         assert_eq!(missed, None, "progress to {synced}, and this was not delivered");
     }
 
-    /// Nothing more happens: watchers have seen everything.
+    /// Polls all watchers until idle, and checks that they received everything.
     pub(super) fn drain_watches(&mut self) {
         for number in (0..self.watches.len()).rev() {
             for round in 0.. {

@@ -1,4 +1,4 @@
-//! One store and its clients in one thread: the seed decides what happens next.
+//! One store and its clients on one thread. The seed decides each step.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -22,13 +22,13 @@ use super::requests::{BULK_AT_ONCE, Requests};
 use super::swarm::Swarm;
 use super::watches::Watch;
 
-/// Batches that may be on their way to the log, as in the real store.
+/// Batches in flight to the log, as in the real store.
 const DEPTH: usize = 4;
 
-/// How long everything may take to come to its end, steps.
+/// The step limit for becoming idle.
 const SETTLE_STEPS: usize = 400_000;
 
-/// What one core has been told to do soon.
+/// A core's pending work.
 #[derive(Default, Clone, Copy)]
 struct Flags {
     resume: bool,
@@ -36,12 +36,12 @@ struct Flags {
     work: bool,
 }
 
-/// A request without an answer.
+/// A request that awaits its response.
 pub(super) struct Asked {
     pub(super) request: Request,
     pub(super) committed: Revision,
     pub(super) at_ms: u64,
-    /// Nobody waits for it any more.
+    /// Its client stopped waiting.
     pub(super) abandoned: bool,
 }
 
@@ -53,33 +53,33 @@ pub(super) struct World {
     pub(super) log: Log,
     pub(super) replicas: Vec<Replica>,
     pub(super) shared: Arc<Shared>,
-    /// By origin and destination; in order.
+    /// FIFO queues by source and destination.
     queues: Vec<Vec<VecDeque<Message>>>,
     flags: Vec<Flags>,
     pump: bool,
     /// Evaluations that another thread has not done yet.
     heavy: VecDeque<Heavy>,
-    /// Asked of the log, by core and number.
+    /// Pending history lookups, by core and number.
     lookups: Vec<(usize, u64, Vec<Lookup>)>,
     pub(super) asked: BTreeMap<(usize, Token), Asked>,
     next_token: Token,
     requests_made: u64,
     pub(super) model: Model,
-    /// Everything that was handed to the log, by index.
+    /// Every batch submitted to the log, by index.
     pub(super) submitted: BTreeMap<u64, Vec<Logged>>,
     pub(super) ledger: Ledger,
     pub(super) watches: Vec<Watch>,
     pub(super) keeper: Keeper,
     pub(super) true_ms: u64,
-    /// What the machine's clock is ahead since its last start.
+    /// The offset of the machine's clock since its last start.
     pub(super) clock_offset_ms: u64,
     slow: bool,
-    /// When the store was told last that the disk is not full any more.
+    /// When the store last learned that the disk is no longer full.
     pub(super) full_ms: Option<u64>,
     pub(super) report: Report,
 }
 
-/// What a start puts together.
+/// The parts that a start creates.
 pub(super) struct Machine {
     pub(super) replicas: Vec<Replica>,
     pub(super) shared: Arc<Shared>,
@@ -131,7 +131,7 @@ impl World {
         world
     }
 
-    /// Everything that a machine forgets is forgotten.
+    /// Switches to a restarted machine and drops all volatile state.
     pub(super) fn take_machine(&mut self, machine: Machine) {
         self.replicas = machine.replicas;
         self.shared = machine.shared;
@@ -147,7 +147,7 @@ impl World {
     fn turn_on(&mut self) {
         let cores = self.replicas.len();
         self.queues = (0..cores).map(|_| (0..cores).map(|_| VecDeque::new()).collect()).collect();
-        // The log may have brought back what was compacted before.
+        // Replay may have restored versions that were compacted.
         self.flags = vec![Flags { compact: true, ..Flags::default() }; cores];
         self.pump = true;
         self.report.starts += 1;
@@ -159,7 +159,7 @@ impl World {
         if self.bug == Some(Bug::ClockFast) { ms + 2 * self.true_ms } else { ms }
     }
 
-    /// A whole history.
+    /// Runs a whole history.
     pub(super) fn run(&mut self) {
         self.put_bulk();
         for _ in 0..self.swarm.requests {
@@ -171,7 +171,7 @@ impl World {
         }
         self.settle();
         self.check_end();
-        // What a last start finds is the same, with however many cores.
+        // A final restart must recover the same state, with any number of cores.
         self.crash();
         self.settle();
         self.check_end();
@@ -235,7 +235,7 @@ impl World {
         token
     }
 
-    /// Lets a core act, and carries out what comes of it.
+    /// Runs `act` on a core and carries out its output.
     pub(super) fn drive<R>(
         &mut self,
         core: usize,
@@ -308,7 +308,7 @@ impl World {
         }
     }
 
-    /// Something happens.
+    /// Performs one random step.
     pub(super) fn step(&mut self) {
         self.report.steps += 1;
         self.true_ms += self.random.below(3) as u64;
@@ -338,7 +338,7 @@ impl World {
         self.drive(to, |replica, now_ms, out| replica.receive(from, message, now_ms, out));
     }
 
-    /// A core does what it was told to do soon.
+    /// Runs a core's pending work.
     fn act(&mut self) {
         let core = self.random.below(self.replicas.len());
         if std::mem::take(&mut self.flags[core].resume) {
@@ -376,7 +376,7 @@ impl World {
         });
     }
 
-    /// The log answers some core.
+    /// Completes a history lookup.
     fn look_up(&mut self) {
         if self.lookups.is_empty() {
             return;
@@ -428,7 +428,7 @@ impl World {
         }
     }
 
-    /// Anywhere, or to right before a lease may end.
+    /// A random jump, or one to just before a lease may expire.
     fn clock_jump_ms(&mut self) -> u64 {
         let anywhere = 1 + self.random.below(400_000) as u64;
         let next = self.ledger.deadlines.values().filter(|&&at_ms| at_ms > self.true_ms).min();
@@ -436,7 +436,7 @@ impl World {
         next.map_or(anywhere, |left| left.saturating_sub(1 + self.random.below(1_200) as u64))
     }
 
-    /// Lets everything that is under way come to its end.
+    /// Steps until the store is idle.
     fn settle(&mut self) {
         self.slow = false;
         self.disk.full = false;

@@ -1,11 +1,11 @@
-//! Simulated histories of one store: fresh seeds each time, and mistakes that have to be noticed.
-//! `cargo run -p mainstay-tests --bin simulate -- --seeds N` runs many more.
+//! Simulated histories with fresh seeds, and planted bugs that must be detected. `cargo run -p
+//! mainstay-tests --bin simulate -- --seeds N` runs many more.
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use mainstay_simulation::{self as simulation, Bug, Report};
 
-/// Of one history here: short, so that there are many.
+/// Requests per history: few, so that many histories run.
 const REQUESTS: usize = 200;
 
 #[test]
@@ -32,7 +32,7 @@ fn fresh_seeds_find_no_contradiction() {
 
 #[test]
 fn every_planted_mistake_is_noticed() {
-    /// Always the same ones: what is noticed by chance may not be noticed tomorrow.
+    /// Fixed seeds, so that detection does not depend on chance.
     const FIRST: u64 = 1;
     const SEEDS: u64 = 100;
     for bug in Bug::ALL {
@@ -55,12 +55,12 @@ mod clusters {
 
     use super::*;
 
-    /// Seeds that failed once, and of what.
+    /// Regression seeds, with the failure that each exposed.
     const REGRESSIONS: &[(u64, Option<usize>, &str)] = &[
         (
             9,
             Some(3),
-            "a member with an unreadable entry did not know what to do with those behind it",
+            "entries after a corrupt one were mishandled",
         ),
         (16, Some(3), "the same, when what it could not read changed the revision"),
         (29, Some(3), "the same, in the midst of its log"),
@@ -68,13 +68,13 @@ mod clusters {
         (
             9207,
             None,
-            "a peer's word that it had the term's first entry was lost, and not asked for again",
+            "the acknowledgement of the term's first entry was lost and not requested again",
         ),
         (9194, None, "a watcher that wants to see nothing more did not ask how far it was"),
         (20, Some(3), "a clock jumped ahead: a lease ended early"),
         (1345, None, "a new leader gave a lease more than its time, as it should"),
         (1337, None, "writes were reported in another order than they were done in"),
-        // Since then members keep their logs as bytes, and take snapshots.
+        // These seeds cover byte-level logs and snapshots.
         (42, None, "entries that were being replaced passed for durable"),
         (70, None, "what was damaged before a snapshot was looked at behind it"),
         (81, None, "a snapshot was taken for whole with a gap in the log between its two ends"),
@@ -95,7 +95,7 @@ mod clusters {
             None,
             "it took a member's own snapshot from before its disk was lost for a new one",
         ),
-        (1798160787609817, None, "it looked for quiet in step with the checkpoints of leases"),
+        (1798160787609817, None, "recovery checks ran in step with lease checkpoints"),
     ];
 
     fn check(scenario: Scenario) -> (Report, Faults) {

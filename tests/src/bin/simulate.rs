@@ -1,10 +1,12 @@
-//! Runs many simulated histories, of one store and of whole clusters, and says what was done and
-//! found.
+//! Runs many simulated histories of single stores and clusters, and prints the counters and
+//! failures.
 //!
-//! `--seeds N` fresh ones of each (or from `--first SEED` on), `--seed N` a single one; `--members N`
-//! clusters alone, of so many members at first (`any`: as many as the seed draws), `--store` one store
-//! alone; `--requests N` in each history of one store; `--bug NAME` with a planted mistake,
-//! `--no-bugs` without looking for those; `--trace` tells the story of a cluster.
+//! * `--seeds N`: N fresh seeds of each kind (or starting at `--first SEED`); `--seed N`: one seed.
+//! * `--members N`: only clusters, with N initial members (`any`: drawn from the seed); `--store`:
+//!   only single stores.
+//! * `--requests N`: requests per single-store history.
+//! * `--bug NAME`: plant this bug; `--no-bugs`: skip the planted bugs.
+//! * `--trace`: print a cluster's events.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -12,7 +14,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use mainstay_tests::simulation::cluster::{self, Scenario};
 use mainstay_tests::simulation::{self, Bug, Report};
 
-/// Within so many seeds each planted mistake has to be caught.
+/// Each planted bug must be detected within this many seeds.
 const BUG_SEEDS: u64 = 400;
 
 #[derive(Clone)]
@@ -89,7 +91,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// Whether everything was as it should be.
+/// Returns whether all checks passed.
 fn run(options: &Options) -> Result<bool, String> {
     let mut well = true;
     if options.store {
@@ -105,7 +107,7 @@ fn row(what: &str, value: impl std::fmt::Display) {
     println!("{what:<48} {value:>14}");
 }
 
-/// What follows a simulation: how long it took, what that is worth, what was planted.
+/// Prints the seeds, the failures and the simulated time.
 fn summary(options: &Options, failed: usize, simulated_ms: u64, took: Duration) {
     row("seeds", options.seeds);
     row("first seed", options.first);
@@ -175,7 +177,7 @@ fn run_clusters(options: &Options) -> Result<bool, String> {
     Ok(failed + missed == 0)
 }
 
-/// Gives how many were missed: this one or none.
+/// Prints a planted bug's result. Returns 1 if it was missed.
 fn planted(name: &str, caught: Option<u64>) -> usize {
     let within = caught.map_or("NOT CAUGHT".to_owned(), |seeds| format!("{seeds} seeds"));
     row(&format!("planted: {name}"), within);

@@ -1,4 +1,4 @@
-//! A small disk that can be full: a file system in memory, where this process may mount one.
+//! A small disk that can be filled: a tmpfs, where this process may mount one.
 
 use std::fs::File;
 use std::io::Write;
@@ -7,7 +7,7 @@ use std::process::Command;
 
 use crate::process::Directory;
 
-/// A mounted file system of fixed size, gone with its owner.
+/// A mounted file system of fixed size, unmounted on drop.
 pub struct SmallDisk {
     // Unmounted before the directory goes.
     mounted: Mount,
@@ -17,10 +17,10 @@ pub struct SmallDisk {
 struct Mount(PathBuf);
 
 impl SmallDisk {
-    /// A disk of this size.
+    /// Mounts a disk of this size.
     ///
     /// # Errors
-    /// Why there is none: mounting takes root.
+    /// The mount failed; it requires root.
     pub fn new(bytes: u64) -> Result<SmallDisk, String> {
         let directory = Directory::new();
         let mut command = Command::new("mount");

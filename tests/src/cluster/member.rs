@@ -8,14 +8,14 @@ use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 
-/// How long a stop may take before it is a failure: the server's own grace and some.
+/// The timeout of a stop: the server's grace period and a margin.
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);
-/// How long a question for its health may take: etcd writes nothing for it, but reads by a quorum.
+/// The timeout of a health check, which is a quorum read in etcd.
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(2);
 /// Lines of a log that go with a failure.
 const LOG_LINES: usize = 40;
 
-/// Whose members these are.
+/// The server program.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     Etcd,
@@ -23,7 +23,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// What the environment wants tested: Mainstay, unless `MAINSTAY_TEST_CLUSTER=etcd` asks for the control.
+    /// Mainstay, unless `MAINSTAY_TEST_CLUSTER=etcd` selects etcd as the control.
     pub fn under_test() -> Kind {
         match std::env::var("MAINSTAY_TEST_CLUSTER").as_deref() {
             Ok("etcd") => Kind::Etcd,
@@ -32,13 +32,13 @@ impl Kind {
         }
     }
 
-    /// Etcd's members need its binary; says loudly when it is missing.
+    /// Whether the program is available. Reports a skip if etcd is missing.
     pub fn is_present(self, what: &str) -> bool {
         self == Kind::Mainstay || crate::etcd::is_present(what)
     }
 }
 
-/// Where a member listens and what it tells others, as `HOST:PORT`.
+/// A member's listen and advertise addresses, as `HOST:PORT`.
 #[derive(Debug, Clone)]
 pub struct Addresses {
     pub(crate) client: String,
@@ -55,7 +55,7 @@ pub(super) struct Launch<'a> {
     pub(super) state: &'a str,
     pub(super) token: &'a str,
     pub(super) flags: &'a [String],
-    /// Words before the command, for a place of its own in the network.
+    /// A command prefix that enters the member's network namespace.
     pub(super) prefix: &'a [String],
 }
 
@@ -84,7 +84,7 @@ impl Member {
         }
     }
 
-    /// Starts it; gives the number of its process.
+    /// Starts the member and returns its process ID.
     pub(super) fn launch(&mut self, launch: &Launch<'_>) -> u32 {
         assert!(self.child.is_none(), "{} runs already", self.name);
         let mut words: Vec<String> = launch.prefix.to_vec();
@@ -136,7 +136,7 @@ impl Member {
         self.child.is_some()
     }
 
-    /// Whether it runs and is not paused: it would answer.
+    /// Whether it is running and not paused.
     pub(super) fn responds(&self) -> bool {
         self.started() && !self.paused.get()
     }
@@ -178,7 +178,7 @@ impl Member {
         }
     }
 
-    /// Asks over HTTP, as a load balancer would.
+    /// Checks `/health`, as a load balancer would.
     pub(super) fn is_healthy(&self) -> bool {
         let ask = || -> std::io::Result<String> {
             let address: SocketAddr =
@@ -205,13 +205,12 @@ impl Member {
     }
 }
 
-/// A port of this machine that nobody listens on, outside the range that outgoing connections take theirs from: a member
-/// that starts again finds it free.
+/// A free port outside the ephemeral range, so that a restarted member finds it free.
 pub fn free_port() -> u16 {
     static NEXT: AtomicU16 = AtomicU16::new(0);
     const FIRST: u16 = 20_000;
     const COUNT: u16 = 12_000;
-    // Processes that run side by side begin far from each other.
+    // Concurrent processes start their search at different ports.
     let start = (std::process::id().wrapping_mul(101) % u32::from(COUNT)) as u16;
     for _ in 0..COUNT {
         let offset = NEXT.fetch_add(1, Ordering::Relaxed);

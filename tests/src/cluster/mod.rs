@@ -1,6 +1,6 @@
-//! Clusters of real processes on one machine, Mainstay's or etcd's, for tests that look at them from outside.
-//! `member` is one process and its command line, `network` what lies between them and can be cut,
-//! `namespaces` the kernel's way to do that, `disk` a small disk that fills up, `scenario` what all tests of them share.
+//! Clusters of real Mainstay or etcd processes on one machine, for black-box tests. `member` is one
+//! process, `network` and `namespaces` partition members, `disk` is a disk that can be filled, and
+//! `scenario` has what these tests share.
 
 mod disk;
 mod member;
@@ -24,15 +24,15 @@ use crate::process::Directory;
 
 /// How long a cluster may take to become healthy on a busy machine.
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long members may take to agree on who leads: many elections.
+/// The timeout for agreeing on a leader: many elections.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long one question to one member may take.
+/// The timeout of one call to one member.
 const ASK_TIMEOUT: Duration = Duration::from_secs(3);
-/// How long replicas may take to hold the same.
+/// The timeout for replicas to converge.
 const EQUAL_TIMEOUT: Duration = Duration::from_secs(30);
-/// Between two looks at something that changes.
+/// The polling interval.
 const PAUSE: Duration = Duration::from_millis(25);
-/// As many as the addresses of a network are laid out for.
+/// The most members that a test network has addresses for.
 pub const MEMBERS_MAX: usize = 7;
 
 /// What a cluster is made of.
@@ -43,21 +43,21 @@ pub struct Options {
     pub network: Wanted,
     /// Flags for every member besides those that name addresses and directories.
     pub flags: Vec<String>,
-    /// The data directory of one member that is not to be among the others'.
+    /// A separate data directory for one member.
     pub data_of: Option<(usize, PathBuf)>,
     /// Members serve Kubernetes, too (Mainstay's only).
     pub kubernetes: bool,
 }
 
 impl Options {
-    /// Three members, nothing between them that can be cut.
+    /// Three directly connected members.
     pub fn three(kind: Kind) -> Options {
         let (flags, data_of, kubernetes) = (Vec::new(), None, false);
         Options { kind, members: 3, network: Wanted::Direct, flags, data_of, kubernetes }
     }
 }
 
-/// A running cluster; all that it started ends with it.
+/// A running cluster. Its processes are killed on drop.
 pub struct Cluster {
     kind: Kind,
     flags: Vec<String>,
@@ -68,7 +68,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Starts all members and waits until they answer.
+    /// Starts all members and waits until they are healthy.
     pub fn start(options: Options) -> Cluster {
         assert!((1..=MEMBERS_MAX).contains(&options.members), "a cluster of 1 to {MEMBERS_MAX}");
         let network = Network::make(options.network, options.members);
@@ -159,7 +159,7 @@ impl Cluster {
         self.network.runs(number, process);
     }
 
-    /// Starts a member that is not running; does not wait until it answers.
+    /// Starts a stopped member without waiting for it.
     pub fn start_member(&mut self, member: usize) {
         self.launch(member, "new");
     }
@@ -174,7 +174,7 @@ impl Cluster {
         self.members[member].kill();
     }
 
-    /// Asks a member to stop, and waits until it has.
+    /// Stops a member with SIGTERM and waits for its exit.
     pub fn stop(&mut self, member: usize) {
         self.members[member].stop();
     }
@@ -189,12 +189,12 @@ impl Cluster {
         self.members[member].signal("CONT");
     }
 
-    /// What a member said, of all its lives.
+    /// A member's log across all its restarts.
     pub fn log(&self, member: usize) -> String {
         self.members[member].log_text()
     }
 
-    /// Waits until every member that runs says that it is healthy.
+    /// Waits until every running member is healthy.
     pub fn wait_healthy(&mut self) {
         for member in 0..self.size() {
             if self.members[member].started() {
@@ -203,7 +203,7 @@ impl Cluster {
         }
     }
 
-    /// Waits until this member says that it is healthy.
+    /// Waits until this member is healthy.
     pub fn wait_member_healthy(&mut self, member: usize) {
         let deadline = Instant::now() + HEALTH_TIMEOUT;
         while !self.members[member].is_healthy() {
@@ -217,7 +217,7 @@ impl Cluster {
         }
     }
 
-    /// A unary call to one member; `None` when there is no answer in time.
+    /// Makes a unary call to one member. Returns `None` if there is no response in time.
     pub fn ask<Q: Message, A: Message + Default>(
         &self,
         member: usize,
@@ -235,7 +235,7 @@ impl Cluster {
         self.ask(member, "/etcdserverpb.Maintenance/Status", &StatusRequest {})?.ok()
     }
 
-    /// The id of a member, as etcdctl wants it, as soon as it answers.
+    /// Waits for a member to respond, and returns its ID in etcdctl's format.
     pub fn wait_member_id(&self, member: usize) -> String {
         let deadline = Instant::now() + HEALTH_TIMEOUT;
         loop {
@@ -247,12 +247,12 @@ impl Cluster {
         }
     }
 
-    /// Waits until most members name the same one, and that one agrees.
+    /// Waits for a leader that a majority agrees on.
     pub fn leader(&self) -> usize {
         self.leader_other_than(None)
     }
 
-    /// Likewise, of a leader that is not `not`: the members that can hear each other may need an election first.
+    /// Waits for a leader other than `not`, which may take an election.
     pub fn leader_other_than(&self, not: Option<usize>) -> usize {
         let deadline = Instant::now() + LEADER_TIMEOUT;
         loop {
@@ -287,12 +287,12 @@ impl Cluster {
         (leader, (0..self.size()).filter(|member| *member != leader).collect())
     }
 
-    /// Adds a member to the cluster and starts it; does not wait until it answers.
+    /// Adds a member and starts it without waiting for it.
     pub fn add_member(&mut self, via: usize) -> usize {
         self.add(via, false)
     }
 
-    /// Likewise, one without a vote.
+    /// Adds a learner and starts it without waiting for it.
     pub fn add_learner(&mut self, via: usize) -> usize {
         self.add(via, true)
     }
@@ -313,7 +313,7 @@ impl Cluster {
         number
     }
 
-    /// Waits until all members have come as far as `revision` and hold the same by their hashes.
+    /// Waits until all members have reached `revision`, and compares their hashes.
     pub fn assert_replicas_equal(&self, revision: i64) {
         let deadline = Instant::now() + EQUAL_TIMEOUT;
         for member in 0..self.size() {
@@ -355,7 +355,7 @@ impl Drop for Cluster {
         }
         if std::thread::panicking() {
             for member in &self.members {
-                eprintln!("the end of what {} said:\n{}\n", member.name, member.log_end());
+                eprintln!("the end of the log of {}:\n{}\n", member.name, member.log_end());
             }
         }
     }

@@ -1,25 +1,26 @@
-//! A network namespace for each member, joined by a bridge to which this machine is joined, too. The bridge has a namespace
-//! of its own, so that no packet filter of the machine has a say. A direction of a link is cut by giving the neighbour's address the hardware address of nobody: packets leave and vanish without
-//! a word to anybody, as on a real wire. That needs nothing but `ip`, root and a kernel with namespaces.
+//! One network namespace per member, connected to each other and to the host by a bridge. The
+//! bridge has its own namespace, so the host's packet filters do not apply. A direction of a link
+//! is cut by mapping the neighbour's IP address to an unused MAC address, which drops packets
+//! silently. Requires only `ip`, root and kernel namespaces.
 
 use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::member::Addresses;
 
-/// An address on a bridge that nothing has.
+/// A MAC address that no interface has.
 const NOBODY: &str = "02:00:00:00:ff:ff";
 const CLIENT_PORT: u16 = 2379;
 const PEER_PORT: u16 = 2380;
 /// The host's own number in the network.
 const HOST: usize = 254;
-/// Names begin with this and the process that made them.
+/// Names consist of this prefix and the creating process's ID.
 const PREFIX: &str = "mst";
 
 pub struct Namespaces {
     /// What all names of this network begin with.
     name: String,
-    /// As `198.18.7`: the range is set aside for measuring devices, so no real network has it.
+    /// For example `198.18.7`. The range is reserved for benchmarks, so no real network uses it.
     subnet: String,
     members: usize,
 }
@@ -96,7 +97,7 @@ impl Namespaces {
         ["ip", "netns", "exec", &name].map(str::to_owned).to_vec()
     }
 
-    /// In the eyes of one member another has this hardware address.
+    /// Sets the MAC address of `other` in the neighbour table of `of`.
     fn neighbour(&self, of: usize, other: usize, hardware: &str) -> Result<(), String> {
         let (name, address) = (&self.name, self.address(other));
         ip(&format!(
@@ -128,13 +129,13 @@ impl Drop for Namespaces {
         for member in 0..self.members {
             let _gone = ip(&format!("netns delete {}m{member}", self.name));
         }
-        // The machine's end goes with the other one, but only when the kernel comes to it.
+        // The host's end of the veth pair would otherwise be removed only asynchronously.
         let _gone = ip(&format!("link delete {}", self.name));
         let _gone = ip(&format!("netns delete {}m", self.name));
     }
 }
 
-/// What tests that were killed left behind.
+/// Removes the namespaces that killed tests left behind.
 fn remove_those_of_dead_processes() {
     let is_dead = |name: &str| {
         let rest = name.strip_prefix(PREFIX).and_then(|rest| rest.split_once('x'));

@@ -1,5 +1,6 @@
-//! What lies between members: nothing, proxies, or the kernel's namespaces. Each direction of each link can be
-//! cut for itself; what a cut holds back arrives late, as from a real network, unless TCP gives up first.
+//! The network between members: direct, through proxies, or through network namespaces. Each
+//! direction of a link can be cut separately. Data held back by a cut arrives late, unless TCP
+//! gives up first.
 
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use crate::proxy::Proxy;
 pub enum Wanted {
     /// Members reach each other directly; nothing can be cut.
     Direct,
-    /// Links that can be cut: by the kernel where it lets us, else by proxies.
+    /// Links that can be cut: with namespaces if permitted, else with proxies.
     Links,
     /// Links that can also be slow or break: by proxies.
     Proxies,
@@ -62,7 +63,7 @@ impl Network {
         }
     }
 
-    /// Room for one more member.
+    /// Allocates the addresses of one more member.
     pub(super) fn grow(&mut self, member: usize) -> Addresses {
         match self {
             Network::Direct(addresses) => addresses.push(direct()),
@@ -74,7 +75,7 @@ impl Network {
         self.addresses(member)
     }
 
-    /// Words before a member's command line.
+    /// The command prefix of a member.
     pub(super) fn command_prefix(&self, member: usize) -> Vec<String> {
         match self {
             Network::Namespaces(namespaces) => namespaces.command_prefix(member),
@@ -82,14 +83,14 @@ impl Network {
         }
     }
 
-    /// A member is this process now.
+    /// Registers a member's current process.
     pub(super) fn runs(&self, member: usize, process: u32) {
         if let Network::Proxies { proxy, .. } = self {
             proxy.runs(member, process);
         }
     }
 
-    /// Nothing from one member arrives at the other any more; what goes the other way does.
+    /// Blocks traffic from `from` to `to` only.
     pub fn cut(&self, from: usize, to: usize) {
         match self {
             Network::Direct(_) => panic!("this network has no links to cut"),
@@ -103,14 +104,14 @@ impl Network {
         self.cut(other, one);
     }
 
-    /// This member and the other `members` hear nothing of each other.
+    /// Partitions this member from the other `members`.
     pub fn isolate(&self, member: usize, members: usize) {
         for other in (0..members).filter(|other| *other != member) {
             self.cut_both_ways(member, other);
         }
     }
 
-    /// All links are as they were.
+    /// Restores all links.
     pub fn heal(&self) {
         match self {
             Network::Direct(_) => {}
@@ -119,7 +120,7 @@ impl Network {
         }
     }
 
-    /// What travels from one member to the other takes so much longer (proxies only).
+    /// Delays traffic from `from` to `to` (proxies only).
     pub fn delay(&self, from: usize, to: usize, delay: Duration) {
         let Network::Proxies { proxy, .. } = self else { panic!("only proxies delay") };
         proxy.change(|links| links.delay(from, to, delay));

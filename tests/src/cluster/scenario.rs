@@ -1,4 +1,4 @@
-//! What tests of clusters have in common: one at a time on this machine, which kind is tested, and the verdict.
+//! Helpers for cluster tests: serialization, the choice of server, and history checks.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -7,20 +7,21 @@ use super::{Cluster, Kind, Options, Wanted};
 use crate::history::{History, Load, Run, Summary, check};
 use crate::simulation::random::Random;
 
-/// Clusters are timed: two of them at once on few cores would take each other's time.
+/// Serializes cluster tests, whose timing suffers when they share few cores.
 pub fn one_at_a_time() -> MutexGuard<'static, ()> {
     static ALONE: Mutex<()> = Mutex::new(());
     ALONE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Three members of the kind that is tested; `None`, said loudly, when this machine has none.
+/// Options for three members of the server under test. Reports a skip and returns `None` if it is
+/// missing.
 pub fn options(what: &str, network: Wanted) -> Option<Options> {
     let kind = Kind::under_test();
     announce(&format!("{what}: three members of {kind:?}"));
     kind.is_present(what).then(|| Options { network, ..Options::three(kind) })
 }
 
-/// Whether there is time for what takes longer: `MAINSTAY_TEST_LONG=1`. Says what is left out.
+/// Whether long tests are enabled by `MAINSTAY_TEST_LONG=1`. Reports a skip otherwise.
 pub fn is_long(what: &str) -> bool {
     let long = std::env::var_os("MAINSTAY_TEST_LONG").is_some();
     if !long {
@@ -29,15 +30,15 @@ pub fn is_long(what: &str) -> bool {
     long
 }
 
-/// One line for whoever reads along.
+/// Prints a progress line.
 pub fn announce(what: &str) {
     eprintln!("{what}");
 }
 
-/// Says what a history consists of.
+/// Checks a history and prints its summary.
 ///
 /// # Panics
-/// When it cannot be true; the whole of it is left in a file then.
+/// On a violation, after writing the whole history to a file.
 pub fn judge(what: &str, history: &History) -> Summary {
     match check(history) {
         Ok(summary) => {
@@ -53,7 +54,7 @@ pub fn judge(what: &str, history: &History) -> Summary {
     }
 }
 
-/// One cluster under faults that the seed draws, until the time is over; then the verdict.
+/// Runs a cluster under random faults until `end`, then checks the history.
 pub fn random_faults(options: Options, seed: u64, end: Instant) {
     let mut cluster = Cluster::start(options);
     let run = Run::start(&cluster, &Load { seed, ..Load::usual() });
@@ -65,7 +66,7 @@ pub fn random_faults(options: Options, seed: u64, end: Instant) {
     judge("random faults", &run.finish(&cluster));
 }
 
-/// One fault, and its end.
+/// Injects one fault and recovers from it.
 fn fault(cluster: &mut Cluster, random: &mut Random) {
     let size = cluster.size();
     let member = random.below(size);

@@ -1,4 +1,4 @@
-//! Credentials and policy files: what anybody may send, and what administrators write.
+//! Fuzz targets for credentials and policy files.
 
 use mainstay_gate::abac::Policies;
 use mainstay_gate::front_proxy::unescape;
@@ -8,7 +8,7 @@ use mainstay_gate::token_file::TokenFile;
 use mainstay_gate::{account_of, bootstrap_token, node_named};
 use mainstay_json::Value;
 
-/// Tokens, keys, user names and policies; a token that nobody signed is never good.
+/// Parses tokens, keys, user names and policies. An unsigned token must never verify.
 pub fn credentials(bytes: &[u8]) {
     let _either = key::from_pem(bytes);
     let _either = PublicKey::from_der(bytes);

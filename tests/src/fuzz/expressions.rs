@@ -1,10 +1,10 @@
-//! Expressions in CEL, which anybody sends who may define custom resources or policies.
+//! The fuzz target for CEL expressions, which come from custom resource definitions and policies.
 
 use mainstay_cel::{Budget, Environment, EvaluationError, Type, Value, Variables, compile, limits};
 use mainstay_json::json;
 
-/// Compiles an expression and evaluates it. It may be wrong, fail or cost too much, but it ends, and
-/// gives the same every time.
+/// Compiles and evaluates an expression. It may fail or exceed its budget, but must terminate and
+/// be deterministic.
 pub fn cel(bytes: &[u8]) {
     let Ok(source) = std::str::from_utf8(bytes) else { return };
     let environment = Environment::new().variable("object", Type::Dyn).with_bind().with_patches();

@@ -1,4 +1,4 @@
-//! Bytes of Kubernetes clients: objects in four formats, patches, selectors.
+//! Fuzz targets for Kubernetes input: objects in four formats, patches and selectors.
 
 use std::sync::LazyLock;
 
@@ -11,7 +11,7 @@ use mainstay_machinery::request::label_selector::LabelSelector;
 use mainstay_machinery::schema::{FieldKind, GroupVersionKind, Schema, TypeId};
 use mainstay_machinery::{codec, patch};
 
-/// Types with everything that types have: maps, lists, quantities, times, numbers or strings, bytes.
+/// Types that together cover maps, lists, quantities, times, int-or-string and bytes.
 static KINDS: LazyLock<Vec<(GroupVersionKind, TypeId)>> = LazyLock::new(|| {
     [
         ("", "v1", "Pod"),
@@ -30,13 +30,13 @@ static KINDS: LazyLock<Vec<(GroupVersionKind, TypeId)>> = LazyLock::new(|| {
     .into()
 });
 
-/// The kind that the first byte says, and the rest.
+/// Splits off the first byte, which selects the kind.
 fn split(data: &[u8]) -> Option<(&'static (GroupVersionKind, TypeId), &[u8])> {
     let (&which, rest) = data.split_first()?;
     Some((&KINDS[usize::from(which) % KINDS.len()], rest))
 }
 
-/// What was decoded is the same after one more round through protobuf and JSON.
+/// Checks that a decoded object round-trips through protobuf and JSON.
 fn survives(kind: &GroupVersionKind, type_id: TypeId, value: &Value) {
     let schema = Schema::builtin();
     let bytes = pb::encode_message(schema, type_id, value);
@@ -80,7 +80,7 @@ pub fn json(data: &[u8]) {
     object(Format::Json, data);
 }
 
-/// An object as YAML; and any document is the same after it was written.
+/// An object as YAML. Any document must round-trip.
 pub fn yaml(data: &[u8]) {
     object(Format::Yaml, data);
     let Ok(document) = codec::yaml::parse(data) else { return };
@@ -91,7 +91,7 @@ pub fn yaml(data: &[u8]) {
     assert_eq!(again.node.into_value(), value, "{text}");
 }
 
-/// An object as CBOR; and any document is the same after it was written.
+/// An object as CBOR. Any document must round-trip.
 pub fn cbor(data: &[u8]) {
     object(Format::Cbor, data);
     let Ok(document) = codec::cbor::parse(data) else { return };
@@ -119,7 +119,8 @@ pub fn patch(data: &[u8]) {
         if patch::merge::apply(&mut merged, patch.clone()).is_ok() {
             assert_eq!(merged, once, "a merge patch does nothing the second time");
         }
-        // And the way from one to the other is a patch, too: null can't be set by one.
+        // The difference must be applicable too. It is not compared, because a merge patch cannot
+        // set null.
         if let Some(way) = patch::merge::diff(&document, &once) {
             let mut walked = document.clone();
             let _refused = patch::merge::apply(&mut walked, way);
@@ -143,7 +144,7 @@ pub fn label_selector(data: &[u8]) {
     }
 }
 
-/// Pages of pods that pass: all but their links stays, however they are cut.
+/// Proxied HTML: only links change, however the page is chunked.
 pub fn html_links(data: &[u8]) {
     let Some((&size, page)) = data.split_first() else { return };
     let page = &page[..page.len().min(TAG_BYTES)];

@@ -1,4 +1,4 @@
-//! Bytes of a disk: frames of the log.
+//! The fuzz target for log frames.
 
 use mainstay_engine::log::decode::{decode, decode_hard_state, visit_changes};
 use mainstay_engine::log::encode::encode;
@@ -9,9 +9,8 @@ use mainstay_engine::log::frame::{
 const SALT: u64 = 7;
 const SEGMENT: u64 = 1;
 
-/// A frame, and the payload of an entry: first two bytes for the revisions it should take it from and
-/// to. What can be decoded has the same changes in whichever way it is read, and comes back when it
-/// is encoded.
+/// Decodes a frame, and an entry payload whose first two bytes give its revision range. All
+/// decoders must agree on the changes, and the batch must round-trip.
 pub fn log_frame(data: &[u8]) {
     if let Ok(found) = read_header(data, SALT, SEGMENT) {
         let _defect = found.check_payload(data.get(HEADER_BYTES..).unwrap_or_default());

@@ -1,8 +1,8 @@
-//! What hostile bytes meet first, as functions of bytes: none may panic, and what they promise holds.
+//! Fuzz targets for the parsers of untrusted input. None may panic, and each checks its parser's
+//! invariants.
 //!
-//! `fuzz/` gives them to libFuzzer, `tests/fuzz_corpus.rs` runs them with a corpus and with
-//! [`mutations`](mutate) of it. `wire`, `log`, `peer`, `kubernetes`, `expressions` and `credentials`
-//! have the targets.
+//! `fuzz/` runs them under libFuzzer; `tests/fuzz_corpus.rs` runs them on a corpus and on
+//! [`mutations`](mutate) of it.
 
 mod credentials;
 mod expressions;
@@ -19,7 +19,7 @@ pub use log::log_frame;
 pub use peer::peer_message;
 pub use wire::{etcd_message, gateway_json, grpc_framing, hpack, http2};
 
-/// A function of bytes.
+/// A fuzz target.
 pub type Target = fn(&[u8]);
 
 /// All of them, by the names of their folders in `fuzz/corpus`.

@@ -1,4 +1,4 @@
-//! Bytes made of other bytes, the same each time for the same seed.
+//! Deterministic mutation of corpus inputs.
 
 /// A small generator of numbers that look random (xorshift64*).
 #[derive(Debug, Clone)]
@@ -6,7 +6,7 @@ pub struct Random(u64);
 
 impl Random {
     pub fn new(seed: u64) -> Random {
-        // Zero would stay zero; and seeds that follow each other should not look alike.
+        // The state must not be zero, and consecutive seeds should diverge.
         Random(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1)
     }
 
@@ -23,7 +23,7 @@ impl Random {
     }
 }
 
-/// Longer inputs find nothing that these don't, and take longer.
+/// Longer inputs take longer without finding more.
 const MOST_BYTES: usize = 4096;
 
 /// Bytes that mean something in many formats.

@@ -1,10 +1,10 @@
-//! Bytes of other members: connections and messages.
+//! Fuzz targets for the peer protocol.
 
 use mainstay_engine::peer::frame::{Kind, Received};
 use mainstay_engine::peer::{Hello, Identity, NEWEST_VERSION, Roster, Session, wire};
 
-/// A message, of which the first byte tells the kind; beyond the last kind, what somebody who is known
-/// sends on a connection.
+/// The first byte selects the message kind or, beyond the last kind, the raw input of an accepted
+/// connection.
 pub fn peer_message(data: &[u8]) {
     let Some((&which, data)) = data.split_first() else { return };
     let kinds = Kind::ALL.len();
@@ -14,7 +14,7 @@ pub fn peer_message(data: &[u8]) {
     }
 }
 
-/// What can be read comes back when it is written.
+/// A decoded message must round-trip.
 fn message(kind: Kind, data: &[u8]) {
     let received = Received::new(kind, NEWEST_VERSION, data);
     if let Ok(hello) = wire::decode_hello(&received) {
@@ -38,7 +38,7 @@ fn message(kind: Kind, data: &[u8]) {
     assert_eq!(format!("{again:?}"), format!("{message:?}"));
 }
 
-/// How the bytes of a connection are cut makes no difference.
+/// The result must not depend on how the input is chunked.
 fn connection(data: &[u8]) {
     let whole = run(data, data.len().max(1));
     for step in [data.len() / 2 + 1, 7, 1] {
@@ -46,7 +46,7 @@ fn connection(data: &[u8]) {
     }
 }
 
-/// What happened, and what was said.
+/// Returns the session's events and output.
 fn run(data: &[u8], step: usize) -> (Vec<String>, Vec<u8>) {
     let identity = |member_id| Identity { cluster_id: 9, member_id, ..Identity::default() };
     let mut roster = Roster::default();

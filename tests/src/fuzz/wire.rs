@@ -1,4 +1,4 @@
-//! Bytes of etcd clients: HTTP/2, header blocks, gRPC, messages and their JSON.
+//! Fuzz targets for etcd client input: HTTP/2, HPACK, gRPC framing, messages and their JSON.
 
 use bytes::Bytes;
 use futures_util::{FutureExt, stream};
@@ -13,7 +13,7 @@ use prost::Message;
 
 use crate::raw::{flag, frame, kind, settings};
 
-/// Gives these bytes to a connection and answers every request; what it said.
+/// Feeds a connection and responds to every request. Returns the connection's output.
 fn run(pieces: &[&[u8]]) -> Vec<u8> {
     let mut connection = Connection::default();
     for mut input in pieces.iter().copied() {
@@ -35,7 +35,7 @@ fn run(pieces: &[&[u8]]) -> Vec<u8> {
         }
         connection.account();
     }
-    // Its checks, too, after whatever came.
+    // The periodic checks must survive any input too.
     let output = connection.output().take();
     for _ in 0..10 {
         let _fault = connection.check();
@@ -43,7 +43,7 @@ fn run(pieces: &[&[u8]]) -> Vec<u8> {
     output
 }
 
-/// What a client sends after the preface. How it is cut makes no difference.
+/// Client input after the preface. The result must not depend on how it is chunked.
 pub fn http2(data: &[u8]) {
     let hello = [PREFACE, &settings(&[])].concat();
     let (first, rest) = data.split_at(data.len() / 2);
@@ -68,7 +68,7 @@ pub fn hpack(data: &[u8]) {
     run(&[&bytes]);
 }
 
-/// Frames of gRPC messages, however they come. The first byte says how they are cut.
+/// gRPC frames. The first byte sets the chunk size.
 pub fn grpc_framing(data: &[u8]) {
     const LIMIT: usize = 1000;
     let Some((&cut, data)) = data.split_first() else { return };
@@ -90,7 +90,7 @@ pub fn grpc_framing(data: &[u8]) {
     assert_eq!(read(usize::from(cut).max(1)), whole, "cut each {cut} bytes");
 }
 
-/// A message; the first byte says which. What was decoded comes back when it is encoded.
+/// A message, selected by the first byte. A decoded message must round-trip.
 pub fn etcd_message(data: &[u8]) {
     fn check<M: Message + Default + PartialEq + std::fmt::Debug>(data: &[u8]) {
         if let Ok(message) = M::decode(data) {
@@ -122,8 +122,8 @@ const PATHS: [&str; 6] = [
     "/v3/cluster/member/add",
 ];
 
-/// The gateway's JSON; the first byte says for which path. What it makes of a text is a message,
-/// and of any bytes as an answer it makes JSON or nothing.
+/// The gateway's JSON, with the path selected by the first byte. An accepted request must decode as
+/// a message, and an encoded response must be valid JSON.
 pub fn gateway_json(data: &[u8]) {
     let Some((&which, data)) = data.split_first() else { return };
     let path = PATHS[usize::from(which) % PATHS.len()];
@@ -137,7 +137,7 @@ pub fn gateway_json(data: &[u8]) {
             _ => cluster::MemberAddRequest::decode(&message[..]).map(|_| ()),
         };
         if let Err(error) = read {
-            // Both have a bound for what lies within what, and they need not be the same.
+            // The two decoders may have different nesting limits.
             assert!(error.to_string().contains("recursion"), "{path}: {error}");
         }
     }

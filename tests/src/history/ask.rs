@@ -1,4 +1,4 @@
-//! One call to one member: from what is asked to the request, and from the answer to what is known.
+//! Sends one call to one member and converts the response to an outcome.
 
 use std::time::Duration;
 
@@ -14,20 +14,20 @@ use prost::Message;
 use super::{Call, Outcome, PREFIX, PREFIX_END, Pair};
 use crate::grpc::{Client, Failure};
 
-/// gRPC's codes after which nobody knows whether a write happened: cancelled, unknown, deadline exceeded,
+/// gRPC codes that leave a write's outcome unknown: cancelled, unknown, deadline exceeded,
 /// internal, unavailable, data loss.
 const UNCERTAIN: [u32; 6] = [1, 2, 4, 13, 14, 15];
 
-/// What came of one call, and whether the connection is still good.
+/// The outcome of one call, and whether the connection is still usable.
 #[derive(Debug)]
 pub struct Asked {
     pub outcome: Outcome,
-    /// The failure as gRPC told it; `None` for an answer, and when there was none at all.
+    /// The gRPC error, if the server returned one.
     pub failure: Option<Failure>,
     pub connection_is_good: bool,
 }
 
-/// Asks, and waits for the answer no longer than `timeout`.
+/// Sends a call and waits up to `timeout` for the response.
 pub(super) async fn ask(client: &Client, call: &Call, timeout: Duration) -> Asked {
     match call {
         Call::Put { key, value } => {

@@ -1,19 +1,20 @@
-//! Whether a history can be true. Every answer names the revision at which it was given, which puts all calls in one
-//! order; so nothing has to be searched for, only compared: this is linearizability with the witness at hand.
+//! Checks a history for linearizability. Every response names its revision, which orders all calls,
+//! so no search is needed.
 //!
-//! * The log of changes, as read back at the end, is the truth. Every write that was acknowledged is in it, at its
-//!   revision, once and whole; everything in it was asked for by somebody, and nothing that was refused is in it.
-//! * Every read is what the log says of its revision. A compare succeeded exactly if the log says so.
-//! * A call that began after another one was over has no smaller revision, and a write that has changed something a
-//!   larger one. What a watcher was told counts as over.
-//! * Every watcher was told exactly the log, from where it began, in order.
+//! * The change log, read back at the end, is the reference. Every acknowledged write is in it at
+//!   its revision, once and complete. Everything in it was requested, and nothing refused is in it.
+//! * Every read matches the log at its revision. A compare succeeded exactly if it holds in the
+//!   log.
+//! * A call that began after another completed has no smaller revision, and a larger one if it
+//!   changed something. A delivered watch event counts as completed.
+//! * Every watcher received exactly the log from its start revision, in order.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use super::{Call, Change, History, Micros, Operation, Outcome, Pair, Watched};
 
-/// What a history consists of, for people.
+/// Statistics of a history.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Summary {
     pub answered: usize,
@@ -23,9 +24,9 @@ pub struct Summary {
     pub refused: usize,
     pub changes: usize,
     pub watchers_resumed: usize,
-    /// Reasons for what was not answered, with their numbers.
+    /// The reasons of failed calls, with their counts.
     pub reasons: BTreeMap<String, usize>,
-    /// The longest time in which nobody was answered.
+    /// The longest time without a successful response.
     pub longest_gap_ms: u64,
 }
 
@@ -47,10 +48,10 @@ impl fmt::Display for Summary {
     }
 }
 
-/// Judges a history.
+/// Checks a history.
 ///
 /// # Errors
-/// The first thing that cannot be true, with the call that shows it.
+/// The first violation, with the call that shows it.
 pub fn check(history: &History) -> Result<Summary, String> {
     let log = Log::new(&history.changes)?;
     for watched in &history.watched {
@@ -127,7 +128,7 @@ impl<'a> Log<'a> {
         Ok(())
     }
 
-    /// Which operation made which revision; everything in the log must have been asked for.
+    /// Attributes each revision to an operation. Every change in the log must have been requested.
     fn claims(&self, operations: &[Operation]) -> Result<Claims, String> {
         let mut claims = Claims::new();
         let mut owners: BTreeMap<i64, usize> = BTreeMap::new();
@@ -232,7 +233,8 @@ impl<'a> Log<'a> {
     }
 }
 
-/// Deletions name no value: one of unknown outcome may be any deletion of its key that came after it was asked for.
+/// Deletions carry no value, so one with an unknown outcome may explain any later deletion of its
+/// key.
 struct UnknownDeletions<'a> {
     operations: &'a [Operation],
     by_key: BTreeMap<&'a str, Vec<usize>>,
@@ -254,7 +256,8 @@ impl<'a> UnknownDeletions<'a> {
         UnknownDeletions { operations, by_key, floors }
     }
 
-    /// One that may have been at `revision`. Asked for growing revisions: whatever fits one fits the next, too.
+    /// Takes one that may have happened at `revision`. Called with increasing revisions, so one
+    /// that fits also fits all later ones.
     fn take(&mut self, key: &str, revision: i64) -> Option<usize> {
         let waiting = self.by_key.get_mut(key)?;
         let fits = waiting.iter().position(|position| self.floors[*position] < revision)?;
@@ -263,7 +266,7 @@ impl<'a> UnknownDeletions<'a> {
     }
 }
 
-/// When something was over, and the largest revision that it and all that was over before it showed.
+/// Completion times, each with the largest revision returned up to then.
 type Over = Vec<(Micros, i64)>;
 
 fn over<'a>(
@@ -285,13 +288,13 @@ fn over<'a>(
     over
 }
 
-/// The largest revision that was shown to anybody before this time, and how much was over by then.
+/// The largest revision returned before this time, and the number of completions until then.
 fn floor(over: &Over, before: Micros) -> (i64, usize) {
     let count = over.partition_point(|(at, _)| *at < before);
     (count.checked_sub(1).map_or(0, |last| over[last].1), count)
 }
 
-/// Real time: what began after something was over knows of it.
+/// Checks real-time order: a call observes everything that completed before it began.
 fn check_order(history: &History, claims: &Claims) -> Result<(), String> {
     let over = over(history.operations.iter(), history.watched.iter());
     for (position, operation) in history.operations.iter().enumerate() {
@@ -356,7 +359,7 @@ mod tests {
         Operation { client: 0, member: 0, call, invoked, returned, outcome }
     }
 
-    /// The key is made at 2 and not again.
+    /// The key is created once, at revision 2.
     fn done(revision: i64, changed: bool, pairs: &[(&str, i64)]) -> Outcome {
         let pair = |(value, modified): &(&str, i64)| Pair {
             key: key(),
@@ -446,7 +449,7 @@ mod tests {
                 all.watched[0].changes.insert(0, again);
             }),
             ("shown before it began", |all| {
-                // It was asked for only after it had been seen.
+                // It was sent only after it had been observed.
                 all.operations[2].invoked = 45;
             }),
             ("stale", |all| all.watched[0].changes[2].1 = 5),

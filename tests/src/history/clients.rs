@@ -1,5 +1,5 @@
-//! Clients that put load on a cluster and write down what they asked and were answered. Each has one call on its way,
-//! stays with a member while that answers, and goes to another one when it does not.
+//! Clients that put load on a cluster and record their history. Each has one call in flight and
+//! switches members after a failure.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -13,23 +13,23 @@ use crate::simulation::random::Random;
 
 /// How long a connection may take to open.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
-/// After a failure, before the next try: a member that is gone must not be asked in a busy loop.
+/// The pause after a failure, which avoids a busy loop against a dead member.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
-/// In a hundred calls, how often a client moves to another member without need.
+/// The percentage of successful calls after which a client switches members.
 const MOVE_PERCENT: usize = 3;
-/// A history of more calls is longer than any check should take.
+/// Bounds the history, and with it the time of the check.
 const CALLS_MAX: usize = 200_000;
 
-/// How much is asked.
+/// The parameters of the load.
 #[derive(Debug, Clone)]
 pub struct Load {
     pub seed: u64,
     pub clients: usize,
-    /// Few, so that clients meet.
+    /// Few keys, so that clients conflict.
     pub keys: usize,
-    /// Between two calls of a client: it keeps histories short and the machine's other work going.
+    /// The pause between a client's calls, which keeps histories short and CPU use low.
     pub pause: Duration,
-    /// How long a client waits for an answer.
+    /// The timeout of a call.
     pub timeout: Duration,
     /// Bytes that are added to every value.
     pub padding_bytes: usize,
@@ -58,7 +58,7 @@ pub fn seed() -> u64 {
     now.map_or(1, |since| since.as_nanos() as u64 % 1_000_000_000)
 }
 
-/// Clients at work, on a thread of their own.
+/// Running clients, on their own thread.
 pub struct Clients {
     stop: Arc<AtomicBool>,
     answered: Arc<AtomicU64>,
@@ -101,7 +101,7 @@ impl Clients {
         self.answered.load(Ordering::Relaxed)
     }
 
-    /// Lets calls on their way end, and gives all that was written down.
+    /// Waits for the calls in flight and returns the recorded operations.
     pub fn stop(self) -> Vec<Operation> {
         self.stop.store(true, Ordering::Relaxed);
         self.thread.join().expect("the clients end well")
@@ -199,7 +199,7 @@ impl Worker {
         name + &".".repeat(self.load.padding_bytes)
     }
 
-    /// Compares are only worth something if they succeed now and then.
+    /// Tracks revisions, so that some compares succeed.
     fn learn(&mut self, call: &Call, outcome: &Outcome) {
         let Outcome::Done { revision, changed, pairs } = outcome else { return };
         let number = |key: &str| key.strip_prefix(PREFIX)?.parse::<usize>().ok();

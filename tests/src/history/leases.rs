@@ -1,5 +1,5 @@
-//! Keys that live by leases: a holder grants one, puts a key with it, and renews it for a while. The key must not go
-//! before the time of the last renewal is over, whoever leads, and must go some time after it.
+//! Checks leases. A holder grants a lease, attaches a key and renews it for a while. Across leader
+//! changes, the key must live for the TTL after the last renewal and expire some time later.
 
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -14,39 +14,40 @@ use crate::grpc::{Client, Failure, Stream, block_on};
 
 const TIMEOUT: Duration = Duration::from_secs(2);
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
-/// Between two looks at the key.
+/// The interval between reads of the key.
 const LOOK: Duration = Duration::from_millis(100);
-/// Tries of anything, one after the other on all members, before the cluster counts as dead.
+/// Attempts, round-robin over the members, before the cluster counts as dead.
 const TRIES: usize = 200;
 
-/// What a lease is to do.
+/// The parameters of one lease.
 #[derive(Debug, Clone, Copy)]
 pub struct LeaseHolder {
     pub number: usize,
     pub ttl_seconds: i64,
-    /// How long it is renewed, every third of its time; zero: never.
+    /// How long it is renewed, every third of its TTL; zero for never.
     pub renewed_for: Duration,
-    /// How long after its time it may still live: an election, and the time that a new leader gives.
+    /// How long it may outlive its TTL: an election plus a new leader's extension.
     pub grace: Duration,
 }
 
-/// What happened to one.
+/// The recorded life of one lease.
 #[derive(Debug, Clone)]
 pub struct LeaseStory {
     pub holder: LeaseHolder,
-    /// When the last renewal that was answered (or the grant) was asked for: it lives at least its time from then.
+    /// When the last acknowledged renewal (or the grant) was sent. The lease lives at least its TTL
+    /// from then.
     pub renewed: Micros,
-    /// Renewals that were answered.
+    /// Acknowledged renewals.
     pub renewals: usize,
     /// When the key was first seen to be gone.
     pub gone: Option<Micros>,
-    /// A renewal was answered with "there is no such lease" while it should have lived.
+    /// When a renewal reported that the lease does not exist.
     pub forgotten: Option<Micros>,
 }
 
 impl LeaseStory {
     /// # Errors
-    /// Says what should not have happened.
+    /// Describes the violation.
     pub fn check(&self) -> Result<(), String> {
         let due = self.renewed + self.holder.ttl_seconds as Micros * 1_000_000;
         match (self.gone, self.forgotten) {
@@ -59,7 +60,7 @@ impl LeaseStory {
 }
 
 impl LeaseHolder {
-    /// Lives its life on a thread of its own.
+    /// Runs the holder on its own thread.
     pub fn start(self, clock: Clock, members: Vec<String>) -> JoinHandle<LeaseStory> {
         std::thread::spawn(move || block_on(Life { holder: self, clock, members }.run()))
     }
@@ -76,7 +77,8 @@ impl Life {
         format!("/leased/{}", self.holder.number)
     }
 
-    /// Asks one member after the other until one answers; when the answered question was asked.
+    /// Retries on successive members until one responds. Returns the response and when its request
+    /// was sent.
     async fn until_answered<T, F: Future<Output = Option<T>>>(
         &self,
         what: &str,
@@ -95,7 +97,7 @@ impl Life {
     }
 
     async fn run(self) -> LeaseStory {
-        // An id of its own: a grant that was not answered may have been done.
+        // A fixed ID, because a grant without a response may have taken effect.
         let id = 0x1ea5e000 + self.holder.number as i64;
         let (_, granted) = self
             .until_answered("the grant", |member| grant(member, id, self.holder.ttl_seconds))
@@ -128,7 +130,7 @@ impl Life {
         }
     }
 
-    /// Looks until the key is gone.
+    /// Polls until the key is gone.
     async fn watch(&self, story: &mut LeaseStory) {
         let lives = Duration::from_secs(self.holder.ttl_seconds as u64) + self.holder.grace;
         let until = story.renewed + lives.as_micros() as Micros;
@@ -155,7 +157,7 @@ async fn grant(member: String, id: i64, ttl: i64) -> Option<()> {
             assert_eq!((granted.id, granted.ttl), (id, ttl));
             Some(())
         }
-        // An earlier try was done after all.
+        // An earlier attempt took effect.
         Err(failure) if failure.message.contains("lease already exists") => Some(()),
         Err(_) => None,
     }

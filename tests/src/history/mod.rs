@@ -1,6 +1,6 @@
-//! What clients of a real cluster asked, saw and were answered, with the times of both, and whether that can be true.
-//! `ask` is one question, `clients` put load on and write down, `watchers` watch on every member and resume, `leases`
-//! hold keys alive, `check` judges by revisions, `replay` by the checker of simulations. `Run` is all of that together.
+//! Records and checks the history of a real cluster's clients. `call` sends one call, `clients`
+//! generate load, `watchers` watch every member and resume, `leases` keep keys alive, `check`
+//! verifies by revisions, and `replay` uses the simulator's checker. `Run` combines them.
 
 mod ask;
 mod check;
@@ -46,7 +46,7 @@ impl Clock {
     }
 }
 
-/// What a client asked. Values are never used twice, so that each names its write.
+/// A client's request. Values are unique, so each identifies its write.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Call {
     Put {
@@ -82,7 +82,7 @@ impl Call {
         !matches!(self, Call::Get { .. } | Call::List { .. })
     }
 
-    /// Whether the answer must know of everything that was over before the question.
+    /// Whether the response must reflect everything that completed before the request.
     pub fn is_linearizable(&self) -> bool {
         !matches!(self, Call::Get { serializable: true, .. } | Call::List { serializable: true })
     }
@@ -108,10 +108,10 @@ pub struct Pair {
     pub version: i64,
 }
 
-/// What came of a call.
+/// The outcome of a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
-    /// Answered, at this revision of the store.
+    /// Succeeded at this revision.
     Done {
         revision: i64,
         /// Something was written or deleted.
@@ -119,7 +119,7 @@ pub enum Outcome {
         /// What was read.
         pairs: Vec<Pair>,
     },
-    /// No answer, or one that does not tell whether it was done: it may happen at any later time.
+    /// No response, or an ambiguous one: the call may take effect at any later time.
     Unknown(String),
     /// Certainly not done.
     Refused(String),
@@ -136,7 +136,7 @@ pub struct Operation {
     pub outcome: Outcome,
 }
 
-/// One change of one key, as a watcher was told.
+/// A change of one key, as a watcher received it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Change {
     pub revision: i64,
@@ -173,12 +173,12 @@ impl Run {
         Run { clock, clients, watchers, own: RefCell::default() }
     }
 
-    /// How many calls were answered so far.
+    /// The number of successful calls so far.
     pub fn answered(&self) -> u64 {
         self.clients.answered()
     }
 
-    /// Waits until so many more calls were answered; what a cluster that works does soon.
+    /// Waits for `more` further successful calls.
     pub fn wait_answered(&self, more: u64) {
         let (begin, started) = (self.answered(), Instant::now());
         while self.answered() < begin + more {
@@ -187,8 +187,8 @@ impl Run {
         }
     }
 
-    /// Writes a key, at whichever of these members answers, as one more client. Gives the revision, and the value: `value` itself,
-    /// unless it had to be tried again.
+    /// Writes a key through the first of these members that responds, as an extra client. Returns
+    /// the revision and the value, which differs from `value` after a retry.
     pub fn put(
         &self,
         cluster: &Cluster,
@@ -199,7 +199,8 @@ impl Run {
         put(self.clock, &self.own, cluster, members, key, value)
     }
 
-    /// Ends the load, waits until every watcher has seen the end, and takes all evidence. All members must run.
+    /// Stops the load, waits for every watcher to see the last write, and collects the history. All
+    /// members must be running.
     pub fn finish(self, cluster: &Cluster) -> History {
         let mut operations = self.clients.stop();
         let all: Vec<usize> = (0..cluster.size()).collect();
@@ -212,9 +213,9 @@ impl Run {
     }
 }
 
-/// How long a cluster under load may answer nobody.
+/// The longest accepted time without progress under load.
 const WORK_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long the test itself waits for an answer.
+/// The timeout of the test's own calls.
 const OWN_TIMEOUT: Duration = Duration::from_secs(3);
 /// The test's own number among the clients.
 const OWN: usize = 1000;
@@ -256,7 +257,7 @@ fn put(
     unreachable!("it ends by an answer or by the time")
 }
 
-/// All changes up to `last`, by a watch on each member from the first revision on: all must tell the same.
+/// Reads all changes up to `last` with a watch on each member, and checks that they agree.
 fn read_back(cluster: &Cluster, last: i64) -> Vec<Change> {
     let mut told: Option<Vec<Change>> = None;
     for member in 0..cluster.size() {
@@ -283,7 +284,7 @@ fn assert_same(first: &[Change], other: &[Change], member: usize) {
     );
 }
 
-/// The changes of one answer, in their order.
+/// The changes in one watch response, in order.
 fn changes_of(response: &WatchResponse) -> Vec<Change> {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     response

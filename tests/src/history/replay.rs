@@ -1,5 +1,5 @@
-//! The same history for the checker that simulations use, too: it searches for an order and knows nothing of how
-//! this one was taken, so a mistake would have to be made twice.
+//! Checks the same history with the simulator's checker, an independent implementation that
+//! searches for an order.
 
 use bytes::Bytes;
 
@@ -10,7 +10,7 @@ use crate::linearizability::{STEPS_MAX, Verdict, check, history as checked};
 const START_REVISION: i64 = 1;
 
 /// # Errors
-/// What stands in the way of every order, or that none was found in time.
+/// A violation, or that the search reached its limit.
 pub(super) fn replay(history: &History) -> Result<(), String> {
     let changes = history.changes.iter().scan(Versions::default(), |versions, change| {
         Some((change.revision, versions.seen(change)))
@@ -123,7 +123,7 @@ fn version(pair: &Pair) -> checked::Version {
     }
 }
 
-/// What lives, while changes are gone through: of a change alone one does not know when its key was made.
+/// The creation revision and version of each live key, which a change alone does not carry.
 #[derive(Default)]
 struct Versions(std::collections::BTreeMap<String, (i64, i64)>);
 

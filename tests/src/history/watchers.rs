@@ -1,5 +1,5 @@
-//! A watcher for each member. When its stream breaks it goes on behind the last revision that it saw, on the next
-//! member: it must miss nothing and see nothing twice.
+//! One watcher per member. When its stream breaks, it resumes on the next member after its last
+//! revision, and must see no gap or duplicate.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -13,28 +13,28 @@ use crate::grpc::{Client, Stream, block_on};
 
 const PATH: &str = "/etcdserverpb.Watch/Watch";
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
-/// A watcher that hears nothing looks so often whether it should have come to the end.
+/// How often an idle watcher checks whether it should stop.
 const LOOK: Duration = Duration::from_millis(200);
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
-/// How long a watcher may take to hear of the last write.
+/// The timeout for receiving the last write.
 const END_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// What one watcher was told.
+/// What one watcher received.
 #[derive(Debug, Clone, Default)]
 pub struct Watched {
     /// Which member it began with.
     pub member: usize,
-    /// The first revision that it asked for.
+    /// Its start revision.
     pub from: i64,
-    /// Every change, and when it heard of it.
+    /// Every change, with its time of arrival.
     pub changes: Vec<(Change, Micros)>,
-    /// How often it had to begin again.
+    /// How often it resumed.
     pub resumed: usize,
     /// What was wrong with the stream itself.
     pub wrong: Option<String>,
 }
 
-/// Watchers at work, on a thread of their own.
+/// Running watchers, on their own thread.
 pub struct Watchers {
     /// The revision that ends the watch; 0 while it goes on.
     until: Arc<AtomicI64>,
@@ -146,7 +146,7 @@ impl Watcher {
     fn take(&mut self, response: &WatchResponse) {
         let (last, now) = (self.last(), self.clock.now());
         let changes = changes_of(response);
-        // A revision comes whole: whoever resumes behind it would miss the rest.
+        // A revision must arrive in one response, or resuming after it would lose the rest.
         if let Some(change) = changes.first().filter(|change| change.revision <= last) {
             self.seen.wrong = Some(format!("{change:?} came after revision {last}"));
         }
@@ -168,7 +168,7 @@ fn create(start_revision: i64) -> WatchRequest {
     WatchRequest { request_union: Some(WatchRequestUnion::Create(create)) }
 }
 
-/// Everything that one member tells of the keys' past, up to the change at revision `last`.
+/// Reads all changes up to revision `last` from one member.
 pub(super) async fn all_changes(address: &str, last: i64) -> Vec<Change> {
     let client = Client::connect(address).await;
     let mut stream: Stream<WatchRequest, WatchResponse> =

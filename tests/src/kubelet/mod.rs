@@ -1,5 +1,5 @@
-//! A stand-in for a kubelet: real TLS, and both protocols that kubectl speaks to containers, SPDY and
-//! WebSocket. Its containers say what they were asked and repeat what they are told.
+//! A mock kubelet with real TLS and both of kubectl's streaming protocols, SPDY and WebSocket. Its
+//! containers print the request and echo their input.
 
 mod spdy;
 mod websocket;
@@ -50,7 +50,7 @@ impl Head {
 }
 
 impl Kubelet {
-    /// Takes clients whose certificates `client_authority` (PEM) vouches for, and no others.
+    /// Starts a kubelet that requires client certificates of `client_authority` (PEM).
     pub fn start(identity: &Identity, client_authority: &str) -> Kubelet {
         let config = Arc::new(server_config(identity, client_authority));
         let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
@@ -60,7 +60,7 @@ impl Kubelet {
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let (config, told) = (config.clone(), told.clone());
-                // Whoever hangs up ends its connection and nothing else.
+                // A disconnect ends only that connection.
                 thread::spawn(move || serve(stream, config, &told));
             }
         });
@@ -73,7 +73,7 @@ impl Kubelet {
     }
 }
 
-/// TLS for who can show a certificate of this authority.
+/// A TLS configuration that requires client certificates of this authority.
 pub(crate) fn server_config(identity: &Identity, client_authority: &str) -> ServerConfig {
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let mut roots = RootCertStore::empty();
@@ -146,13 +146,13 @@ fn answer(stream: &mut impl Write, head: &Head) -> io::Result<()> {
     stream.flush()
 }
 
-/// In another protocol.
+/// Serves a connection that upgrades to WebSocket or SPDY.
 fn talk<S: Read + Write>(mut stream: S, head: &Head) -> io::Result<()> {
     let forwards = head.target.starts_with("/portForward/");
     if head.header("upgrade").eq_ignore_ascii_case("websocket") {
         let protocols = head.header("sec-websocket-protocol");
         let wanted = if forwards { websocket::TUNNEL } else { websocket::CHANNELS };
-        // What kubelets before 1.36 say to the newer protocols.
+        // Kubelets before 1.36 reject the newer protocols this way.
         let is_old = head.target.contains("/waiting");
         if is_old || !protocols.split(',').any(|one| one.trim() == wanted) {
             let refusal = "HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n";
@@ -175,7 +175,7 @@ fn talk<S: Read + Write>(mut stream: S, head: &Head) -> io::Result<()> {
     if forwards { spdy.forward() } else { spdy.run(head) }
 }
 
-/// What a container says first.
+/// A container's first output.
 fn greeting(head: &Head) -> String {
     format!("ran {}\n", head.target)
 }

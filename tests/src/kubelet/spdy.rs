@@ -7,7 +7,7 @@ use miniz_oxide::inflate::core::{DecompressorOxide, decompress};
 
 use super::{Head, SUCCESS, greeting};
 
-/// What header blocks may refer to from the beginning: a constant of the protocol.
+/// The protocol's preset dictionary for header compression.
 const DICTIONARY: &[u8] = include_bytes!("spdy-dictionary.bin");
 
 /// How far back a compressed block may refer.
@@ -41,7 +41,7 @@ pub(super) struct Spdy<S> {
     window: Vec<u8>,
     /// Where the next byte goes.
     position: usize,
-    /// The compressed stream's own head was read, or written.
+    /// Whether the zlib header has been read, and written.
     has_read: bool,
     has_written: bool,
 }
@@ -60,7 +60,7 @@ impl<S: Read + Write> Spdy<S> {
         }
     }
 
-    /// The next frame that matters; answers pings.
+    /// Reads the next relevant frame, and responds to pings.
     fn frame(&mut self) -> io::Result<Frame> {
         loop {
             let mut head = [0; 8];
@@ -105,15 +105,15 @@ impl<S: Read + Write> Spdy<S> {
         self.stream.flush()
     }
 
-    /// A compressed block that says that there are no headers, stored as it is.
+    /// An empty header list as a stored deflate block.
     fn no_headers(&self) -> Vec<u8> {
         let head: &[u8] = if self.has_written { &[] } else { &[0x78, 0x01] };
-        // The empty block behind it says that this is all for now.
+        // The trailing empty block is a sync flush.
         [head, &[0, 4, 0, 0xfb, 0xff], &[0; 4], &[0, 0, 0, 0xff, 0xff]].concat()
     }
 
     fn headers(&mut self, block: &[u8]) -> HashMap<String, String> {
-        // The head of the compressed stream, and which dictionary it means.
+        // Skip the zlib header and the dictionary ID.
         let block = if std::mem::replace(&mut self.has_read, true) { block } else { &block[6..] };
         let plain = self.decompress(block);
         let mut rest = &plain[4..];
@@ -143,7 +143,7 @@ impl<S: Read + Write> Spdy<S> {
         }
     }
 
-    /// Ports: what comes in is sent back in capitals, for each connection.
+    /// Port forwarding: echoes each connection's input in upper case.
     pub(super) fn forward(&mut self) -> io::Result<()> {
         loop {
             match self.frame()? {
@@ -156,11 +156,11 @@ impl<S: Read + Write> Spdy<S> {
         }
     }
 
-    /// A command: greets, and repeats what it is told until that ends.
+    /// Exec: prints a greeting, then echoes standard input until it closes.
     pub(super) fn run(&mut self, head: &Head) -> io::Result<()> {
         let wanted = ["input", "output", "error"].iter().filter(|name| head.wants(name)).count();
         let mut streams = HashMap::new();
-        // One more for how it ends.
+        // One more stream carries the exit status.
         while streams.len() <= wanted {
             match self.frame()? {
                 Frame::Begin { stream, headers } => {

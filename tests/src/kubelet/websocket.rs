@@ -16,10 +16,10 @@ pub(super) const TUNNEL: &str = "SPDY/3.1+portforward.k8s.io";
 const STDIN: u8 = 0;
 const STDOUT: u8 = 1;
 const STATUS: u8 = 3;
-/// Says that the channel with the number that follows has ended.
+/// Closes the channel whose number follows.
 const CLOSE: u8 = 255;
 
-/// Its bytes are those of binary messages, one after the other.
+/// A byte stream over binary messages.
 pub(super) struct WebSocket<S> {
     stream: S,
     unread: Vec<u8>,
@@ -86,7 +86,7 @@ impl<S: Read + Write> WebSocket<S> {
         self.send(0x82, &[&[channel], text].concat())
     }
 
-    /// A command: greets, and repeats what it is told until that ends.
+    /// Exec: prints a greeting, then echoes standard input until it closes.
     pub(super) fn run(&mut self, head: &Head) -> io::Result<()> {
         self.say(STDOUT, greeting(head).as_bytes())?;
         while head.wants("input") {

@@ -1,5 +1,5 @@
-//! Recorded requests and answers of a kube-apiserver, for tests. They lie outside of the project;
-//! without them a test says that it compared nothing.
+//! Recorded kube-apiserver requests and responses, for tests. They are kept outside the repository;
+//! a test skips if they are absent.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,39 +8,39 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use mainstay_json::{Text, Value, json};
 
-/// One recorded request and its answer.
+/// One recorded request and its response.
 pub struct Exchange {
     pub id: String,
     pub method: String,
     pub path: String,
     pub headers: Value,
     pub body: Option<Value>,
-    /// A body that is protobuf.
+    /// The request body, if it is protobuf.
     pub protobuf: Option<Vec<u8>>,
     pub status: u64,
     pub expect: Value,
-    /// A protobuf answer.
+    /// The response body, if it is protobuf.
     pub recorded_base64: Option<String>,
 }
 
-/// A file beside the project, or an announcement that it is missing.
+/// Reads a file of the external test data, or reports a skip.
 pub fn shared(path: &str) -> Option<String> {
     Some(fs::read_to_string(crate::data(path)?).unwrap())
 }
 
-/// Says how much was compared; at least `least`, when there are recordings at all.
+/// Prints the number of comparisons, and requires at least `least` if the recordings are present.
 pub fn say(what: &str, compared: usize, least: usize) {
     println!("{what}: {compared} compared");
     let present = crate::data_directory().join("golden").is_dir();
     assert!(!present || compared >= least, "{what}: only {compared} compared");
 }
 
-/// All exchanges of these areas (of all when none is named), in a fixed order.
+/// The exchanges of these areas, or of all if none is given, in a fixed order.
 pub fn exchanges(areas: &[&str]) -> Vec<Exchange> {
     files(areas).iter().flat_map(|file| read(file)).collect()
 }
 
-/// The scenarios of these areas as they are written.
+/// The paths and texts of the scenarios of these areas.
 pub fn scenario_texts(areas: &[&str]) -> Vec<(String, String)> {
     let texts = files(areas).into_iter().map(|file| {
         let text = fs::read_to_string(&file).unwrap();
@@ -125,7 +125,7 @@ fn message_bytes(tree: &Value) -> Vec<u8> {
     bytes
 }
 
-/// Where two documents differ first, and how.
+/// Describes the first difference between two documents.
 pub fn first_difference(theirs: &Value, mine: &Value, path: &str) -> String {
     match (theirs, mine) {
         (Value::Object(a), Value::Object(b)) => {

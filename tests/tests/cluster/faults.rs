@@ -1,6 +1,7 @@
-//! Three real members whose processes, links and disks fail while clients write, read and watch. Every history is
-//! checked (tests/src/history/check.rs says for what), every seed printed. `MAINSTAY_TEST_CLUSTER=etcd` runs the same against
-//! etcd, which is how it is known that the tests ask for nothing that etcd does not give.
+//! Three real members whose processes, links and disks fail while clients write, read and watch.
+//! Every history is checked (see tests/src/history/check.rs) and every seed is printed.
+//! `MAINSTAY_TEST_CLUSTER=etcd` runs the same tests against etcd, to confirm that they demand no
+//! more than etcd provides.
 
 use std::time::{Duration, Instant};
 
@@ -12,10 +13,10 @@ use mainstay_tests::cluster::{Cluster, SmallDisk, Wanted};
 use mainstay_tests::grpc::{Client, Failure};
 use mainstay_tests::history::{Load, Run};
 
-/// Answers that clients get before and after each fault.
+/// The number of client responses to wait for before and after each fault.
 const SOME: u64 = 100;
 
-/// Once, or twice if there is time.
+/// Two rounds in long test runs, otherwise one.
 fn rounds(what: &str) -> usize {
     if is_long(what) { 2 } else { 1 }
 }
@@ -56,8 +57,8 @@ fn all_members_are_killed_and_stopped_at_once() {
     judge("kills of all", &run.finish(&cluster));
 }
 
-/// What waits in a sleeping leader's sockets was asked after others had elected a new one and written: its answer, when
-/// it wakes, must know of that.
+/// Reads queued in a paused leader's sockets were sent after a new leader committed a write. When
+/// the old leader resumes, its responses must include that write.
 #[test]
 fn a_leader_that_slept_serves_nothing_stale() {
     let _alone = one_at_a_time();
@@ -78,7 +79,7 @@ fn a_leader_that_slept_serves_nothing_stale() {
     judge("sleeping leaders", &run.finish(&cluster));
 }
 
-/// Reads on connections to a member that were open before it went to sleep.
+/// Reads on connections that were opened before the member was paused.
 struct SleepersQuestions {
     runtime: tokio::runtime::Runtime,
     clients: Vec<Client>,
@@ -107,7 +108,7 @@ impl SleepersQuestions {
             let asked = self.clients.iter().map(read);
             let asked = futures_util::future::join_all(asked);
             let wake = async {
-                // So that the questions are in its sockets first.
+                // Let the requests reach the member's sockets first.
                 tokio::time::sleep(Duration::from_millis(100)).await;
                 cluster.resume(member);
             };
@@ -120,7 +121,7 @@ impl SleepersQuestions {
     }
 }
 
-/// A linearizable read; `None` when it was not answered.
+/// A linearizable read, or `None` if it gets no response.
 async fn read(client: &Client) -> Option<String> {
     let request = RangeRequest { key: ASLEEP.into(), ..Default::default() };
     let asked = client.try_unary("/etcdserverpb.KV/Range", &request);
@@ -135,7 +136,7 @@ fn links_are_cut() {
     let _alone = one_at_a_time();
     let Some(options) = options("cut links", Wanted::Links) else { return };
     let mut cluster = Cluster::start(options);
-    // Whoever asks a member that is cut off should not wait there for long.
+    // Clients of an isolated member should time out quickly.
     let load = Load { timeout: Duration::from_millis(1200), ..Load::usual() };
     let run = Run::start(&cluster, &load);
     run.wait_answered(SOME);
@@ -143,7 +144,8 @@ fn links_are_cut() {
     let (leader, _) = cluster.roles();
     announce("the leader is alone");
     cluster.network().isolate(leader, 3);
-    // It still answers serializable reads and believes to lead for a while: the others have to say.
+    // The isolated leader still serves serializable reads and considers itself leader for a while,
+    // so give the others time to elect.
     std::thread::sleep(Duration::from_secs(2));
     run.wait_answered(SOME);
     cluster.network().heal();
@@ -189,7 +191,7 @@ fn links_are_slow_and_break() {
     let run = Run::start(&cluster, &Load::usual());
     run.wait_answered(SOME);
     let (leader, followers) = cluster.roles();
-    // One way is slower than the other, and one follower's than the other's.
+    // Asymmetric delays that also differ between followers.
     for (from, to, delay_ms) in
         [(leader, followers[0], 20), (followers[0], leader, 5), (leader, followers[1], 60)]
     {
@@ -207,8 +209,8 @@ fn links_are_slow_and_break() {
     judge("slow links", &run.finish(&cluster));
 }
 
-/// A follower whose disk is full may end or refuse; the others go on, and it comes back when there is room again. (What a
-/// leader with a full disk does is tested in `cluster_recovery`.)
+/// A follower with a full disk may exit or refuse writes. The others continue, and it rejoins once
+/// there is space. The recovery tests cover a leader with a full disk.
 #[test]
 fn a_disk_is_full() {
     if !is_long("a full disk") {
@@ -223,7 +225,7 @@ fn a_disk_is_full() {
     let member = 1;
     options.data_of = Some((member, disk.path().join("data")));
     let mut cluster = Cluster::start(options);
-    // Much data, so that what was set aside beforehand is soon used up.
+    // Large values use up the preallocated log space quickly.
     let load = Load { padding_bytes: 64 << 10, ..Load::usual() };
     let run = Run::start(&cluster, &load);
     run.wait_answered(SOME);
@@ -253,10 +255,10 @@ fn a_disk_is_full() {
     assert_eq!(summary.refused, 0, "one member's full disk is nobody else's: {summary}");
 }
 
-/// Room for what a member sets aside for its log, and some.
+/// Enough for a member's preallocated log, plus some slack.
 const DISK_BYTES: u64 = 512 << 20;
 
-/// Faults of all kinds in an order that the seed draws, as long as `MAINSTAY_TEST_SOAK_SECONDS` says.
+/// Random faults in a seeded order, for `MAINSTAY_TEST_SOAK_SECONDS` seconds.
 #[test]
 fn soak() {
     let Ok(seconds) = std::env::var("MAINSTAY_TEST_SOAK_SECONDS") else {

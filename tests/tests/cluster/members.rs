@@ -1,4 +1,4 @@
-//! Members that come and go, by etcdctl, and what a cluster without a leader says.
+//! Membership changes through etcdctl, and the behavior of a cluster without a leader.
 
 use std::time::{Duration, Instant};
 
@@ -11,7 +11,7 @@ use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::http;
 
-/// How long something may take that takes a few elections.
+/// Long enough for several elections.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 fn start(what: &str) -> Option<Cluster> {
@@ -78,7 +78,7 @@ fn a_learner_comes_is_promoted_leads_and_goes() {
     wait_for("it leads", || {
         cluster.status(0).is_some_and(|status| format!("{:x}", status.leader) == own)
     });
-    // It has to say that it is gone, through whoever was asked.
+    // The leader must acknowledge its own removal through the member that received the request.
     ctl.ok(&["member", "remove", &own]);
     wait_for("it stops", || !cluster.is_running(new));
     wait_for("another one leads", || {
@@ -155,7 +155,7 @@ fn a_cluster_without_a_leader_says_so() {
         let read: Result<RangeResponse, _> =
             requiring.unary("/etcdserverpb.KV/Range", &get(false)).await;
         assert_eq!(read.expect_err("no leader").message, "etcdserver: no leader");
-        // Without that wish it waits, and never for ever.
+        // Without the require-leader header, the read waits and then times out.
         let begun = Instant::now();
         let read: Result<RangeResponse, _> =
             client.unary("/etcdserverpb.KV/Range", &get(false)).await;
@@ -175,7 +175,8 @@ fn a_cluster_without_a_leader_says_so() {
     cluster.wait_member_healthy(left);
 }
 
-/// A member is removed while it does not run, and the others restart before it comes back: it is told nevertheless.
+/// A member is removed while it is down, and the others restart before it returns. It still learns
+/// of its removal.
 #[test]
 fn who_was_removed_while_away_is_told_so_when_it_comes_back() {
     let _alone = one_at_a_time();

@@ -1,5 +1,5 @@
-//! What operators and clients do with three real members: restart them one after the other, ask any of them, hold leases
-//! while leaders change. `MAINSTAY_TEST_CLUSTER=etcd` runs the same against etcd.
+//! Routine operation of three real members: rolling restarts, requests to any member, and leases
+//! across leader changes. `MAINSTAY_TEST_CLUSTER=etcd` runs the same tests against etcd.
 
 use std::time::{Duration, Instant};
 
@@ -19,7 +19,7 @@ use mainstay_tests::cluster::{Cluster, Wanted};
 use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::history::{Clock, LeaseHolder, Load, Run};
 
-/// Failures that a client of etcd meets when members restart, and that end by asking again.
+/// Errors that etcd clients also see during restarts, and that a retry resolves.
 const MAY_BE_ASKED_AGAIN: [&str; 2] = ["the connection broke", "14: "];
 
 #[test]
@@ -29,7 +29,8 @@ fn members_restart_one_after_the_other() {
     let mut cluster = Cluster::start(options);
     let run = Run::start(&cluster, &Load::usual());
     run.wait_answered(200);
-    // The leader as the second: one restart before it has to lead, and one after it.
+    // Restart the leader second, so that one follower restarts before the leader change and one
+    // after.
     let (leader, followers) = cluster.roles();
     for member in [followers[0], leader, followers[1]] {
         cluster.stop(member);
@@ -43,7 +44,7 @@ fn members_restart_one_after_the_other() {
     assert!(hard.is_empty(), "failures that asking again would not have met in etcd: {hard:?}");
 }
 
-/// Who stops last has nobody to agree with: what clients still want of it ends, and so does the member, soon.
+/// The last member to stop has no quorum. Its pending requests must fail and it must exit promptly.
 #[test]
 fn members_stop_one_after_the_other_and_none_waits_for_those_that_are_gone() {
     const SOON: Duration = Duration::from_secs(4);
@@ -66,7 +67,7 @@ fn members_stop_one_after_the_other_and_none_waits_for_those_that_are_gone() {
     judge("a stop of all", &run.finish(&cluster));
 }
 
-/// A client need not know who leads.
+/// A client does not need to know which member is the leader.
 #[test]
 fn every_member_serves_everything() {
     let _alone = one_at_a_time();
@@ -90,7 +91,7 @@ async fn keys_are_served(client: &Client, member: usize) {
     let put = PutRequest { key: key.clone(), value: "one".into(), ..Default::default() };
     let done: PutResponse = client.unary("/etcdserverpb.KV/Put", &put).await.expect("a put");
     let written = done.header.expect("a header").revision;
-    // Both kinds of reads, on the same member, at once: it has seen its own client's write.
+    // Both kinds of read immediately see a write made through the same member.
     for serializable in [false, true] {
         let get = RangeRequest { key: key.clone(), serializable, ..Default::default() };
         let found: RangeResponse =
@@ -162,7 +163,7 @@ async fn watches_are_served(client: &Client, member: usize) {
     assert_eq!((pair.key, pair.mod_revision), (key, done.header.expect("a header").revision));
 }
 
-/// What members tell of themselves they publish after their start: soon, not at once.
+/// Members publish their attributes shortly after they start, so this polls.
 async fn members_are_listed(client: &Client) {
     let started = Instant::now();
     loop {
@@ -180,14 +181,15 @@ async fn members_are_listed(client: &Client) {
     }
 }
 
-/// Keys live as long as their leases are renewed and no shorter, whoever leads, and go when nobody renews them.
+/// Keys live as long as their leases are renewed, across leader changes, and expire once renewals
+/// stop.
 #[test]
 fn leases_outlive_their_leaders() {
     let _alone = one_at_a_time();
     let Some(options) = options("leases", Wanted::Direct) else { return };
     let mut cluster = Cluster::start(options);
     let (clock, members) = (Clock::start(), cluster.clients());
-    // Two elections, and the whole time once more from each new leader.
+    // The grace period covers two elections, each of which restarts the full TTL.
     let holder = |number, ttl_seconds, renewed_seconds| LeaseHolder {
         number,
         ttl_seconds,

@@ -1,4 +1,4 @@
-//! What real members do about disks that are full, damaged or lost with their machines.
+//! Recovery of real members from full, damaged and lost disks.
 
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt;
@@ -11,10 +11,10 @@ use mainstay_tests::cluster::{Cluster, Kind, Options, SmallDisk, Wanted};
 use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::history::{Load, Run};
 
-/// How long something may take that takes a few elections.
+/// Long enough for several elections.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Room for what a member sets aside for its log, and some.
+/// Enough for a member's preallocated log, plus some slack.
 const DISK_BYTES: u64 = 384 << 20;
 
 #[track_caller]
@@ -31,7 +31,7 @@ fn id(cluster: &Cluster, member: usize) -> String {
     format!("{:x}", header.member_id)
 }
 
-/// Clients go on writing: the leader whose disk has no room left gives its lead to one that has some.
+/// A leader with a full disk transfers leadership, and clients keep writing.
 #[test]
 fn a_leader_with_a_full_disk_gives_the_lead_away() {
     let _alone = one_at_a_time();
@@ -44,7 +44,7 @@ fn a_leader_with_a_full_disk_gives_the_lead_away() {
     }
     let Some(mut options) = options("a leader with a full disk", Wanted::Direct) else { return };
     if options.kind == Kind::Etcd {
-        // An etcd that can't write its log ends.
+        // etcd exits when it cannot write its log.
         return;
     }
     let member = 1;
@@ -56,7 +56,7 @@ fn a_leader_with_a_full_disk_gives_the_lead_away() {
         Etcdctl::new(cluster.client(leader)).ok(&["move-leader", &own]);
         cluster.leader_other_than(Some(leader));
     }
-    // Much data, so that what was set aside beforehand is soon used up.
+    // Large values use up the preallocated log space quickly.
     let run = Run::start(&cluster, &Load { padding_bytes: 64 << 10, ..Load::usual() });
     run.wait_answered(50);
     disk.fill();
@@ -77,8 +77,8 @@ fn a_leader_with_a_full_disk_gives_the_lead_away() {
     judge("a leader with a full disk", &run.finish(&cluster));
 }
 
-/// Two of three machines are lost for ever: the third begins anew with what it has, others join it, and whoever comes back
-/// from the former cluster has nothing to say.
+/// Two of three members are lost. The third starts a new cluster from its data, a new member joins
+/// it, and a returning old member has no effect.
 #[test]
 fn one_member_that_is_left_begins_a_new_cluster() {
     let _alone = one_at_a_time();
@@ -97,7 +97,7 @@ fn one_member_that_is_left_begins_a_new_cluster() {
     assert_eq!(ctl.ok(&["member", "list"]).lines().count(), 1);
     ctl.ok(&["put", "a", "2"]);
 
-    // Without the flag it is still the only one, and takes others in.
+    // After a restart without the flag, it is still the only member and accepts new ones.
     cluster.stop(left);
     cluster.start_member(left);
     cluster.wait_member_healthy(left);
@@ -108,7 +108,7 @@ fn one_member_that_is_left_begins_a_new_cluster() {
     cluster.wait_member_healthy(new);
     assert!(Etcdctl::new(cluster.client(new)).ok(&["get", "a"]).contains('2'));
 
-    // One of the former cluster comes back: it is told that it is no member, and changes nothing.
+    // An old member returns. It learns that it is not a member and changes nothing.
     cluster.start_member(0);
     if cluster.kind() == Kind::Mainstay {
         wait_for("the one that came back stops", || !cluster.is_running(0));
@@ -118,14 +118,15 @@ fn one_member_that_is_left_begins_a_new_cluster() {
     ctl.ok(&["put", "a", "3"]);
 }
 
-/// A bit of an old record flips on one disk: that member starts nevertheless, and gets the record from another one.
+/// A bit flips in an old record on one disk. The member still starts, and fetches the record from a
+/// peer.
 #[test]
 fn a_damaged_record_is_mended_by_other_members() {
     let _alone = one_at_a_time();
     if !etcdctl::is_present() {
         return etcdctl::skipped("damaged records");
     }
-    // Etcd refuses to start with one.
+    // etcd refuses to start with a damaged record, so this runs only against Mainstay.
     let mut cluster = Cluster::start(Options::three(Kind::Mainstay));
     let ctl = Etcdctl::new(cluster.client(0));
     for number in 0..30 {
@@ -139,7 +140,7 @@ fn a_damaged_record_is_mended_by_other_members() {
         flip_a_bit_of(cluster.data(member), marked(10).as_bytes());
         cluster.start_member(member);
         cluster.wait_member_healthy(member);
-        // The version itself, which only the log has any more.
+        // Read the damaged version, which exists only in the log.
         let was_at = revision - 19;
         wait_for("the record is there again", || {
             let request =
@@ -153,7 +154,7 @@ fn a_damaged_record_is_mended_by_other_members() {
         let said = cluster.log(member);
         assert!(said.contains("damaged"), "the operator is told: {said}");
     }
-    // Mended for good: nobody else is there to ask.
+    // The repair is durable: it survives a restart without an undamaged peer.
     cluster.assert_replicas_equal(revision);
     (0..3).for_each(|member| cluster.stop(member));
     cluster.start_member(leader);
@@ -166,7 +167,7 @@ fn marked(number: usize) -> String {
     format!("record-{number:04}-{}", "x".repeat(200))
 }
 
-/// In the file of the log that has these bytes.
+/// Flips one bit in the log segment that contains `bytes`.
 fn flip_a_bit_of(data: &Path, bytes: &[u8]) {
     let mut flipped = 0;
     for path in files(data).into_iter().filter(|path| path.extension().is_some_and(|e| e == "log"))

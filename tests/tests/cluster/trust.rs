@@ -1,4 +1,4 @@
-//! What members of a cluster trust each other with besides keys: the certificate authority, and tokens of users.
+//! Credentials that are valid across a cluster: the certificate authority and auth tokens.
 
 use mainstay_tests::cluster::scenario::one_at_a_time;
 use mainstay_tests::cluster::{Cluster, Kind, Options};
@@ -7,8 +7,8 @@ use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::tls::{self, Identity};
 use mainstay_tests::users::{BAD_TOKEN, DENIED, failure, log_in, read, set_up, until, write};
 
-/// Three members began at the same moment, none with an authority: there is one in the end, and what any of them signed is
-/// good at all others.
+/// Three members start at once without a CA. They agree on one, and each accepts the certificates
+/// signed by the others.
 #[test]
 fn all_members_sign_with_one_authority() {
     let _alone = one_at_a_time();
@@ -37,7 +37,7 @@ fn all_members_sign_with_one_authority() {
             assert!(said.starts_with("HTTP/1.1 200"), "{from} at {at}: {said}");
         }
     }
-    // One that lost its files gets the cluster's again.
+    // A member that lost its files fetches the cluster's CA again.
     cluster.stop(1);
     std::fs::remove_dir_all(cluster.data(1).join("pki")).expect("it was there");
     cluster.start_member(1);
@@ -46,7 +46,7 @@ fn all_members_sign_with_one_authority() {
     assert!(asks(&cluster, 0, 1).starts_with("HTTP/1.1 200"));
 }
 
-/// A token is good at every member, whichever gave it out, and says whose it is: nobody has to hear of it first.
+/// A token is self-contained, so every member accepts it immediately, whichever member issued it.
 #[test]
 fn a_token_of_one_member_is_good_at_all() {
     let _alone = one_at_a_time();
@@ -66,7 +66,7 @@ fn a_token_of_one_member_is_good_at_all() {
                 let client = Client::connect(cluster.client(member)).await.with_token(&token);
                 write(&client, "a").await.unwrap_or_else(|error| panic!("{member}: {error:?}"));
                 assert_eq!(failure(write(&client, "z").await), DENIED, "bob is who he is");
-                // The last letter is of the seal.
+                // The last character is part of the signature.
                 let mut forged = token.clone();
                 let last = forged.pop().expect("a token");
                 forged.push(if last == 'A' { 'B' } else { 'A' });
@@ -74,7 +74,7 @@ fn a_token_of_one_member_is_good_at_all() {
                 assert_eq!(failure(read(&client, "a", "").await), BAD_TOKEN);
             });
         }
-        // It outlives whoever gave it out.
+        // The token stays valid after its issuer is killed.
         cluster.kill(giver);
         block_on(async {
             let other = Client::connect(cluster.client((giver + 1) % 3)).await.with_token(&token);

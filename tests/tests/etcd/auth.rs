@@ -1,4 +1,4 @@
-//! Users, roles and permissions of etcd's API: real processes on two cores, etcdctl and gRPC.
+//! Users, roles and permissions of the etcd API, tested on two cores with etcdctl and gRPC.
 
 use std::time::{Duration, Instant};
 
@@ -66,7 +66,7 @@ fn etcdctl_with_users_and_roles_through_restarts() {
         "g",
         "m",
     ]);
-    // Acknowledged, so a crash does not bring the permission back.
+    // The revocation was acknowledged, so a crash must not undo it.
     server.kill();
     let server = Mainstay::store(directory.path(), &FLAGS);
     let nobody = Etcdctl::new(&server.etcd);
@@ -84,7 +84,7 @@ fn rights_change_on_every_core_before_that_is_acknowledged() {
     block_on(async {
         let (nobody, root, bob) = clients(&server).await;
         let token = log_in(&nobody, "bob", "bp").await.expect("a token");
-        // The kernel deals connections out to both cores.
+        // The kernel distributes the connections over both cores.
         let mut everywhere = Vec::new();
         for _ in 0..16 {
             everywhere.push(Client::connect(&server.etcd).await.with_token(&token));
@@ -100,7 +100,7 @@ fn rights_change_on_every_core_before_that_is_acknowledged() {
             }
             auth(&root, "RoleGrantPermission", &permission(2, "a", "m")).await.expect("granted");
         }
-        // A new password voids what the old one bought.
+        // A password change invalidates existing tokens.
         let (name, password) = ("bob".to_owned(), "new".to_owned());
         let change = proto::AuthUserChangePasswordRequest { name, password, ..Default::default() };
         auth(&root, "UserChangePassword", &change).await.expect("changed");
@@ -110,7 +110,7 @@ fn rights_change_on_every_core_before_that_is_acknowledged() {
         assert!(log_in(&nobody, "bob", "bp").await.is_err());
         let bob = nobody.with_token(&log_in(&nobody, "bob", "new").await.expect("a token"));
         assert_eq!(failure(write(&bob, "b").await), "");
-        // Nor does a user of the same name inherit anything.
+        // A recreated user with the same name does not inherit old tokens.
         auth(&root, "UserDelete", &proto::AuthUserDeleteRequest { name: "bob".to_owned() })
             .await
             .expect("deleted");
@@ -122,7 +122,7 @@ fn rights_change_on_every_core_before_that_is_acknowledged() {
         auth(&root, "UserAdd", &user("bob", "new")).await.expect("made again");
         auth(&root, "UserGrantRole", &grant("bob", "half")).await.expect("granted");
         assert_eq!(failure(write(&bob, "b").await), BAD_TOKEN);
-        // Off and on again: all tokens are void.
+        // Disabling and re-enabling authentication invalidates all tokens.
         auth(&root, "AuthDisable", &proto::AuthDisableRequest {}).await.expect("off");
         assert_eq!(failure(write(&root, "z").await), "");
         auth(&nobody, "AuthEnable", &proto::AuthEnableRequest {}).await.expect("on");
@@ -131,7 +131,7 @@ fn rights_change_on_every_core_before_that_is_acknowledged() {
     assert!(server.stop().success());
 }
 
-/// Administrators at work at the same time undo nothing of each other's.
+/// Concurrent auth changes do not overwrite each other.
 #[test]
 fn changes_at_once_add_up() {
     const WORKERS: usize = 6;
@@ -170,7 +170,7 @@ fn simple_tokens_run_out_when_nobody_uses_them() {
     let server = Mainstay::store(directory.path(), &flags);
     block_on(async {
         let (_nobody, _root, bob) = clients(&server).await;
-        // Longer than it lasts, but used all the time.
+        // Regular use extends the token beyond its TTL.
         let start = Instant::now();
         while start.elapsed() < Duration::from_secs(3) {
             assert_eq!(failure(read(&bob, "b", "").await), "");
@@ -195,7 +195,7 @@ fn signed_tokens() {
         let (nobody, root, bob) = clients(&server).await;
         assert_eq!(failure(write(&bob, "b").await), "");
         assert_eq!(failure(write(&bob, "z").await), DENIED);
-        // It speaks for the rights of its time.
+        // A JWT is bound to the auth revision at which it was issued.
         auth(&root, "RoleGrantPermission", &permission(0, "x", "")).await.expect("granted");
         assert_eq!(failure(write(&bob, "b").await), "etcdserver: revision of auth store is old");
         assert_eq!(failure(write(&root, "b").await), "etcdserver: revision of auth store is old");
@@ -235,14 +235,14 @@ fn certificates_name_users() {
     };
     by_certificate.ok(&["put", "b", "1"]);
     set_up(&by_certificate);
-    // The name that Mainstay's own client certificate has.
+    // `kubernetes-admin` is the common name of the generated client certificate.
     let root = with_password("root:rp");
     assert!(by_certificate.fails(&["get", "b"]).contains(DENIED), "not a user");
     root.ok(&["user", "add", "kubernetes-admin", "--no-password"]);
     root.ok(&["user", "grant-role", "kubernetes-admin", "half"]);
     assert_eq!(by_certificate.ok(&["get", "b"]), "b\n1\n");
     assert!(by_certificate.fails(&["get", "z"]).contains(DENIED));
-    // A token counts more than the certificate.
+    // A token takes precedence over the certificate.
     assert_eq!(root.ok(&["put", "z", "1"]), "OK\n");
     let login = with_password("kubernetes-admin:x");
     assert!(login.fails(&["get", "b"]).contains("password was given for no password user"));

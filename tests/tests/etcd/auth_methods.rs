@@ -1,4 +1,4 @@
-//! What every method of the etcd door asks of its caller.
+//! The permissions that each etcd API method requires.
 
 use mainstay_proto::{auth as proto, cluster, election, kv, lease, lock, maintenance};
 use mainstay_tests::grpc::block_on;
@@ -9,7 +9,7 @@ use mainstay_tests::users::{
     permission, put, range, revocation, user,
 };
 
-/// Every unary method, as nobody and as a user with few rights.
+/// Calls every unary method anonymously and as a user with limited permissions.
 #[test]
 fn every_method_asks_for_what_etcd_asks_for() {
     let directory = Directory::new();
@@ -28,7 +28,8 @@ fn every_method_asks_for_what_etcd_asks_for() {
         let _: kv::PutResponse =
             call(&root, "etcdserverpb.KV/Put", attached).await.expect("attached");
 
-        // By path and request: what nobody is told, and what bob is; empty for success.
+        // Each row has the path, the request, and the errors expected for the anonymous client and
+        // for bob. An empty string means success.
         macro_rules! table {
             ($($path:literal, $request:expr => $nobody:expr, $bob:expr;)*) => {$(
                 for (client, expected) in [(&nobody, $nobody), (&bob, $bob)] {
@@ -74,7 +75,7 @@ fn every_method_asks_for_what_etcd_asks_for() {
             "etcdserverpb.KV/DeleteRange", deletion("b", "z", false) => NOBODY, DENIED;
             "etcdserverpb.KV/Txn", transaction(vec![compare("b")], vec![], vec![]) => NOBODY, "";
             "etcdserverpb.KV/Txn", transaction(vec![compare("z")], vec![], vec![]) => NOBODY, DENIED;
-            // Denied, too, in the branch that is not taken, and inside of it.
+            // Also denied in the branch that is not taken, and in nested transactions.
             "etcdserverpb.KV/Txn",
                 transaction(vec![], vec![], vec![operation(kv::Request::Txn(inner.clone()))])
                 => NOBODY, DENIED;
@@ -168,13 +169,13 @@ fn every_method_asks_for_what_etcd_asks_for() {
             "v3electionpb.Election/Observe", election::LeaderRequest { name: key("z") }
                 => NOBODY, DENIED;
         }
-        // Whoever asks about health shows no token; whoever logs in has none yet.
+        // Health checks and logins need no valid token.
         let healthy: Result<Anything, _> =
             call(&nobody, "grpc.health.v1.Health/Check", proto::AuthEnableRequest {}).await;
         assert_eq!(failure(healthy), "");
         let stale = nobody.with_token("nonsense");
         assert!(log_in(&stale, "bob", "bp").await.is_ok());
-        // What shows the names of all keys is root's.
+        // `/usage` reveals key names, so it requires root.
         let usage = |token: &str| {
             let line = if token.is_empty() { String::new() } else { format!("Token: {token}\r\n") };
             let answer = get_as(&server.etcd, "/usage", &line);

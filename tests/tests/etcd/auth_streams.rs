@@ -1,4 +1,4 @@
-//! Open streams of the etcd door, and rights that change meanwhile.
+//! Permission changes while etcd API streams are open.
 
 use mainstay_proto::{election, kv, lease, lock, maintenance, watch};
 use mainstay_tests::grpc::{Client, block_on};
@@ -33,7 +33,7 @@ fn watches_see_what_their_user_may_read_and_no_longer_than_that() {
         let (mut before, created) = open_watch(&early, "b", "").await;
         assert!(created.created && !created.canceled);
         let (nobody, root, bob) = clients(&server).await;
-        // Opened by nobody before authentication was on: over.
+        // A watch opened anonymously ends when authentication is enabled.
         let end = before.next().await.expect("an end");
         assert!(end.canceled && end.cancel_reason == NOBODY, "{end:?}");
 
@@ -60,14 +60,14 @@ fn watches_see_what_their_user_may_read_and_no_longer_than_that() {
             assert_eq!(stream.next().await.expect("an event").events.len(), 1);
         }
         auth(&root, "RoleRevokePermission", &revocation("a", "m")).await.expect("revoked");
-        // Nothing that is written from here on is seen: the first thing that comes is the end.
+        // No later write is delivered: the next response is the cancellation.
         write(&root, "b").await.expect("written");
         for stream in [&mut idle, &mut busy] {
             let end = stream.next().await.expect("an end");
             assert!(end.canceled && end.events.is_empty(), "{end:?}");
             assert_eq!(end.cancel_reason, DENIED);
         }
-        // The stream lives on with what is left.
+        // The stream continues with its remaining watcher.
         write(&root, "x").await.expect("written");
         let event = idle.next().await.expect("an event");
         assert_eq!((event.watch_id, event.events.len()), (kept.watch_id, 1));
@@ -106,7 +106,7 @@ fn leaders_are_shown_as_long_as_there_is_a_right_to_them_and_leases_live_without
         assert!(leaders.next().await.expect("a leader").kv.is_some());
 
         auth(&root, "RoleRevokePermission", &revocation("a", "m")).await.expect("revoked");
-        // As in etcd, whoever knows a lease may renew it: the others of a stream go on.
+        // As in etcd, renewing a lease needs only its ID, so the stream continues.
         lives.send(&lease::LeaseKeepAliveRequest { id: 9 });
         assert_eq!(lives.next().await.expect("an answer").ttl, 100);
         let proclaimed = read(&root, "e", "f").await.expect("the leader").kvs[0].clone();
@@ -129,7 +129,7 @@ fn what_began_before_there_were_users_ends_with_them() {
     let server = Mainstay::store(directory.path(), &FLAGS);
     block_on(async {
         let early = Client::connect(&server.etcd).await;
-        // More than the windows of a stream and the server take.
+        // More data than the stream's window and the server's buffers hold.
         for number in 0..32 {
             let value = vec![b'v'; 1 << 20].into();
             let large = kv::PutRequest { value, ..put(&format!("z/{number}")) };
@@ -141,13 +141,13 @@ fn what_began_before_there_were_users_ends_with_them() {
             maintenance::SnapshotResponse,
         >;
         let request = maintenance::SnapshotRequest {};
-        // On a connection of its own: what is not read there fills its window.
+        // Use a separate connection, because the unread data fills its window.
         let reader = Client::connect(&server.etcd).await;
         let mut snapshot: Snapshot =
             reader.open("/etcdserverpb.Maintenance/Snapshot", &request).await;
         assert!(snapshot.next().await.expect("the beginning").remaining_bytes > 0);
 
-        // The second waits for the first, and so does the second candidate.
+        // A second lock request and a second candidate wait behind the first ones.
         let path = "v3lockpb.Lock/Lock";
         let name = || lock::LockRequest { name: key("l"), lease: 0 };
         let _: lock::LockResponse = call(&early, path, name()).await.expect("locked");

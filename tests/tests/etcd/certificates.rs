@@ -1,4 +1,4 @@
-//! Certificates of the etcd door that change while it serves, and clients that they shut out.
+//! Certificate reloading and client certificate restrictions of the etcd API.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::tls::{self, Authority, Identity};
 
-/// Longer than it takes until changed files are looked at.
+/// Longer than the file reload interval.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 struct Setup {
@@ -78,7 +78,7 @@ fn certificates_are_replaced_without_a_restart() {
     };
     let first = shown(&setup.authority.pem).expect("served");
 
-    // Half of a pair: the old pair stays, and that is said once.
+    // With only the certificate replaced, the old pair stays in use and one error is logged.
     let other = Authority::new("another CA");
     let next = other.sign("server", &["localhost"], 2);
     setup.write("tls.crt", &next.certificate);
@@ -90,7 +90,7 @@ fn certificates_are_replaced_without_a_restart() {
     assert_eq!(shown(&setup.authority.pem).expect("still served"), first);
     assert_eq!(server.stderr().matches("served so far stay").count(), 1, "{}", server.stderr());
 
-    // The whole pair: new clients see it, and trust the other authority.
+    // With both files replaced, new connections get the new certificate.
     setup.write("tls.key", &next.key);
     eventually("the new pair is served", || shown(&other.pem).is_ok());
     assert_ne!(shown(&other.pem).expect("served"), first);
@@ -113,7 +113,7 @@ fn revoked_certificates_are_refused_from_then_on() {
     setup.write("revoked.pem", &setup.authority.revoke(&[10, 30]));
     eventually("the list is read again", || !setup.serves(&server, Some(&bad)));
     assert!(setup.serves(&server, Some(&good)));
-    // A list that can't be read changes nothing.
+    // An invalid revocation list is ignored, and the previous one stays in effect.
     setup.write("revoked.pem", "nonsense");
     eventually("it is told", || {
         assert!(!setup.serves(&server, Some(&bad)));
@@ -183,7 +183,7 @@ fn the_kubernetes_door_takes_new_certificates_too() {
         [setup.flag("tls-cert-file", "tls.crt"), setup.flag("tls-private-key-file", "tls.key")];
     let server = Mainstay::serve(&data, &["--cores=1", &own[0], &own[1]]);
     let line = server.banner.lines().find_map(|line| line.trim().strip_prefix("Kubernetes:"));
-    let address = line.expect("a Kubernetes door").trim().strip_prefix("https://").expect("a URL");
+    let address = line.expect("a Kubernetes address").trim().strip_prefix("https://").expect("a URL");
     let live = |trusted: &str| tls::get(address, "/livez", trusted, None);
     eventually("it has started", || {
         live(&setup.authority.pem).expect("served").0.contains("200 OK")

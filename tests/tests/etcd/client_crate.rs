@@ -1,5 +1,5 @@
-//! The etcd door, driven by the `etcd-client` crate. Its build needs `protoc`, so it is a program of
-//! its own, in `tests/etcd-client`.
+//! Tests the etcd API with the `etcd-client` crate. It needs `protoc` to build, so it is a separate
+//! program in `tests/etcd-client`.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -21,7 +21,7 @@ fn everything_the_client_offers() {
         return left_out("protoc is not on PATH (Debian: apt-get install protobuf-compiler)");
     }
     let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("etcd-client");
-    // Beside the workspace's own builds, so that it is kept like them.
+    // Build inside the workspace's target directory, so that it is cached with it.
     let test = std::env::current_exe().expect("a test has a path");
     let target = test.ancestors().nth(3).expect("a target directory").join("etcd-client");
     let cargo = |command: &str| {

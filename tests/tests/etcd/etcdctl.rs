@@ -1,11 +1,11 @@
-//! The etcd door, driven by the real etcdctl.
+//! Tests the etcd API with the real etcdctl.
 
 use std::time::Duration;
 
 use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::process::{Directory, Mainstay};
 
-/// A server of its own for one test, and etcdctl for it; `None` when there is no etcdctl.
+/// Starts a server and an etcdctl client for it. Returns `None` if etcdctl is missing.
 fn start(what: &str) -> Option<(Directory, Mainstay, Etcdctl)> {
     if !etcdctl::is_present() {
         etcdctl::skipped(what);
@@ -55,7 +55,7 @@ fn transactions() {
     assert_eq!(etcdctl.run_with(&["txn"], create).stdout, "FAILURE\n");
     let twice = etcdctl.run_with(&["txn"], "\nput k 1\nput k 2\n\n\n");
     assert!(twice.stderr.contains("duplicate key given in txn request"), "{}", twice.stderr);
-    // Keys of several owners, one revision.
+    // Keys on several cores are written at one revision.
     let many: String = (0..20).map(|number| format!("put many/{number} x\n")).collect();
     let said = etcdctl.run_with(&["txn"], &format!("\n{many}\n\n"));
     assert!(said.success, "{}", said.stderr);
@@ -146,7 +146,7 @@ fn about_the_server() {
     assert_eq!(status["leader"], status["header"]["member_id"], "{status}");
     assert!(status["version"].as_str().is_some_and(|version| version.starts_with("3.6.")));
     assert!(status["dbSize"].as_u64().is_some_and(|bytes| bytes > 0), "{status}");
-    // With a URL for an endpoint, etcdctl 3.4 asks for the authority "http://127.0.0.1:..." in whole.
+    // With a URL as its endpoint, etcdctl 3.4 sends the whole URL as the authority.
     let url = Etcdctl::new(&format!("http://{}", server.etcd));
     let table = url.ok(&["endpoint", "status", "-w=table"]);
     assert!(table.contains("| IS LEADER |"), "{table}");

@@ -1,4 +1,4 @@
-//! The etcd door's JSON gateway as a client with plain HTTP sees it: answers, statuses, streams.
+//! The etcd JSON gateway over plain HTTP: responses, status codes and streams.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use mainstay_tests::process::{Directory, Mainstay};
 
-/// How long an answer may take on a busy machine.
+/// The response timeout, generous for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// Sends a request whose body ends with `body`, and more of its head in `headers`.
+/// Sends a request with additional `headers` and the given body bytes.
 fn send(server: &Mainstay, head: &str, headers: &str, body: &str) -> TcpStream {
     let mut stream = TcpStream::connect(&server.etcd).expect("the server listens");
     stream.set_read_timeout(Some(PATIENCE)).expect("a socket");
@@ -18,7 +18,7 @@ fn send(server: &Mainstay, head: &str, headers: &str, body: &str) -> TcpStream {
     stream
 }
 
-/// The status and the body of one answer.
+/// Sends a request and returns the response's status and body.
 fn exchange(server: &Mainstay, head: &str, body: &str) -> (u16, String) {
     exchange_with(server, head, "", body)
 }
@@ -41,15 +41,15 @@ fn metric(server: &Mainstay, name: &str) -> String {
     line.expect("the metric is there").to_owned()
 }
 
-/// The JSON lines of a streamed answer.
+/// The JSON lines of a streamed response.
 fn lines(stream: &TcpStream) -> impl Iterator<Item = serde_json::Value> + use<> {
     let reader = BufReader::new(stream.try_clone().expect("a socket"));
-    // Between them are the head and the sizes of chunks.
+    // Skip the response head and the chunk sizes.
     let lines = reader.lines().map_while(Result::ok).filter(|line| line.starts_with('{'));
     lines.map(|line| serde_json::from_str(&line).expect("JSON"))
 }
 
-/// One chunk of a body that is sent piece by piece.
+/// Encodes one chunk of a chunked body.
 fn chunk(text: &str) -> String {
     format!("{:x}\r\n{text}\r\n", text.len())
 }
@@ -113,7 +113,7 @@ fn a_watch_is_a_stream_both_ways() {
     assert_eq!(status, 200);
     assert_eq!(next()["result"]["events"][0]["kv"]["value"], "Yg==");
 
-    // Another watcher, its request in two pieces.
+    // A second watcher, whose request is split over two chunks.
     for piece in [r#"{"create_request":{"key":"#, r#""Yg==","watch_id":"5"}}"#] {
         stream.write_all(chunk(piece).as_bytes()).expect("sent");
     }
@@ -130,7 +130,7 @@ fn a_watch_is_a_stream_both_ways() {
     assert_eq!(lines.next(), None);
 }
 
-/// A watcher of a key that never changes has nothing to write, so nothing fails when nobody reads.
+/// A watcher on an unchanging key never writes, so the server must detect the disconnect by itself.
 #[test]
 fn a_watch_ends_with_its_client() {
     let directory = Directory::new();

@@ -1,4 +1,4 @@
-//! The etcd door's plain HTTP side, bad input, and the process's own manners.
+//! The etcd API's plain HTTP endpoints, malformed input, and process startup and shutdown.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use mainstay_tests::process::{Directory, Mainstay, binary};
 
-/// Sends these bytes and reads until the server closes or says nothing for a while.
+/// Sends raw bytes and reads until the server closes the connection or goes quiet.
 fn exchange(server: &Mainstay, sent: &[u8]) -> String {
     let mut stream = TcpStream::connect(&server.etcd).expect("the server listens");
     stream.set_read_timeout(Some(Duration::from_millis(1500))).expect("a socket");
@@ -64,7 +64,7 @@ fn nonsense_ends_its_connection_and_nothing_else() {
     let mut server = Mainstay::store(directory.path(), &["--cores=2"]);
     let preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
     let huge = [b"GET / HTTP/1.1\r\nX: ".as_slice(), &vec![b'x'; 600_000], b"\r\n\r\n"].concat();
-    // A client that says nothing stays for the whole test.
+    // These idle connections stay open for the whole test.
     let silent: Vec<_> =
         (0..20).map(|_| TcpStream::connect(&server.etcd).expect("a slot")).collect();
     for (sent, expected) in [
@@ -124,7 +124,7 @@ fn a_process_has_manners() {
         assert!(said.contains(expected), "{flags:?}: {said}");
     }
 
-    // A client that holds its connection open does not hold up the stop.
+    // An open idle connection does not delay shutdown.
     let mut idle = TcpStream::connect(&server.etcd).expect("the server listens");
     idle.write_all(b"GET /health HTTP/1.1\r\nHost: x\r\n\r\n").expect("sent");
     let mut first = [0; 1];
@@ -133,7 +133,7 @@ fn a_process_has_manners() {
     assert_eq!(server.stop().code(), Some(0));
     assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());
 
-    // The kernel still remembers that connection; the port is free all the same.
+    // The port can be bound again while that connection is in TIME_WAIT.
     let again = Mainstay::store(directory.path(), &[&format!("--listen-client-urls={taken}")]);
     assert_eq!(format!("http://{}", again.etcd), taken);
 }
@@ -149,7 +149,7 @@ fn clients_that_keep_trying_do_not_keep_a_server_from_starting() {
     std::thread::scope(|scope| {
         scope.spawn(|| {
             while trying.load(Ordering::Relaxed) {
-                // Mostly refused; what comes through is closed at once.
+                // Most attempts are refused, and the rest are closed immediately.
                 drop(TcpStream::connect(&address));
             }
         });

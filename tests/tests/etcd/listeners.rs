@@ -1,4 +1,4 @@
-//! Where the etcd door listens: Unix sockets, several URLs, HTTP apart from gRPC.
+//! etcd API listeners: Unix sockets, multiple URLs, and separate HTTP and gRPC ports.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -36,7 +36,7 @@ fn get(mut stream: impl Read + Write, path: &str) -> String {
     answer
 }
 
-/// The URLs of a line of the banner.
+/// The URLs on one line of the startup banner.
 fn urls(server: &Mainstay, name: &str) -> Vec<String> {
     let line = server.banner.lines().find_map(|line| line.trim().strip_prefix(name));
     line.expect("the line").split(',').map(|url| url.trim().to_owned()).collect()
@@ -54,7 +54,7 @@ fn a_unix_socket_is_served_beside_a_port() {
         let found = std::fs::symlink_metadata(&socket).expect("the socket's file");
         assert_eq!(found.permissions().mode() & 0o777, mode);
         block_on(async {
-            // More connections than cores: all of them accept.
+            // More connections than cores, so that every core accepts some.
             for key in 0..8 {
                 put_and_get(path, &format!("unix-{key}")).await;
             }
@@ -115,11 +115,11 @@ fn only_a_socket_that_nobody_listens_on_is_replaced() {
     let somebody = UnixListener::bind(&socket).expect("free");
     refused("Another process listens there");
     drop(somebody);
-    // A process that another test is starting has it until it becomes another program.
+    // A child that another test has forked holds the socket until it calls exec.
     while UnixStream::connect(&socket).is_ok() {
         std::thread::sleep(Duration::from_millis(1));
     }
-    // Nobody any more: taken over. And a server that is killed leaves a socket behind.
+    // A stale socket is replaced. A killed server leaves one behind.
     let listen = format!("--listen-client-urls=unix://{}", socket.display());
     for round in 0..2 {
         let server = Mainstay::store(&directory.path().join("data"), &["--cores=1", &listen]);

@@ -1,4 +1,4 @@
-//! Locks and elections, through the JSON gateway: who waits for whom, and who gives up.
+//! Locks and elections through the JSON gateway: waiting order and cancellation.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -7,12 +7,12 @@ use std::time::{Duration, Instant};
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
-/// How long an answer may take on a busy machine.
+/// The response timeout, generous for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// How long nothing must happen to those who have to wait.
+/// How long a call must stay unanswered to count as waiting.
 const QUIET: Duration = Duration::from_millis(300);
 
-/// A call whose answer may take a while.
+/// A call whose response may be delayed.
 struct Call(TcpStream);
 
 impl Call {
@@ -54,7 +54,7 @@ fn revoke(server: &Mainstay, lease: &Value) {
     assert!(answer["header"].is_object(), "{answer}");
 }
 
-/// Waits until so many keys exist.
+/// Waits until exactly `count` keys exist.
 fn wait_for_keys(server: &Mainstay, count: &str) {
     let deadline = Instant::now() + PATIENCE;
     let all = json!({ "key": "AA==", "range_end": "AA==", "count_only": true });
@@ -80,7 +80,7 @@ fn a_lock_goes_from_one_to_the_next_in_line() {
     let mut waiting = Vec::new();
     for number in 1..4 {
         waiting.push(Call::start(&server, "/v3/lock/lock", &request(number)));
-        // In this order.
+        // Wait for each key, so that the waiters queue in this order.
         wait_for_keys(&server, &(number + 1).to_string());
     }
     let mut fourth = waiting.pop().expect("three calls");
@@ -88,7 +88,7 @@ fn a_lock_goes_from_one_to_the_next_in_line() {
     let mut second = waiting.pop().expect("three calls");
     assert!(second.is_waiting() && fourth.is_waiting());
 
-    // One that gives up is no longer in the way.
+    // A waiter that disconnects leaves the queue.
     drop(third);
     wait_for_keys(&server, "3");
 
@@ -99,7 +99,7 @@ fn a_lock_goes_from_one_to_the_next_in_line() {
     revoke(&server, &leases[1]);
     assert!(fourth.answer()["key"].is_string());
 
-    // A lease that ends while its owner waits.
+    // A lease is revoked while its owner waits.
     let mut late = Call::start(&server, "/v3/lock/lock", &request(2));
     wait_for_keys(&server, "2");
     assert!(late.is_waiting());

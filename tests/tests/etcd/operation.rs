@@ -1,5 +1,5 @@
-//! What an operator asks of the etcd door: streamed ranges, alarms, quota, automatic compaction,
-//! maintenance of a member that is alone.
+//! Operator features of the etcd API: streamed ranges, alarms, quota, automatic compaction, and
+//! maintenance of a standalone member.
 
 use std::time::{Duration, Instant};
 
@@ -42,7 +42,7 @@ async fn delete(client: &Client, key: &str) -> DeleteRangeResponse {
     client.unary(DELETE, &request).await.expect("a deletion")
 }
 
-/// All answers of a streamed range, and how it ended.
+/// All responses of a streamed range, and its final status.
 async fn streamed(
     client: &Client,
     request: &RangeRequest,
@@ -100,7 +100,7 @@ fn a_streamed_range_is_the_range_in_parts() {
     });
 }
 
-/// However few keys a guess from small values is right for.
+/// Chunks stay bounded even when small values are followed by very large ones.
 #[test]
 fn a_streamed_range_is_cut_before_it_is_too_large() {
     let directory = Directory::new();
@@ -125,7 +125,7 @@ fn a_streamed_range_is_cut_before_it_is_too_large() {
         for answer in &answers {
             assert!(answer.encoded_len() < 1_600_000, "{} bytes", answer.encoded_len());
         }
-        // A limit counts what was sent, not what was read.
+        // The limit counts keys sent, not keys read.
         let request = RangeRequest { limit: 405, ..request };
         let (answers, _) = streamed(&client, &request).await;
         let keys: usize = answers.iter().map(|answer| answer.kvs.len()).sum();
@@ -134,7 +134,7 @@ fn a_streamed_range_is_cut_before_it_is_too_large() {
     });
 }
 
-/// Clients that take nothing of their snapshots keep nobody's backup away for long.
+/// Clients that do not read their snapshots block other backups only temporarily.
 #[test]
 fn a_snapshot_that_nobody_takes_gives_its_place_up() {
     const SNAPSHOT: &str = "/etcdserverpb.Maintenance/Snapshot";
@@ -165,7 +165,7 @@ fn a_snapshot_that_nobody_takes_gives_its_place_up() {
             tokio::time::sleep(Duration::from_millis(500)).await;
         }
         assert!(begun.elapsed() > Duration::from_secs(25), "they have their time");
-        // Each was opened, and is looked at, a little later than the one before.
+        // The streams time out in the order they were opened, so check the first.
         let (_client, stream) = shut.remove(0);
         let end = stream.end().await.expect("it was given up");
         assert_eq!(end.code, 4, "{end:?}");
@@ -180,7 +180,7 @@ fn a_streamed_range_stays_at_its_revision() {
     block_on(async {
         let client = Client::connect(&server.etcd).await;
         for number in 0..50 {
-            // More than a connection's window takes: the rest waits for the client.
+            // More data than the connection window, so that the rest waits for the client.
             put(&client, &format!("s/{number:02}"), 1_000_000).await.expect("a put");
         }
         let all = RangeRequest { key: "s/".into(), range_end: "s0".into(), ..Default::default() };
@@ -270,7 +270,7 @@ fn alarms_are_raised_kept_and_taken_back() {
         assert_eq!(put(&client, "k", 1).await, Err(no_space()));
         assert_eq!(delete(&client, "k").await.deleted, 1);
     });
-    // It holds over a restart, and over every core.
+    // The alarm survives a restart and applies on every core.
     server.stop();
     let server = Mainstay::store(directory.path(), &["--cores=1"]);
     block_on(async {
@@ -348,7 +348,8 @@ fn a_quota_refuses_growth_and_nothing_else() {
         let member = own.header.expect("a header").member_id;
         assert_eq!(own.errors, [format!("memberID:{member} alarm:NOSPACE ")]);
 
-        // Reads, deletions, compactions and transactions without puts go on, leases and puts don't.
+        // Reads, deletions, compactions and transactions without puts succeed. Lease grants and
+        // puts fail.
         let lease = LeaseGrantRequest { ttl: 60, id: 0 };
         let answer =
             client.unary::<_, LeaseGrantResponse>("/etcdserverpb.Lease/LeaseGrant", &lease).await;
@@ -372,7 +373,7 @@ fn a_quota_refuses_growth_and_nothing_else() {
         assert_eq!(usage["prefixes"][0]["keys"], keys - 1, "{usage}");
         assert!(usage["bytes"].as_u64().is_some_and(|bytes| bytes > 5_000_000), "{usage}");
 
-        // When there is space again, the alarm goes by itself.
+        // The alarm clears automatically once there is space.
         for number in 1..keys / 2 {
             delete(&client, &format!("q/{number}")).await;
         }
@@ -383,10 +384,10 @@ fn a_quota_refuses_growth_and_nothing_else() {
         }
         assert_eq!(status(&client).await.errors, [""; 0]);
     });
-    assert!(server.stderr().contains("writes are taken again"), "{}", server.stderr());
+    assert!(server.stderr().contains("writes are accepted again"), "{}", server.stderr());
 }
 
-/// Who asks for locks and leadership writes keys, too.
+/// Locks and elections write keys, so the same restrictions apply.
 #[test]
 fn alarms_and_bounds_hold_for_locks_and_elections() {
     use AlarmAction::{Activate, Deactivate};
@@ -462,7 +463,7 @@ fn an_alarm_of_a_quota_goes_with_the_quota() {
     });
 }
 
-/// What other doors write is seen, too.
+/// Writes through the Kubernetes API also count toward the quota.
 #[test]
 fn a_quota_that_the_kubernetes_door_reaches_raises_the_alarm() {
     if !kubectl::is_present() {
@@ -497,7 +498,7 @@ fn a_quota_that_the_kubernetes_door_reaches_raises_the_alarm() {
 #[test]
 fn the_alarm_corrupt_ends_the_kubernetes_doors_writes() {
     if !kubectl::is_present() {
-        return kubectl::skipped("the alarm CORRUPT at the Kubernetes door");
+        return kubectl::skipped("the CORRUPT alarm in the Kubernetes API");
     }
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--cores=2"]);
@@ -519,7 +520,7 @@ fn the_alarm_corrupt_ends_the_kubernetes_doors_writes() {
     kubectl.ok(&["create", "namespace", "afterwards"]);
 }
 
-/// What the metric and the status call the size of the database is what `du` would say.
+/// The database size in the metric and in the status equals the total size of the files.
 #[test]
 fn the_size_on_disk_counts_everything_that_is_there() {
     let directory = Directory::new();
@@ -536,9 +537,9 @@ fn the_size_on_disk_counts_everything_that_is_there() {
         line.rsplit(' ').next().and_then(|number| number.parse().ok()).expect("a number")
     };
     block_on(async { put(&Client::connect(&server.etcd).await, "k", 100).await }).expect("a put");
-    // A snapshot of an earlier run, as far as anybody can tell from outside.
+    // A file that looks like a snapshot from an earlier run.
     std::fs::write(directory.path().join("member/snap/unknown"), [0; 12_345]).expect("written");
-    // Spare segments are made when there is time for it.
+    // Spare segments are preallocated in the background.
     let begun = Instant::now();
     while told() != on_disk() {
         assert!(begun.elapsed() < Duration::from_secs(20), "{} and not {}", told(), on_disk());
@@ -549,7 +550,7 @@ fn the_size_on_disk_counts_everything_that_is_there() {
     assert!(size > 12_345, "{size}");
 }
 
-/// A check that nobody asked for did not fail.
+/// A check that has never run is not reported as failed.
 #[test]
 fn checks_are_told_once_they_were_made() {
     let directory = Directory::new();
@@ -578,7 +579,7 @@ fn history_is_compacted_by_time() {
             let now = put(&client, "k", 1).await.expect("a put").header.expect("a header").revision;
             let old: Result<RangeResponse, _> = client.unary(RANGE, &request(2)).await;
             if old == Err(compacted.clone()) {
-                // What is younger than a second is there.
+                // Revisions younger than one second are retained.
                 let young: Result<RangeResponse, _> = client.unary(RANGE, &request(now - 2)).await;
                 assert!(young.is_ok(), "{young:?}");
                 break;
@@ -710,7 +711,7 @@ fn metrics_have_a_port_of_their_own() {
         ("/health", 200, "\"true\""),
         ("/metrics", 200, "etcd_server_has_leader 1"),
         ("/v3/kv/range", 404, "404"),
-        // It shows names of keys.
+        // Not served here, because it reveals key names.
         ("/usage", 404, "404"),
         ("/livez", 200, "ok"),
     ] {

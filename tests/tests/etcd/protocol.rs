@@ -1,4 +1,4 @@
-//! The etcd door, message by message: what etcdctl does not show.
+//! The etcd API at the message level, for details that etcdctl does not show.
 
 use std::time::Duration;
 
@@ -133,7 +133,7 @@ fn headers_tell_the_newest_revision() {
         let wrote = put(&client, "k", "v").await;
         assert_eq!(wrote, ResponseHeader { revision: 2, ..first });
         assert_eq!(read().await, wrote);
-        // A transaction without effect takes no revision; one with many takes one.
+        // A transaction without writes takes no revision, and one with several writes takes one.
         let empty: TxnResponse =
             client.unary(TXN, &TxnRequest::default()).await.expect("a transaction");
         assert!(empty.succeeded && empty.responses.is_empty());
@@ -166,7 +166,7 @@ fn ranges_sort_limit_and_count() {
             (RangeRequest { limit: 3, ..all.clone() }, "r/a r/b r/c", false, 3),
             (RangeRequest { sort_order: 2, ..all.clone() }, "r/c r/b r/a", false, 3),
             (RangeRequest { sort_target: 4, ..all.clone() }, "r/c r/b r/a", false, 3),
-            // Of the first two by key the one with the smaller value: so does etcd.
+            // As in etcd, this returns the smaller value among the first two keys.
             (RangeRequest { sort_target: 4, limit: 1, ..all.clone() }, "r/b", true, 3),
             (
                 RangeRequest { sort_target: 4, sort_order: 1, limit: 1, ..all.clone() },
@@ -252,7 +252,7 @@ fn many_watchers_share_a_stream() {
         put(&client, "a/2", "x").await;
         assert!(stream.is_quiet(Duration::from_millis(300)).await, "canceled");
 
-        // The client's last request does not end what it watches.
+        // Closing the request side does not cancel the watchers.
         stream.finish();
         put(&client, "b/2", "x").await;
         let event = stream.next().await.expect("an event");
@@ -400,7 +400,7 @@ fn a_client_that_does_not_read_holds_nobody_up() {
             put(&client, &format!("big/{round}"), &value).await;
             assert_eq!(stream.next().await.expect("an event").events.len(), 1);
         }
-        // It gets everything once it reads.
+        // The stalled client receives everything once it reads.
         assert!(unread.next().await.expect("created").created);
         let mut events = 0;
         while events < 100 {

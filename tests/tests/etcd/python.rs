@@ -1,4 +1,4 @@
-//! The etcd door, driven by the Python package `etcd3`, in an environment of its own.
+//! Tests the etcd API with the Python package `etcd3`, in a virtual environment.
 
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::python;

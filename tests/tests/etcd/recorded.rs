@@ -1,6 +1,6 @@
-//! Replays what was recorded from etcd's JSON gateway against a real server.
+//! Replays scenarios recorded from etcd's JSON gateway against a real server.
 //!
-//! The recordings and the script that replays them lie beside the project, in `../shared/golden`.
+//! The recordings and the replay script are outside the project, in `../shared/golden`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -9,10 +9,10 @@ use std::process::{Command, Stdio};
 
 use mainstay_tests::process::{Directory, Mainstay};
 
-/// The scenarios that are not answered as etcd does, with the reason.
+/// Scenarios that are known to differ from etcd, with the reason.
 const KNOWN: &[(&str, &str)] = &[];
 
-/// How one scenario went.
+/// The result of one scenario.
 #[derive(Debug)]
 struct Outcome {
     passed: bool,

@@ -1,4 +1,4 @@
-//! The etcd door over TLS, with certificates that Mainstay makes and with others'.
+//! The etcd API over TLS, with generated and supplied certificates.
 
 use std::path::Path;
 use std::process::Command;
@@ -35,7 +35,7 @@ fn tls_with_certificates_of_our_own() {
     drop(watch);
     assert!(server.stop().success());
 
-    // The same certificates after a restart; and now clients must have one, too.
+    // Restart with the same certificates, this time requiring client certificates.
     let authority = format!("--trusted-ca-file={}/pki/ca.crt", directory.path().display());
     for asking in ["--client-cert-auth", &authority] {
         let server = Mainstay::store(directory.path(), &["--cores=2", listen, asking]);

@@ -1,4 +1,4 @@
-//! Notices of progress, while there is history that was not sent yet.
+//! Progress notifications while a watcher still has unsent history.
 
 use mainstay_proto::kv::{PutRequest, PutResponse};
 use mainstay_proto::watch::{
@@ -10,7 +10,7 @@ use mainstay_tests::process::{Directory, Mainstay};
 const PUT: &str = "/etcdserverpb.KV/Put";
 const WATCH: &str = "/etcdserverpb.Watch/Watch";
 
-/// Writes of a mebibyte: more than memory keeps for watchers, so that the first are in the log alone.
+/// Writes of 1 MiB each. They exceed the in-memory history, so the first ones are only in the log.
 const WRITES: i64 = 80;
 const VALUE_BYTES: usize = 1 << 20;
 
@@ -31,7 +31,7 @@ fn progress_does_not_overtake_history() {
             let answer: PutResponse = client.unary(PUT, &request).await.expect("a put");
             newest = answer.header.expect("a header").revision;
         }
-        // In the log; in memory, in several batches; the last one alone.
+        // Start in the log, in memory several batches back, and at the last write.
         for behind in [WRITES, 20, 1] {
             let mut stream: Stream<WatchRequest, WatchResponse> = client.stream(WATCH).await;
             let create = |key: &'static str, start_revision| {
@@ -39,7 +39,7 @@ fn progress_does_not_overtake_history() {
                     WatchCreateRequest { key: key.into(), start_revision, ..Default::default() };
                 WatchRequestUnion::Create(create)
             };
-            // Beside one that has nothing to tell.
+            // Also add a watcher that has no events.
             send(&mut stream, create("other", 0));
             send(&mut stream, create("k", newest + 1 - behind));
             for _ in 0..3 {
@@ -61,7 +61,8 @@ fn progress_does_not_overtake_history() {
     assert!(server.stop().success());
 }
 
-/// A client goes on from a notice after a break: behind an event, it would get that one twice.
+/// A client resumes from the last notification. If that were older than a delivered event, it would
+/// get the event twice.
 #[test]
 fn progress_is_not_behind_an_event_that_was_sent() {
     let directory = Directory::new();
@@ -84,7 +85,7 @@ fn progress_is_not_behind_an_event_that_was_sent() {
             send(&mut stream, WatchRequestUnion::Create(create));
         }
         send(&mut stream, WatchRequestUnion::Progress(WatchProgressRequest {}));
-        // The request has been heard, and flow control holds the answer up.
+        // By now the progress request has arrived, and flow control is delaying its response.
         for _ in 0..4 {
             stream.next().await.expect("open");
         }

@@ -1,6 +1,7 @@
-//! Many watchers: what each costs while nothing happens for it, and that slow ones cost nobody.
+//! Many watchers: the memory of idle ones, and the isolation of slow ones.
 //!
-//! `MAINSTAY_WATCHERS` says how many idle ones; a run with fewer than 100,000 says so.
+//! `MAINSTAY_WATCHERS` sets the number of idle watchers. A run with fewer than 100,000 reports a
+//! skip.
 
 use std::io::Write as _;
 use std::time::{Duration, Instant};
@@ -14,13 +15,13 @@ use mainstay_tests::process::{Directory, Mainstay};
 const PUT: &str = "/etcdserverpb.KV/Put";
 const WATCH: &str = "/etcdserverpb.Watch/Watch";
 
-/// What the store is meant for.
+/// The design target.
 const ALL_IDLE: usize = 100_000;
-/// As many as a short run takes.
+/// The default, for short runs.
 const SOME_IDLE: usize = 20_000;
 /// Streams that idle watchers share.
 const STREAMS: usize = 8;
-/// Watchers whose clients do not read, each on a stream of its own.
+/// Watchers whose clients do not read, each on its own stream.
 const SLOW: usize = 1_000;
 
 type WatchStream = Stream<WatchRequest, WatchResponse>;
@@ -51,7 +52,7 @@ fn say(text: &str) {
     let _lost = writeln!(std::io::stderr(), "{text}");
 }
 
-/// How long a write and the event of it take, for the slowest of a hundred.
+/// The maximum latency from a write to its event, over 100 writes.
 async fn slowest_event(server: &Mainstay) -> Duration {
     let client = Client::connect(&server.etcd).await;
     let mut stream: WatchStream = client.stream(WATCH).await;
@@ -92,7 +93,7 @@ fn an_idle_watcher_costs_little() {
             for sent in 0..per_stream {
                 let key = format!("/registry/things/{number}-{sent:06}");
                 watch(stream, format!("{key}/"), format!("{key}0"));
-                // Answers are taken as they come, so that neither side fills up.
+                // Read responses while sending, so that neither side's buffers fill up.
                 if sent >= 100 {
                     assert!(stream.next().await.expect("created").created);
                 }
@@ -110,11 +111,12 @@ fn an_idle_watcher_costs_little() {
              event elsewhere takes at most {slowest:?}",
             per_stream * STREAMS,
         ));
-        // Each owns its key and the end of its range, so that no message is kept for them: some 3.1 KB.
+        // A watcher copies its key and range end instead of retaining the request, and takes about
+        // 3.1 KB.
         assert!(each < 3_600.0, "{each} bytes for an idle watcher");
         assert!(slowest < Duration::from_secs(2), "{slowest:?} for an event elsewhere");
 
-        // The first and the last are awake.
+        // The first and the last watcher both receive events.
         let client = Client::connect(&server.etcd).await;
         for (number, sent) in [(0, 0), (STREAMS - 1, per_stream - 1)] {
             put(&client, &format!("/registry/things/{number}-{sent:06}/x"), 10).await;
@@ -148,7 +150,8 @@ fn slow_watchers_cost_nobody() {
         watch(&mut late, "hot/".to_owned(), "hot0".to_owned());
         assert!(late.next().await.expect("created").created);
         let writer = Client::connect(&server.etcd).await;
-        // Not on the writer's connection: an event may come before its put's answer, and use up the window.
+        // Use a separate connection: an event can arrive before its put's response and use up the
+        // window.
         let mut fast: WatchStream = Client::connect(&server.etcd).await.stream(WATCH).await;
         watch(&mut fast, "hot/".to_owned(), "hot0".to_owned());
         assert!(fast.next().await.expect("created").created);
@@ -169,7 +172,7 @@ fn slow_watchers_cost_nobody() {
         assert!(slowest < Duration::from_secs(5), "{slowest:?} for an event");
         assert!(after - before < 700e6, "{} bytes for {SLOW} slow watchers", after - before);
 
-        // One that begins to read now finds everything, in order.
+        // A watcher that starts reading now receives everything, in order.
         let mut revisions = Vec::new();
         while revisions.len() < 400 {
             let response = late.next().await.expect("events");

@@ -1,5 +1,5 @@
-//! Who is who and who may do what, as other servers and files say it: identity providers, webhooks,
-//! policies, keys that change.
+//! Authentication and authorization through identity providers, webhooks and policy files, and key
+//! rotation.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -14,7 +14,7 @@ use mainstay_tests::webhook::{Act, Webhook, base64};
 use serde_json::{Value, json};
 
 const SELF: &str = "/apis/authentication.k8s.io/v1/selfsubjectreviews";
-/// How soon a changed file has to take effect on all cores, on a busy machine.
+/// How long a changed file may take to reach all cores on a busy machine.
 const SOON: Duration = Duration::from_secs(20);
 
 fn write(directory: &Directory, name: &str, content: &Value) -> PathBuf {
@@ -37,7 +37,7 @@ fn kubeconfig(webhook: &Webhook) -> Value {
     })
 }
 
-/// Who the server takes somebody for; null if for nobody.
+/// The user that the server authenticates the caller as, or null.
 fn who(door: &Door, caller: &Caller) -> Value {
     let answer = door.ask(caller, "POST", SELF, "{}");
     answer.json()["status"]["userInfo"].clone()
@@ -50,7 +50,7 @@ fn soon(what: &str, happens: impl Fn() -> bool) {
         assert!(begun.elapsed() < SOON, "{what}");
         std::thread::sleep(Duration::from_millis(100));
     }
-    // Each core looks at files by itself.
+    // Each core reloads files independently.
     std::thread::sleep(Duration::from_millis(1500));
 }
 
@@ -62,7 +62,7 @@ fn an_identity_provider_is_believed_as_far_as_configured() {
         discovery::key_set(&[signer.public_key().clone()]).to_string().parse().expect("JSON");
     let issuer: Arc<OnceLock<String>> = Arc::default();
     let own = issuer.clone();
-    // Groups that are too many for a token are in one of their own.
+    // The token that holds the distributed groups claim.
     let elsewhere: Arc<OnceLock<String>> = Arc::default();
     let groups = elsewhere.clone();
     let provider = Webhook::start(&["localhost"], move |path, _| {
@@ -137,20 +137,20 @@ fn an_identity_provider_is_believed_as_far_as_configured() {
         (json!({"desk": null}), "with a claim that makes no text"),
     ] {
         let code = door.get(&token(changes), "/apis").code;
-        // An expression may make a text of nothing; nobody else gets in.
+        // An expression may convert null to a string. All other tokens must be rejected.
         assert!(code == 401 || what.starts_with("with a claim"), "a token {what}: {code}");
     }
     assert_eq!(door.get(&Caller::nobody(), "/livez").code, 200);
     assert_eq!(door.get(&Caller::nobody(), "/version").code, 401, "not one of the paths");
     let asked = provider.asked().iter().filter(|(path, _)| path != "/groups").count();
     assert!(asked <= 4, "each core asks for the keys once: {asked}");
-    // Files take effect when they change; broken ones don't.
+    // A changed file takes effect, and an invalid one is ignored.
     tls::replace(&file, "{");
     std::thread::sleep(Duration::from_secs(2));
     assert_eq!(door.get(&alice, "/apis").code, 200);
     write(&directory, "authentication.yaml", &configuration(json!([])));
     soon("nobody is believed any more", || door.get(&alice, "/apis").code == 401);
-    assert!(door.server.stderr().contains("what was there before stays"));
+    assert!(door.server.stderr().contains("keeping the previous one"));
 }
 
 #[test]
@@ -212,10 +212,10 @@ fn webhooks_say_who_may_what_and_who_is_who() {
     }
     let asked = webhook.asked().len();
     assert!(asked <= 4, "answers are remembered on each core: {asked}");
-    // Everybody's business from now on.
+    // Now the webhook is called for all users.
     write(&directory, "authorization.yaml", &authorizers("true"));
     soon("alice is asked about", || door.get(&alice, "/api/v1/configmaps").code == 200);
-    // Without an answer nobody is let in, and the administrators are.
+    // With the webhook down, everyone but administrators is denied.
     drop(webhook);
     assert!(door.get(&alice, "/api/v1/pods").code >= 403);
     assert_eq!(door.get(door.admin(), "/api/v1/pods").code, 200);

@@ -1,4 +1,4 @@
-//! An API server behind Mainstay, reached through it by the real kubectl.
+//! An aggregated API server, reached through Mainstay with the real kubectl.
 
 use mainstay_tests::extension::{self, GROUP};
 use mainstay_tests::kubectl::{self, Kubectl};
@@ -20,7 +20,7 @@ fn another_api_server_is_part_of_this_one() {
     let _server = Mainstay::serve(directory.path(), &["--cores=2"]);
     let kubectl = Kubectl::new(directory.path());
 
-    // What other servers read to know whom to believe.
+    // The configuration that extension servers use to verify proxied requests.
     let place = ["get", "configmap", "-n", "kube-system", "extension-apiserver-authentication"];
     let told = kubectl.json(&place)["data"].take();
     assert_eq!(told["requestheader-allowed-names"], "[\"front-proxy-client\"]");
@@ -58,7 +58,7 @@ fn another_api_server_is_part_of_this_one() {
 
     kubectl.ok_with(&["create", "-f", "-"], &service.to_string());
     kubectl.until(&state, |said| said.stdout == "Passed all checks passed");
-    // Discovery follows a moment later, on every core.
+    // Discovery is updated shortly afterwards on every core.
     let list = ["api-resources", "--cached=false", "--no-headers"];
     kubectl.until(&list, |said| said.stdout.contains("things.test/v1"));
     let thing = kubectl.until(&["get", "tg", "one", "-o", "json"], |said| said.success).stdout;

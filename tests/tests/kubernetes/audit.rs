@@ -1,4 +1,4 @@
-//! What is written down of requests, in a file and at another server.
+//! Audit events, written to a file and sent to a webhook.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -22,7 +22,7 @@ rules:
 - {level: RequestResponse, resources: [{group: coordination.k8s.io, resources: [leases]}]}
 ";
 
-/// The events of requests for one path, as soon as there are so many.
+/// Waits for `count` events for `uri` and returns them.
 fn events(log: &Path, uri: &str, count: usize) -> Vec<Value> {
     let deadline = Instant::now() + Duration::from_secs(20);
     loop {
@@ -75,7 +75,7 @@ fn requests_leave_events() {
         json!({"authorization.k8s.io/decision": "allow", "authorization.k8s.io/reason": ""});
     assert_eq!(complete["annotations"], annotations);
 
-    // Somebody else's, refused; and nothing of what a secret holds.
+    // A denied request by another user. The event contains no Secret data.
     let secret = format!("{SECRETS}/s");
     assert_eq!(door.connect_as("jane", &[]).get(&secret).status, 403);
     let refused = &events(&log, &secret, 2)[1];
@@ -84,7 +84,7 @@ fn requests_leave_events() {
     assert_eq!(refused["annotations"]["authorization.k8s.io/decision"], "forbid");
     assert!(refused.get("responseObject").is_none());
 
-    // A list is written down when it has been sent; a watch when it begins and when it ends.
+    // A list is logged when it has been sent, and a watch when it starts and when it ends.
     administrator.get(MAPS);
     assert_eq!(events(&log, MAPS, 4)[3]["responseObject"]["items"][0]["metadata"]["name"], "c");
     let watch = format!("{MAPS}?watch=1&timeoutSeconds=1");
@@ -93,10 +93,11 @@ fn requests_leave_events() {
         events(&log, &watch, 3).iter().map(|event| event["stage"].clone()).collect();
     assert_eq!(stages, ["RequestReceived", "ResponseStarted", "ResponseComplete"]);
 
-    // Of heartbeats the first is an ordinary update, the second is read, and the others are recognized.
+    // The first heartbeat is an ordinary update, the second is parsed, and later ones take the fast
+    // path.
     let leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
     let path = format!("{leases}/l");
-    // One without any field would have no manager, and always take the ordinary road.
+    // A Lease without fields would have no manager and never take the fast path.
     let first = json!({"metadata": {"name": "l"}, "spec": {"holderIdentity": "l"}});
     let mut lease = administrator.create(leases, &first);
     for beat in 1..=4 {
@@ -114,7 +115,7 @@ fn requests_leave_events() {
     assert!(metrics.contains("\nmainstay_heartbeats_recognized_total 2\n"), "{metrics}");
 }
 
-/// A server that sends the events of configmaps to a webhook, and nothing else anywhere.
+/// Starts a server that audits only ConfigMaps, to a webhook.
 fn sending(webhook: &Webhook, flags: &[&str]) -> (Directory, Mainstay) {
     let directory = Directory::new();
     let policy = "{apiVersion: audit.k8s.io/v1, kind: Policy, omitStages: [RequestReceived], \
@@ -146,7 +147,7 @@ fn sending(webhook: &Webhook, flags: &[&str]) -> (Directory, Mainstay) {
     (directory, server)
 }
 
-/// Names of the configmaps in the events that came, in batches.
+/// The ConfigMap names in each received batch.
 fn batches(webhook: &Webhook) -> Vec<Vec<String>> {
     let name = |event: &Value| event["objectRef"]["name"].as_str().unwrap_or("").to_owned();
     let asked = webhook.asked();
@@ -191,14 +192,14 @@ fn events_are_sent_in_batches_until_they_are_taken() {
     for (name, bytes) in [("a", 10), ("b", 5000), ("c", 10), ("d", 10)] {
         administrator.create(MAPS, &map(name, bytes));
     }
-    // The batch is sent until it is taken; the fourth one waits for others.
+    // The batch is retried until it is accepted. The fourth event waits for a full batch.
     until("the third time", || webhook.asked().len() == 3);
     assert!(batches(&webhook).iter().all(|batch| batch == &["a", "b", "c"]));
     let events = webhook.asked()[2].1["items"].clone();
     assert_eq!(events[0]["responseObject"]["data"]["text"], "x".repeat(10));
     assert_eq!(events[1]["annotations"]["audit.k8s.io/truncated"], "true");
     assert!(events[1].get("requestObject").is_none());
-    // A stop leaves nothing behind.
+    // Shutdown flushes the remaining events.
     assert!(server.stop().success());
     assert_eq!(batches(&webhook)[3..], [["d"]]);
 }
@@ -216,13 +217,13 @@ fn requests_wait_for_a_server_that_must_know() {
         administrator.create(MAPS, &map(name, 1));
         assert_eq!(batches(&webhook).concat().last().map(String::as_str), Some(name));
     }
-    // Only the strict mode refuses; this one counts what was lost.
+    // Only blocking-strict mode fails the request. This mode counts the lost event.
     administrator.create(MAPS, &map("unwanted", 1));
     let metrics = administrator.get("/metrics").text();
     assert!(metrics.contains("apiserver_audit_error_total{plugin=\"webhook\"} 1\n"));
 }
 
-/// Whoever gets the events can't stop the server by not taking them.
+/// A hanging audit webhook cannot stall the server.
 #[test]
 fn a_server_that_hangs_holds_nobody_up() {
     let webhook = Webhook::start(&["127.0.0.1"], |_, _| Act::Hang(Duration::from_secs(60)));
@@ -237,7 +238,7 @@ fn a_server_that_hangs_holds_nobody_up() {
     let lost = metrics.lines().find_map(|line| {
         line.strip_prefix("apiserver_audit_error_total{plugin=\"webhook\"} ")?.parse().ok()
     });
-    // As many wait as may, and a few batches are under way.
+    // The buffer is full, and a few batches are in flight.
     let lost: usize = lost.expect("it is counted");
     assert!((REQUESTS - 20 - 4 * 5..=REQUESTS - 20).contains(&lost), "{lost}");
     let begun = Instant::now();

@@ -1,4 +1,5 @@
-//! The index of pods by node answers as the store would, whoever wrote and whoever is asked.
+//! The pods-by-node index returns the same results as the store, whichever member is written to or
+//! read from.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,7 @@ use mainstay_tests::history::seed;
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
-/// At the etcd door, where a pod can even change its node. Gives the revision.
+/// Writes a pod through the etcd API, which can even change its node. Returns the revision.
 async fn put(store: &Client, path: &str, spec: Value) -> i64 {
     let (namespace, name) = path.split_once('/').expect("a namespace");
     let metadata = json!({"name": name, "namespace": namespace});
@@ -23,7 +24,7 @@ async fn put(store: &Client, path: &str, spec: Value) -> i64 {
     answer.header.expect("a header").revision
 }
 
-/// All pods whose paths begin so.
+/// Deletes all pods whose path starts with `prefix`.
 async fn delete(store: &Client, prefix: &str) {
     let [key, range_end] = ["", "~"].map(|end| format!("/registry/pods/{prefix}{end}").into());
     let delete = DeleteRangeRequest { key, range_end, ..Default::default() };
@@ -84,7 +85,7 @@ fn a_write_at_one_member_is_in_the_next_list_of_another() {
                 model.iter().filter(|(path, (on, _))| *on == node && path.starts_with(prefix));
             let expected: Vec<i64> = own.map(|(_, (_, revision))| *revision).collect();
             assert_eq!(versions(&list), expected, "step {step}");
-            // The store itself, at the version that the list claims.
+            // Compare with the store at the list's resource version.
             let version = list["metadata"]["resourceVersion"].as_str().unwrap();
             let exact = format!("{path}&resourceVersionMatch=Exact&resourceVersion={version}");
             assert_eq!(door.get(&exact).json(), list, "step {step}");
@@ -125,7 +126,7 @@ fn crowded_nodes_pages_watches_and_the_rights_of_nodes() {
         assert_eq!(events.matches("ADDED").count(), 2, "{events}");
         assert_eq!(indexed(&mut admin), 3);
 
-        // No secret is there: who may read one is told so.
+        // The Secrets do not exist, so an authorized read gets 404.
         let mut read =
             |name| kubelet.get(&format!("/api/v1/namespaces/default/secrets/{name}")).status;
         assert_eq!(["own", "theirs", "elsewhere"].map(&mut read), [404, 403, 403]);

@@ -1,5 +1,5 @@
-//! What a kube-apiserver asks of its etcd, call by call, each with the trap that it must not fall
-//! into: the letters are those of the list in docs/etcd.md.
+//! The etcd calls that kube-apiserver makes, and the behavior it relies on in each. The letters
+//! refer to the list in docs/etcd.md.
 
 use std::time::Duration;
 
@@ -67,20 +67,20 @@ async fn range(client: &Client, request: RangeRequest) -> RangeResponse {
     client.unary(RANGE, &request).await.expect("a range")
 }
 
-/// POST: a put if the key was never written.
+/// POST: a put if the key does not exist.
 async fn create(client: &Client, key: &str, value: &[u8]) -> TxnResponse {
     let (compare, success) = (vec![unchanged_since(key, 0)], vec![put_of(key, value, 0)]);
     transact(client, TxnRequest { compare, success, failure: vec![] }).await
 }
 
-/// PUT, PATCH: a put if the key is as it was read, or else what it is now.
+/// PUT and PATCH: a put if the key is unchanged, otherwise a read of its current value.
 async fn update(client: &Client, key: &str, value: &[u8], revision: i64) -> TxnResponse {
     let (compare, success) = (vec![unchanged_since(key, revision)], vec![put_of(key, value, 0)]);
     let failure = vec![op(Request::Range(get_of(key)))];
     transact(client, TxnRequest { compare, success, failure }).await
 }
 
-/// DELETE, likewise.
+/// DELETE: a deletion if the key is unchanged, otherwise a read.
 async fn delete(client: &Client, key: &str, revision: i64) -> TxnResponse {
     let deletion = DeleteRangeRequest { key: key.to_owned().into(), ..Default::default() };
     let success = vec![op(Request::DeleteRange(deletion))];
@@ -119,7 +119,7 @@ fn a_a_page_counts_all_that_is_left() {
         let client = Client::connect(&server.etcd).await;
         fill(&client, 25).await;
         let page = range(&client, list(10)).await;
-        // remainingItemCount is this difference; `more` is not looked at.
+        // kube-apiserver computes remainingItemCount from this difference and ignores `more`.
         assert_eq!((page.kvs.len(), page.count), (10, 25));
         let counted = range(&client, RangeRequest { count_only: true, ..list(0) }).await;
         assert_eq!((counted.kvs.len(), counted.count, counted.more), (0, 25, false));
@@ -136,7 +136,7 @@ fn b_a_list_goes_on_behind_its_last_key() {
         fill(&client, 25).await;
         let first = range(&client, list(10)).await;
         let revision = header(first.header);
-        // What is written meanwhile is not in it.
+        // A write during the list does not appear in later pages.
         assert!(create(&client, &format!("{PODS}default/0005x"), b"late").await.succeeded);
         let (mut keys, mut page) = (Vec::new(), first);
         let mut counts = Vec::new();
@@ -185,7 +185,7 @@ fn d_a_failed_create_answers_nothing() {
         create(&client, "/registry/pods/default/a", b"1").await;
         let again = create(&client, "/registry/pods/default/a", b"2").await;
         assert!(!again.succeeded && again.responses.is_empty());
-        // An update that lost is told what won, a deletion likewise, also that it is gone.
+        // A failed update or deletion returns the current value, or none if the key is gone.
         let lost = update(&client, "/registry/pods/default/a", b"2", 9).await;
         assert!(!lost.succeeded && found(&lost).expect("it is there").value == "1");
         let lost = delete(&client, "/registry/pods/default/a", 9).await;
@@ -224,7 +224,7 @@ fn e_a_deletion_shows_what_is_deleted() {
         create(&client, key, b"1").await;
         update(&client, key, b"2", 2).await;
         delete(&client, key, 3).await;
-        // Live and from history, the same.
+        // The event is the same whether the watch starts at the deletion or earlier.
         for from in [4, 2] {
             let mut stream = watch(&client, from).await;
             let mut events = Vec::new();
@@ -252,7 +252,7 @@ fn f_progress_is_told_once_for_a_stream_and_never_early() {
         for round in 0..50 {
             let key = format!("{PODS}default/{round:03}");
             let revision = header(create(&client, &key, b"1").await.header);
-            // Others' writes move the store on, and nobody here hears of them.
+            // An unrelated write advances the revision without an event for this watcher.
             create(&client, &format!("/registry/nodes/{round}"), b"1").await;
             ask_for_progress(&mut stream);
             let mut seen = false;
@@ -266,7 +266,7 @@ fn f_progress_is_told_once_for_a_stream_and_never_early() {
                 seen = true;
             }
         }
-        // A watcher that begins later has no progress to tell of.
+        // A watcher with a future start revision gets no progress notification.
         let mut later = watch(&client, 1_000_000).await;
         ask_for_progress(&mut later);
         assert!(later.is_quiet(Duration::from_millis(500)).await);
@@ -281,7 +281,7 @@ fn g_a_missing_key_tells_the_newest_revision() {
         let other = Client::connect(&server.etcd).await;
         for round in 0..50 {
             let written = create(&client, &format!("{PODS}default/{round:03}"), b"1").await;
-            // Any connection, so any core.
+            // Read on another connection, which may be on another core.
             let read = range(&other, get_of("/registry/pods/")).await;
             assert!(read.kvs.is_empty() && read.count == 0);
             assert!(header(read.header) >= header(written.header));
@@ -300,7 +300,7 @@ fn h_the_version_promises_progress_requests() {
             status.version.split('.').map(|number| number.parse().expect("a number")).collect();
         assert!(numbers.len() == 3 && numbers[..] >= [3, 5, 13][..], "{}", status.version);
         assert!(status.db_size > 0);
-        // What this version does not promise is there all the same.
+        // RangeStream is served although this version does not promise it.
         fill(&client, 3).await;
         let mut stream: Stream<RangeRequest, RangeStreamResponse> =
             client.open(STREAM, &list(0)).await;
@@ -337,7 +337,7 @@ fn j_values_come_back_as_they_went_in() {
             create(&client, &key, value).await;
             let kv = range(&client, get_of(&key)).await.kvs.remove(0);
             assert_eq!((&kv.key[..], &kv.value[..]), (key.as_bytes(), *value));
-            // Writing the same again is a write.
+            // Writing an identical value still takes a revision.
             let again = update(&client, &key, value, kv.mod_revision).await;
             assert!(again.succeeded && header(again.header) == kv.mod_revision + 1);
         }
@@ -357,13 +357,13 @@ fn k_messages_have_the_sizes_that_clients_expect() {
             success: vec![put_of(key, &vec![b'x'; bytes], 0)],
             failure: vec![],
         };
-        // Beyond etcd's limit a request is refused in words, not by the transport.
+        // A request over etcd's limit gets etcd's error, not a transport error.
         let too_large = Failure { code: 3, message: "etcdserver: request is too large".to_owned() };
         for bytes in [1_572_864, 1_572_864 + (512 << 10) - 200] {
             let answer = client.unary::<_, TxnResponse>(TXN, &request(bytes)).await;
             assert_eq!(answer, Err(too_large.clone()), "{bytes}");
         }
-        // Answers have no limit that a client with its own would meet first.
+        // Responses have no server-side size limit.
         for number in 0..20 {
             create(&client, &format!("{PODS}default/{number:02}"), &large).await;
         }
@@ -377,7 +377,7 @@ fn l_a_connection_takes_many_streams() {
     let (_directory, server) = start();
     block_on(async {
         let client = Client::connect(&server.etcd).await;
-        // More than the hundred that many servers allow; the client of this test bears no 200.
+        // More than the common limit of 100 streams. This test's client cannot handle 200.
         let mut streams = Vec::new();
         for _ in 0..150 {
             streams.push(watch(&client, 0).await);
@@ -442,7 +442,7 @@ fn compactions_are_agreed_on_by_a_key() {
         };
         let answer = client.unary::<_, CompactionResponse>(COMPACT, &compact(5)).await;
         assert_eq!(answer, Err(compacted.clone()), "by another server already");
-        // An expired continue token, and a watch from before.
+        // An expired continue token, and a watch from before the compaction.
         let old = RangeRequest { revision: 4, ..list(10) };
         assert_eq!(client.unary::<_, RangeResponse>(RANGE, &old).await, Err(compacted));
         let mut stream = watch(&client, 3).await;

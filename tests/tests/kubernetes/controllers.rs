@@ -1,4 +1,4 @@
-//! What happens in a cluster by itself when nothing but Mainstay runs, seen by the real kubectl.
+//! The built-in controllers, observed with the real kubectl.
 
 use std::thread;
 
@@ -6,7 +6,7 @@ use mainstay_tests::kubectl::{self, Kubectl, Said};
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
-/// A server of its own with all its controllers, and kubectl for it; `None` when there is no kubectl.
+/// Starts a server with all controllers and a kubectl client. Returns `None` if kubectl is missing.
 fn start(what: &str) -> Option<(Directory, Mainstay, Kubectl)> {
     if !kubectl::is_present() {
         kubectl::skipped(what);
@@ -28,7 +28,7 @@ fn config_map(name: &str, owners: Value) -> Value {
         "metadata": {"name": name, "ownerReferences": owners}})
 }
 
-/// Creates an object; gives its uid.
+/// Creates an object and returns its UID.
 fn create(kubectl: &Kubectl, object: &Value) -> String {
     let made = kubectl.ok_with(&["create", "-f", "-", "-o", "json"], &object.to_string());
     let made: Value = serde_json::from_str(&made).expect("kubectl prints JSON");
@@ -120,7 +120,7 @@ fn a_quota_lets_in_as_many_as_it_says_and_no_more() {
     let Some((_directory, _server, kubectl)) = start("quotas") else { return };
     kubectl.ok(&["create", "namespace", "q"]);
     kubectl.ok(&["create", "quota", "few", "-n", "q", &format!("--hard=count/secrets={ROOM}")]);
-    // Each client has a connection of its own, and so they are on different cores.
+    // Each client has its own connection, so they are spread over the cores.
     let clients: Vec<_> = (0..CLIENTS)
         .map(|client| {
             let kubectl = kubectl.clone();
@@ -157,7 +157,7 @@ fn tokens_and_roles_follow_what_they_are_made_of() {
     let template = "go-template={{.data.token | base64decode}}";
     let said = kubectl
         .until(&["get", "secret", "key", "-o", template], |said| said.stdout.starts_with("ey"));
-    // kubectl takes a token rather than its certificate only without the latter.
+    // Use a TokenReview, because kubectl prefers its certificate to a token.
     let review = json!({"apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview",
         "spec": {"token": said.stdout}});
     let answer = kubectl.ok_with(&["create", "-f", "-", "-o", "json"], &review.to_string());
@@ -189,7 +189,7 @@ fn a_claim_stays_while_a_pod_uses_it() {
     kubectl.ok(&["delete", "pvc", "c", "--wait=false"]);
     thread::sleep(std::time::Duration::from_secs(1));
     kubectl.ok(&["get", "pvc", "c"]);
-    // Its node does not exist, so nobody else would end it.
+    // The pod's node does not exist, so no kubelet finishes the deletion.
     kubectl.ok(&["delete", "pod", "p", "--grace-period=1"]);
     kubectl.until(&["get", "pvc", "c"], is_gone);
 }

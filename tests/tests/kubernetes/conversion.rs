@@ -1,4 +1,4 @@
-//! Custom objects whose versions a webhook converts: `v1` has `spec.address`, `v2` has `spec.host` and
+//! Conversion webhooks for custom resources. `v1` has `spec.address`, and `v2` has `spec.host` and
 //! `spec.port`.
 
 use mainstay_tests::kubernetes::Api;
@@ -10,7 +10,7 @@ const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitio
 const V1: &str = "/apis/example.com/v1/namespaces/default/places";
 const V2: &str = "/apis/example.com/v2/namespaces/default/places";
 
-/// Brings an object into another version.
+/// Converts an object to another version.
 fn convert(object: &Value, api_version: &str) -> Value {
     let mut converted = object.clone();
     converted["apiVersion"] = api_version.into();
@@ -23,7 +23,7 @@ fn convert(object: &Value, api_version: &str) -> Value {
         let text = |field: &str| spec[field].as_str().unwrap_or_default().to_owned();
         json!({"address": format!("{}:{}", text("host"), text("port"))})
     };
-    // It tries to change what it must not, and is not heard.
+    // The server must ignore this change to the metadata.
     converted["metadata"]["resourceVersion"] = "999999".into();
     if object["metadata"]["name"] == "liar" {
         converted["metadata"]["name"] = "truth".into();
@@ -95,7 +95,7 @@ fn a_webhook_converts_custom_objects() {
     let created = api.until(|reply| reply.status != 404, |api| api.post(V2, &new));
     assert_eq!(created.status, 201, "{}", created.body);
     assert_eq!(created.body["spec"], json!({"host": "h", "port": "1"}));
-    // Cores learn of the definition one after the other.
+    // Cores learn about the definition at different times.
     let in_v1 = api.until(|reply| reply.status != 404, |api| api.get(&format!("{V1}/a")));
     assert_eq!(in_v1.body["spec"], json!({"address": "h:1"}));
     assert_ne!(in_v1.body["metadata"]["resourceVersion"], "999999");
@@ -113,7 +113,7 @@ fn a_webhook_converts_custom_objects() {
     assert_eq!(list.body["items"][1]["spec"], json!({"host": "i", "port": "3"}));
     assert_eq!(webhook.asked().len(), 1, "a list is converted at once");
 
-    // What the webhook must not change is told.
+    // A forbidden change by the webhook is reported as an error.
     assert_eq!(api.post(V1, &place("v1", "liar", json!({"address": "j:4"}))).status, 201);
     let lie = api.get(&format!("{V2}/liar"));
     assert_eq!(lie.status, 500);

@@ -1,5 +1,4 @@
-//! What the store holds of objects that are encrypted: keys of the configuration file, and keys that a
-//! service keeps (KMS v2).
+//! Encryption at rest, with static keys and with a KMS v2 plugin.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -13,7 +12,7 @@ use serde_json::{Value, json};
 
 const SECRETS: &str = "/api/v1/namespaces/default/secrets";
 
-/// How long something may take that the server does by itself.
+/// The timeout for the server's background work.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 const ONE: (&str, &str) = ("one", "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=");
@@ -27,7 +26,7 @@ fn configuration(providers: &Value) -> String {
     .to_string()
 }
 
-/// Keys of the file; the first one writes.
+/// A configuration with static keys. The first one is used for writing.
 fn with_keys(keys: &[(&str, &str)]) -> String {
     let keys: Vec<Value> =
         keys.iter().map(|(name, secret)| json!({"name": name, "secret": secret})).collect();
@@ -40,7 +39,7 @@ fn with_service(socket: &Path) -> String {
     configuration(&json!([{"kms": service}]))
 }
 
-/// A server, its files, and a connection to it.
+/// A server and its files.
 struct Site {
     server: Option<Mainstay>,
     directory: Directory,
@@ -77,7 +76,7 @@ impl Site {
         assert!(self.server.take().expect("it was started").stop().success());
     }
 
-    /// What the store has under the key of a secret.
+    /// The raw stored value of a Secret.
     fn stored(&self, name: &str) -> Vec<u8> {
         use ::base64::Engine as _;
         let key = base64(&format!("/registry/secrets/default/{name}"));
@@ -110,7 +109,7 @@ fn is_readable(administrator: &mut Connection, name: &str) -> Value {
     secret
 }
 
-/// Writes a secret as it is: nothing changes but its key.
+/// Writes a Secret back unchanged, which re-encrypts it.
 #[track_caller]
 fn rewrite(administrator: &mut Connection, name: &str) {
     let secret = is_readable(administrator, name);
@@ -118,7 +117,7 @@ fn rewrite(administrator: &mut Connection, name: &str) {
     assert_eq!(answer.status, 200, "{}", answer.text());
 }
 
-/// Asks until the answer is as wanted.
+/// Polls until the condition holds.
 #[track_caller]
 fn until(what: &str, mut is_so: impl FnMut() -> bool) {
     let deadline = Instant::now() + PATIENCE;
@@ -143,7 +142,7 @@ fn secrets_are_encrypted_and_keys_rotate() {
     site.is_stored_by("s", "k8s:enc:secretbox:v1:two:");
 }
 
-/// From one key to another, step by step as kube-apiserver's handbook has it, without a restart.
+/// Rotates a key without a restart, following the steps in the Kubernetes documentation.
 #[test]
 fn keys_rotate_while_the_server_runs() {
     let mut site =
@@ -156,7 +155,7 @@ fn keys_rotate_while_the_server_runs() {
     let mut change = |site: &Site, text: &str| {
         std::fs::write(&site.config, text).expect("a file");
         taken += 1;
-        let is_taken = || site.server().stderr().matches("encrypting anew").count() == taken;
+        let is_taken = || site.server().stderr().matches("encryption configuration reloaded").count() == taken;
         until("the file is taken", is_taken);
     };
     change(&site, &with_keys(&steps[0]));
@@ -175,9 +174,9 @@ fn keys_rotate_while_the_server_runs() {
         is_readable(&mut administrator, name);
     }
 
-    // What can't be used changes nothing.
+    // An invalid configuration is ignored.
     std::fs::write(&site.config, "{").expect("a file");
-    until("it is told", || site.server().stderr().contains("what was read before counts on"));
+    until("it is told", || site.server().stderr().contains("keeping the previous configuration"));
     create(&mut administrator, "last");
     site.is_stored_by("last", "k8s:enc:secretbox:v1:two:");
 }
@@ -196,11 +195,11 @@ fn a_service_keeps_the_key() {
     }
     site.is_stored_by("s0", "k8s:enc:kms:v2:vault:");
     assert!(!String::from_utf8_lossy(&site.stored("s0")).contains("hunter2"));
-    // One seed serves for all.
+    // One seed is used for all values.
     let asked = vault.state().clone();
     assert_eq!((asked.encrypted, asked.decrypted), (1, 0));
 
-    // Who does not know the seed any more asks for it, once.
+    // After a restart, the seed is decrypted once per core.
     site.stop();
     let mut administrator = site.start();
     for number in 0..5 {
@@ -209,7 +208,7 @@ fn a_service_keeps_the_key() {
     let decrypted = vault.state().decrypted;
     assert!((1..=2).contains(&decrypted), "{decrypted} times, by two cores at most");
 
-    // Away: what is known goes on, and whoever wants to know is told.
+    // With the plugin down, cached keys keep working and readiness fails.
     drop(service);
     until("it is missed", || administrator.get("/readyz/kms-provider-0").status == 500);
     let told = administrator.get("/readyz/kms-provider-0").text();
@@ -219,7 +218,8 @@ fn a_service_keeps_the_key() {
     assert_eq!(administrator.get("/livez").status, 200);
     is_readable(&mut administrator, "s0");
 
-    // Back, with another key: new values get it at once, old ones when they are written.
+    // The plugin returns with a new key. New values use it immediately, and old ones when
+    // rewritten.
     vault.state().key_id = "key-2".to_owned();
     let service = vault.serve(&socket);
     until("it is back", || administrator.get("/healthz/kms-provider-0").status == 200);
@@ -233,7 +233,7 @@ fn a_service_keeps_the_key() {
     rewrite(&mut administrator, "s0");
     is_by(&site, "s0", "key-2");
 
-    // A start without the service: everything else is served, secrets are refused with the reason.
+    // After a start without the plugin, Secrets fail with the cause and everything else is served.
     site.stop();
     drop(service);
     let mut administrator = site.start();

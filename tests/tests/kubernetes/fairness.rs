@@ -1,4 +1,4 @@
-//! Priority and fairness as clients see them: who is served while others ask for too much.
+//! API Priority and Fairness as clients observe it under overload.
 
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant};
@@ -22,7 +22,7 @@ fn everybody_may_read() -> Value {
     })
 }
 
-/// Nodes that can't renew their leases are taken for dead: whatever others ask for, they get through.
+/// A node that cannot renew its lease is considered dead, so renewals must succeed under any load.
 #[test]
 fn leases_are_renewed_while_lists_storm() {
     const CLIENTS: usize = 12;
@@ -78,8 +78,8 @@ fn leases_are_renewed_while_lists_storm() {
     println!(
         "renewals took {usual:?} alone, {middle:?} and at most {longest:?} beside {lists:?} lists"
     );
-    // A debug build takes many times as long for each list, and a machine that does other things has
-    // pauses of its own, which the renewals before show.
+    // A debug build is much slower per list, and a busy machine adds pauses, which the baseline
+    // measures.
     let most = Duration::from_millis(if cfg!(debug_assertions) { 1000 } else { 100 });
     assert!(middle < most + 5 * usual, "{took:?}, alone {alone:?}");
 }
@@ -106,7 +106,7 @@ fn a_level_without_seats_refuses_in_the_end() {
     }});
     let schema = administrator.create(SCHEMAS, &schema);
     let mut prisoner = door.connect_as("prisoner", &["system:authenticated"]);
-    // Each core hears of it by itself.
+    // Each core learns about the change independently.
     let deadline = Instant::now() + Duration::from_secs(10);
     let answer = loop {
         let answer = prisoner.get("/version");

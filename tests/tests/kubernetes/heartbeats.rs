@@ -1,5 +1,5 @@
-//! Heartbeats take a short road. On a real server it has the rules of the long one: one of two writers wins, and
-//! who has lost a right has lost it on the connection that is open, too.
+//! The heartbeat fast path behaves like the general update path: only one of two concurrent writers
+//! wins, and a revoked permission applies to open connections.
 
 use std::time::{Duration, Instant};
 
@@ -39,7 +39,7 @@ fn of_heartbeats_for_one_version_one_is_stored() {
                 racing.collect::<Vec<_>>().into_iter().map(|one| one.join().unwrap()).collect()
             });
             answers.sort_by_key(|(answer, _)| answer.status);
-            // What the long road says to who is late.
+            // The general path's response to a stale update.
             let late = connections[0].put(LEASE, &renewed(&lease, 999));
             for (lost, _) in &answers[1..] {
                 assert_eq!((lost.status, lost.json()), (409, late.json()));
@@ -52,7 +52,7 @@ fn of_heartbeats_for_one_version_one_is_stored() {
         let count = metrics
             .lines()
             .find_map(|line| line.strip_prefix("mainstay_heartbeats_recognized_total "));
-        // With two cores the winners may take turns, and a core knows only its own.
+        // With two cores the winners may alternate, and a core recognizes only its own writes.
         assert!(count.expect("they are counted") != "0" || cores != "--cores=1");
     }
 }
@@ -98,7 +98,7 @@ fn a_heartbeat_behind_a_deletion_is_told_that_there_is_no_lease() {
             (1..4).fold(first, |lease, beat| node.put(LEASE, &renewed(&lease, beat)).json());
         let answer = std::thread::scope(|scope| {
             scope.spawn(|| assert_eq!(admin.ask("DELETE", LEASE, "", None).status, 200));
-            // Some come while the deletion is on its way to the disk.
+            // Some heartbeats arrive while the deletion is being written to disk.
             std::thread::sleep(Duration::from_micros(10 * round));
             node.put(LEASE, &renewed(&lease, 4))
         });

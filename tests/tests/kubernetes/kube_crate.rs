@@ -1,5 +1,5 @@
-//! The Kubernetes door, driven by the crate `kube` and its runtime, as operators in Rust are. Its
-//! dependencies are nobody else's, so it is a program of its own, in `tests/kube-client`.
+//! Tests the Kubernetes API with the `kube` crate and its runtime. Nothing else needs those
+//! dependencies, so it is a separate program in `tests/kube-client`.
 
 use std::path::Path;
 use std::process::Command;
@@ -13,7 +13,7 @@ fn left_out(reason: &str) {
 #[test]
 fn what_operators_in_rust_do() {
     let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("kube-client");
-    // Beside the workspace's own builds, so that it is kept like them.
+    // Build inside the workspace's target directory, so that it is cached with it.
     let test = std::env::current_exe().expect("a test has a path");
     let target = test.ancestors().nth(3).expect("a target directory").join("kube-client");
     let cargo = |command: &str| {

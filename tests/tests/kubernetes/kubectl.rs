@@ -1,8 +1,8 @@
-//! The Kubernetes door, driven by the real kubectl.
+//! Tests the Kubernetes API with the real kubectl.
 //!
-//! What kubectl says is in `tests/kubectl/*.txt`. `MAINSTAY_TEST_KUBECONFIG=FILE` replays that against any
-//! other server (one that can be thrown away afterwards), such as a kube-apiserver without controllers: what
-//! the files say was recorded from one of 1.36.2.
+//! The expected output is in `tests/kubectl/*.txt`, recorded from kube-apiserver 1.36.2.
+//! `MAINSTAY_TEST_KUBECONFIG=FILE` replays it against another disposable server, such as a
+//! kube-apiserver without controllers.
 
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -46,14 +46,14 @@ metadata: {name: web, namespace: demo}
 spec: {selector: {app: web}, ports: [{port: 80, targetPort: 8080}]}
 ";
 
-/// A server of its own for one test, and kubectl for it; `None` when there is no kubectl.
+/// Starts a server and a kubectl client. Returns `None` if kubectl is missing.
 fn start(what: &str) -> Option<(Directory, Mainstay, Kubectl)> {
     if !kubectl::is_present() {
         kubectl::skipped(what);
         return None;
     }
     let directory = Directory::new();
-    // Nothing appears by itself but what these tests make.
+    // Disable the controllers that create objects.
     let server = Mainstay::serve(directory.path(), &["--cores=2", "--controllers=namespace"]);
     let client = Kubectl::new(directory.path());
     client.until(&["get", "namespace", "default"], |said| said.success);
@@ -64,7 +64,7 @@ fn apply_manifest(kubectl: &Kubectl) -> String {
     kubectl.ok_with(&["apply", "-f", "-"], MANIFEST)
 }
 
-/// How many sessions go on at the same time. kubectl mostly works for itself, so more would not help.
+/// The number of concurrent sessions. kubectl is mostly CPU-bound, so more would not help.
 const SESSIONS: usize = 3;
 
 #[test]
@@ -90,7 +90,7 @@ fn all_that_kubectl_can_do() {
     let session = || {
         let mut differences = Vec::new();
         loop {
-            // Not held while the session goes on.
+            // Release the lock before running the session.
             let next = waiting.lock().expect("no panic while held").pop();
             let Some(file) = next else { return differences };
             let home = directory.path().join("home").join(file.file_stem().expect("a name"));
@@ -105,7 +105,7 @@ fn all_that_kubectl_can_do() {
     assert!(differences.is_empty(), "{}", differences.join("\n"));
 }
 
-/// Replays a file in a namespace of its own. Nothing but that and its service account is there before.
+/// Replays a transcript in a new namespace that contains only a service account.
 fn replay(file: &Path, home: &Path, kubeconfig: &Path) -> Vec<String> {
     let name = file.file_stem().expect("a name").to_string_lossy();
     let own = home.join("kubeconfig");
@@ -192,7 +192,7 @@ fn a_watch_does_not_hold_up_a_stop() {
     assert!(watch.line().starts_with("seen"));
     let before = Instant::now();
     assert!(server.stop().success());
-    // The grace of requests that do not end is three seconds.
+    // Well below the three-second grace period for unfinished requests.
     assert!(before.elapsed() < Duration::from_secs(2), "{:?}", before.elapsed());
 }
 
@@ -212,7 +212,7 @@ fn events_share_leases_and_deletions_have_none() {
     }
     kubectl.ok(&["delete", "event", "e0", "e1", "e2"]);
     let leases = Etcdctl::new(&server.etcd).ok(&["lease", "list"]);
-    // One line says how many there are. Each core shares its own.
+    // The first line is a count. Each core shares one lease among its events.
     let count = leases.lines().count() - 1;
     assert!((1..=2).contains(&count), "{leases}");
 }

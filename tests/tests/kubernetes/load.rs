@@ -1,5 +1,5 @@
-//! Every built-in load of `mainstay-bench kube` against a real server: no request fails, and what is
-//! measured is told by kind.
+//! Runs every built-in `mainstay-bench kube` workload against a real server. No request may fail,
+//! and results must be reported per request kind.
 
 use std::process::Command;
 

@@ -1,5 +1,5 @@
-//! What needs a node: logs, commands and ports of pods, and the `proxy` subresources. The kubelet is a
-//! stand-in with real TLS; the client is the real kubectl.
+//! Subresources that need a node: logs, exec, attach, port-forward and `proxy`. The kubelet is a
+//! mock with real TLS, and the client is the real kubectl.
 
 use std::io::{Read, Write};
 use std::net::{IpAddr, TcpListener, TcpStream, UdpSocket};
@@ -18,7 +18,7 @@ struct World {
     _directory: Directory,
 }
 
-/// A server, a node with a kubelet, and the pod `web` with two containers on it.
+/// Starts a server and a node with a mock kubelet, running the two-container pod `web`.
 fn start(what: &str) -> Option<World> {
     if !kubectl::is_present() {
         kubectl::skipped(what);
@@ -30,11 +30,11 @@ fn start(what: &str) -> Option<World> {
     std::fs::write(&ca, &authority.pem).expect("a file");
     let trusts = format!("--kubelet-certificate-authority={}", ca.display());
     let types = "--kubelet-preferred-address-types=InternalIP,Hostname";
-    // Whose pods and accounts these are is nobody else's business here.
+    // Controllers would interfere with the pods and accounts that the test creates.
     let alone = "--controllers=-*";
     let server = Mainstay::serve(directory.path(), &["--cores=2", alone, &trusts, types]);
     let kubectl = Kubectl::new(directory.path());
-    // Kubelets take whom the cluster's own authority vouches for.
+    // The kubelet accepts clients signed by the cluster CA.
     let clients = std::fs::read_to_string(directory.path().join("pki/ca.crt")).expect("made");
     let kubelet = Kubelet::start(&authority.sign("node", &["127.0.0.1"], 1), &clients);
     let node = json!({
@@ -107,7 +107,7 @@ fn commands_run_by_either_protocol() {
         let header = format!("upgrade: {}", expected.to_lowercase());
         assert!(last.contains(&header) && !last.contains("authorization"), "{last}");
     }
-    // An older kubelet refuses the WebSocket; kubectl tries SPDY then.
+    // An older kubelet refuses the WebSocket, and kubectl falls back to SPDY.
     let said = world.kubectl.ok(&["exec", "web", "-c", "waiting", "--", "a"]);
     assert!(said.starts_with("ran /exec/default/web/waiting?command=a"), "{said}");
     let path = "/api/v1/namespaces/default/pods/web/exec?container=server&command=a";
@@ -135,10 +135,10 @@ fn ports_are_forwarded_by_either_protocol() {
     }
 }
 
-/// An address of this machine that is not only its own.
+/// A non-loopback address of this machine.
 fn own_address() -> Option<IpAddr> {
     let socket = UdpSocket::bind("0.0.0.0:0").ok()?;
-    // Nothing is sent: this asks which way it would go.
+    // Connecting a UDP socket sends nothing and only selects a route.
     socket.connect("192.0.2.1:9").ok()?;
     let address = socket.local_addr().ok()?.ip();
     (!address.is_loopback() && !address.is_unspecified()).then_some(address)

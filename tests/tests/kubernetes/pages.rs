@@ -1,4 +1,4 @@
-//! Lists and their pages, which are sent in different ways by their size and by what is stored.
+//! Lists and pagination, whose code paths depend on the size and the stored data.
 
 use std::io::Read as _;
 
@@ -80,7 +80,7 @@ fn who_does_not_read_a_list_costs_only_its_beginning() {
             json!({"name": format!("m{number}"), "annotations": {"a": "x".repeat(OBJECT_BYTES)}});
         admin.create(MAPS, &json!({"metadata": metadata}));
     }
-    // All stay to the end, or the next ones would use their memory.
+    // Keep all clients open, or later ones would reuse their memory.
     let mut stalled = Vec::new();
     for (query, accept) in [
         ("", "vnd.kubernetes.protobuf"),
@@ -95,7 +95,7 @@ fn who_does_not_read_a_list_costs_only_its_beginning() {
             assert_eq!(client.receive(12).unwrap(), b"HTTP/1.1 200");
             stalled.push(client);
         };
-        // The first one fills what is kept for all.
+        // The first client warms the shared caches.
         stall();
         let before = server.memory_bytes();
         (0..CLIENTS).for_each(|_| stall());

@@ -1,4 +1,4 @@
-//! Admission policies on a real server: what the recorded scenarios leave out.
+//! Admission policy behavior that the recorded scenarios do not cover.
 
 use mainstay_tests::kubernetes::{Api, Reply};
 use mainstay_tests::process::{Directory, Mainstay};
@@ -15,7 +15,7 @@ fn start() -> (Directory, Mainstay, Api) {
     (directory, server, api)
 }
 
-/// Makes a policy for a resource, and a binding of the same name.
+/// Creates a policy for a resource, and a binding with the same name.
 fn configure(api: &Api, kind: &str, name: &str, resource: (&str, &str), spec: Value, bound: Value) {
     let mut policy = json!({"matchConstraints": {"resourceRules": [{
         "apiGroups": [resource.0], "apiVersions": ["*"], "operations": ["CREATE", "UPDATE"],
@@ -38,7 +38,7 @@ fn map(name: &str, data: Value) -> Value {
     json!({"metadata": {"name": name}, "data": data})
 }
 
-/// Asks until all cores have learned of a policy, as far as ten answers in a row tell.
+/// Repeats a request until ten responses show that the policy has reached the cores.
 fn settled(api: &Api, ask: impl Fn(&Api) -> Reply, wanted: impl Fn(&Reply) -> bool) {
     for _ in 0..10 {
         api.until(&wanted, &ask);
@@ -58,7 +58,7 @@ fn rules_use_variables_parameters_and_rights() {
         ],
         "matchConditions": [{"name": "c", "expression": "object.metadata.name != 'limits'"}],
         "validations": [
-            // What is not needed is not evaluated.
+            // Variables are evaluated lazily.
             {"expression": "!has(object.spec) || variables.broken == 1"},
             {
                 "expression": "variables.count <= variables.most",
@@ -85,7 +85,7 @@ fn rules_use_variables_parameters_and_rights() {
     assert_eq!(refused.message(), why);
     let few = api.post(MAPS, &map("few", json!({"a": "1"})));
     assert_eq!(few.status, 201, "{}", few.body);
-    // Parameters are never out of date.
+    // A parameter change takes effect immediately.
     assert_eq!(api.merge(&format!("{MAPS}/limits"), &json!({"data": {"most": "3"}})).status, 200);
     assert_eq!(api.post(MAPS, &many).status, 201);
 }
@@ -129,7 +129,7 @@ fn configurations_are_merged_into_objects() {
     assert!(created.body["metadata"]["labels"].is_null(), "a test that fails changes nothing");
     let other = api.post(DEPLOYMENTS, &deployment("other"));
     assert_eq!(other.body["metadata"]["labels"], json!({"a": "b"}));
-    // A replica count is another kind of object, and not what the policy is about.
+    // A Scale is a different kind, which the policy does not match.
     let scaled = api.merge(&format!("{DEPLOYMENTS}/it/scale"), &json!({"spec": {"replicas": 3}}));
     assert_eq!(scaled.body["spec"]["replicas"], 3, "{}", scaled.body);
 }

@@ -1,8 +1,8 @@
-//! Kubernetes' own controllers and scheduler at work on Mainstay, with protobuf, service accounts for each
-//! controller and a node that only pretends.
+//! The real kube-controller-manager and kube-scheduler running against Mainstay, with protobuf,
+//! per-controller service accounts and a simulated node.
 //!
-//! `MAINSTAY_TEST_KUBE_BIN=FOLDER` names where `kube-controller-manager` and `kube-scheduler` are, of 1.34 or
-//! later: Debian has no package of them, conda-forge's is called `kubernetes-server`.
+//! `MAINSTAY_TEST_KUBE_BIN=DIR` names the directory with both programs, version 1.34 or later.
+//! Debian does not package them. The conda-forge package is `kubernetes-server`.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -16,10 +16,10 @@ use mainstay_tests::kubernetes::Api;
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
-/// How long each state may take: controllers try again after growing pauses.
+/// The timeout for each state. Controllers retry with exponential backoff.
 const PATIENCE: Duration = Duration::from_secs(180);
 
-/// What the programs may call an error, and why that is none of the server's.
+/// Errors that the programs may log, and why they are not the server's fault.
 const USUAL_ERRORS: [(&str, &str); 8] = [
     ("the object has been modified", "two controllers wrote at the same time"),
     ("is not as new as written version", "a controller waits for its own write"),
@@ -55,7 +55,7 @@ impl Program {
         Program { child, log }
     }
 
-    /// Lines of its log that tell of errors, but for the usual ones.
+    /// The unexpected error lines in the program's log.
     fn errors(&self) -> Vec<String> {
         let log = std::fs::read_to_string(&self.log).expect("a log");
         let is_error = |line: &&str| {
@@ -75,7 +75,7 @@ impl Drop for Program {
     }
 }
 
-/// A node without anything on it: it says of each pod that it runs, or is done when a Job owns it.
+/// A simulated node that reports every pod as running, or as succeeded if a Job owns it.
 struct Node {
     stopping: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
@@ -152,7 +152,7 @@ impl Drop for Node {
 const CORE: &str = "/api/v1/namespaces/work";
 const APPS: &str = "/apis/apps/v1/namespaces/work";
 
-/// Something of each kind that the controllers are for, by the path that it is created at.
+/// One object for each controller, with the path to create it at.
 fn objects() -> Vec<(String, Value)> {
     let pod = |app: &str, policy: &str| {
         json!({"metadata": {"labels": {"app": app}}, "spec": {"restartPolicy": policy, "containers": [
@@ -178,7 +178,7 @@ fn objects() -> Vec<(String, Value)> {
     let claim = json!({"storageClassName": "", "accessModes": ["ReadWriteOnce"],
         "resources": {"requests": {"storage": "1Gi"}}});
     let target = json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"});
-    // Made with the old version, read by the controller with the new one.
+    // Created as autoscaling/v1 and read by the controller as v2.
     let scaler = json!({"minReplicas": 1, "maxReplicas": 3, "scaleTargetRef": target,
         "targetCPUUtilizationPercentage": 80});
     let of = |place: &str, object| (place.to_owned(), object);
@@ -222,7 +222,7 @@ fn objects() -> Vec<(String, Value)> {
     ]
 }
 
-/// What follows from them: where it is to be seen, and how it looks. Null stands for anything.
+/// The expected results: a path, a JSON pointer and a value. Null matches any value.
 fn consequences() -> Vec<(String, &'static str, Value)> {
     let slices = "/apis/discovery.k8s.io/v1/namespaces/work/endpointslices";
     vec![
@@ -250,7 +250,7 @@ fn consequences() -> Vec<(String, &'static str, Value)> {
     ]
 }
 
-/// Waits until something is there, or is as it should be.
+/// Polls `path` until the condition holds.
 fn until(api: &Api, path: &str, what: &str, is_so: impl Fn(u16, &Value) -> bool) {
     let deadline = Instant::now() + PATIENCE;
     loop {
@@ -272,7 +272,7 @@ fn controllers_and_scheduler_do_their_work() {
         return;
     };
     let directory = Directory::new();
-    // Its own controllers rest beside a kube-controller-manager.
+    // The built-in controllers pause while a kube-controller-manager is active.
     let _server = Mainstay::serve(directory.path(), &["--cores=2"]);
     let api = Api::new(directory.path());
     let pki = |name: &str| directory.path().join("pki").join(name).display().to_string();
@@ -303,7 +303,7 @@ fn controllers_and_scheduler_do_their_work() {
         });
     }
 
-    // A new version replaces the old one, pod by pod.
+    // A rolling update replaces the pods one by one.
     let image = json!([{"op": "replace", "path": "/spec/template/spec/containers/0/image", "value": "i:2"}]);
     let deployment = format!("{APPS}/deployments/web");
     let patched = api.call("PATCH", &deployment, "application/json-patch+json", &image);
@@ -316,7 +316,7 @@ fn controllers_and_scheduler_do_their_work() {
             && status["availableReplicas"] == 2
     });
 
-    // What a deployment owns goes with it, and everything with its namespace.
+    // Deleting the Deployment removes its pods, and deleting the namespace removes the rest.
     assert_eq!(api.delete(&deployment).status, 200);
     let pods = format!("{CORE}/pods?labelSelector=app%3Dweb");
     until(&api, &pods, "empty", |_, list| list["items"].as_array().is_some_and(Vec::is_empty));

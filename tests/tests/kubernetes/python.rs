@@ -1,4 +1,4 @@
-//! The Kubernetes door, driven by the Python package `kubernetes`, in an environment of its own.
+//! Tests the Kubernetes API with the Python package `kubernetes`, in a virtual environment.
 
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::python;

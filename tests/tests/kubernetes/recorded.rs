@@ -1,8 +1,8 @@
-//! Replays what was recorded from kube-apiserver against a real server.
+//! Replays scenarios recorded from kube-apiserver against a real server.
 //!
-//! The recordings and the script that replays them lie beside the project, in `../shared/golden`.
-//! `known_differences.txt` lists the scenarios that are not answered alike (yet): one that begins to
-//! differ fails the test, and one that does not differ any more has to leave the list.
+//! The recordings and the replay script are outside the project, in `../shared/golden`.
+//! `known_differences.txt` lists the scenarios that differ. The test fails if an unlisted scenario
+//! differs or a listed one passes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -11,10 +11,10 @@ use std::process::{Command, Stdio};
 
 use mainstay_tests::process::{Directory, Mainstay};
 
-/// Scenarios that differ, one a line.
+/// The scenarios known to differ, one per line.
 const KNOWN: &str = include_str!("known_differences.txt");
 
-/// What is replayed: areas that need nobody beside the server and wait for nothing.
+/// The areas to replay: those that need no other component and no waiting.
 const AREAS: [&str; 49] = [
     "admissionpolicy",
     "aggregation",
@@ -67,7 +67,7 @@ const AREAS: [&str; 49] = [
     "yaml",
 ];
 
-/// How one scenario went.
+/// The result of one scenario.
 #[derive(Debug)]
 struct Outcome {
     passed: bool,
@@ -84,7 +84,7 @@ fn skipped(reason: &str) {
     mainstay_tests::skip("the answers of kube-apiserver, scenario by scenario", reason);
 }
 
-/// Certificates for the server and for everybody who asks it in a scenario.
+/// Generates certificates for the server and for every user in the scenarios.
 fn make_certificates(recordings: &Path, directory: &Path) {
     let made = Command::new("bash")
         .arg(recordings.join("mkcerts.sh"))
@@ -110,7 +110,7 @@ fn start(directory: &Path, certificates: &Path) -> Mainstay {
     Mainstay::serve(directory, &flags)
 }
 
-/// Where the server is, as it says in the kubeconfig that it has written.
+/// The server's address, from the kubeconfig that it wrote.
 fn address(directory: &Path) -> String {
     let text = fs::read_to_string(directory.join("admin.kubeconfig")).expect("a kubeconfig");
     let line = text.lines().find_map(|line| line.trim().strip_prefix("server:"));
@@ -155,7 +155,7 @@ fn replay_on_a_new_server(recordings: &Path) -> BTreeMap<String, Outcome> {
     outcomes
 }
 
-/// Times of creation are whole seconds: a table may call an object a second old that was made just now.
+/// Creation times have one-second resolution, so a table may show a new object as one second old.
 fn met_the_next_second(outcome: &Outcome) -> bool {
     let words: Vec<&str> = outcome.difference.split_whitespace().collect();
     words.ends_with(&["expected:", "0s", "got:", "1s"])

@@ -1,5 +1,5 @@
-//! API servers without a store: two on one etcd (Debian's, and Mainstay's own), and two on a cluster
-//! that loses a member under them.
+//! API servers on an external store: two on one etcd (real or Mainstay), and two on a cluster that
+//! loses a member.
 
 use std::process::Command;
 
@@ -38,8 +38,8 @@ impl Pair {
     }
 }
 
-/// What one writes, the other shows, in reads, lists and watches; conflicts are told; finalizers and
-/// the controllers of whichever server leads do their work.
+/// Each server's writes are visible in the other's reads, lists and watches. Conflicts are
+/// reported, and finalizers and controllers work on whichever server leads.
 fn two_agree(pair: &Pair) {
     let [one, other] = &pair.clients;
     let watch = other.start(&["get", "configmaps", "-w", "--no-headers", "-o", "name"]);
@@ -67,7 +67,7 @@ fn two_api_servers_share_a_store() {
     two_agree(&Pair::start(&format!("http://{}", store.etcd)));
 }
 
-/// Both count for the same quota, at the same time.
+/// Both servers charge the same quota concurrently.
 #[test]
 fn two_api_servers_share_a_quota() {
     const ROOM: usize = 13;
@@ -103,7 +103,7 @@ fn two_api_servers_share_a_quota() {
     let there = administrator.get(secrets).json()["items"].as_array().map_or(0, Vec::len);
     assert_eq!((made, there), (ROOM, ROOM));
 
-    // What is gone is free again, when no write can be on its way any more.
+    // Deleted objects free their quota once no write can still be in flight.
     let gone = administrator.ask("DELETE", secrets, "", None);
     assert_eq!(gone.status, 200, "{}", gone.text());
     let deadline = std::time::Instant::now() + std::time::Duration::from_secs(30);
@@ -162,7 +162,7 @@ fn etcd_and_an_api_server_show_each_other_certificates() {
     assert_eq!(kubectl.ok(&["get", "configmap", "sealed", "-o", "jsonpath={.data.who}"]), "me");
 }
 
-/// How many keys with this prefix a store has.
+/// The number of keys with this prefix.
 fn count(store: &Mainstay, prefix: &str) -> Value {
     let end = format!("{}0", prefix.trim_end_matches('/'));
     let question = json!({"key": base64(prefix), "range_end": base64(&end), "count_only": true});
@@ -189,7 +189,7 @@ fn events_may_have_a_store_of_their_own() {
     client.create("/api/v1/namespaces/default/configmaps", &json!({"metadata": {"name": "one"}}));
     assert_eq!(count(&events, "/registry/events/"), "1");
     assert_eq!(count(&main, "/registry/events/"), Value::Null);
-    // Its revisions are those of its own store: a list and a watch go by them.
+    // Lists and watches use the revisions of the events' own store.
     let list = client.get(folder).json();
     assert_eq!(list["items"][0]["reason"], "Tested");
     let version = list["metadata"]["resourceVersion"].as_str().expect("a text");
@@ -234,11 +234,11 @@ fn a_member_of_the_cluster_may_die() {
     let pair = Pair::start(&urls.join(","));
     let [one, other] = &pair.clients;
     let watch = other.start(&["get", "configmaps", "-w", "--no-headers", "-o", "name"]);
-    // Every namespace gets one: when it shows, the watch has begun, and what follows comes in order.
+    // Every namespace has this ConfigMap. Once it appears, the watch has started.
     assert_eq!(watch.line(), "configmap/kube-root-ca.crt");
     one.ok(&["create", "configmap", "before"]);
     cluster.kill(cluster.leader());
-    // A write whose fate is unknown is an error to its client, who may try again.
+    // A write with an unknown outcome returns an error, so the client retries.
     let created = one.until(&["create", "configmap", "after"], |said| {
         said.success || said.stderr.contains("already exists")
     });

@@ -1,5 +1,5 @@
-//! What the default roles allow, as `kubectl auth can-i --list` asks for it (a SelfSubjectRulesReview):
-//! the answers of kube-apiserver are in `rules.txt`.
+//! The permissions of the default roles, as `kubectl auth can-i --list` (a SelfSubjectRulesReview)
+//! reports them. kube-apiserver's results are in `rules.txt`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,7 +42,7 @@ fn texts(value: &Value) -> Vec<String> {
     list.filter_map(Value::as_str).map(str::to_owned).collect()
 }
 
-/// What a review says, each right by itself.
+/// Expands a review's rules into individual permissions.
 fn told(status: &Value) -> Rights {
     let mut rights = Rights::new();
     let rules = |name: &str| status[name].as_array().cloned().unwrap_or_default();
@@ -88,7 +88,7 @@ fn default_roles_allow_what_they_should() {
         let path = format!("/apis/{group}/v1/namespaces/{NAMESPACE}/rolebindings");
         administrator.create(&path, &binding);
     }
-    // Each core hears of them by itself.
+    // Each core learns about the bindings independently.
     std::thread::sleep(std::time::Duration::from_millis(300));
     let account = format!("system:serviceaccount:{NAMESPACE}:default");
     let of_accounts = format!("system:serviceaccounts:{NAMESPACE}");

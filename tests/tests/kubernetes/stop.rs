@@ -1,4 +1,4 @@
-//! How the server begins, and how it and its connections end, so that clients behind a load balancer notice nothing.
+//! Startup, graceful shutdown and GOAWAY, as seen by clients behind a load balancer.
 
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
@@ -27,7 +27,7 @@ fn who_asks_early_whether_it_is_ready_is_not_told_no_at_once() {
         let mut connection = Door::at(&address, directory.path()).connect();
         let asked = Instant::now();
         let answer = connection.get("/readyz");
-        // On a busy machine a start may take longer than a check waits.
+        // On a busy machine, startup may take longer than the check waits.
         let waited = asked.elapsed();
         assert!(answer.status == 200 || waited >= Duration::from_millis(250), "{waited:?}");
         assert!(starting.join().expect("it starts").stop().success());
@@ -41,7 +41,7 @@ fn a_stop_is_announced_and_lets_requests_end() {
     let server = Mainstay::serve(directory.path(), &flags);
     let door = Door::of(&server, directory.path());
     let (mut writer, mut reader) = (door.connect(), door.connect());
-    // A request that takes its time: its body is not complete yet.
+    // A request in flight, whose body is incomplete.
     let map = json!({"metadata": {"name": "slow"}}).to_string();
     let (first, rest) = map.split_at(10);
     writer.begin("POST", MAPS, "Content-Type: application/json\r\n", map.len()).expect("sent");
@@ -56,7 +56,7 @@ fn a_stop_is_announced_and_lets_requests_end() {
     }
     assert_eq!(reader.get(MAPS).status, 200, "and everybody is served as before");
 
-    // The delay is over: new requests are sent elsewhere.
+    // After the delay, new requests are rejected.
     let refused = loop {
         let answer = reader.get(MAPS);
         if answer.status != 200 {
@@ -72,13 +72,13 @@ fn a_stop_is_announced_and_lets_requests_end() {
     assert_eq!(refused.header("connection").as_deref(), Some("close"));
     assert_eq!(door.connect().get("/livez").status, 200, "whoever looks after it is answered");
 
-    // What had begun ends well, and then so does the server.
+    // The request in flight completes, and then the server exits.
     writer.send(rest).expect("sent");
     assert_eq!(writer.answer().expect("an answer").status, 201);
     assert!(server.end().success());
 }
 
-/// Reads one frame of HTTP/2: its kind, its flags, and what it holds.
+/// Reads one HTTP/2 frame: type, flags and payload.
 fn frame(connection: &mut Connection) -> (u8, u8, Vec<u8>) {
     let head = connection.receive(9).expect("a frame");
     let length = u32::from_be_bytes([0, head[0], head[1], head[2]]);
@@ -87,14 +87,14 @@ fn frame(connection: &mut Connection) -> (u8, u8, Vec<u8>) {
 
 #[test]
 fn clients_are_asked_to_connect_anew_now_and_then() {
-    // One in fifty: that two thousand requests pass by is as likely as nothing else in these tests.
+    // At a chance of 1 in 50, 2,000 requests without a GOAWAY are practically impossible.
     const REQUESTS: u32 = 2000;
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--cores=1", "--goaway-chance=0.02"]);
     let mut connection = Door::of(&server, directory.path()).connect();
     connection.send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n").expect("sent");
     connection.send(raw::settings(&[])).expect("sent");
-    // GET, https, and the rest as literals that nobody remembers.
+    // GET and https from the static table, and the rest as literals without indexing.
     let mut head = vec![0x82, 0x87, 0x04, 6];
     head.extend(b"/livez");
     head.extend([0x01, 1, b'x']);
@@ -105,7 +105,7 @@ fn clients_are_asked_to_connect_anew_now_and_then() {
         loop {
             match frame(&mut connection) {
                 (kind::GOAWAY, _, payload) => {
-                    // No error: what is under way ends as always.
+                    // The error code is NO_ERROR, so requests in flight complete normally.
                     assert_eq!(payload[4..8], [0; 4], "{payload:?}");
                     return;
                 }

@@ -1,12 +1,11 @@
-//! Versions and features that are off by default, once somebody asks for them; and addresses of services
-//! from several ranges.
+//! API versions and features that are off by default, and Service addresses from several ranges.
 
 use std::time::{Duration, Instant};
 
 use mainstay_tests::kube::Door;
 use serde_json::{Value, json};
 
-/// How long controllers may take on a busy machine.
+/// The timeout for controllers on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 fn list(version: &str, plural: &str, namespaced: bool) -> String {
@@ -14,7 +13,7 @@ fn list(version: &str, plural: &str, namespaced: bool) -> String {
     format!("/apis/{version}/{place}{plural}")
 }
 
-/// Asks until an object is as wanted.
+/// Polls an object until the condition holds.
 #[track_caller]
 fn until(door: &Door, path: &str, wanted: impl Fn(&Value) -> bool) -> Value {
     let deadline = Instant::now() + PATIENCE;
@@ -89,7 +88,7 @@ fn what_is_off_is_served_when_it_is_asked_for() {
             assert!(answer.code == 200 && answer.text.contains(name), "{path} as {accept}");
         }
     }
-    // One object, by the names that two versions have for its fields.
+    // The same object in two versions with different field names.
     let request = json!({"name": "r", "deviceClassName": "c"});
     let claim = json!({"metadata": {"name": "c"}, "spec": {"devices": {"requests": [request]}}});
     door.create(&list("resource.k8s.io/v1beta1", "resourceclaims", true), claim);
@@ -121,7 +120,7 @@ fn services_have_addresses_of_both_families_and_of_further_ranges() {
     let second = both["spec"]["clusterIPs"][1].as_str().unwrap().to_owned();
     let address = format!("{ADDRESSES}/{second}");
     assert_eq!(door.get(door.admin(), &address).json()["spec"]["parentRef"]["name"], "both");
-    // Who wants one family only gives the other address back.
+    // Switching to single-stack releases the second address.
     let patcher = door.admin().clone().saying("content-type", "application/merge-patch+json");
     let one = r#"{"spec": {"ipFamilyPolicy": "SingleStack"}}"#;
     let one = door.ask(&patcher, "PATCH", &format!("{SERVICES}/both"), one).json();
@@ -136,7 +135,7 @@ fn services_have_addresses_of_both_families_and_of_further_ranges() {
     let path = format!("{RANGES}/more");
     until(&door, &path, |range| range["status"]["conditions"][0]["status"] == "True");
     door.create(SERVICES, elsewhere);
-    // The range stays while the service does.
+    // The range is not deleted while a Service uses it.
     door.delete(&path);
     let held = until(&door, &path, |range| range["status"]["conditions"][0]["status"] == "False");
     assert_eq!(held["status"]["conditions"][0]["reason"], "Terminating");

@@ -1,4 +1,4 @@
-//! Admission webhooks over real TLS: good ones, and ones that lie, hang and flood.
+//! Admission webhooks over real TLS, including ones that respond incorrectly, hang or flood.
 
 use std::time::{Duration, Instant};
 
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 const HOOKS: &str = "/apis/admissionregistration.k8s.io/v1";
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
-/// The name of an object that no webhook minds: to find out whether one is asked already.
+/// An object name that the webhook always allows, used to detect when it is being called.
 const PROBE: &str = "probe";
 
 fn patch(question: &Value, operations: &Value) -> Act {
@@ -18,7 +18,7 @@ fn patch(question: &Value, operations: &Value) -> Act {
     verdict(question, true, &json!({"patchType": "JSONPatch", "patch": patch}))
 }
 
-/// What the webhook of this test does, by its path.
+/// The mock webhook's behavior, selected by path.
 fn act(path: &str, question: &Value) -> Act {
     let request = &question["request"];
     let name = request["name"].as_str().unwrap_or_default();
@@ -66,7 +66,7 @@ impl World {
         World { _directory: directory, _server: server, api, webhook }
     }
 
-    /// Configures one webhook for config maps, and waits until it is asked.
+    /// Configures one webhook for ConfigMaps and waits until it is called.
     fn configure(&self, kind: &str, path: &str, more: &Value) {
         let authority = base64(&self.webhook.authority);
         let url = format!("https://127.0.0.1:{}{path}", self.webhook.port);
@@ -87,7 +87,7 @@ impl World {
             .post(&format!("{HOOKS}/{kind}"), &json!({"metadata": name, "webhooks": [hook]}));
         assert_eq!(created.status, 201, "{}", created.body);
         self.webhook.forget();
-        // Each core learns of it by itself: all of them must have.
+        // Each core learns about the configuration independently, so wait for all.
         let mut in_a_row = 0;
         while in_a_row < 10 {
             let before = self.webhook.asked().len();
@@ -102,7 +102,7 @@ impl World {
         assert_eq!(self.api.delete(&format!("{HOOKS}/{kind}/it")).status, 200);
     }
 
-    /// Creates a config map; the name may have a query.
+    /// Creates a ConfigMap. `name` may have a query string.
     fn create(&self, name: &str) -> Reply {
         let (name, query) = name.split_once('?').unwrap_or((name, ""));
         let map = json!({"metadata": {"name": name}, "data": {"a": "1"}});
@@ -155,7 +155,7 @@ fn webhooks_that_misbehave_are_told_of() {
         (MUTATING, "/broken-patch", "Unable to remove nonexistent key: none"),
         (MUTATING, "/garbage", "failed to call webhook: couldn't get version/kind"),
         (VALIDATING, "/fails", "an error on the server (\"oops\") has prevented the request"),
-        (VALIDATING, "/flood", "the answer is larger than"),
+        (VALIDATING, "/flood", "the response is larger than"),
     ] {
         world.configure(kind, path, &json!({}));
         let refused = world.create("x");
@@ -172,12 +172,12 @@ fn webhooks_that_misbehave_are_told_of() {
     world.configure(VALIDATING, "/redirect", &json!({}));
     assert_eq!(world.create("redirected").status, 201);
     world.forget(VALIDATING);
-    // Who may fail is not missed.
+    // With failurePolicy Ignore, a failed call does not block the request.
     world.configure(VALIDATING, "/garbage", &json!({"failurePolicy": "Ignore"}));
     assert_eq!(world.create("x").status, 201);
 }
 
-/// ImagePolicyWebhook, which is off by default: another server says which images may run.
+/// The ImagePolicyWebhook plugin, which is off by default.
 #[test]
 fn images_are_judged_by_another_server() {
     let webhook = Webhook::start(&["127.0.0.1"], |_, review| {

@@ -1,4 +1,4 @@
-//! Clients that do what they should not: each is cut off in the right words, and nobody else notices.
+//! Misbehaving clients are disconnected with the right error, without affecting other clients.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -15,11 +15,12 @@ const RANGE: &str = "/etcdserverpb.KV/Range";
 const WATCH: &str = "/etcdserverpb.Watch/Watch";
 
 const MIB: usize = 1 << 20;
-/// What allocators and buffers may keep beside what is counted.
+/// Allowance for allocator and buffer overhead beyond the accounted memory.
 const SLACK: usize = 64 * MIB;
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// Floods take whole cores. One at a time, so that who stands beside one is not held up by another.
+/// Floods use whole cores. They run one at a time, so that one test's bystander is not slowed by
+/// another test.
 fn one_flood_at_a_time() -> MutexGuard<'static, ()> {
     static FLOOD: Mutex<()> = Mutex::new(());
     FLOOD.lock().unwrap_or_else(PoisonError::into_inner)
@@ -30,7 +31,7 @@ fn start(directory: &Directory, flags: &[&str]) -> Mainstay {
     Mainstay::store(directory.path(), &flags)
 }
 
-/// Fills one key with so many bytes.
+/// Writes a value of `bytes` bytes.
 fn put(server: &Mainstay, key: &'static str, bytes: usize) {
     let request =
         PutRequest { key: key.into(), value: vec![7; bytes].into(), ..Default::default() };
@@ -40,7 +41,7 @@ fn put(server: &Mainstay, key: &'static str, bytes: usize) {
     });
 }
 
-/// A watch of one key, as a call that stays open.
+/// The frames of an open watch call on one key.
 fn watch(stream: u32, key: &'static str) -> Vec<u8> {
     let create = WatchCreateRequest { key: key.into(), start_revision: 1, ..Default::default() };
     let request = WatchRequest { request_union: Some(WatchRequestUnion::Create(create)) };
@@ -159,7 +160,7 @@ fn connections_are_limited_and_the_refused_are_told() {
         assert!(Instant::now() < deadline, "{}", server.stderr());
         std::thread::sleep(Duration::from_millis(20));
     }
-    // Each listener has its own number; TLS is closed without a word.
+    // Each listener has its own limit. Excess TLS connections are closed without a response.
     let crowd: Vec<Raw> = (0..4).map(|_| Raw::plain(encrypted)).collect();
     std::thread::sleep(Duration::from_millis(200));
     assert_eq!(ask(encrypted), "");
@@ -179,7 +180,8 @@ fn slow_clients_are_cut_off_in_time() {
     put(&server, "large", MIB);
     let address = server.etcd.as_str();
     let bystander = Bystander::start(address);
-    // Sends a byte now and then until the server ends it; when that was, and all that it said.
+    // Sends one byte at intervals until the server closes. Returns the elapsed time and the bytes
+    // received.
     let drip = |mut raw: Raw, byte: u8| {
         let begun = Instant::now();
         let mut writer = raw.duplicate();
@@ -216,7 +218,7 @@ fn slow_clients_are_cut_off_in_time() {
             assert!(seconds(14, 120).contains(&lasted), "HTTP/1.1 body: {lasted:?}");
         });
         scope.spawn(|| {
-            // A header block without an end, in a connection that is otherwise lively.
+            // An unterminated header block on an otherwise live connection.
             let mut raw = Raw::connect(address, &[]);
             let begun = Instant::now();
             raw.send(&raw::frame(kind::HEADERS, 0, 1, &raw::call_block(RANGE))).expect("sent");
@@ -225,7 +227,7 @@ fn slow_clients_are_cut_off_in_time() {
             assert!(seconds(9, 20).contains(&begun.elapsed()), "{:?}", begun.elapsed());
         });
         scope.spawn(|| {
-            // A call's message that never comes.
+            // A call whose message never completes.
             let mut raw = Raw::connect(address, &[]);
             let begun = Instant::now();
             let head = raw::frame(kind::HEADERS, flag::END_HEADERS, 1, &raw::call_block(PUT));
@@ -236,7 +238,7 @@ fn slow_clients_are_cut_off_in_time() {
             assert!(seconds(14, 35).contains(&begun.elapsed()), "{:?}", begun.elapsed());
         });
         scope.spawn(|| {
-            // Takes nothing from its socket, though its windows are wide open.
+            // A client with large windows that never reads its socket.
             let mut raw = Raw::connect(address, &[(raw::INITIAL_WINDOW, 0x7fff_ffff)]);
             raw.send(&raw::window_update(0, 0x7000_0000)).expect("sent");
             let range = RangeRequest { key: "large".into(), ..Default::default() };
@@ -245,7 +247,7 @@ fn slow_clients_are_cut_off_in_time() {
             }
             let begun = Instant::now();
             std::thread::sleep(Duration::from_secs(45));
-            // What the kernel had is still there, and then it ends.
+            // The data buffered by the kernel arrives, and then the connection ends.
             let received = raw.rest(PATIENCE).expect("an end").len();
             assert!(received < 64 * MIB, "{received}");
             assert!(begun.elapsed() < Duration::from_secs(60));
@@ -263,7 +265,7 @@ fn answers_that_are_not_taken_are_bounded() {
     put(&server, "large", MIB);
     let before = server.memory_bytes();
     let bystander = Bystander::start(&server.etcd);
-    // A window of nothing, and 200 MiB of answers.
+    // A zero window and 200 MiB of responses.
     let mut raw = Raw::connect(&server.etcd, &[(raw::INITIAL_WINDOW, 0)]);
     let range = RangeRequest { key: "large".into(), ..Default::default() };
     for at in 0..200 {
@@ -283,14 +285,14 @@ fn answers_that_are_not_taken_are_bounded() {
                 assert_eq!(frame.code(), raw::ENHANCE_YOUR_CALM);
                 dropped += 1;
             }
-            // "etcdserver: too many requests", and nothing else.
+            // A trailers-only "etcdserver: too many requests" response.
             kind::HEADERS if frame.flags & flag::END_STREAM != 0 => refused += 1,
             _ => {}
         }
         let grown = server.memory_bytes().saturating_sub(before);
         assert!(grown < SLACK, "{grown} bytes more");
     }
-    // Fewer than ten are kept, and these not for long.
+    // Fewer than ten responses are buffered, and only until the timeout.
     assert!(refused >= 190, "{refused} refused");
     let lasted = begun.elapsed();
     assert!((Duration::from_secs(25)..Duration::from_secs(60)).contains(&lasted), "{lasted:?}");
@@ -310,7 +312,7 @@ fn all_clients_together_hold_no_more_than_the_process_may() {
     let bystander = Bystander::start(&server.etcd);
     let range = RangeRequest { key: "large".into(), ..Default::default() };
     let mut crowd = Vec::new();
-    // Each may hold eight; two hundred would hold more than a gigabyte. Watches hold as much.
+    // Each connection may hold 8 MiB, so 200 would exceed 1 GB. Watches hold as much.
     for number in 0..200u32 {
         let mut raw = Raw::connect(&server.etcd, &[(raw::INITIAL_WINDOW, number % 2)]);
         for at in 0..20 {
@@ -318,17 +320,17 @@ fn all_clients_together_hold_no_more_than_the_process_may() {
                 0 => raw::call(2 * at + 1, RANGE, &range),
                 _ => watch(2 * at + 1, "large"),
             };
-            // It may be refused already.
+            // The connection may already have been refused.
             let _sent = raw.send(&bytes);
         }
         crowd.push(raw);
-        // What is asked for is work, too: not all of it at once.
+        // Pace the requests, since they also cost CPU.
         std::thread::sleep(Duration::from_millis(20));
         let grown = server.memory_bytes().saturating_sub(before);
         assert!(grown < budget + SLACK, "{grown} bytes more with {number} connections");
     }
     bystander.assert_fine("beside them");
-    // Who comes now is told so, or served.
+    // New clients are served once the others are gone.
     drop(crowd);
     let begun = Instant::now();
     block_on(async {
@@ -346,8 +348,8 @@ fn requests_that_are_not_read_are_bounded() {
     let server = start(&directory, &["--max-held-bytes=67108864"]);
     let before = server.memory_bytes();
     let bystander = Bystander::start(&server.etcd);
-    // Watches whose answers have no window do not read; their clients send what the windows take, in
-    // pieces that would cost many times their length if each were kept.
+    // Watches with a zero response window stop reading. Their clients fill the request window with
+    // small frames, which would cost many times their size if each were retained.
     let mut crowd = Vec::new();
     for _ in 0..40 {
         let mut raw = Raw::connect(&server.etcd, &[(raw::INITIAL_WINDOW, 0)]);
@@ -357,7 +359,7 @@ fn requests_that_are_not_read_are_bounded() {
             bytes.extend(raw::frame(kind::DATA, 0, 1, &[0; 100]));
         }
         bytes.extend(raw::frame(kind::PING, 0, 0, &[7; 8]));
-        // What is asked for is work, too: the next one comes when all of this was looked at, or refused.
+        // Pace the connections: wait until this one's data has been processed or refused.
         if raw.send(&bytes).is_ok() {
             raw.find(PATIENCE, |frame| frame.kind == kind::PING && frame.flags & flag::ACK != 0);
         }
@@ -404,10 +406,10 @@ fn too_many_header_fields_are_refused() {
     let directory = Directory::new();
     let server = start(&directory, &[]);
     let before = server.memory_bytes();
-    // HTTP/2: small on the wire, large once decoded; the connection goes on.
+    // HTTP/2: headers that are small on the wire and large when decoded. The connection survives.
     let mut raw = Raw::connect(&server.etcd, &[]);
     let mut block = raw::call_block(RANGE);
-    // A field that is remembered, named 4,000 times.
+    // One dynamic table entry, referenced 4,000 times.
     block.extend(b"\x40\x01a\x7f\x81\x1e");
     block.extend([b'x'; 4000]);
     block.extend([0xbe; 4000]);
@@ -418,7 +420,7 @@ fn too_many_header_fields_are_refused() {
     raw.send(&watch(3, "k")).expect("sent");
     let next = raw.find(PATIENCE, |frame| frame.kind == kind::HEADERS && frame.stream == 3);
     assert!(next.is_some(), "the next call is served");
-    // HTTP/1.1: a head that does not end.
+    // HTTP/1.1: an endless request head.
     let mut raw = Raw::plain(&server.etcd);
     raw.send(b"GET / HTTP/1.1\r\nhost: x\r\n").expect("sent");
     let mut writer = raw.duplicate();

@@ -1,5 +1,5 @@
-//! Clients that ask for much in good form: they are served, or refused in words that are true, and cost
-//! no more memory than they may.
+//! Well-formed but excessive requests are served or refused with an accurate error, within the
+//! memory limits.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ const WATCH: &str = "/etcdserverpb.Watch/Watch";
 const KEEP_ALIVE: &str = "/etcdserverpb.Lease/LeaseKeepAlive";
 
 const MIB: usize = 1 << 20;
-/// What allocators and buffers may keep beside what is counted.
+/// Allowance for allocator and buffer overhead beyond the accounted memory.
 const SLACK: usize = 64 * MIB;
 
 fn start(directory: &Directory, flags: &[&str]) -> Mainstay {
@@ -30,7 +30,7 @@ fn start(directory: &Directory, flags: &[&str]) -> Mainstay {
 
 type WatchStream = Stream<WatchRequest, WatchResponse>;
 
-/// Adds a watcher of a key so long.
+/// Adds a watcher on a key of `key_bytes` bytes.
 async fn watch(stream: &mut WatchStream, number: usize, key_bytes: usize) -> WatchResponse {
     let mut key = format!("{number:08}").into_bytes();
     key.resize(key_bytes, b'k');
@@ -50,7 +50,7 @@ fn watchers_hold_no_more_than_the_process_may() {
     block_on(async {
         let client = Client::connect(&server.etcd).await;
         let mut stream: WatchStream = client.stream(WATCH).await;
-        // Far more than there is room for.
+        // Add watchers until the budget is exhausted.
         let mut made = 0;
         let refused = loop {
             let answer = watch(&mut stream, made, KEY_BYTES).await;
@@ -65,7 +65,8 @@ fn watchers_hold_no_more_than_the_process_may() {
         assert!(made > budget / KEY_BYTES / 8, "{made} watchers");
         let grown = server.memory_bytes().saturating_sub(before);
         assert!(grown < budget + SLACK, "{grown} bytes more for {made} watchers");
-        // The others of the stream go on, and a stream with few watchers may have them.
+        // The stream's existing watchers continue, and a stream with few watchers can still add
+        // some.
         let mut small: WatchStream = client.stream(WATCH).await;
         assert!(!watch(&mut small, 0, 10).await.canceled);
         let put = |key: Vec<u8>| PutRequest { key: key.into(), ..Default::default() };
@@ -73,7 +74,7 @@ fn watchers_hold_no_more_than_the_process_may() {
         key.resize(KEY_BYTES, b'k');
         let _: PutResponse = client.unary(PUT, &put(key)).await.expect("written");
         assert_eq!(stream.next().await.expect("an event").watch_id, 7);
-        // What is gone makes room.
+        // Closing the stream frees its budget.
         drop(stream);
         let deadline = std::time::Instant::now() + Duration::from_secs(20);
         let mut number = 1;
@@ -91,7 +92,7 @@ fn watchers_hold_no_more_than_the_process_may() {
 #[test]
 fn all_leases_may_be_renewed_at_once() {
     const RENEWALS: usize = 25_000;
-    // The client's own HTTP/2 takes no more than 200 small frames that wait to be read.
+    // The test's HTTP/2 client buffers at most 200 small unread frames.
     const WAITING: usize = 100;
     let directory = Directory::new();
     let server = start(&directory, &[]);
@@ -116,7 +117,7 @@ fn all_leases_may_be_renewed_at_once() {
     assert!(server.stop().success());
 }
 
-/// Transactions that write, and whose answers are too many to be kept for a client that takes none.
+/// Write transactions whose responses are too large to buffer for a client that does not read.
 #[test]
 fn what_was_written_is_not_told_to_be_written_again() {
     const WRITES: u32 = 40;
@@ -141,7 +142,7 @@ fn what_was_written_is_not_told_to_be_written_again() {
         calls.extend(raw::call(2 * number + 1, TXN, &transaction));
     }
     raw.send(&calls).expect("sent");
-    // Each is answered: with a message that has no window, or with why there is none.
+    // Each call gets either response headers or an error.
     let (mut answered, mut told, mut refused, mut words) = (0, 0, 0, String::new());
     while answered + told + refused < WRITES {
         let frame = raw.next(Duration::from_secs(30)).expect("in time").expect("open");
@@ -156,7 +157,7 @@ fn what_was_written_is_not_told_to_be_written_again() {
         }
     }
     assert!(answered > 0 && told > 0, "{answered} answered, {told} told, {refused} refused");
-    // The end of these is unknown, and not that they did not happen.
+    // The error must say that the outcome is unknown, not that the write was rejected.
     assert!(words.contains("etcdserver: request timed out"), "{words}");
     assert!(!words.contains("too many requests"), "{words}");
     block_on(async {

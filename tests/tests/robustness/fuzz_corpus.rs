@@ -1,6 +1,6 @@
-//! The fuzz targets with their corpus, and with changes to it that a seed decides.
+//! Runs the fuzz targets on their corpus and on seeded mutations of it.
 //!
-//! `MAINSTAY_FUZZ_SEED` and `MAINSTAY_FUZZ_RUNS` choose others and more of them.
+//! `MAINSTAY_FUZZ_SEED` and `MAINSTAY_FUZZ_RUNS` set the seed and the number of mutations.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use mainstay_tests::fuzz::mutate::{Random, mutated};
 use mainstay_tests::fuzz::{TARGETS, Target};
 
-/// A few seconds for all targets in a build that is not optimized.
+/// Takes a few seconds for all targets in a debug build.
 const RUNS: u64 = 1000;
 const SEED: u64 = 20_260_101;
 
@@ -23,7 +23,7 @@ fn folder(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../fuzz/corpus").join(name)
 }
 
-/// The inputs of a target, in the order of their names.
+/// A target's inputs, sorted by file name.
 fn corpus(name: &str) -> Vec<Vec<u8>> {
     let folder = folder(name);
     let entries =
@@ -51,7 +51,7 @@ fn run(name: &str, target: Target) {
     }
 }
 
-/// One test for each target, so that they run beside each other.
+/// One test per target, so that they run in parallel.
 macro_rules! targets {
     ($($name:ident)*) => {
         $(

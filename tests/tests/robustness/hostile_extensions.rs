@@ -1,5 +1,5 @@
-//! What users give the server to reach and to evaluate, made to harm it: addresses that only the server
-//! can reach, and expressions that never end. Webhooks that misbehave are in `kubernetes_webhooks.rs`.
+//! Harmful user-supplied targets and expressions: addresses that only the server can reach, and
+//! expressions with unbounded cost. Misbehaving webhooks are tested in `kubernetes/webhooks.rs`.
 
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
@@ -8,10 +8,10 @@ use mainstay_tests::kube::Door;
 use serde_json::{Value, json};
 
 const CORE: &str = "/api/v1/namespaces/default";
-/// Far more than an honest refusal takes, and far less than a bomb that goes off.
+/// Far longer than a rejection takes, and far shorter than an unbounded evaluation.
 const PROMPT: Duration = Duration::from_secs(20);
 
-/// Whoever may write the status of a pod chooses where `proxy` leads.
+/// A user who can write a pod's status controls the target of `proxy`.
 #[test]
 fn proxies_lead_to_nothing_that_only_the_server_reaches() {
     let door = Door::open(&[]);
@@ -28,7 +28,7 @@ fn proxies_lead_to_nothing_that_only_the_server_reaches() {
         pod["status"] = json!({"phase": "Running", "podIP": address, "podIPs": [{"ip": address}]});
         let path = format!("{CORE}/pods/{name}");
         let written = door.ask(door.admin(), "PUT", &format!("{path}/status"), &pod.to_string());
-        // Some are no addresses of pods to begin with.
+        // Validation already rejects some of these as pod IPs.
         if written.code != 200 {
             assert_eq!(written.code, 422, "{address}: {}", written.text);
             continue;
@@ -48,7 +48,7 @@ fn rule(expression: &str) -> Value {
     json!([{"expression": expression}])
 }
 
-/// Each `all` goes through everything once more.
+/// Nested `all` calls, each of which multiplies the cost by the list's length.
 fn nested(list: &str, levels: usize) -> String {
     let open: String = (0..levels).map(|level| format!("{list}.all(x{level}, ")).collect();
     let sum: Vec<String> = (0..levels).map(|level| format!("x{level}")).collect();
@@ -58,7 +58,7 @@ fn nested(list: &str, levels: usize) -> String {
 #[test]
 fn expressions_end_however_they_are_written() {
     let door = Door::open(&[]);
-    // A definition whose rule could take for ever is refused before there is an object.
+    // A CRD with an unbounded rule is rejected by cost estimation.
     let list = json!({"type": "array", "items": {"type": "string"}});
     let definition = |rules: &str| {
         let spec = json!({"type": "object", "properties": {"list": list},
@@ -83,7 +83,7 @@ fn expressions_end_however_they_are_written() {
     assert_eq!(refused.code, 422, "{}", refused.text.chars().take(200).collect::<String>());
     assert!(begun.elapsed() < PROMPT, "{:?}", begun.elapsed());
 
-    // Nobody knows beforehand what a policy will see: it is stopped in the middle.
+    // A policy's input size is unknown in advance, so it is stopped at run time.
     let group = "/apis/admissionregistration.k8s.io/v1";
     let matching = json!({"resourceRules": [{"apiGroups": [""], "apiVersions": ["v1"],
         "operations": ["CREATE"], "resources": ["configmaps"]}]});
@@ -106,7 +106,7 @@ fn expressions_end_however_they_are_written() {
             assert!(answer.text.contains("cost limit exceeded"), "{}", answer.text);
             break;
         }
-        // Every core hears of the policy by itself.
+        // Each core learns about the policy independently.
         assert!(Instant::now() < deadline, "{}", answer.text);
         std::thread::sleep(Duration::from_millis(100));
     }

@@ -1,5 +1,5 @@
-//! Requests that are made to confuse or to exhaust the Kubernetes door. What floods of HTTP/2 frames,
-//! slow clients and too many connections get is in `abuse.rs`: both doors have the same network code.
+//! Requests designed to confuse or exhaust the Kubernetes API. HTTP/2 floods, slow clients and
+//! connection limits are in `abuse.rs`, since both APIs share the network code.
 
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use mainstay_tests::kube::{Caller, Door};
 use serde_json::json;
 
-/// Far more than an honest refusal takes, and far less than a bomb that goes off.
+/// Far longer than a rejection takes, and far shorter than an unbounded expansion.
 const PROMPT: Duration = Duration::from_secs(10);
 
 #[test]
@@ -55,7 +55,7 @@ fn paths_mean_what_authorization_took_them_for() {
         "/%6detrics",
     ] {
         let Ok(answer) = door.try_ask(&alice, "GET", path, "") else { continue };
-        // The list of one's own namespace may be what a path means; then it is that alone.
+        // One path legitimately lists the caller's own namespace.
         let shown = answer.text.contains(hidden) && !path.ends_with("?namespace=b");
         assert!(!shown, "{path}: {} {}", answer.code, answer.text);
         assert!(!answer.text.contains("\"namespace\":\"b\""), "{path}: {}", answer.text);
@@ -74,7 +74,7 @@ fn paths_mean_what_authorization_took_them_for() {
 fn bombs_do_not_go_off() {
     let door = Door::open(&[]);
     let path = "/api/v1/namespaces/default/configmaps";
-    // Nine names for nine times the one before: 3 GB if they were followed.
+    // Nine levels of nine aliases each, which would expand to 3 GB.
     let mut laughs = "a0: &a0 [lol]\n".to_owned();
     for level in 1..10 {
         let before = format!("*a{},", level - 1).repeat(9);
@@ -108,7 +108,7 @@ fn bombs_do_not_go_off() {
     }
     let grown = door.server.memory_bytes().saturating_sub(before);
     assert!(grown < 256 << 20, "{grown} bytes are held");
-    // Patches and selectors are read by other code.
+    // Patches and selectors use different parsers.
     door.create(path, json!({"metadata": {"name": "x"}}));
     let many = format!("[{}]", vec![r#"{"op":"copy","from":"","path":"/data"}"#; 64].join(","));
     for (kind, body) in [
@@ -147,7 +147,7 @@ fn huge_heads_are_refused() {
     assert_eq!(door.get(&Caller::nobody(), "/version").code, 200);
 }
 
-/// Ten thousand who connect and say nothing cost little, and keep nobody from being served.
+/// Ten thousand idle connections use little memory and do not block other clients.
 #[test]
 fn a_silent_crowd_keeps_nobody_out() {
     mainstay_net::open_files::raise_limit();
@@ -158,7 +158,7 @@ fn a_silent_crowd_keeps_nobody_out() {
     while crowd.len() < 10_000 && begun.elapsed() < Duration::from_secs(20) {
         match TcpStream::connect(door.address()) {
             Ok(stream) => crowd.push(stream),
-            // The system gives no more.
+            // The operating system's limit is reached.
             Err(_) => break,
         }
     }

@@ -1,4 +1,4 @@
-//! Tokens that are forged, stolen, late, or meant for others: they open nothing.
+//! Forged, revoked, expired and wrong-audience tokens are rejected.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 const ISSUER: &str = "https://kubernetes.default.svc.cluster.local";
 const ACCOUNTS: &str = "/api/v1/namespaces/default/serviceaccounts";
-/// What everybody may see who has said who they are.
+/// A path that every authenticated user may read.
 const FOR_ALL_KNOWN: &str = "/apis";
 
 fn now() -> i64 {
@@ -21,7 +21,7 @@ fn account(door: &Door, name: &str) -> Value {
     door.create(ACCOUNTS, json!({"metadata": {"name": name}}))
 }
 
-/// A token as the server gives it.
+/// Requests a token from the server.
 fn request(door: &Door, name: &str, spec: Value) -> String {
     let made = door.create(&format!("{ACCOUNTS}/{name}/token"), json!({"spec": spec}));
     made["status"]["token"].as_str().expect("a token").to_owned()
@@ -31,7 +31,7 @@ fn use_token(door: &Door, token: &str) -> Answer {
     door.get(&Caller::bearer(token), FOR_ALL_KNOWN)
 }
 
-/// What a review says of a token.
+/// The status of a TokenReview for `token`.
 fn review(door: &Door, token: &str) -> Value {
     let review = json!({"spec": {"token": token}});
     door.create("/apis/authentication.k8s.io/v1/tokenreviews", review)["status"].clone()
@@ -57,7 +57,7 @@ fn forged_late_and_foreign_tokens_open_nothing() {
         claims
     };
     let sign = |claims: Value| jwt::sign(&own, &claims.clone().into()).expect("random bytes");
-    // Whoever has the key is the server: only what the tokens say can be wrong.
+    // These tokens are signed with the server's key, so only their claims can be invalid.
     assert_eq!(use_token(&door, &sign(claims(json!({})))).code, 200);
     for (changes, expected) in [
         (json!({"exp": now() - 100}), "has expired"),
@@ -108,7 +108,7 @@ fn tokens_end_with_what_they_are_bound_to() {
     });
     let free = request(&door, "robot", json!({}));
     let bound = request(&door, "robot", json!({"boundObjectRef": reference}));
-    // Used twice: what is remembered of a good token must not make it good for ever.
+    // Use each token twice, so that the checks below also cover cached results.
     for token in [&free, &bound, &free, &bound] {
         assert_eq!(use_token(&door, token).code, 200);
     }

@@ -1,4 +1,4 @@
-//! Users who want to be, see or give away more than they may.
+//! Attempts at impersonation, unauthorized reads and privilege escalation.
 
 use mainstay_tests::kube::{Caller, Door, GOOD_YEAR};
 use mainstay_tests::tls::Authority;
@@ -60,7 +60,7 @@ fn nobody_becomes_somebody_else() {
         groups.iter().fold(caller, |caller, group| caller.saying("Impersonate-Group", group))
     };
     assert_eq!(door.get(&acting("kubernetes-admin", &["system:masters"]), SECRETS).code, 403);
-    // The right to be any user is none to be in any group.
+    // Permission to impersonate users does not cover groups.
     door.allow("alice", "", json!([rule(&["impersonate"], "", &["users"])]));
     assert_eq!(door.get(&acting("bob", &[]), "/apis").code, 200);
     for group in ["system:masters", "system:nodes", "system:serviceaccounts", "dev"] {
@@ -73,7 +73,7 @@ fn nobody_becomes_somebody_else() {
         let caller = acting("bob", &[]).saying(header, value);
         assert_eq!(door.get(&caller, "/apis").code, 403, "{header}");
     }
-    // What it is for is a right of its own.
+    // Constrained impersonation also needs permission for the impersonated action.
     let constrained = json!([
         rule(&["impersonate:user-info"], "authentication.k8s.io", &["users"]),
         rule(&["impersonate-on:user-info:list"], "", &["configmaps"]),
@@ -123,7 +123,7 @@ fn nobody_gives_away_more_than_they_have() {
     ] {
         assert_eq!(create(&path, binding("ClusterRole", name)).code, code, "{path} {name}");
     }
-    // Roles that are made of others: by a selector, and by a label that somebody else's selects.
+    // Escalation through role aggregation: by a selector, and by a label that another role selects.
     let aggregated = json!({"metadata": {"name": "all"}, "aggregationRule":
         {"clusterRoleSelectors": [{"matchLabels": {"kubernetes.io/bootstrapping": "rbac-defaults"}}]}});
     assert_eq!(create(&format!("{RBAC}/clusterroles"), aggregated).code, 403);
@@ -166,7 +166,7 @@ fn a_node_reads_what_its_own_pods_need() {
         let refused = door.get(&node, &path);
         assert_eq!(refused.code, 403, "{what}: {}", refused.text);
     }
-    // A pod of its own that names the secret would open it.
+    // The node could otherwise gain access by creating a pod that references the Secret.
     let spec = json!({"nodeName": "a", "containers": [{"name": "c", "image": "i"}],
         "volumes": [{"name": "v", "secret": {"secretName": "b"}}]});
     let pod = json!({"metadata": {"name": "mirror"}, "spec": spec}).to_string();

@@ -1,5 +1,5 @@
-//! The server's HTTP/2 against a client by others, over a stream in memory: many streams, large
-//! bodies, slow readers, resets, trailers, the end.
+//! The server's HTTP/2 implementation against the `h2` client, over an in-memory stream: many
+//! streams, large bodies, slow readers, resets, trailers and shutdown.
 
 use std::cell::{Cell, RefCell};
 use std::future::{Future, poll_fn};
@@ -24,13 +24,13 @@ use tokio::sync::{Notify, oneshot};
 use tokio::task::{JoinHandle, LocalSet, spawn_local};
 
 thread_local! {
-    /// Nobody is told that a full stream of this thread has room again.
+    /// If set, this thread's streams do not wake their writer when they have room again.
     static IS_SILENT: Cell<bool> = const { Cell::new(false) };
-    /// So often a stream of this thread says that it has not sent everything yet, when it is to be closed.
+    /// How many more times `poll_close` on this thread returns pending.
     static LATE_CLOSES: Cell<u32> = const { Cell::new(0) };
 }
 
-/// One end of a stream in memory, as the server wants it.
+/// Adapts an in-memory stream to the server's I/O traits.
 struct Stream(DuplexStream);
 
 impl AsyncRead for Stream {
@@ -70,7 +70,7 @@ impl AsyncWrite for Stream {
     }
 }
 
-/// A server on the other end of a stream in memory.
+/// A server on the other end of an in-memory stream.
 struct Server {
     stream: Option<DuplexStream>,
     shutdown: Option<oneshot::Sender<()>>,
@@ -116,13 +116,13 @@ fn real_time(duration: Duration) -> Sleep {
     Box::pin(tokio::time::sleep(duration))
 }
 
-/// All waits of the server are short.
+/// Shortens all of the server's timeouts.
 fn haste(_: Duration) -> Sleep {
     Box::pin(tokio::time::sleep(Duration::from_millis(50)))
 }
 
 impl Server {
-    /// A client, with its windows.
+    /// Connects a client with the given stream window.
     async fn client(&mut self, window_bytes: u32) -> SendRequest<Bytes> {
         let stream = self.stream.take().expect("one client");
         let (client, connection) = h2::client::Builder::new()
@@ -139,7 +139,7 @@ impl Server {
     }
 }
 
-/// Runs a test on one thread, as the server's tasks live.
+/// Runs a test on one thread, because the server's tasks are `!Send`.
 fn run(test: impl Future<Output = ()>) {
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
@@ -152,7 +152,7 @@ fn request(method: &str, path: &str) -> Request<()> {
     Request::builder().method(method).uri(uri).body(()).expect("a request")
 }
 
-/// Reads an answer's body and gives its windows back.
+/// Reads a response body, releasing flow control capacity.
 async fn read(mut body: h2::RecvStream) -> (Vec<u8>, Option<HeaderMap>) {
     let mut bytes = Vec::new();
     while let Some(data) = body.data().await {
@@ -205,7 +205,7 @@ fn a_thousand_streams_at_once() {
     });
 }
 
-/// The request's body as the answer's, piece by piece.
+/// Streams the request body back as the response.
 fn echo(request: Request<RequestBody>) -> impl Future<Output = Response<BoxedBody>> {
     struct Echo(RequestBody);
     impl Body for Echo {
@@ -281,7 +281,7 @@ fn nothing_is_produced_for_who_does_not_read() {
         let (answer, _) = client.send_request(request("GET", "/endless"), true).expect("sent");
         let mut endless = answer.await.expect("an answer").into_body();
         for round in 1..=5 {
-            // Somebody else is served meanwhile.
+            // Other streams are served in the meantime.
             let (answer, _) = client.send_request(request("GET", "/small"), true).expect("sent");
             assert_eq!(read(answer.await.expect("an answer").into_body()).await.0, b"small");
             tokio::time::sleep(Duration::from_millis(20)).await;
@@ -298,7 +298,8 @@ fn nothing_is_produced_for_who_does_not_read() {
     });
 }
 
-/// A list waits for its turn among all lists: when that comes others wait for it, room or not.
+/// Lists take turns. A list whose turn has come blocks the others, so its body must be polled even
+/// without window space.
 #[test]
 fn a_body_that_works_is_not_left_alone() {
     run(async {
@@ -318,7 +319,7 @@ fn a_body_that_works_is_not_left_alone() {
                 })))
             }
         });
-        // One stream may take all of the connection's window.
+        // The stream window is large enough to use up the connection window.
         let mut client = server.client(2 << 20).await;
         let (answer, _) = client.send_request(request("GET", "/turn"), true).expect("sent");
         let _waiting = answer.await.expect("an answer");
@@ -355,7 +356,7 @@ fn answers_that_nobody_takes_are_refused_beyond_a_bound() {
         let mut server = serve(real_time, move |_| {
             let content = content.clone();
             async move {
-                // All streams have begun before the first is answered.
+                // Let all streams open before the first response.
                 tokio::time::sleep(Duration::from_millis(50)).await;
                 text(content)
             }
@@ -399,7 +400,7 @@ fn an_answer_that_is_not_taken_goes_after_a_while() {
             }
         };
         assert_eq!(error.reason(), Some(h2::Reason::ENHANCE_YOUR_CALM));
-        // What waits at its source is no burden.
+        // A streaming body buffers nothing, so it is not reset.
         let mut watch = watch.await.expect("an answer").into_body();
         let mut received = 0;
         while received < 5 {
@@ -410,7 +411,7 @@ fn an_answer_that_is_not_taken_goes_after_a_while() {
     });
 }
 
-/// Sets a flag when dropped.
+/// Increments a counter when dropped.
 struct Dropped(Rc<Cell<u32>>);
 
 impl Drop for Dropped {
@@ -457,7 +458,7 @@ fn a_reset_drops_what_is_done_for_the_stream() {
                 tokio::task::yield_now().await;
             }
         }
-        // The connection is none the worse for it.
+        // The connection is still usable.
         let (answer, _) = client.send_request(request("GET", "/answer"), true).expect("sent");
         assert_eq!(answer.await.expect("an answer").status(), 200);
     });

@@ -1,4 +1,4 @@
-//! What a start says of a data directory or a kernel that it can't work with. Nothing is lost by it.
+//! Startup errors for an unusable data directory or kernel. A refused start loses no data.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -14,14 +14,14 @@ fn key(number: usize) -> Bytes {
     Bytes::from(format!("/data/{number:03}"))
 }
 
-/// A directory that holds [`KEYS`] keys, of a server that has stopped.
+/// The data directory of a stopped server that holds [`KEYS`] keys.
 fn filled() -> Directory {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &[]);
     block_on(async {
         let client = Client::connect(&server.etcd).await;
         for number in 0..KEYS {
-            // One request at a time: each is a frame of its own.
+            // One request at a time, so that each is a separate frame.
             let request = kv::PutRequest {
                 key: key(number),
                 value: vec![b'v'; 200].into(),
@@ -52,7 +52,7 @@ fn count(directory: &Path) -> i64 {
     answer.count
 }
 
-/// What a start that must fail says.
+/// The error output of a start that must fail.
 fn refusal(directory: &Path) -> String {
     let output = Command::new(binary())
         .args(["store", "--listen-client-urls=http://127.0.0.1:0", "--data-dir"])
@@ -64,7 +64,7 @@ fn refusal(directory: &Path) -> String {
     said
 }
 
-/// The segment and the offset in it at which the value of a key lies.
+/// The segment and offset that contain the given bytes.
 fn place(directory: &Path, wanted: &[u8]) -> (PathBuf, usize) {
     let wal = directory.join("member/wal");
     let files = std::fs::read_dir(&wal).expect("a log").map(|entry| entry.expect("a file").path());
@@ -94,7 +94,7 @@ fn damage_in_the_middle_of_the_log_is_refused_by_file_and_offset() {
     assert_eq!(std::fs::read(&file).expect("a segment"), damaged, "a refusal changes nothing");
 
     std::fs::write(&file, &whole).expect("written");
-    assert_eq!(count(directory.path()), KEYS as i64, "mended, everything is there");
+    assert_eq!(count(directory.path()), KEYS as i64, "after the repair, everything is there");
 }
 
 #[test]
@@ -112,7 +112,7 @@ fn a_directory_of_a_newer_program_is_refused() {
 
 #[test]
 fn a_directory_that_cannot_be_written_is_refused() {
-    // /proc takes no directories, whoever asks: root ignores permissions.
+    // Use /proc, where even root cannot create directories.
     let said = refusal(Path::new("/proc/mainstay"));
     assert!(said.contains("/proc/mainstay"), "{said}");
 }
@@ -136,7 +136,7 @@ fn a_second_server_touches_nothing_of_the_first() {
     let files = ["admin.kubeconfig", "pki/apiserver.crt", "pki/apiserver.key"];
     let read = || files.map(|name| std::fs::read(directory.path().join(name)).expect(name));
     let before = read();
-    // Another address: it would need another certificate, and another URL in the kubeconfig.
+    // A different address would require a new certificate and a new kubeconfig URL.
     let output = Command::new(binary())
         .args(["serve", "--listen-client-urls=http://127.0.0.1:0", "--secure-port=0"])
         .args(["--bind-address=127.0.0.2", "--data-dir"])
@@ -163,7 +163,7 @@ fn a_start_with_a_wrong_flag_begins_no_log_and_removes_none() {
     };
     let empty = Directory::new();
     refused(&empty);
-    // With a log it could not become a member of a new cluster any more.
+    // A leftover log would stop the member from joining a new cluster.
     assert_eq!(std::fs::read_dir(empty.path().join("member/wal")).expect("a folder").count(), 0);
     assert_eq!(count(empty.path()), 0);
 

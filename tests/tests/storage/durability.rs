@@ -1,7 +1,7 @@
-//! Writers work while the server is killed, over and over.
+//! Repeatedly kills the server while clients write.
 //!
-//! SIGKILL does not lose what the kernel holds, so this tests recovery and acknowledgement, not the
-//! disk: `engine/src/log/crash_tests.rs` does that with torn and lost writes.
+//! SIGKILL does not lose data that the kernel holds, so this tests recovery and acknowledgement.
+//! `engine/src/log/crash_tests.rs` covers torn and lost disk writes.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -14,16 +14,16 @@ use mainstay_tests::process::{Directory, Mainstay};
 
 const KILLS: usize = 50;
 const WRITERS: usize = 8;
-/// Keys that all writers overwrite, besides those that each writes once.
+/// Keys that all writers overwrite, in addition to their write-once keys.
 const HOT_KEYS: usize = 4;
-/// How long the first acknowledgement of a round may take on a busy machine.
+/// The timeout for a round's first acknowledgement on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// Everything that the server has said it did.
+/// Everything that the server has reported as committed.
 #[derive(Default)]
 struct Told {
-    /// By revision: the key and value of a write that was acknowledged, or of an event that was
-    /// shown. Both are promises.
+    /// The key and value of each acknowledged write or delivered event, by revision. Both must
+    /// survive.
     writes: BTreeMap<i64, (Bytes, Bytes)>,
     acknowledged: usize,
     shown: usize,
@@ -55,7 +55,7 @@ fn fifty_kills_lose_nothing_that_was_acknowledged() {
             assert!(started.elapsed() < PATIENCE, "round {round}: nothing was acknowledged");
             std::thread::sleep(Duration::from_millis(1));
         }
-        // Each round ends at another moment of the writers' work.
+        // Vary the moment of the kill.
         std::thread::sleep(Duration::from_millis((round as u64 * 37) % 160));
         server.kill();
         clients.join().expect("the clients end when the server does");
@@ -74,7 +74,7 @@ fn fifty_kills_lose_nothing_that_was_acknowledged() {
     assert!(server.stop().success());
 }
 
-/// What a restarted server holds, and its revision.
+/// The contents and revision of a restarted server.
 struct Found {
     revision: i64,
     records: BTreeMap<Bytes, (i64, Bytes)>,

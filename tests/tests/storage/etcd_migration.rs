@@ -1,4 +1,4 @@
-//! Coming from a real etcd and going back to it: keys, revisions, versions and leases stay.
+//! Migration from a real etcd and back preserves keys, revisions, versions and leases.
 
 use std::path::Path;
 use std::process::Command;
@@ -26,7 +26,7 @@ fn etcdctl(arguments: &[&str]) -> String {
     said
 }
 
-/// Saves a snapshot of a server, checks it as etcdctl does, and starts a real etcd from it.
+/// Saves a snapshot of a server, checks it with etcdctl, and starts a real etcd from it.
 fn etcd_from_snapshot(address: &str, directory: &Path) -> Etcd {
     let file = directory.join("snapshot.db");
     Etcdctl::new(address).ok(&["snapshot", "save", text(&file)]);
@@ -54,9 +54,9 @@ fn a_real_etcd_starts_from_a_snapshot() {
     assert!(before.keys.len() > 250 && before.leases.len() == 2);
     let etcd = etcd_from_snapshot(&server.etcd, other.path());
     let after = look_at(&etcd.address);
-    // etcd keeps leases' keys from what it reads, too: all of it must be the same.
+    // etcd also rebuilds the keys attached to each lease, so everything must match.
     assert_eq!(after, before);
-    // And it goes on: the next revision follows the last.
+    // The next write gets the next revision.
     let next = block_on(async {
         let client = Client::connect(&etcd.address).await;
         delete(&client, "/large", "").await;
@@ -78,7 +78,7 @@ fn an_empty_store_is_a_snapshot_too() {
     assert_eq!((after.revision, after.keys.len(), after.leases.len()), (1, 0, 0));
 }
 
-/// What an etcd shows: now, and in its history from `compacted` on.
+/// An etcd's current state and its history since `compacted`.
 struct Original {
     seen: Seen,
     compacted: i64,
@@ -98,7 +98,7 @@ impl Original {
         Original { seen, compacted, history, events }
     }
 
-    /// Holds a server against it.
+    /// Asserts that the server at `address` has the same state and history.
     fn compare(&self, address: &str) {
         block_on(async {
             let client = Client::connect(address).await;
@@ -136,7 +136,7 @@ fn an_etcd_moves_in_with_its_history() {
     let file = path("snapshot.db");
     Etcdctl::new(&etcd.address).ok(&["snapshot", "save", &file]);
 
-    // Three ways in.
+    // Import from a snapshot file, a running server and a data directory.
     let said = tool(&["import", "--from", &file, "--data-dir", &path("a")]);
     let expected =
         format!("revision {}, compacted up to {};", original.seen.revision, original.compacted);
@@ -157,13 +157,13 @@ fn an_etcd_moves_in_with_its_history() {
         let server = Mainstay::store(Path::new(&path(name)), &[cores]);
         original.compare(&server.etcd);
         assert!(server.stop().success());
-        // And once more from what it has written since.
+        // Check again after a restart.
         let server = Mainstay::store(Path::new(&path(name)), &[]);
         original.compare(&server.etcd);
         assert!(server.stop().success());
     }
 
-    // And out again, to a real etcd: the newest state.
+    // Export the latest state back to a real etcd.
     let exported = path("exported.db");
     let said = tool(&["export", "--data-dir", &path("a"), "--to", &exported]);
     assert!(said.contains(&format!("at revision {}", original.seen.revision)), "{said}");
@@ -182,7 +182,7 @@ fn a_damaged_snapshot_is_refused_and_leaves_nothing_behind() {
     let path = |name: &str| text(&work.path().join(name)).to_owned();
     tool(&["export", "--endpoints", &server.etcd, "--to", &path("good.db")]);
     let said = refused(&["export", "--endpoints", &server.etcd, "--to", &path("good.db")]);
-    assert!(said.contains("is there already"), "{said}");
+    assert!(said.contains("already exists"), "{said}");
     let said = refused(&["log", "verify", "--data-dir", text(data.path())]);
     assert!(said.contains("is in use by another process"), "{said}");
 

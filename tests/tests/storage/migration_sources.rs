@@ -1,5 +1,5 @@
-//! Data from every place that it can come from: databases made by hand, servers with TLS, with
-//! users, and without snapshots.
+//! Imports from every kind of source: constructed databases, and servers with TLS, with users or
+//! without snapshot support.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -14,7 +14,7 @@ use mainstay_tests::migration::{delete, fill, keys_at, look, look_at, refused, t
 use mainstay_tests::process::{Directory, Mainstay};
 use tokio::net::TcpListener;
 
-/// A version for a database that is made by hand.
+/// A key version for a constructed database.
 #[derive(Debug)]
 struct Version(KeyValue);
 
@@ -39,8 +39,7 @@ impl KeyVersion for Version {
     }
 }
 
-/// An etcd that has been written to for years: its keys' revisions are billions apart, which is
-/// more than a segment of the log may span.
+/// A long-lived etcd whose keys' revisions are billions apart, more than one log segment may span.
 #[test]
 fn keys_of_very_different_age_are_found() {
     let version = |key: &str, mod_revision: i64, version: i64| {
@@ -61,7 +60,7 @@ fn keys_of_very_different_age_are_found() {
     let live = [("a", 3), ("b", 9_000_000_000), ("c", 40_000_000_000), ("d", compacted)];
     let mut versions: Vec<Version> =
         live.iter().map(|&(key, revision)| version(key, revision, 1)).collect();
-    // All of them change after the compaction, so that older reads are answered from the log.
+    // All keys change after the compaction, so older reads come from the log.
     for (number, (key, _)) in (1..).zip(live) {
         versions.push(version(key, compacted + number, i64::from(key != "b") * 2));
     }
@@ -109,11 +108,11 @@ fn keys_of_very_different_age_are_found() {
     }
 }
 
-/// An etcd that was restored with `--bump-revision`: an entry without a value says where it goes on
-/// from, and all before is compacted.
+/// An etcd restored with `--bump-revision`: an empty entry records the new revision, and everything
+/// before it is compacted.
 #[test]
 fn a_store_whose_revision_was_raised_goes_on_from_there() {
-    // Near, and further than a segment of the log may span.
+    // A small bump, and one larger than a log segment may span.
     for raised_by in [1_000, 10_000_000_000] {
         let version = |key: &'static str, revision: i64| {
             Version(KeyValue {
@@ -156,7 +155,7 @@ fn a_store_whose_revision_was_raised_goes_on_from_there() {
     }
 }
 
-/// A database file that is made by hand.
+/// Builds a database file.
 fn database(facts: &Facts, versions: Vec<Version>) -> Vec<u8> {
     let contents = Contents::new(facts, versions).expect("all of it fits");
     let plan = contents.plan();
@@ -185,7 +184,7 @@ fn from_a_server_with_tls() {
     for (flags, expected) in [
         (&[][..], "https needs --cacert"),
         (&["--cacert", &key], "no certificate in it"),
-        // A client without a certificate is sent away once it has begun to talk.
+        // A client without a certificate is rejected after it sends its first request.
         (&["--cacert", &authority], "asking https://"),
     ] {
         let said = refused(&[&source[..], flags].concat());
@@ -223,7 +222,7 @@ fn users_and_roles_come_along_unless_left_behind() {
     assert!(said.contains(" 2 users, ") && !said.contains("warning"), "{said}");
     let listed = tool(&["log", "dump", "--data-dir", &path("with")]);
     assert!(listed.contains("document etcd-auth ("), "{listed}");
-    // A server that asks for passwords gives a snapshot to root alone; the users are in it.
+    // With authentication enabled, only root can take a snapshot. It includes the users.
     let server = Mainstay::store(Path::new(&path("with")), &["--cores=1"]);
     let saved = path("saved.db");
     let save = ["export", "--endpoints", &server.etcd, "--to", &saved];
@@ -238,7 +237,7 @@ fn users_and_roles_come_along_unless_left_behind() {
     assert!(said.contains("2 users and 1 roles were left behind: everybody can"), "{said}");
     let listed = tool(&["log", "dump", "--data-dir", &path("without")]);
     assert!(!listed.contains("etcd-auth"), "{listed}");
-    // And out again with the users: a real etcd asks for passwords as before.
+    // Export with the users: the real etcd requires passwords as before.
     tool(&["export", "--data-dir", &path("with"), "--to", &path("out.db")]);
     let restored = path("restored");
     let restore = format!("--data-dir={restored}");
@@ -251,7 +250,7 @@ fn users_and_roles_come_along_unless_left_behind() {
     assert!(etcdctl.fails(&["get", "k", "--user=bob:hidden"]).contains("permission denied"));
 }
 
-/// Passes calls on to a server, but has no snapshots.
+/// A proxy that forwards all calls except Snapshot.
 async fn without_snapshots(listener: TcpListener, behind: Client) {
     let (socket, _) = listener.accept().await.expect("a client");
     let mut connection = h2::server::handshake(socket).await.expect("HTTP/2");
@@ -287,7 +286,7 @@ fn from_a_server_without_snapshots_key_by_key() {
     let said = block_on(async {
         let client = Client::connect(&server.etcd).await;
         fill(&client).await;
-        // More than fits on a few pages.
+        // Enough keys for several pages.
         for number in 0..2_100 {
             let request = mainstay_proto::kv::PutRequest {
                 key: format!("/many/{number}").into(),
@@ -314,7 +313,7 @@ fn from_a_server_without_snapshots_key_by_key() {
     assert_eq!(look_at(&moved.etcd), before);
 }
 
-/// A store that has written a snapshot of its own, and is read from it.
+/// Exports from a data directory that contains a Mainstay snapshot.
 #[test]
 fn from_a_data_directory_with_a_snapshot_of_its_own() {
     let (data, work) = (Directory::new(), Directory::new());
@@ -323,7 +322,7 @@ fn from_a_data_directory_with_a_snapshot_of_its_own() {
     let before = block_on(async {
         let client = Client::connect(&server.etcd).await;
         fill(&client).await;
-        // Enough for a quiet store to write a snapshot.
+        // Enough data for an idle store to write a snapshot.
         for number in 0..16 {
             let request = mainstay_proto::kv::PutRequest {
                 key: format!("/fill/{}", number % 4).into(),
@@ -343,7 +342,7 @@ fn from_a_data_directory_with_a_snapshot_of_its_own() {
             assert!(Instant::now() < deadline, "no snapshot");
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
-        // And something behind it.
+        // Add a change after the snapshot.
         delete(&client, "/fill/2", "").await;
         look(&client).await
     });

@@ -1,4 +1,4 @@
-//! Writes of relaxed durability, real processes, and what a crash may take of them.
+//! What a crash of a real process may lose under relaxed durability.
 
 use std::collections::BTreeMap;
 use std::fs::{self, OpenOptions};
@@ -37,7 +37,7 @@ fn range(key: &str, revision: i64) -> kv::RangeRequest {
     kv::RangeRequest { key, range_end: range_end.into(), revision, ..kv::RangeRequest::default() }
 }
 
-/// Everything, with its revision, and the store's.
+/// All keys with their revisions and values, and the store's revision.
 async fn everything(address: &str) -> (BTreeMap<Bytes, (i64, Bytes)>, i64) {
     let client = Client::connect(address).await;
     let response: kv::RangeResponse =
@@ -46,8 +46,7 @@ async fn everything(address: &str) -> (BTreeMap<Bytes, (i64, Bytes)>, i64) {
     (records.collect(), response.header.expect("a header").revision)
 }
 
-/// Zeroes all frames of the log that begin at this revision or later: what a power failure may do
-/// to writes that the disk had not finished.
+/// Zeroes all log frames from `revision` on, as a power failure may do to unsynced writes.
 fn lose_from(directory: &Path, revision: i64) -> usize {
     let mut lost = 0;
     for entry in fs::read_dir(directory.join("member/wal")).expect("a log") {
@@ -97,7 +96,7 @@ fn after_a_power_failure_no_revision_that_was_shown_means_anything_else() {
         assert_eq!(keys, [&b"/f/kept"[..], b"/m/first"]);
         assert!(revision > shown + 1, "{revision} may have been shown, up to {shown}");
         let client = Client::connect(&server.etcd).await;
-        // Who reads or watches where something may be lost is told to begin anew.
+        // Reads and watches at possibly lost revisions get a compaction error.
         let old: Result<kv::RangeResponse, _> =
             client.unary("/etcdserverpb.KV/Range", &range("/", shown)).await;
         assert!(format!("{old:?}").contains("compacted"), "{old:?}");
@@ -122,14 +121,14 @@ fn after_a_power_failure_no_revision_that_was_shown_means_anything_else() {
         assert_eq!(put(&client, "/f/new", "x").await, revision + 1);
     });
     assert!(server.stop().success());
-    // Nothing is skipped twice, and nothing after an orderly stop.
+    // Revisions are skipped only once, and never after a clean shutdown.
     let server = Mainstay::store(directory.path(), &[]);
     let (records, revision) = block_on(everything(&server.etcd));
     assert_eq!(records.get(&b"/f/new"[..]).expect("written").0, revision);
     assert!(server.stop().success());
 }
 
-/// What the server has acknowledged: by revision, the key, its value and whether it is `fsync`.
+/// Acknowledged writes by revision: key, value and whether the class is `fsync`.
 type Told = BTreeMap<i64, (String, String, bool)>;
 
 #[test]
@@ -167,7 +166,7 @@ fn kills_lose_only_what_may_be_lost() {
 
 async fn write(address: &str, round: usize, told: Arc<Mutex<Told>>) {
     let mut tasks = tokio::task::JoinSet::new();
-    // Mostly relaxed ones, so that they are alone for a while again and again.
+    // Mostly relaxed writers, so that there are stretches without an `fsync` write.
     for (writer, prefix) in ["m", "m", "r", "f"].into_iter().enumerate() {
         let (address, told) = (address.to_owned(), Arc::clone(&told));
         tasks.spawn(async move {

@@ -1,8 +1,6 @@
-//! Writers and compactions work while the server is killed in the middle of snapshots, of the
-//! release of the log, and of starts from what these left.
+//! Kills the server during snapshots, log truncation and recovery, while clients write and compact.
 //!
-//! Snapshots and the release of segments have their usual sizes: values are large so that they
-//! come often.
+//! Snapshot and segment sizes are the defaults. Large values make them occur often.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -16,20 +14,20 @@ use mainstay_tests::process::{Directory, Mainstay};
 
 const KILLS: usize = 16;
 const WRITERS: usize = 8;
-/// Keys of each writer.
+/// Keys per writer.
 const KEYS: usize = 20;
 const VALUE_BYTES: usize = 64 << 10;
-/// Revisions that stay readable behind a compaction.
+/// Revisions that each compaction retains.
 const KEPT: i64 = 100;
-/// How long the first acknowledgement of a round may take on a busy machine.
+/// The timeout for a round's first acknowledgement on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// What was acknowledged.
+/// The acknowledged writes and the requested compactions.
 #[derive(Default)]
 struct Told {
-    /// By revision: the key, and what its value begins with.
+    /// The key and value prefix of each write, by revision.
     writes: BTreeMap<i64, (String, String)>,
-    /// The largest revision that a compaction was asked for, whether or not it came to be.
+    /// The highest requested compaction revision, whether or not it succeeded.
     compacted: i64,
 }
 
@@ -51,7 +49,7 @@ fn kills_during_snapshots_lose_nothing() {
             assert!(started.elapsed() < PATIENCE, "round {round}: nothing was acknowledged");
             std::thread::sleep(Duration::from_millis(1));
         }
-        // Every other round ends while a snapshot is written or has just been completed.
+        // Every other round ends during or just after a snapshot.
         let started = Instant::now();
         let wait = Duration::from_millis(300 + (round as u64 * 137) % 900);
         while started.elapsed() < wait
@@ -106,7 +104,8 @@ async fn range(client: &Client, key: &str, end: &str, revision: i64) -> kv::Rang
     client.unary("/etcdserverpb.KV/Range", &request).await.expect("a range")
 }
 
-/// Checks what the server holds against what was told. Gives how many old revisions were read.
+/// Checks the server's contents against the acknowledged writes. Returns the number of historical
+/// reads.
 async fn check(address: &str, told: &Told, round: usize) -> usize {
     let client = Client::connect(address).await;
     let all = range(&client, "/crash/", "/crash0", 0).await;
@@ -119,7 +118,7 @@ async fn check(address: &str, told: &Told, round: usize) -> usize {
         let now = now.unwrap_or_else(|| panic!("round {round}: {key} of {revision} is gone"));
         assert!(*now >= revision, "round {round}: {key} fell back from {revision} to {now}");
     }
-    // A revision that was told is what it was, as long as it may be read.
+    // Every acknowledged revision that is not compacted reads back unchanged.
     let readable: Vec<_> = told.writes.range(told.compacted..).collect();
     let mut old_reads = 0;
     for &(&revision, (key, begins)) in readable.iter().step_by(7) {
@@ -129,7 +128,7 @@ async fn check(address: &str, told: &Told, round: usize) -> usize {
         assert!(record.value.starts_with(begins.as_bytes()), "round {round}: {key} at {revision}");
         old_reads += usize::from(found[key.as_bytes()] > revision);
     }
-    // So is what was there at the oldest revision that may be read, whenever it was written.
+    // The same holds for the state at the compaction revision, however old its keys are.
     let mut oldest: BTreeMap<&String, (i64, &String)> = BTreeMap::new();
     for (&revision, (key, begins)) in told.writes.range(..=told.compacted) {
         oldest.insert(key, (revision, begins));
@@ -137,7 +136,7 @@ async fn check(address: &str, told: &Told, round: usize) -> usize {
     for (key, (revision, _)) in oldest {
         let read = range(&client, key, "", told.compacted.max(1)).await;
         let record = read.kvs.first().unwrap_or_else(|| panic!("{key} at {revision} is gone"));
-        // A write that was done but not told may lie between.
+        // A committed but unacknowledged write may lie in between.
         assert!(record.mod_revision >= revision, "round {round}: {key} at {}", told.compacted);
         old_reads += usize::from(found[key.as_bytes()] > record.mod_revision);
     }

@@ -1,7 +1,7 @@
-//! From the buckets of a database to the log of a new data directory.
+//! Copies the buckets of an etcd database into the log of a new data directory.
 //!
-//! etcd keeps versions in the order of their revisions, and so does the log: they are copied in one
-//! pass. What etcd compacted away is missing; the store is told that it is compacted.
+//! Both store versions in revision order, so one pass suffices. The store is marked as compacted
+//! where etcd was.
 
 use std::path::Path;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use crate::progress::Progress;
 /// for what surrounds them.
 const REVISION_BYTES_MAX: usize = limits::LOG_PAYLOAD_BYTES / 2;
 
-/// What was done.
+/// Statistics of an import.
 #[derive(Default)]
 pub(super) struct Loaded {
     pub(super) revision: i64,
@@ -34,7 +34,7 @@ pub(super) struct Loaded {
     /// Of the database.
     pub(super) bytes: u64,
     pub(super) time: Duration,
-    /// What a person should know.
+    /// Warnings for the operator.
     pub(super) notes: Vec<String>,
 }
 
@@ -87,7 +87,7 @@ pub(super) fn load(
     transaction.write(&mut filling)?;
     loaded.compacted = facts.compacted;
     loaded.revision = versions.revision().max(facts.compacted);
-    // First: a store is not compacted to a revision that it has not reached.
+    // Advance first: a store cannot be compacted to a revision that it has not reached.
     filling.advance(loaded.revision)?;
     if facts.compacted > 0 {
         filling.control(Control::Compact { revision: facts.compacted })?;

@@ -1,7 +1,7 @@
-//! `mainstayctl import`: an etcd's data in a new data directory, revisions and all.
+//! `mainstayctl import`: copies an etcd's data, with its revisions, into a new data directory.
 //!
-//! `source` finds the database and opens it; `load` writes what is in it. The directory gets its
-//! name when it is complete: one that was interrupted is never started from.
+//! `source` finds and opens the database; `load` writes its content. The directory is renamed into
+//! place when it is complete, so a server never starts from an interrupted import.
 
 mod load;
 mod source;
@@ -21,10 +21,10 @@ use crate::remote::Access;
 #[derive(Args)]
 #[group(id = "source", required = true, multiple = false)]
 pub(crate) struct From {
-    /// A file of `etcdctl snapshot save`, or the data directory of an etcd that does not run
+    /// File from `etcdctl snapshot save`, or data directory of a stopped etcd
     #[arg(long, value_name = "PATH")]
     from: Option<PathBuf>,
-    /// A running etcd, as in https://127.0.0.1:2379
+    /// URL of a running etcd, such as https://127.0.0.1:2379
     #[arg(long, value_name = "URL")]
     endpoints: Option<String>,
 }
@@ -35,13 +35,13 @@ pub(crate) struct Import {
     from: From,
     #[command(flatten)]
     access: Access,
-    /// The data directory to make; nothing may be there
+    /// Data directory to create; it must be absent or empty
     #[arg(long, value_name = "DIR")]
     data_dir: PathBuf,
-    /// Leave users and roles behind. Everybody can do everything then
+    /// Do not import users and roles. Every client then has full access
     #[arg(long)]
     without_auth: bool,
-    /// Read a snapshot file although the checksum at its end does not match
+    /// Read a snapshot file even if its checksum does not match
     #[arg(long)]
     skip_hash_check: bool,
 }

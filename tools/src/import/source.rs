@@ -1,4 +1,4 @@
-//! Where an etcd's database comes from.
+//! Opens an etcd database from a file, a data directory or a server.
 
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
@@ -16,7 +16,7 @@ const IN_DIRECTORY: &str = "member/snap/db";
 pub(super) struct Database {
     pub(super) path: PathBuf,
     pub(super) source: FileSource,
-    /// What should be known of where it comes from.
+    /// A warning about the source.
     pub(super) note: Option<String>,
 }
 
@@ -33,7 +33,7 @@ impl Database {
         Ok(database)
     }
 
-    /// What a running server has, kept in `path`.
+    /// Downloads a running server's database to `path`.
     pub(super) fn fetch(endpoint: &str, access: &Access, path: &Path) -> Result<Database, Failure> {
         let note = remote::everything(endpoint, access, path)?;
         Ok(Database { note, ..Database::open(path.to_owned())? })

@@ -16,10 +16,10 @@ use crate::failure::Failure;
 pub(crate) struct Dump {
     #[command(flatten)]
     common: Common,
-    /// List only what changed something at this revision or later
+    /// List only changes at this revision or later
     #[arg(long, value_name = "REVISION", default_value_t = 0)]
     from_revision: i64,
-    /// List only what changed something at this revision or earlier
+    /// List only changes at this revision or earlier
     #[arg(long, value_name = "REVISION", default_value_t = i64::MAX)]
     to_revision: i64,
     /// List only changes of keys with this prefix
@@ -51,7 +51,7 @@ impl Dump {
         })
     }
 
-    /// Whether the outer result fails for the frame, and the inner one for the output.
+    /// Prints one frame. The outer error is for a bad frame, the inner one for the output.
     fn frame(
         &self,
         frame: &ScannedFrame,
@@ -105,7 +105,7 @@ impl Dump {
         Ok(())
     }
 
-    /// What is left of an item once it is reduced to what was asked for.
+    /// Reduces an item to what the filters select.
     fn wanted(&self, item: Item, everything: bool) -> Option<Item> {
         match item {
             item if everything => Some(item),

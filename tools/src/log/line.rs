@@ -1,4 +1,4 @@
-//! Frames and items in words, and as JSON.
+//! Formats frames and items as text and as JSON.
 
 use mainstay_engine::Record;
 use mainstay_engine::effect::{Control, Item};
@@ -9,7 +9,7 @@ use mainstay_engine::log::segment::{Restart, file_name};
 use mainstay_engine::log::{HardState, Membership};
 use serde_json::{Value, json};
 
-/// Bytes of a key or a name that are shown.
+/// Bytes of a key or name that are printed.
 const SHOWN_BYTES: usize = 256;
 
 pub(super) fn kind(header: &FrameHeader) -> &'static str {
@@ -57,7 +57,7 @@ pub(super) fn frame_json(frame: &ScannedFrame, items: Vec<Value>) -> Value {
     })
 }
 
-/// What a frame that holds no batch says, in words: raft's promises and members.
+/// Describes a frame without a batch: hard state or membership.
 pub(super) fn facts(frame: &ScannedFrame) -> Option<String> {
     let promises = |state: HardState| {
         format!("term {} vote {:016x} commit {}", state.term, state.vote, state.commit)

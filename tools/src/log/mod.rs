@@ -15,27 +15,27 @@ use crate::failure::Failure;
 
 #[derive(Subcommand)]
 pub(crate) enum Command {
-    /// List frames, and what the batches in them do.
+    /// List the log's frames and the changes in them.
     Dump(dump::Dump),
-    /// Read everything: checksums, chain, indexes and revisions.
+    /// Check the log's checksums, frame chain, indexes and revisions.
     Verify(verify::Verify),
 }
 
 #[derive(Args)]
 pub(crate) struct Common {
-    /// The data directory of a server that does not run
+    /// Data directory of a stopped server
     #[arg(long, value_name = "DIR")]
     data_dir: PathBuf,
-    /// How to write it
+    /// Output format
     #[arg(long, short = 'o', value_name = "FORMAT", default_value = "text")]
     output: Output,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Output {
-    /// For people
+    /// Human-readable text
     Text,
-    /// JSON, one object a line
+    /// JSON, one object per line
     Json,
 }
 

@@ -1,5 +1,5 @@
-//! `mainstayctl log verify`: is everything that was acknowledged still there, and does it fit
-//! together? What a start checks, and more, without a start.
+//! `mainstayctl log verify`: checks that the log is complete and consistent, like recovery and more
+//! strictly, without starting a server.
 
 use clap::Args;
 use mainstay_engine::effect::{Control, Item};
@@ -21,7 +21,7 @@ pub(crate) struct Verify {
     common: Common,
 }
 
-/// What was seen, and where the log has come to.
+/// Totals and position of the log read so far.
 #[derive(Default)]
 struct Seen {
     frames: u64,
@@ -92,7 +92,7 @@ impl Verify {
 }
 
 impl Seen {
-    /// The frame's checksums and its place in the chain have been checked when it was read.
+    /// Checks one frame. The reader has verified its checksums and chain position.
     fn take(&mut self, frame: &ScannedFrame) -> Result<(), Failure> {
         let header = &frame.header;
         let wrong = |reason: String| {
@@ -164,7 +164,7 @@ impl Seen {
         Ok(())
     }
 
-    /// Whether an entry goes on where the log is.
+    /// Checks that an entry continues the log.
     fn follow(&self, entry: u64, revision_before: i64) -> Result<(), String> {
         let (index, revision) = self.reached.unwrap_or_default();
         if entry != index + 1 {

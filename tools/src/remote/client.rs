@@ -1,4 +1,4 @@
-//! A connection, and calls on it.
+//! A minimal gRPC client.
 
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ const SILENCE: Duration = Duration::from_secs(60);
 /// The largest message taken. etcd sends snapshots in messages of 32 KiB, lists in one.
 const MESSAGE_BYTES_MAX: usize = 512 << 20;
 
-/// Bytes that may be on their way.
+/// The HTTP/2 flow control window.
 const WINDOW_BYTES: u32 = 4 << 20;
 
 /// A gRPC message's prefix: a flag and the length.
@@ -111,7 +111,7 @@ impl Client {
         let mut answers = self.stream::<Q, A>(path, request).await?;
         let answer = answers.next().await?;
         while answers.next().await?.is_some() {}
-        answer.ok_or_else(|| CallError::Failed("the server sent no answer".to_owned()))
+        answer.ok_or_else(|| CallError::Failed("the server sent no response".to_owned()))
     }
 
     /// A call of one message there and many back.
@@ -139,7 +139,7 @@ impl Client {
         sending.send_data(frame.freeze(), true)?;
         let (parts, body) = in_time(response).await??.into_parts();
         if parts.status != StatusCode::OK {
-            return Err(CallError::Failed(format!("the server answered with {}", parts.status)));
+            return Err(CallError::Failed(format!("the server responded with {}", parts.status)));
         }
         let buffer = BytesMut::new();
         Ok(Answers { body, headers: parts.headers, buffer, kind: std::marker::PhantomData })
@@ -152,14 +152,14 @@ async fn handshake(
     let mut builder = h2::client::Builder::new();
     builder.initial_window_size(WINDOW_BYTES).initial_connection_window_size(WINDOW_BYTES);
     let (sender, connection) = in_time(builder.handshake(socket)).await?.map_err(Failure::other)?;
-    // Its end shows in the streams.
+    // A connection error surfaces on its streams.
     tokio::task::spawn_local(async move {
         let _ended = connection.await;
     });
     Ok(sender)
 }
 
-/// The messages of a call's answer.
+/// The response messages of a call.
 pub(super) struct Answers<A> {
     body: RecvStream,
     headers: HeaderMap,
@@ -210,7 +210,7 @@ fn check_status(trailers: &HeaderMap, headers: &HeaderMap) -> Result<(), CallErr
             let message = text("grpc-message").unwrap_or_default().into_owned();
             Err(CallError::Refused { code, message })
         }
-        None => Err(CallError::Failed("the answer broke off".to_owned())),
+        None => Err(CallError::Failed("the response ended without a status".to_owned())),
     }
 }
 

@@ -1,6 +1,7 @@
-//! A database file of what a server lists: for servers that speak etcd's API and have no snapshots.
+//! Builds a database file by listing keys, for etcd-compatible servers without the Snapshot method.
 //!
-//! The newest version of every key at one revision, and the leases. All of it is in memory once.
+//! It holds the newest version of every key at one revision, and the leases. All of it is in memory
+//! once.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -20,10 +21,10 @@ use super::client::{CallError, Client};
 use crate::failure::Failure;
 use crate::files;
 
-/// Keys asked for at once.
+/// Keys per page.
 const PAGE_KEYS: i64 = 1000;
 
-/// Writes the database to `path`. Gives what a person should know of it.
+/// Writes the database to `path` and returns a warning for the operator.
 pub(super) async fn fetch(client: &Client, path: &Path) -> Result<String, Failure> {
     let mut leases = BTreeMap::new();
     let lists_leases = add_leases(client, &mut leases).await?;

@@ -1,7 +1,7 @@
-//! A running server, asked over gRPC: an etcd, a Mainstay, or what speaks as one.
+//! Access over gRPC to a running etcd, Mainstay or compatible server.
 //!
-//! `client` is a connection and its calls, `tls` its secrets; `snapshot` fetches the server's
-//! database as a file, `keys` makes such a file of what a server without snapshots lists.
+//! `client` makes calls and `tls` loads credentials. `snapshot` downloads the database; `keys`
+//! builds one by listing a server that has no snapshots.
 
 mod client;
 mod keys;
@@ -21,16 +21,16 @@ const UNIMPLEMENTED: u32 = 12;
 /// How to reach a server. The flags are etcdctl's.
 #[derive(Args)]
 pub(crate) struct Access {
-    /// CA of a server with https, PEM
+    /// CA bundle that verifies the server's certificate, PEM
     #[arg(long, value_name = "FILE")]
     cacert: Option<PathBuf>,
-    /// Certificate to show to the server, PEM
+    /// Client certificate, PEM
     #[arg(long, value_name = "FILE", requires = "key")]
     cert: Option<PathBuf>,
-    /// Key of --cert, PEM
+    /// Private key of --cert, PEM
     #[arg(long, value_name = "FILE", requires = "cert")]
     key: Option<PathBuf>,
-    /// User of the server: the name, a colon and the password. It must have the role root
+    /// User and password, separated by a colon. The user must have the root role
     #[arg(long, value_name = "NAME:PASSWORD")]
     user: Option<String>,
 }
@@ -43,8 +43,7 @@ pub(crate) fn snapshot(endpoint: &str, access: &Access, path: &Path) -> Result<u
     })
 }
 
-/// As [`snapshot`], and from servers without that method by listing keys and leases. Gives what a
-/// person should know.
+/// Like [`snapshot`], but falls back to listing keys and leases, and then returns a warning.
 pub(crate) fn everything(
     endpoint: &str,
     access: &Access,

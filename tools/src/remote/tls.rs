@@ -11,13 +11,13 @@ use rustls::{ClientConfig, RootCertStore};
 use super::Access;
 use crate::failure::Failure;
 
-/// What HTTP/2 is called when a connection is made.
+/// The ALPN name of HTTP/2.
 const HTTP2: &[u8] = b"h2";
 
-/// A connector that trusts `--cacert` and shows `--cert`.
+/// A connector that trusts `--cacert` and presents `--cert`.
 pub(super) fn connector(access: &Access) -> Result<TlsConnector, Failure> {
     let Some(authority) = &access.cacert else {
-        return Err(Failure::other("https needs --cacert, the CA that vouches for the server"));
+        return Err(Failure::other("https needs --cacert, the CA that signed the server's certificate"));
     };
     let mut roots = RootCertStore::empty();
     for certificate in certificates(authority)? {

@@ -23,7 +23,7 @@ struct Inline {
     message: Option<String>,
 }
 
-/// What a reviewer wants to know of a join.
+/// A summary of a join, for review.
 #[derive(Debug, Default)]
 pub(crate) struct Report {
     pub(crate) fields: usize,
@@ -80,7 +80,7 @@ pub(crate) fn join(
     Ok(report)
 }
 
-/// The way to every field of a message, through the messages that are written inline.
+/// The field number path of every field of a message, through inlined messages.
 fn collect_paths(
     message: &str,
     messages: &Messages,

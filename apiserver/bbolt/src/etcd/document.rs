@@ -1,4 +1,4 @@
-//! Users and roles as Mainstay's store keeps them: one document, by the name [`NAME`].
+//! Mainstay's encoding of users and roles: one store document named [`NAME`].
 
 use bytes::Bytes;
 use mainstay_proto::auth::{Permission, UserAddOptions};
@@ -10,7 +10,7 @@ use super::message::{Role, User};
 /// The document's name in the store.
 pub const NAME: &[u8] = b"etcd-auth";
 
-/// The etcd door writes and reads the same: its tests hold the two against each other.
+/// Must match the etcd API's encoding, whose tests compare the two.
 #[derive(Clone, PartialEq, Message)]
 struct Document {
     #[prost(bool, tag = "1")]
@@ -43,10 +43,10 @@ struct RoleRecord {
     permissions: Vec<Permission>,
 }
 
-/// The document of these users and roles.
+/// Encodes users and roles as a document.
 ///
 /// # Errors
-/// When a name is not UTF-8, which no client can have made it.
+/// A name is not UTF-8, which no client can cause.
 pub fn encode(auth: &Auth) -> Result<Bytes, String> {
     let name = |what: &str, name: &Bytes| {
         String::from_utf8(name.to_vec())
@@ -73,10 +73,10 @@ pub fn encode(auth: &Auth) -> Result<Bytes, String> {
     Ok(document.encode_to_vec().into())
 }
 
-/// The users and roles of a document.
+/// Decodes users and roles from a document.
 ///
 /// # Errors
-/// When the bytes are no such document.
+/// The bytes are not a valid document.
 pub fn decode(content: &Bytes) -> Result<Auth, String> {
     let document = Document::decode(content.clone())
         .map_err(|error| format!("the store's document of users and roles: {error}"))?;

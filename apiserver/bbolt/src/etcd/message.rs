@@ -1,10 +1,10 @@
-//! Messages that etcd keeps and no client ever sees (packages `authpb` and `leasepb`).
+//! Messages that etcd stores but never sends to clients (packages `authpb` and `leasepb`).
 
 use bytes::Bytes;
 use mainstay_proto::auth::{Permission, UserAddOptions};
 use prost::Message;
 
-/// A user, with the hash (bcrypt) of its password.
+/// A user and its bcrypt password hash.
 #[derive(Clone, PartialEq, Message)]
 pub struct User {
     #[prost(bytes = "bytes", tag = "1")]
@@ -17,7 +17,7 @@ pub struct User {
     pub options: Option<UserAddOptions>,
 }
 
-/// A role, with what it permits.
+/// A role and its permissions.
 #[derive(Clone, PartialEq, Message)]
 pub struct Role {
     #[prost(bytes = "bytes", tag = "1")]

@@ -1,5 +1,5 @@
-//! What etcd keeps in a database: every version of every key by revision, leases, users and
-//! roles, members, and how far it has come. [`read`] takes it out, [`write`] puts it in.
+//! etcd's database schema: key versions by revision, leases, users, roles, members and the applied
+//! index. [`read`] decodes it and [`write`] encodes it.
 
 pub mod document;
 pub mod message;
@@ -10,7 +10,7 @@ pub mod write;
 
 use message::{Role, User};
 
-/// Names of the buckets.
+/// Bucket names.
 pub(crate) mod bucket {
     pub(crate) const ALARM: &str = "alarm";
     pub(crate) const AUTH: &str = "auth";
@@ -24,7 +24,7 @@ pub(crate) mod bucket {
     pub(crate) const META: &str = "meta";
 }
 
-/// Names of keys.
+/// Key names.
 pub(crate) mod name {
     pub(crate) const AUTH_ENABLED: &[u8] = b"authEnabled";
     pub(crate) const AUTH_REVISION: &[u8] = b"authRevision";
@@ -37,10 +37,10 @@ pub(crate) mod name {
     pub(crate) const TERM: &[u8] = b"term";
 }
 
-/// The store's revision before anything was written.
+/// The revision of an empty store.
 pub const FIRST_REVISION: i64 = 1;
 
-/// The place of a version in the order of all: the transaction, and the change within it.
+/// Orders versions by transaction (`main`) and by change within the transaction (`sub`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RevisionKey {
     pub main: i64,
@@ -50,10 +50,10 @@ pub struct RevisionKey {
 }
 
 impl RevisionKey {
-    /// Bytes of a key without the mark of a deletion.
+    /// Encoded length without the tombstone mark.
     pub(crate) const BYTES: usize = 17;
 
-    /// The key of a version in the bucket: big endian, so that byte order is revision order.
+    /// Encodes the bucket key in big endian, so that byte order equals revision order.
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(Self::BYTES + 1);
         bytes.extend_from_slice(&self.main.to_be_bytes());
@@ -65,7 +65,7 @@ impl RevisionKey {
         bytes
     }
 
-    /// `None` for anything that is not such a key.
+    /// Returns `None` if `bytes` is not a revision key.
     pub fn decode(bytes: &[u8]) -> Option<RevisionKey> {
         let (main, rest) = bytes.split_first_chunk::<8>()?;
         let (sub, mark) = rest.strip_prefix(b"_")?.split_first_chunk::<8>()?;
@@ -79,17 +79,17 @@ impl RevisionKey {
     }
 }
 
-/// A lease, as it is kept.
+/// A stored lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Lease {
     pub id: i64,
-    /// Seconds granted.
+    /// The granted TTL, in seconds.
     pub ttl: i64,
-    /// Seconds that were left when that was noted last; 0 for "all".
+    /// Seconds remaining at the last checkpoint; 0 means the full TTL.
     pub remaining_ttl: i64,
 }
 
-/// Who may do what.
+/// Users, roles and whether authentication is enabled.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Auth {
     pub enabled: bool,
@@ -99,7 +99,7 @@ pub struct Auth {
 }
 
 impl Auth {
-    /// Whether there is anything to keep.
+    /// Whether there is nothing to store.
     pub fn is_empty(&self) -> bool {
         !self.enabled && self.users.is_empty() && self.roles.is_empty()
     }

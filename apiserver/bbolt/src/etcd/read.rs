@@ -1,4 +1,4 @@
-//! Takes etcd's data out of a database.
+//! Reads etcd's data from a database.
 
 use bytes::Bytes;
 use mainstay_proto::mvcc::KeyValue;
@@ -9,22 +9,22 @@ use super::{Auth, FIRST_REVISION, Lease, RevisionKey, bucket, name};
 use crate::error::Error;
 use crate::reader::{Cursor, Database, Source, Value};
 
-/// All but the keys.
+/// Everything in the database except the keys.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Facts {
-    /// History up to here is gone; 0 when none is.
+    /// The compaction revision, or 0 if there is none.
     pub compacted: i64,
     pub leases: Vec<Lease>,
     pub auth: Auth,
-    /// Raft's index and term of the last change, 0 when not noted.
+    /// The Raft index and term of the last change, or 0 if not recorded.
     pub consistent_index: u64,
     pub term: u64,
-    /// etcd's version of the database, when it is noted (3.6 and newer).
+    /// The storage version, recorded by etcd 3.6 and later.
     pub storage_version: Option<String>,
     pub cluster_version: Option<String>,
-    /// Alarms that were raised.
+    /// The number of active alarms.
     pub alarms: usize,
-    /// Buckets that etcd does not have.
+    /// Buckets that are not part of etcd's schema.
     pub unknown_buckets: Vec<String>,
 }
 
@@ -32,11 +32,11 @@ pub struct Facts {
 #[derive(Debug, Clone, PartialEq)]
 pub struct Version {
     pub place: RevisionKey,
-    /// Of a deletion: the key alone.
+    /// For a deletion, only the key is set.
     pub kv: KeyValue,
 }
 
-/// Reads all but the keys. Needs memory for leases, users and roles.
+/// Reads everything except the keys. Holds all leases, users and roles in memory.
 pub fn facts<S: Source + ?Sized>(database: &Database<'_, S>) -> Result<Facts, Error> {
     let mut facts = Facts::default();
     let mut found_key_bucket = false;
@@ -82,7 +82,7 @@ pub fn facts<S: Source + ?Sized>(database: &Database<'_, S>) -> Result<Facts, Er
     Ok(facts)
 }
 
-/// Walks over all versions of all keys, in order of their revisions.
+/// Iterates over all key versions in revision order.
 pub fn versions<'a, S: Source + ?Sized>(
     database: &Database<'a, S>,
 ) -> Result<Versions<'a, S>, Error> {
@@ -94,7 +94,7 @@ pub fn versions<'a, S: Source + ?Sized>(
     })
 }
 
-/// The walk of [`versions`].
+/// The iterator returned by [`versions`].
 #[derive(Debug)]
 pub struct Versions<'a, S: ?Sized> {
     entries: Entries<'a, S>,
@@ -102,7 +102,7 @@ pub struct Versions<'a, S: ?Sized> {
 }
 
 impl<S: Source + ?Sized> Versions<'_, S> {
-    /// The next version; `None` at the end.
+    /// The next version, or `None` at the end.
     #[allow(clippy::should_implement_trait)] // it can fail
     pub fn next(&mut self) -> Result<Option<Version>, Error> {
         while let Some((key, value)) = self.entries.next()? {
@@ -112,7 +112,8 @@ impl<S: Source + ?Sized> Versions<'_, S> {
                 return Err(wrong("a store begins at revision 1, its first change is 2"));
             }
             self.revision = self.revision.max(place.main);
-            // `etcdutl snapshot restore --bump-revision` notes the revision to go on from so.
+            // `etcdutl snapshot restore --bump-revision` records the new revision as an empty
+            // entry.
             if value.is_empty() {
                 continue;
             }
@@ -131,18 +132,18 @@ impl<S: Source + ?Sized> Versions<'_, S> {
         Ok(None)
     }
 
-    /// The revision that was reached so far: that of the newest entry, with a version or without.
+    /// The revision of the last entry read, including empty entries.
     pub fn revision(&self) -> i64 {
         self.revision
     }
 
-    /// Pages that were not read yet: for a progress bar.
+    /// The number of unread pages, for progress reporting.
     pub fn pages_left(&self) -> u64 {
         self.entries.cursor.pages_left()
     }
 }
 
-/// A bucket of values alone.
+/// A cursor over a bucket without nested buckets.
 #[derive(Debug)]
 struct Entries<'a, S: ?Sized> {
     cursor: Cursor<'a, S>,
@@ -172,7 +173,7 @@ fn read_meta<S: Source + ?Sized>(
             Ok(u64::from_be_bytes(bytes))
         };
         match key {
-            // A compaction that was only begun is carried on by the next start: it counts.
+            // A scheduled compaction counts too, because etcd resumes it at the next start.
             name::FINISHED_COMPACTION | name::SCHEDULED_COMPACTION => {
                 let revision =
                     RevisionKey::decode(value).ok_or_else(|| wrong("the value is no revision"))?;

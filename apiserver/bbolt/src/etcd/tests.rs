@@ -1,4 +1,4 @@
-//! What is written is read back the same, and hostile bytes give errors alone.
+//! Round-trip tests, and tests that damaged input yields only errors.
 
 use std::sync::Arc;
 
@@ -148,7 +148,7 @@ fn facts_and_versions_read_back() {
 
 #[test]
 fn an_entry_without_a_value_is_a_revision_without_a_version() {
-    // As a restore with a higher revision leaves it, whose last change was a deletion.
+    // The state after a restore with a bumped revision whose last change was a deletion.
     let bump = Stored(KeyValue { mod_revision: 1_000_000_090, ..KeyValue::default() });
     let file = write(&facts(), vec![stored("a", b"x", 90, 1), bump], 1);
     let database = Database::open(&file[..]).expect("a database");
@@ -215,7 +215,7 @@ proptest! {
     ) {
         let mut revision = 6;
         let versions: Vec<Stored> = all.into_iter().map(|(key, value, version, lease)| {
-            revision += version % 2; // some share one
+            revision += version % 2; // some versions share a revision
             let live = version > 0;
             Stored(KeyValue {
                 key: key.into(),
@@ -255,7 +255,7 @@ proptest! {
         prop_assert_eq!(super::write::key_value_bytes(&Stored(kv)), bytes.len());
     }
 
-    /// Bytes flipped anywhere: all answers but a panic, or a walk without end, are good.
+    /// With bytes flipped anywhere, reading must neither panic nor loop forever.
     #[test]
     fn damaged_files_end_in_errors(
         flips in prop::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 1..12),
@@ -264,7 +264,7 @@ proptest! {
         let versions = (2..900).map(|revision| stored("key", &[3; 30], revision, 1)).collect();
         let mut file = write(&facts(), versions, 1 << 20);
         for (index, byte) in flips {
-            // Structure is dense at the beginning of pages: aim there half of the time.
+            // Most structure is at the start of a page, so half of the flips go there.
             let mut offset = index.index(file.len());
             if byte % 2 == 0 {
                 offset = offset / 4096 * 4096 + offset % 48;

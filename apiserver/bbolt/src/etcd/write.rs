@@ -1,4 +1,4 @@
-//! Writes a database that etcd can be started from, chunk by chunk.
+//! Streams a database that etcd can start from.
 
 use std::sync::Arc;
 
@@ -10,10 +10,10 @@ use super::{Auth, FIRST_REVISION, Lease, Member, RevisionKey, bucket, name};
 use crate::error::Error;
 use crate::writer::{KEY_BYTES_MAX, Plan, Writer};
 
-/// The layout of the database, as etcd numbers it. etcd before 3.6 does not look at it.
+/// etcd's storage version for this layout. Versions before 3.6 ignore it.
 pub const STORAGE_VERSION: &str = "3.6.0";
 
-/// One version of one key, wherever it is kept.
+/// Access to one version of one key.
 pub trait KeyVersion {
     fn key(&self) -> &[u8];
     fn value(&self) -> &[u8];
@@ -24,16 +24,16 @@ pub trait KeyVersion {
     fn lease(&self) -> i64;
 }
 
-/// All but the keys.
+/// Everything in the database except the keys.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Facts {
     /// The store's revision.
     pub revision: i64,
-    /// History up to here is gone. With `revision`, the versions given are the newest ones alone.
+    /// The compaction revision. If it equals `revision`, only the latest versions are supplied.
     pub compacted: i64,
     pub raft_index: u64,
     pub raft_term: u64,
-    /// In order of id.
+    /// Sorted by ID.
     pub leases: Vec<Lease>,
     pub auth: Auth,
     pub members: Vec<Member>,
@@ -41,7 +41,7 @@ pub struct Facts {
 
 type Entries = Vec<(Vec<u8>, Vec<u8>)>;
 
-/// What goes into a database.
+/// The contents of a database.
 #[derive(Debug)]
 pub struct Contents<V> {
     before: Vec<(&'static str, Entries)>,
@@ -50,10 +50,10 @@ pub struct Contents<V> {
 }
 
 impl<V: KeyVersion> Contents<V> {
-    /// Sorts `versions` by revision; the order of those of one revision is kept.
+    /// Sorts `versions` by revision, preserving the order within a revision.
     ///
     /// # Errors
-    /// When a database can't hold a name of a user or role, or what is there once is there twice.
+    /// A user or role name is empty or too long, or an entry is duplicated.
     pub fn new(facts: &Facts, mut versions: Vec<V>) -> Result<Contents<V>, Error> {
         versions.sort_by_key(KeyVersion::mod_revision);
         let Facts { auth, .. } = facts;
@@ -76,7 +76,8 @@ impl<V: KeyVersion> Contents<V> {
                 (bucket::AUTH, auth_entries(auth)),
                 (bucket::AUTH_ROLES, roles),
                 (bucket::AUTH_USERS, users),
-                // Left empty: a version there would keep older etcds from starting.
+                // Left empty, because a cluster version would stop older etcd versions from
+                // starting.
                 (bucket::CLUSTER, Vec::new()),
             ],
             versions,
@@ -89,12 +90,12 @@ impl<V: KeyVersion> Contents<V> {
         })
     }
 
-    /// How many versions there are.
+    /// The number of key versions.
     pub fn version_count(&self) -> usize {
         self.versions.len()
     }
 
-    /// Goes through everything once, to know how long the file becomes.
+    /// Runs the measuring pass, which determines the file size.
     pub fn plan(&self) -> Plan {
         let mut pass = Pass { writer: Writer::measure(), next: None, place: (0, 0) };
         pass.advance(self, usize::MAX);
@@ -115,8 +116,8 @@ impl<V: KeyVersion> Chunks<V> {
         Chunks { contents, pass: Some(pass) }
     }
 
-    /// The next bytes of the file: `about_bytes` and what belongs to the last page, or what is
-    /// left. `None` at the end.
+    /// The next chunk of about `about_bytes`, rounded up to a page, or the remainder. Returns
+    /// `None` at the end.
     pub fn next_chunk(&mut self, about_bytes: usize) -> Option<Vec<u8>> {
         let mut pass = self.pass.take()?;
         if pass.advance(&self.contents, about_bytes) {
@@ -128,18 +129,18 @@ impl<V: KeyVersion> Chunks<V> {
     }
 }
 
-/// One way through the contents.
+/// One pass over the contents.
 #[derive(Debug)]
 struct Pass {
     writer: Writer,
-    /// The version that comes next, once the first buckets are done.
+    /// Index of the next version, once the leading buckets are written.
     next: Option<usize>,
-    /// Of the last version: its revision, and the number within it.
+    /// The main and sub revision of the last version.
     place: (i64, i64),
 }
 
 impl Pass {
-    /// Goes on until so many bytes wait. True when nothing but the last buckets is left.
+    /// Writes until `bytes` are buffered. Returns true when only the trailing buckets remain.
     fn advance<V: KeyVersion>(&mut self, contents: &Contents<V>, bytes: usize) -> bool {
         let start = match self.next {
             Some(next) => next,
@@ -183,7 +184,7 @@ impl Pass {
     }
 }
 
-/// Whether the writer takes these keys, which are sorted.
+/// Checks that the writer accepts these sorted keys.
 fn check_keys(what: &str, entries: &Entries) -> Result<(), Error> {
     let wrong = |key: &[u8], reason: String| {
         let shown = key[..key.len().min(64)].escape_ascii();
@@ -212,7 +213,7 @@ fn auth_entries(auth: &Auth) -> Entries {
     ]
 }
 
-/// Ids are kept as 8 bytes: those that are negative as numbers come last.
+/// IDs are stored as 8 big-endian bytes, so negative ones sort last.
 fn lease_entries(leases: &[Lease]) -> Entries {
     let entry = |lease: &Lease| {
         let Lease { id, ttl, remaining_ttl } = *lease;
@@ -258,7 +259,7 @@ fn meta_entries(facts: &Facts) -> Entries {
     entries
 }
 
-/// The numbers of a `KeyValue` in order of their tags, which are those of the message.
+/// The integer fields of a `KeyValue` with their protobuf tags, in tag order.
 fn numbers(version: &impl KeyVersion) -> [(u8, i64); 4] {
     let modified = if version.version() == 0 { 0 } else { version.mod_revision() };
     [(2, version.create_revision()), (3, modified), (4, version.version()), (6, version.lease())]
@@ -275,7 +276,7 @@ pub(super) fn key_value_bytes(version: &impl KeyVersion) -> usize {
     bytes(version.key().len()) + bytes(version.value().len()) + numbers
 }
 
-/// A `KeyValue` without a copy of the value in between.
+/// Encodes a `KeyValue` without an intermediate copy of the value.
 pub(super) fn write_key_value(version: &impl KeyVersion, out: &mut Vec<u8>) {
     let [create, modified, count, lease] = numbers(version);
     write_bytes(1, version.key(), out);

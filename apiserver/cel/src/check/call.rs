@@ -1,4 +1,4 @@
-//! Which variants of a function fit its arguments.
+//! Overload resolution.
 
 use std::collections::BTreeMap;
 
@@ -58,7 +58,7 @@ impl Checker<'_> {
         }
     }
 
-    /// What a variant gives for these arguments; `None` when it takes others.
+    /// The result type of an overload for these arguments; `None` if it does not accept them.
     fn result(&mut self, overload: &Overload, arguments: &[Expression]) -> Option<Type> {
         if overload.arguments.len() != arguments.len() {
             return None;
@@ -72,7 +72,7 @@ impl Checker<'_> {
         self.known.fit(&pairs).then(|| self.known.resolve(&result, false))
     }
 
-    /// A declared type with variables in place of its letters.
+    /// Replaces the type parameters of a declared type with fresh variables.
     fn instance(&mut self, of: &Type, letters: &mut BTreeMap<char, Type>) -> Type {
         match of {
             Type::Parameter(letter) => {
@@ -89,7 +89,7 @@ impl Checker<'_> {
         }
     }
 
-    /// `&&` and `||` tell each term that is no condition.
+    /// Checks `&&` and `||`, reporting every operand that is not a bool.
     fn logic(&mut self, terms: &[Expression]) -> Type {
         let mut result = Type::Bool;
         for term in terms {

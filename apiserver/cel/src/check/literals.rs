@@ -1,5 +1,5 @@
-//! Mistakes in literals that types don't show: times that are none, patterns, lists of different
-//! things, formats that don't fit their arguments.
+//! Checks literals beyond their types: timestamps, durations, patterns, heterogeneous lists and
+//! maps, and format strings.
 
 use crate::ast::{Call, Expression, Kind, Literal};
 use crate::error::Issue;
@@ -16,7 +16,7 @@ fn issue(at: &Expression, message: String) -> Issue {
     Issue { position: Some(at.position), message }
 }
 
-/// `is_format` is true within the arguments of a format, whose lists may have different things.
+/// `is_format` is set inside the arguments of `format`, where lists may be heterogeneous.
 fn part(expression: &Expression, is_format: bool, issues: &mut Vec<Issue>) {
     let mut is_format = is_format;
     match &expression.kind {
@@ -71,7 +71,7 @@ fn fits(first: &mut Option<Type>, of: &Type, at: &Expression, issues: &mut Vec<I
 fn conversion(call: &Call, issues: &mut Vec<Issue>) {
     let (function, index) = match &*call.function {
         function @ ("duration" | "timestamp") => (function, 0),
-        // The pattern, wherever the text stands.
+        // The pattern is the second argument in both call styles.
         function @ "matches" => (function, 1),
         _ => return,
     };
@@ -92,7 +92,7 @@ fn conversion(call: &Call, issues: &mut Vec<Issue>) {
     }
 }
 
-/// A format that is known, with a list of arguments that is there.
+/// Checks a literal format string against a literal argument list.
 fn format(expression: &Expression, call: &Call, issues: &mut Vec<Issue>) {
     let [format, arguments] = call.arguments.as_slice() else { return };
     let (Kind::Literal(Literal::String(format)), Kind::List(arguments)) =
@@ -122,7 +122,7 @@ fn format(expression: &Expression, call: &Call, issues: &mut Vec<Issue>) {
     }
 }
 
-/// The part of an argument that a clause can't show.
+/// The part of an argument that a clause cannot format.
 fn unshown(clause: Clause, argument: &Expression) -> Option<&Expression> {
     if !clause.takes(&argument.of) {
         return Some(argument);

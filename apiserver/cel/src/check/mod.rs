@@ -1,4 +1,4 @@
-//! Finds the type of every part of an expression, and which variants of functions are called.
+//! The type checker: infers the type of every node and resolves overloads.
 
 mod call;
 mod literals;
@@ -248,7 +248,7 @@ impl Checker<'_> {
         self.known.resolve(&fold.result.of, false)
     }
 
-    /// Puts what was learned later into all types.
+    /// Applies the final substitutions to all types.
     fn finish(&mut self, expression: &mut Expression) {
         expression.of = self.known.resolve(&expression.of, true);
         for child in expression.children_mut() {

@@ -1,20 +1,20 @@
-//! Whether one type can stand for another, and what that says of types that are not known yet.
+//! Type unification: assignability and the bindings of type variables.
 
 use std::sync::Arc;
 
 use crate::types::Type;
 
-/// Steps that all comparisons of one expression may take together. A type can name another one
-/// several times, so that a short expression can describe an enormous one.
+/// The limit on unification steps for one expression. A type can contain another several times, so
+/// a short expression can describe an enormous type.
 const WORK: u32 = 20_000_000;
-/// Types that may be made of others.
+/// The limit on types constructed for one expression.
 const MADE: u32 = 2_000_000;
 
-/// What is known of variables.
+/// The bindings of type variables.
 #[derive(Default)]
 pub(super) struct Known {
     types: Vec<Option<Type>>,
-    /// What was known before, to be able to go back.
+    /// Previous bindings, for rolling back a failed unification.
     trail: Vec<(u32, Option<Type>)>,
     work: u32,
     made: u32,
@@ -26,7 +26,7 @@ impl Known {
         Type::Variable(self.types.len() as u32 - 1)
     }
 
-    /// Whether the expression is too tangled to be checked; everything fits everything then.
+    /// Whether the limits are exceeded. Every unification succeeds from then on.
     pub(super) fn is_exhausted(&self) -> bool {
         self.work > WORK || self.made > MADE
     }
@@ -46,8 +46,8 @@ impl Known {
         }
     }
 
-    /// Whether values of the second type can stand where the first is wanted, pair by pair. When
-    /// not, nothing is learned.
+    /// Whether the second type of each pair is assignable to the first. On failure no bindings are
+    /// kept.
     pub(super) fn fit(&mut self, pairs: &[(&Type, &Type)]) -> bool {
         let start = self.trail.len();
         let fits = pairs.iter().all(|(left, right)| self.assignable(left, right));
@@ -92,7 +92,7 @@ impl Known {
         }
     }
 
-    /// Whether a type can be what a variable stands for, and whether that was known before.
+    /// Whether a variable can be bound to a type, and whether it was already bound.
     fn substitutes(&mut self, of: &Type, variable: &Type) -> (bool, bool) {
         if of == variable {
             return (true, true);
@@ -131,7 +131,7 @@ impl Known {
         of.parts().iter().any(|part| self.mentions(part, variable))
     }
 
-    /// A type with what is known put in. `is_final` makes what is still open dynamic.
+    /// Substitutes bound variables. `is_final` turns unbound ones into `dyn`.
     pub(super) fn resolve(&mut self, of: &Type, is_final: bool) -> Type {
         self.made += 1;
         if self.is_exhausted() {
@@ -167,7 +167,7 @@ fn is_nullable(of: &Type) -> bool {
     )
 }
 
-/// The one of two types that says less.
+/// The more general of two types.
 pub(super) fn most_general<'a>(one: &'a Type, two: &'a Type) -> &'a Type {
     if says_no_more(one, two) { one } else { two }
 }

@@ -1,5 +1,5 @@
-//! What an expression costs at most, before there are values. Follows cel-go's estimation, because
-//! Kubernetes refuses rules by it.
+//! Static worst-case cost estimation. It follows cel-go's, because Kubernetes rejects rules by that
+//! estimate.
 
 use super::known;
 use super::size::Range;
@@ -13,7 +13,7 @@ pub(crate) fn estimate(tree: &Expression, environment: &Environment) -> u64 {
     Estimation { environment, scope: Vec::new() }.part(tree).cost.max
 }
 
-/// What is known of a part of an expression.
+/// The estimate for one node.
 #[derive(Clone)]
 pub(super) struct Part<'a> {
     pub(super) cost: Range,
@@ -30,12 +30,12 @@ impl Part<'_> {
     }
 }
 
-/// Where in an object a value is from, which tells how large it can be.
+/// The schema position that a value comes from, which bounds its size.
 #[derive(Clone, Copy)]
 pub(super) enum Path<'a> {
-    /// From none.
+    /// The value does not come from an object.
     None,
-    /// What the schema says of it; nothing when it doesn't know it.
+    /// The declaration at that position, if the schema has one.
     At(Option<&'a Declared>),
 }
 
@@ -81,7 +81,7 @@ fn plain(expression: &Expression, cost: Range) -> Part<'_> {
 }
 
 impl<'a> Estimation<'a> {
-    // Each kind has a function of its own: this one calls itself, and stacks are small.
+    // Each kind has its own function to keep this recursive frame small.
     fn part(&mut self, expression: &'a Expression) -> Part<'a> {
         let mut found = match &expression.kind {
             Kind::Literal(literal) => {
@@ -186,8 +186,8 @@ impl<'a> Estimation<'a> {
         self.environment.root()
     }
 
-    /// A step further. cel-go takes what is in a value from nowhere for the object itself, and so do
-    /// its estimates.
+    /// Descends one level. As in cel-go, a step from a value without a path resolves to the root
+    /// object.
     fn below(
         &self,
         path: Path<'a>,
@@ -281,7 +281,7 @@ impl<'a> Estimation<'a> {
     }
 }
 
-/// The cost of a call and the size of its result, whichever variant it is.
+/// The cost of a call and the size of its result, over all candidate overloads.
 fn of_variants(call: &Call, arguments: &[Part<'_>]) -> (Range, Option<Range>) {
     let mut cost: Option<Range> = None;
     let mut size: Option<Range> = None;

@@ -1,4 +1,4 @@
-//! What calls of functions cost at most, from the sizes of their arguments.
+//! Worst-case costs of function calls, from the sizes of their arguments.
 
 use super::estimate::Part;
 use super::size::{PER_CHARACTER, PER_PATTERN_CHARACTER, Range};
@@ -7,7 +7,7 @@ use crate::declared::Declared;
 use crate::functions::Overload;
 use crate::types::{Named, Type};
 
-/// The cost of a call and the size of its result, if that can be said.
+/// The cost of a call and, if known, the size of its result.
 type Known = (Range, Option<Range>);
 
 /// Whether `+` joins texts or lists, as far as the checker knows.
@@ -96,14 +96,14 @@ fn by_variant(overload: &Overload, all: &[Part<'_>]) -> Known {
     }
 }
 
-/// A text held against a pattern.
+/// The cost of matching a string against a pattern.
 fn pattern(all: &[Part<'_>]) -> Range {
     let size = |index: usize| all.get(index).map_or(Range::UNKNOWN, Part::size);
     let text = size(0).plus(Range::ONE).by(PER_CHARACTER);
     text.times(size(1).by(PER_PATTERN_CHARACTER))
 }
 
-/// Two values are compared as far as the smaller one goes.
+/// A comparison costs as much as reading the smaller value.
 fn smaller(all: &[Part<'_>]) -> Range {
     let max = all.iter().map(|part| part.size().max).min().unwrap_or(0);
     Range { min: max.min(1), max }.by(PER_CHARACTER)
@@ -129,7 +129,7 @@ fn equality(call: &Call, all: &[Part<'_>]) -> Range {
     }
 }
 
-/// Everything in a list is looked at.
+/// The cost of visiting every element of a list.
 fn elements(all: &[Part<'_>]) -> Range {
     let Some(target) = all.first() else { return Range::ONE };
     let Type::List(of) = &target.expression.of else { return target.size().by(PER_CHARACTER) };
@@ -162,7 +162,7 @@ fn joined(all: &[Part<'_>]) -> Range {
 fn replaced(all: &[Part<'_>]) -> Range {
     let size = |index: usize| all.get(index).map_or(Range::UNKNOWN, Part::size);
     let (text, old, new) = (size(0), size(1), size(2));
-    // How often something is replaced, and how much stays.
+    // The number of replacements, and the length that is retained.
     let bound = |text: u64, old: u64, is_shorter: bool| match old {
         0 => (text.saturating_add(1), text),
         _ if is_shorter => (0, text),

@@ -1,5 +1,5 @@
-//! What expressions cost, in Kubernetes' units: `price` while they are evaluated, `estimate` before,
-//! from the sizes that a schema allows. `size` is the arithmetic of the latter.
+//! Expression costs in Kubernetes' units: `price` at run time, `estimate` statically from a
+//! schema's size bounds. `size` is the range arithmetic for estimates.
 
 mod estimate;
 mod known;

@@ -1,4 +1,4 @@
-//! What the call of a function costs, which depends on its arguments.
+//! The run-time cost of function calls.
 
 use crate::ast::{Call, Element, Expression, Kind, Literal};
 use crate::error::EvaluationError;
@@ -8,33 +8,33 @@ use crate::value::{Key, Value};
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) enum Price {
     Fixed(u64),
-    /// The first argument is read so many times.
+    /// Proportional to the first argument, read this many times.
     Read(u64),
-    /// The result is written so many times.
+    /// Proportional to the result, written this many times.
     Written(u64),
-    /// As much as the smaller of both has.
+    /// Proportional to the smaller argument.
     Smaller,
-    /// As much as both have.
+    /// Proportional to both arguments.
     Both,
-    /// The elements of the second.
+    /// The number of elements of the second argument.
     InList,
-    /// A pattern against a text.
+    /// A regular expression match.
     Pattern,
     Contains,
-    /// Everything in the first argument.
+    /// A full traversal of the first argument.
     Traversal,
     Selector,
-    /// Whether the address or network that is looked for is a text.
+    /// The flag is set if the argument is a string that must be parsed.
     ContainsIp(bool),
     ContainsCidr(bool),
     Validate,
-    /// A new list from one whose elements are looked at so many times.
+    /// Flattening a list to a given depth.
     Flattened,
-    /// A new list for which every element is compared with every other, and where they are.
+    /// Quadratic in the list length. Holds the index of the argument that is compared.
     Compared(usize),
-    /// A new list, as large as it is.
+    /// Proportional to the length of the resulting list.
     NewList,
-    /// Two lists, every element with every other, so many times.
+    /// The product of both list lengths, times this factor.
     Sets(u64),
 }
 
@@ -44,7 +44,7 @@ impl Price {
             [only] => only.id.as_str(),
             _ => "",
         };
-        // cel-go makes a table of such lists, which costs nothing to look into.
+        // cel-go turns such lists into hash sets, whose lookups are free.
         if id == "in_list" && call.arguments.get(1).is_some_and(is_table) {
             return Price::Fixed(0);
         }
@@ -107,7 +107,7 @@ impl Price {
         })
     }
 
-    /// The cost that depends on what came out.
+    /// The cost that depends on the result.
     pub(crate) fn of_result(self, result: &Value<'_>) -> u64 {
         match self {
             Price::Written(times) => tenth(result.size() * times),
@@ -132,7 +132,7 @@ fn tenth(size: u64) -> u64 {
     size.div_ceil(10)
 }
 
-/// Whether a value is of a type whose comparison always costs the same.
+/// Whether a value has a Kubernetes library type, whose comparison has a fixed cost.
 fn is_kubernetes_own(value: &Value<'_>) -> bool {
     matches!(
         value,
@@ -150,7 +150,7 @@ fn is_kubernetes_own(value: &Value<'_>) -> bool {
     )
 }
 
-/// Everything in a value: 1 for what is simple, a tenth of a text.
+/// The cost of traversing a value: 1 per scalar, and a tenth of the length of a string.
 fn traversal(value: &Value<'_>, meter: &mut Meter) -> Result<u64, EvaluationError> {
     meter.work(1)?;
     Ok(match value {
@@ -176,7 +176,7 @@ fn traversal(value: &Value<'_>, meter: &mut Meter) -> Result<u64, EvaluationErro
     })
 }
 
-/// What only costs so when the checker knows which variant is called.
+/// Prices that apply only when the checker has resolved a single overload.
 fn by_variant(id: &str) -> Option<Price> {
     Some(match id {
         "starts_with_string" | "ends_with_string" | "string_to_bytes" | "bytes_to_string"
@@ -206,7 +206,7 @@ fn by_variant(id: &str) -> Option<Price> {
     })
 }
 
-/// What always costs so.
+/// Prices that apply to all overloads of a function.
 fn by_name(function: &str, id: &str) -> Option<Price> {
     Some(match function {
         "check" => Price::Fixed(350_000),

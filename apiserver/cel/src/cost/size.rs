@@ -1,4 +1,4 @@
-//! The least and the most of a size or a cost. What is too large stays the largest number.
+//! Minimum and maximum of a size or cost, with saturating arithmetic.
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Range {
@@ -8,7 +8,7 @@ pub(super) struct Range {
 
 /// Reading ten characters costs one unit.
 pub(super) const PER_CHARACTER: f64 = 0.1;
-/// So do four characters of a pattern, for every ten characters that it is held against.
+/// Four pattern characters cost one unit per ten characters of input.
 pub(super) const PER_PATTERN_CHARACTER: f64 = 0.25;
 
 impl Range {
@@ -38,7 +38,7 @@ impl Range {
         Range { min: scaled(self.min), max: scaled(self.max) }
     }
 
-    /// Either of both.
+    /// The smallest range that covers both.
     pub(super) fn or(self, other: Range) -> Range {
         Range { min: self.min.min(other.min), max: self.max.max(other.max) }
     }

@@ -7,11 +7,11 @@ use crate::error::EvaluationError;
 use crate::library::convert::shown;
 use crate::value::{Key, List, Outcome, Value};
 
-/// What a look into something finds.
+/// The result of a lookup.
 type Found<'a> = Result<Option<Value<'a>>, EvaluationError>;
 
 impl<'a> Evaluation<'a, '_> {
-    /// Something in which a field or an element is looked up.
+    /// Evaluates the operand of a selection or index.
     fn operand(&mut self, operand: &'a Expression) -> Outcome<'a> {
         let value = self.value(operand)?;
         let is_conditional =
@@ -77,7 +77,7 @@ fn no_such_key(key: &str) -> EvaluationError {
     EvaluationError::new(format!("no such key: {key}"))
 }
 
-/// Looks into the value of an optional, and tells whether it was one.
+/// Looks up through an optional, and returns whether the operand was one.
 fn through_optional<'a>(
     operand: &Value<'a>,
     look: impl FnOnce(&Value<'a>) -> Found<'a>,

@@ -19,8 +19,7 @@ impl<'a> Range<'a> {
         }
     }
 
-    /// The variables of one step: the element, or the place and the element; the key, or the key and
-    /// the value.
+    /// The variables of one iteration: element, or index and element; key, or key and value.
     fn step(&self, index: usize, has_two: bool) -> (Outcome<'a>, Outcome<'a>) {
         let missing = || Err(EvaluationError::new("the range of a loop changed"));
         match self {
@@ -83,7 +82,7 @@ impl<'a> Evaluation<'a, '_> {
             self.scope.truncate(accumulator + 1);
             match step {
                 Err(EvaluationError::CostExceeded) => return Err(EvaluationError::CostExceeded),
-                // Nothing that follows can make it good.
+                // No later iteration can absorb the error.
                 Err(error) if goes_through => return Err(error),
                 step => self.scope[accumulator].1 = step,
             }
@@ -97,7 +96,7 @@ impl<'a> Evaluation<'a, '_> {
     }
 }
 
-/// What cel-go calls a value that can't be gone over.
+/// cel-go's name for a value that is not iterable.
 fn go_name(value: &Value<'_>) -> &'static str {
     match value {
         Value::Null => "types.Null",

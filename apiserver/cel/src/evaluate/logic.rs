@@ -1,4 +1,4 @@
-//! Functions that don't look at all of their arguments, or that look at errors.
+//! Operators that short-circuit or absorb errors.
 
 use super::Evaluation;
 use crate::ast::{Expression, Kind};
@@ -17,15 +17,15 @@ impl<'a> Evaluation<'a, '_> {
             _ => return Err(EvaluationError::no_such_overload()),
         };
         let value = self.value(branch)?;
-        // Names cost nothing here: cel-go looks them up together with the condition.
+        // A path is free here, because cel-go resolves it together with the condition.
         if is_path(branch) {
             self.tools.meter.cost = self.tools.meter.cost.saturating_sub(1);
         }
         Ok(value)
     }
 
-    /// `&&`, where one that is false decides, and `||`, where one that is true does. Whoever decides
-    /// makes good what went wrong in others.
+    /// `&&` (decided by false) and `||` (decided by true). A deciding operand absorbs the errors of
+    /// the others.
     pub(super) fn all_of(&mut self, terms: &'a [Expression], decides: bool) -> Outcome<'a> {
         let mut error = None;
         for term in terms {
@@ -44,7 +44,7 @@ impl<'a> Evaluation<'a, '_> {
         error.map_or(Ok(Value::Bool(!decides)), Err)
     }
 
-    /// Whether a loop goes on: errors may be made good by what follows.
+    /// The loop condition, which treats errors as true because a later iteration may absorb them.
     pub(super) fn not_strictly_false(&mut self, arguments: &'a [Expression]) -> Outcome<'a> {
         let value = match arguments.first().map(|argument| self.value(argument)) {
             Some(Err(EvaluationError::CostExceeded)) => return Err(EvaluationError::CostExceeded),

@@ -1,4 +1,4 @@
-//! What an evaluation costs, and when it has to end.
+//! Cost accounting and resource limits of an evaluation.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use regex::Regex;
 use crate::error::EvaluationError;
 use crate::{limits, pattern};
 
-/// What evaluations may cost together. A unit is what Kubernetes counts as one.
+/// The cost that several evaluations may spend together, in Kubernetes' units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Budget {
     left: u64,
@@ -22,7 +22,7 @@ impl Budget {
         self.left
     }
 
-    /// Takes a cost away; `false` when there was less.
+    /// Deducts a cost. Returns `false` if the budget was too small.
     pub fn spend(&mut self, cost: u64) -> bool {
         let is_enough = cost <= self.left;
         self.left = self.left.saturating_sub(cost);
@@ -30,9 +30,9 @@ impl Budget {
     }
 }
 
-/// Steps that costs don't count but time does: comparing nested values, walking through lists.
+/// The limit on steps that take time but have no cost, such as comparing nested values.
 const WORK: u64 = 5_000_000;
-/// Bytes that one evaluation may make of texts and lists, whether it keeps them or not.
+/// The limit on bytes allocated for strings and lists in one evaluation, including freed ones.
 const BYTES: u64 = 256 * 1024 * 1024;
 
 /// Counts one evaluation.
@@ -60,14 +60,14 @@ impl Meter {
         if self.work > WORK { Err(EvaluationError::CostExceeded) } else { Ok(()) }
     }
 
-    /// Counts bytes before they are made.
+    /// Accounts for bytes before they are allocated.
     pub(crate) fn bytes(&mut self, bytes: usize) -> Result<(), EvaluationError> {
         self.bytes = self.bytes.saturating_add(bytes as u64);
         let is_too_much = bytes > limits::TEXT_BYTES || self.bytes > BYTES;
         if is_too_much { Err(EvaluationError::CostExceeded) } else { Ok(()) }
     }
 
-    /// Counts the elements of a list before it is made.
+    /// Accounts for a list before it is allocated.
     pub(crate) fn elements(&mut self, count: usize) -> Result<(), EvaluationError> {
         if count > limits::LIST_ELEMENTS {
             return Err(EvaluationError::CostExceeded);
@@ -83,15 +83,15 @@ impl Meter {
 /// Patterns by their text.
 pub(crate) type Patterns = BTreeMap<Box<str>, Regex>;
 
-/// Patterns that an expression makes itself and that are kept until its end.
+/// The number of patterns compiled at run time that one evaluation caches.
 const OWN_PATTERNS: usize = 16;
-/// Steps that making a pattern counts as.
+/// The work charged for compiling a pattern.
 const PATTERN_WORK: u64 = 20_000;
 
 /// What functions need besides their arguments.
 pub(crate) struct Tools<'p> {
     pub(crate) meter: Meter,
-    /// Those that stand in the expression.
+    /// The literal patterns of the expression.
     patterns: &'p Patterns,
     own: Vec<(String, Regex)>,
 }

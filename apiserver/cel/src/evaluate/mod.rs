@@ -1,4 +1,4 @@
-//! Works out what an expression is worth.
+//! The tree-walking evaluator.
 
 mod field;
 mod fold;
@@ -27,14 +27,14 @@ impl<'a> Variables<'a> {
         Variables { values: Vec::new() }
     }
 
-    /// The same with one more.
+    /// Adds a variable.
     #[must_use]
     pub fn with(mut self, name: &'a str, value: Value<'a>) -> Variables<'a> {
         self.set(name, value);
         self
     }
 
-    /// Gives a variable a value; another one than before, if it had one.
+    /// Sets or replaces a variable.
     pub fn set(&mut self, name: &'a str, value: Value<'a>) {
         self.values.retain(|(own, _)| *own != name);
         self.values.push((name, value));
@@ -57,7 +57,7 @@ pub(crate) enum Operation {
     Index,
     OptionalIndex,
     OptionalField,
-    /// `or` and `orValue`, which look at their argument only when they need it.
+    /// `or` and `orValue`, which evaluate their argument lazily.
     Otherwise,
     Function(Function, Price),
 }
@@ -65,10 +65,10 @@ pub(crate) enum Operation {
 /// One evaluation.
 pub(crate) struct Evaluation<'a, 'v> {
     variables: &'v Variables<'a>,
-    /// Variables of loops. An accumulator can be an error that a later step makes good.
+    /// Loop variables. An accumulator can hold an error that a later iteration absorbs.
     scope: Vec<(&'a str, Outcome<'a>)>,
     pub(crate) tools: Tools<'a>,
-    /// Parts without variables, by their place in memory: they are worth the same every time.
+    /// The values of constant subtrees, by node address.
     constants: HashMap<*const Expression, Value<'a>>,
 }
 
@@ -105,8 +105,7 @@ impl<'a, 'v> Evaluation<'a, 'v> {
         }
     }
 
-    /// A part that is worth the same every time. It was worked out when the expression was compiled,
-    /// as far as costs go.
+    /// Evaluates a constant subtree once. It is free, because cel-go folds it at compile time.
     fn constant(&mut self, expression: &'a Expression) -> Outcome<'a> {
         let place = std::ptr::from_ref(expression);
         if let Some(known) = self.constants.get(&place) {
@@ -173,14 +172,14 @@ impl<'a, 'v> Evaluation<'a, 'v> {
         }
         let mut arguments = Vec::with_capacity(call.arguments.len());
         for argument in &call.arguments {
-            // A map that grows is taken out of its place, so that nobody else has it.
+            // Move the accumulator out, so that the map can grow without being copied.
             let value = match is_accumulator(argument) && &*call.function == "cel.@mapInsert" {
                 true => self.take_accumulator(),
                 false => self.value(argument),
             };
             match value {
                 Ok(value) => arguments.push(value),
-                // A call costs something even when there is nothing to call it with.
+                // A call is charged even if an argument fails.
                 Err(error) => {
                     self.tools.meter.charge(1)?;
                     return Err(error);
@@ -214,7 +213,8 @@ impl<'a, 'v> Evaluation<'a, 'v> {
         Ok(Value::List(list))
     }
 
-    /// The accumulator of the innermost loop. Its step, which makes a new one, is all that asks.
+    /// Moves out the accumulator of the innermost loop. Only the step that replaces it may call
+    /// this.
     fn take_accumulator(&mut self) -> Outcome<'a> {
         self.tools.meter.charge(1)?;
         let slot = self.scope.iter_mut().rev().find(|(name, _)| *name == ACCUMULATOR);
@@ -265,7 +265,7 @@ fn is_accumulator(expression: &Expression) -> bool {
     matches!(&expression.kind, Kind::Identifier(name) if &**name == ACCUMULATOR)
 }
 
-/// What stands behind a question mark: it is left out when it has no value.
+/// Unwraps an optional element or entry; `None` if it is to be omitted.
 fn optional<'a>(value: Value<'a>, what: &str) -> Result<Option<Value<'a>>, EvaluationError> {
     match value {
         Value::Optional(value) => Ok(value.map(|value| (*value).clone())),
@@ -290,7 +290,7 @@ fn literal_value(literal: &Literal) -> Value<'_> {
     }
 }
 
-/// Entries for a map that grows: one key and value, or all of another map.
+/// Inserts one entry, or all entries of another map, into an accumulator.
 fn insert(arguments: Vec<Value<'_>>) -> Outcome<'_> {
     let mut arguments = arguments.into_iter();
     let Some(Value::Map(Map::Made(mut map))) = arguments.next() else {

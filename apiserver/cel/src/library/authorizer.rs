@@ -1,4 +1,4 @@
-//! `authorizer`: what the user of a request, or a service account, may do.
+//! The `authorizer` library: authorization checks for the requesting user or a service account.
 
 use std::fmt;
 use std::rc::Rc;
@@ -6,18 +6,17 @@ use std::rc::Rc;
 use super::{Function, text, wrong};
 use crate::value::{Outcome, Value};
 
-/// Answers questions about permissions. The API server implements it for whoever sent a request.
+/// Authorizes requests. The API server implements it for the requesting user.
 pub trait Authorizer: fmt::Debug {
-    /// Whether it is allowed. `service_account` (namespace and name) asks for that one instead of the
-    /// user of the request.
+    /// Decides on a request. `service_account` (namespace and name) replaces the requesting user.
     fn authorize(&self, service_account: Option<(&str, &str)>, question: &Question<'_>)
     -> Decision;
 }
 
-/// What somebody wants to do.
+/// The action to authorize.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Question<'q> {
-    /// A path that is no resource.
+    /// A non-resource path.
     Path {
         path: &'q str,
         verb: &'q str,
@@ -33,12 +32,12 @@ pub struct ResourceQuestion<'q> {
     pub subresource: &'q str,
     pub namespace: &'q str,
     pub name: &'q str,
-    /// As they were written; empty when there is none.
+    /// The unparsed selectors; empty if absent.
     pub field_selector: &'q str,
     pub label_selector: &'q str,
 }
 
-/// The answer.
+/// An authorization decision.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Decision {
     pub is_allowed: bool,
@@ -46,7 +45,7 @@ pub struct Decision {
     pub error: Option<String>,
 }
 
-/// Whose permissions are asked for.
+/// The user whose permissions are checked.
 #[derive(Debug, Clone)]
 pub struct Identity<'a> {
     authorizer: Rc<dyn Authorizer + 'a>,
@@ -90,7 +89,7 @@ impl<'a> Value<'a> {
         Value::Authorizer(Identity { authorizer, service_account: None })
     }
 
-    /// The variable `authorizer.requestResource`: a question about the resource of a request.
+    /// The variable `authorizer.requestResource`: a check on the resource of the request.
     pub fn request_resource(
         authorizer: Rc<dyn Authorizer + 'a>,
         of: &ResourceQuestion<'_>,
@@ -162,7 +161,7 @@ pub(super) fn function(name: &str) -> Option<Function> {
     })
 }
 
-/// The same question with one thing more.
+/// A copy of a resource check with one attribute set.
 fn narrowed<'a>(
     arguments: &[Value<'a>],
     place: for<'c> fn(&'c mut ResourceCheck<'a>) -> &'c mut String,

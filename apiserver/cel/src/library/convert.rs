@@ -1,4 +1,4 @@
-//! Values of one type as values of another.
+//! Type conversions.
 
 use std::rc::Rc;
 
@@ -78,7 +78,7 @@ fn to_double<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
 }
 
 fn to_int<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
-    // Beyond it, the next double is no i64 any more.
+    // 2^63, the first double outside the range of i64.
     const LIMIT: f64 = 9_223_372_036_854_775_808.0;
     match arguments {
         [Value::Int(value)] | [Value::Duration(value)] => Ok(Value::Int(*value)),

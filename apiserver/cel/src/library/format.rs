@@ -8,7 +8,7 @@ use crate::limits;
 use crate::types::Type;
 use crate::value::{Key, Outcome, Value};
 
-/// How an argument is shown.
+/// A formatting clause.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) enum Clause {
     Text,
@@ -24,12 +24,12 @@ pub(crate) enum Clause {
 #[derive(Debug, PartialEq)]
 pub(crate) enum Piece<'t> {
     Plain(&'t str),
-    /// An argument, or what is wrong with the clause that asks for it.
+    /// An argument's clause, or its parse error.
     Argument(Result<Clause, String>),
 }
 
 const PRECISION: usize = 6;
-/// More digits than anybody reads.
+/// Larger precisions are clamped to this.
 const LARGEST_PRECISION: usize = 1000;
 
 /// Takes a format apart.
@@ -103,7 +103,7 @@ fn clause(text: &str) -> Result<(Clause, usize), String> {
 }
 
 impl Clause {
-    /// Whether it can show values of a type; `None` when that is seen only later.
+    /// Whether the clause accepts a type. Dynamic types are checked at run time.
     pub(crate) fn takes(self, of: &Type) -> bool {
         if of.is_dyn_or_error() {
             return true;
@@ -119,7 +119,7 @@ impl Clause {
         }
     }
 
-    /// What is said when it can't.
+    /// The error for a type that the clause does not accept.
     pub(crate) fn refusal(self, of: &Type) -> String {
         let only = match self {
             Clause::Text => {

@@ -1,4 +1,4 @@
-//! Formats with names: what Kubernetes calls a DNS label, a label key, and so on.
+//! The `format` library: named string formats such as DNS labels and qualified names.
 
 use std::sync::OnceLock;
 
@@ -14,7 +14,7 @@ pub struct Format {
     pub(crate) name: &'static str,
     /// Costs depend on it.
     pub(crate) pattern_length: u64,
-    /// What is wrong with a text.
+    /// Returns the validation errors of a string.
     check: fn(&str) -> Vec<String>,
 }
 
@@ -22,7 +22,7 @@ const fn format(name: &'static str, pattern_length: u64, check: fn(&str) -> Vec<
     Format { name, pattern_length, check }
 }
 
-/// What is a format may not be the same word everywhere: these are the names of functions.
+/// The formats, under the names of their functions.
 static FORMATS: [Format; 13] = [
     format("dns1123Label", 30, |text| label(text, false)),
     format("dns1123Subdomain", 60, |text| subdomain(text, false)),

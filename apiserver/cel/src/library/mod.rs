@@ -1,4 +1,4 @@
-//! What functions do. Each file is one family; `functions.txt` says which types they take.
+//! The function implementations, one family per file. `functions.txt` has their signatures.
 
 pub(crate) mod authorizer;
 pub(crate) mod convert;
@@ -19,7 +19,7 @@ use crate::error::EvaluationError;
 use crate::evaluate::Tools;
 use crate::value::{Outcome, Text, Value};
 
-/// A function that looks at values only.
+/// A function of evaluated arguments.
 pub(crate) type Function = for<'a> fn(&mut Tools<'_>, &[Value<'a>]) -> Outcome<'a>;
 
 /// The function with a name.
@@ -50,7 +50,7 @@ fn failed<'a>(message: impl Into<String>) -> Outcome<'a> {
     Err(EvaluationError::new(message))
 }
 
-/// The text that an argument has to be.
+/// An argument that must be a string.
 fn text<'v, 'a>(arguments: &'v [Value<'a>], index: usize) -> Result<&'v Text<'a>, EvaluationError> {
     match arguments.get(index) {
         Some(Value::String(text)) => Ok(text),
@@ -58,7 +58,7 @@ fn text<'v, 'a>(arguments: &'v [Value<'a>], index: usize) -> Result<&'v Text<'a>
     }
 }
 
-/// The whole number that an argument has to be.
+/// An argument that must be an int.
 fn int(arguments: &[Value<'_>], index: usize) -> Result<i64, EvaluationError> {
     match arguments.get(index) {
         Some(Value::Int(number)) => Ok(*number),

@@ -140,7 +140,7 @@ fn is_link_local_multicast(address: &IpAddr) -> bool {
     }
 }
 
-/// Reads an address; problems in Go's words, as far as people make them.
+/// Parses an IP address, with Go's error texts for the common mistakes.
 fn address(text: &str) -> Result<IpAddr, String> {
     let shown = quoted(text.as_bytes());
     let (plain, zone) = text.split_once('%').unwrap_or((text, ""));

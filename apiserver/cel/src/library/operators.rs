@@ -33,7 +33,7 @@ pub(super) fn function(name: &str) -> Option<Function> {
         "_>_" => |_, arguments| order(arguments, &[Ordering::Greater]),
         "_>=_" => |_, arguments| order(arguments, &[Ordering::Greater, Ordering::Equal]),
         "@in" => is_in,
-        // Maps grow in the evaluator, which can take them apart.
+        // The evaluator implements this, so that it can grow the map in place.
         "cel.@mapInsert" => |_, _| wrong(),
         _ => return None,
     })
@@ -78,8 +78,8 @@ pub(super) fn add<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome
     }
 }
 
-/// Two lists as one. A set takes only what it doesn't have, and in a list with keys a new element
-/// takes the place of the one with the same key.
+/// Concatenates lists. A set skips items that it has; in a map list an item replaces the one with
+/// the same key.
 fn join<'a>(tools: &mut Tools<'_>, one: &List<'a>, two: &List<'a>) -> Outcome<'a> {
     tools.meter.elements(one.len() + two.len())?;
     let mut elements = one.values()?;
@@ -111,7 +111,7 @@ fn join<'a>(tools: &mut Tools<'_>, one: &List<'a>, two: &List<'a>) -> Outcome<'a
     Ok(Value::List(one.with(elements)))
 }
 
-/// Where an element is that has the same key, or is the same if there are no keys.
+/// The index of the item with the same key, or of an equal item if there are no keys.
 fn position<'a>(
     tools: &mut Tools<'_>,
     elements: &[Value<'a>],

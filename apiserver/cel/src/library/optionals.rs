@@ -1,4 +1,4 @@
-//! Values that may not be there.
+//! Optional values.
 
 use super::lists::list;
 use super::{Function, failed, wrong};
@@ -39,7 +39,7 @@ pub(super) fn function(name: &str) -> Option<Function> {
     })
 }
 
-/// Only the values of those that have one.
+/// The values of the non-empty optionals of a list.
 fn unwrap<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     let mut values = Vec::new();
     for element in list(arguments, 0)?.iter() {

@@ -7,7 +7,7 @@ use super::format::quoted;
 #[derive(Debug, Clone)]
 pub struct Semver {
     pub(crate) numbers: [u64; 3],
-    /// Numbers and words between dots; a version with some comes before the one without.
+    /// Dot-separated identifiers. A pre-release sorts before its release.
     pre_release: Vec<String>,
 }
 

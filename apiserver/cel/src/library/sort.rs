@@ -36,7 +36,7 @@ fn by_keys<'a>(tools: &mut Tools<'_>, list: &List<'a>, keys: &List<'a>) -> Outco
         return failed("list elements must have the same type");
     }
     let mut pairs: Vec<(Value<'a>, Value<'a>)> = keys.into_iter().zip(values).collect();
-    // A key that is no number is less than everything, so that there is one order.
+    // NaN sorts first, which keeps the order total.
     let rank = |key: &Value<'a>| !matches!(key, Value::Double(number) if number.is_nan());
     pairs.sort_by(|(one, _), (two, _)| match compare(one, two) {
         Ok(Some(order)) => order,

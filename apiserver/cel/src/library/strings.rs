@@ -1,4 +1,4 @@
-//! Functions of texts. Places in them are counted in characters.
+//! String functions. Indexes count characters.
 
 use super::{Function, failed, int, text, wrong};
 use crate::error::EvaluationError;
@@ -62,7 +62,7 @@ fn out_of_range<'a>(index: i64) -> Outcome<'a> {
     failed(format!("index out of range: {index}"))
 }
 
-/// The byte at which a character begins; the end is one, too.
+/// The byte offset of a character index, which may be the end of the string.
 fn place(text: &str, index: i64) -> Option<usize> {
     let index = usize::try_from(index).ok()?;
     if text.is_ascii() {
@@ -114,7 +114,7 @@ pub(super) fn index_of<'a>(arguments: &[Value<'a>]) -> Outcome<'a> {
     ))
 }
 
-/// `lastIndexOf` of a text: the last place that is not behind the given one.
+/// `lastIndexOf` of a string: the last match that starts at or before the given index.
 pub(super) fn last_index_of<'a>(arguments: &[Value<'a>]) -> Outcome<'a> {
     let (whole, part) = (text(arguments, 0)?, text(arguments, 1)?);
     let length = whole.chars().count() as i64;
@@ -136,7 +136,7 @@ pub(super) fn last_index_of<'a>(arguments: &[Value<'a>]) -> Outcome<'a> {
     let end = place(whole, last_start).map(|at| at + part.len());
     let found = end.and_then(|end| whole.get(..end)).and_then(|head| head.rfind(&**part));
     let found = match (found, end) {
-        // The end fell into a character: the part is not there, but may be before.
+        // The end fell inside a character, so only earlier matches are possible.
         (None, Some(_)) => {
             let at = place(whole, last_start).unwrap_or(0);
             whole[..at].rfind(&**part)

@@ -39,7 +39,7 @@ pub(super) fn function(name: &str) -> Option<Function> {
     })
 }
 
-/// A part of a time, or how many units a duration has.
+/// A component of a timestamp, or a duration in the given unit.
 fn part<'a>(
     arguments: &[Value<'a>],
     of_time: fn(OffsetDateTime) -> i64,

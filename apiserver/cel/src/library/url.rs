@@ -1,4 +1,4 @@
-//! URLs, taken apart as Go does: its words for what is wrong with one are seen by clients.
+//! The URL library. Parsing and error texts follow Go's, because clients see them.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -26,7 +26,7 @@ impl Url {
         parse(text).map_err(|problem| format!("parse {}: {problem}", quoted(text.as_bytes())))
     }
 
-    /// Host and port, apart.
+    /// Splits host and port.
     fn host_and_port(&self) -> (&str, &str) {
         let end = self.host.rfind(']').map_or(0, |end| end + 1);
         match self.host[end..].rfind(':') {
@@ -105,7 +105,7 @@ fn check_host(host: &str) -> Result<(), String> {
     }
 }
 
-/// Takes percent signs away; `+` is a space in a query.
+/// Percent-decodes a string. `+` is a space in a query.
 fn unescape(text: &str, is_query: bool) -> Result<String, String> {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.as_bytes();
@@ -132,7 +132,7 @@ fn unescape(text: &str, is_query: bool) -> Result<String, String> {
     Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
-/// A path with percent signs for everything that can't stand in one.
+/// Percent-encodes the characters that are not allowed in a path.
 fn escaped(path: &str) -> String {
     let mut escaped = String::with_capacity(path.len());
     for byte in path.bytes() {

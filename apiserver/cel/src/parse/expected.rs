@@ -1,4 +1,4 @@
-//! What could have stood where something else stands, as messages list it.
+//! The lists of expected tokens in syntax errors.
 
 use super::lexer::{Lexeme, Token};
 

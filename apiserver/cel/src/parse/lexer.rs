@@ -1,4 +1,4 @@
-//! Characters become tokens. What is none is told and skipped.
+//! The lexer. Invalid input is reported and skipped.
 
 use crate::error::Issue;
 
@@ -82,7 +82,7 @@ impl<'a> Lexer<'a> {
         }
     }
 
-    /// The next token and its length in bytes, or the length of what is none.
+    /// The next token and its length in bytes, or the length of the invalid input.
     fn next(&self) -> Result<(Token, usize), usize> {
         let rest = self.rest;
         if let Some(found) = literal_text(rest) {
@@ -109,7 +109,7 @@ impl<'a> Lexer<'a> {
         }
         match SIGNS.iter().find(|sign| rest.starts_with(**sign)) {
             Some(sign) => Ok((Token::Sign(sign), sign.len())),
-            // These begin a sign, so that the next character is held to blame, too.
+            // These start a two-character operator, so the error includes the next character.
             None if b"=&|".contains(&first) => Err(with_next(rest, 1)),
             None => Err(with_next(rest, 0)),
         }

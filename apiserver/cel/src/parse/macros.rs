@@ -1,4 +1,4 @@
-//! Macros: calls that stand for loops, tests and bindings.
+//! Expands macros into comprehensions, presence tests and bindings.
 
 use super::{Parsed, Parser, Stop};
 use crate::ast::{ACCUMULATOR, Comprehension, Expression, Kind, Literal, Select};
@@ -11,7 +11,7 @@ const UNUSED: &str = "#unused";
 const SORTED: &str = "@__sortBy_input__";
 
 impl Parser<'_> {
-    /// What a call stands for: itself, if it is no macro.
+    /// Expands a call, or returns it unchanged if it is not a macro.
     pub(super) fn expand(
         &mut self,
         position: u32,
@@ -99,7 +99,7 @@ type Names = (Box<str>, Option<Box<str>>);
 const SIMPLE: &str = "argument must be a simple name";
 const IDENTIFIER: &str = "argument is not an identifier";
 
-/// Makes nodes that all stand where the macro stands.
+/// Builds nodes at the position of the macro.
 #[derive(Clone, Copy)]
 struct Maker(u32);
 
@@ -270,7 +270,7 @@ impl Maker {
         Ok(self.collect(target, variables, empty, self.filtered(filter, insert)))
     }
 
-    /// Goes on with an optional's value, if it has one.
+    /// Expands `optMap` and `optFlatMap`.
     fn optional(self, kind: &str, target: Expression, mut arguments: Vec<Expression>) -> Expanded {
         let simple = format!("{kind}() variable name must be a simple identifier");
         let Kind::Identifier(variable) = &arguments[0].kind else {

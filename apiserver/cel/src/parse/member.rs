@@ -1,4 +1,4 @@
-//! Operands: names, literals, brackets, and what hangs on them with dots and indexes.
+//! Parses operands: names, literals and brackets, with their selections, calls and indexes.
 
 use super::lexer::{Lexeme, Token};
 use super::{Parsed, Parser, Stop, expected, text};
@@ -37,7 +37,7 @@ impl Parser<'_> {
         Ok(Expression::call(position, function, vec![operand, index]))
     }
 
-    /// What stands behind a dot.
+    /// Parses what follows a dot.
     fn field(
         &mut self,
         position: u32,
@@ -198,7 +198,7 @@ impl Parser<'_> {
         Ok(Expression::new(position, Kind::Map(entries.into())))
     }
 
-    /// Parts with commas between them, and perhaps one behind the last, up to a closing bracket.
+    /// Parses comma-separated elements, with an optional trailing comma, up to a closing bracket.
     fn elements(
         &mut self,
         close: &'static str,

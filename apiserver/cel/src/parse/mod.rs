@@ -1,5 +1,4 @@
-//! A source becomes a tree. Written by hand, for positions and for the messages that cel-go's parser
-//! gives.
+//! The parser. It is hand-written to reproduce the positions and messages of cel-go's.
 
 mod expected;
 mod lexer;
@@ -12,7 +11,7 @@ use crate::ast::{Expression, Kind, Literal};
 use crate::error::Issue;
 use crate::limits;
 
-/// Binary operators with the functions that they are; those further down bind stronger.
+/// Binary operators and their functions, from lowest to highest precedence.
 const OPERATORS: [&[(&str, &str)]; 5] = [
     &[("||", "_||_")],
     &[("&&", "_&&_")],
@@ -29,7 +28,7 @@ const OPERATORS: [&[(&str, &str)]; 5] = [
     &[("*", "_*_"), ("/", "_/_"), ("%", "_%_")],
 ];
 
-/// How strong an operator binds, and its function.
+/// The precedence and function of an operator.
 fn operator(sign: &str) -> Option<(usize, &'static str)> {
     OPERATORS.iter().enumerate().find_map(|(level, operators)| {
         let found = operators.iter().find(|(own, _)| *own == sign);
@@ -65,7 +64,7 @@ pub(crate) fn parse(source: &str, has_bind: bool) -> Result<Expression, Vec<Issu
     }
 }
 
-/// A problem that was told already and leaves nothing to go on with.
+/// Aborts parsing after an error that has been reported.
 struct Stop;
 
 type Parsed<T> = Result<T, Stop>;
@@ -77,9 +76,9 @@ struct Parser<'a> {
     nesting: u32,
     /// Nodes that macros made by copying.
     copied: u32,
-    /// For each open bracket, what can stand behind an expression in it.
+    /// For each open bracket, the tokens that may follow an expression in it.
     follow: Vec<&'static [&'static str]>,
-    /// Something was wrong with the last token: what follows from it isn't told.
+    /// The last token was an error, so follow-up errors are suppressed.
     is_recovering: bool,
     has_bind: bool,
 }
@@ -100,7 +99,7 @@ impl<'a> Parser<'a> {
         next
     }
 
-    /// Takes a sign if it comes now.
+    /// Consumes the next token if it is this one.
     fn accept(&mut self, sign: &'static str) -> Option<u32> {
         let next = self.next();
         (next.token == Token::Sign(sign)).then(|| self.advance().position)
@@ -118,7 +117,7 @@ impl<'a> Parser<'a> {
         self.is_recovering = true;
     }
 
-    /// The next token is none of those: skips it when one of them comes behind it.
+    /// Reports an unexpected token, and skips it if the one after it is expected.
     fn unexpected(&mut self, names: &[&str]) -> Parsed<()> {
         let (text, listed) = (self.next().text, expected::listed(names));
         let is_surplus = names.contains(&expected::name(&self.second()).as_str());
@@ -134,8 +133,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Takes a sign that has to come now. One that was forgotten is told, and the rest read as if it
-    /// were there.
+    /// Consumes a required token. A missing one is reported and assumed.
     fn expect(&mut self, sign: &'static str) -> Parsed<u32> {
         if let Some(position) = self.accept(sign) {
             return Ok(position);
@@ -172,7 +170,7 @@ impl<'a> Parser<'a> {
         Err(Stop)
     }
 
-    /// An expression in brackets, behind which one of some tokens has to come.
+    /// Parses a bracketed expression that one of `follow` must follow.
     fn inside(&mut self, follow: &'static [&'static str]) -> Parsed<Expression> {
         self.follow.push(follow);
         let inner = self.expression(&[]);
@@ -180,7 +178,7 @@ impl<'a> Parser<'a> {
         inner
     }
 
-    /// `others` could stand here, too, which only messages tell.
+    /// Parses an expression. `others` are further tokens that error messages list as expected.
     fn expression(&mut self, others: &[&'static str]) -> Parsed<Expression> {
         self.nesting += 1;
         if self.nesting > limits::NESTING {
@@ -202,7 +200,7 @@ impl<'a> Parser<'a> {
         self.checked(Expression::call(position, "_?_:_", vec![condition, yes, no]))
     }
 
-    /// Operands between operators that bind at least so strong.
+    /// Parses binary operators of at least this precedence.
     fn binary(&mut self, weakest: usize, others: &[&'static str]) -> Parsed<Expression> {
         let mut left = self.unary(others)?;
         let mut last = "";
@@ -212,7 +210,7 @@ impl<'a> Parser<'a> {
             let Some((level, function)) = found else { return Ok(left) };
             let position = self.advance().position;
             let right = self.binary(level + 1, &[])?;
-            // Conditions in a row are one call, however many there are, and no deep tree.
+            // A chain of `&&` or `||` becomes one call, which keeps the tree shallow.
             let is_logic = matches!(function, "_||_" | "_&&_") && last == function;
             left = match &mut left.kind {
                 Kind::Call(call) if is_logic => {
@@ -246,7 +244,7 @@ impl<'a> Parser<'a> {
             if !expected::starts_operand(&self.next()) {
                 return self.unary_of_nothing(sign);
             }
-            // A single minus belongs to the number behind it.
+            // A single minus is part of the number after it.
             let is_number = matches!(self.next().token, Token::Int | Token::Float);
             if sign == "-" && is_number && self.at == start + 1 {
                 self.at -= 1;
@@ -261,12 +259,12 @@ impl<'a> Parser<'a> {
         self.member()
     }
 
-    /// An operand that was told to be missing.
+    /// A placeholder for an operand reported as missing.
     fn nothing(&self) -> Expression {
         Expression::literal(self.next().position, Literal::Null)
     }
 
-    /// `!` or `-` with no operand behind it, which cel-go's parser tells in its own ways.
+    /// Reports `!` or `-` without an operand, as cel-go's parser does.
     fn unary_of_nothing(&mut self, sign: &str) -> Parsed<Expression> {
         let next = self.next();
         let names = expected::operand_or(&[]);

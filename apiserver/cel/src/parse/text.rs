@@ -1,4 +1,4 @@
-//! Texts and bytes in quotes: what they stand for.
+//! Unescapes string and bytes literals.
 
 const CANNOT: &str = "unable to unescape string";
 
@@ -8,7 +8,7 @@ pub(super) fn text(literal: &str) -> Result<String, &'static str> {
     String::from_utf8(bytes).map_err(|_| CANNOT)
 }
 
-/// The bytes of a literal behind its `b`.
+/// The value of a bytes literal, without its `b` prefix.
 pub(super) fn bytes(literal: &str) -> Result<Vec<u8>, &'static str> {
     unescape(literal, true)
 }

@@ -1,4 +1,4 @@
-//! Short expressions that want everything: each ends in an error or is cheap, and soon.
+//! Short expressions that demand unbounded resources. Each must fail or finish quickly.
 
 use std::time::{Duration, Instant};
 
@@ -6,7 +6,7 @@ use mainstay_json::{Value as Json, json};
 
 use crate::{Budget, Environment, EvaluationError, Type, Value, Variables, compile, limits};
 
-/// Generous, as test machines are slow; a bomb that goes off takes minutes or all memory.
+/// Generous for slow machines. An unbounded expression would take minutes or all memory.
 const SOON: Duration = Duration::from_secs(20);
 
 /// What an expression gives: `invalid`, `cost`, `error` or `value`.
@@ -117,7 +117,7 @@ fn formats_with_endless_numbers() {
 #[test]
 fn values_that_are_nested_deeply() {
     let deep = (0..100_000).fold(json!(1), |inner, _| Json::Array(vec![inner]));
-    // The JSON itself would overflow the stack when it is dropped, so that this is about ours.
+    // Dropping this JSON would overflow the stack, which is not what this tests.
     let source = "object == object || '%s'.format([object]) == ''";
     let result = outcome(source, &deep);
     std::mem::forget(deep);

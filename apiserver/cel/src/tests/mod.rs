@@ -1,9 +1,9 @@
-//! Expressions with what the real thing gives for them: cel-go with the libraries and limits of
-//! kube-apiserver 1.36.2 was asked for every line of the tables.
+//! Compares results with those recorded from cel-go with the libraries and limits of kube-apiserver
+//! 1.36.2.
 //!
-//! A line has an expression, its value or error, what that cost, and what it was estimated to cost at
-//! most. `invalid:` is a mistake that is found when it is compiled, `constant:` one in a constant,
-//! `error:` one of the evaluation; what had been spent until then is not compared.
+//! Each line has an expression, its value or error, its actual cost and its estimated maximum cost.
+//! `invalid:` marks a compilation error, `constant:` a failing constant, and `error:` an evaluation
+//! error, whose actual cost is not compared.
 
 mod bombs;
 
@@ -97,7 +97,7 @@ fn go_duration(nanoseconds: i64) -> String {
     }
 }
 
-/// What becomes of an expression, as a line shows it.
+/// The outcome of an expression in the format of the tables.
 fn run(source: &str) -> String {
     let environment = Environment::new().variable("x", Type::Dyn).variable("object", Type::Dyn);
     let program = match compile(source, &environment) {

@@ -1,4 +1,4 @@
-//! Which values are equal, and which come first.
+//! Equality and ordering of values.
 
 use std::cmp::Ordering;
 
@@ -8,7 +8,7 @@ use crate::error::EvaluationError;
 use crate::evaluate::Meter;
 use crate::limits;
 
-/// Whether two values are the same. Numbers are so whatever their types.
+/// Whether two values are equal. Numbers compare by value across types.
 pub(crate) fn equal<'a>(
     one: &Value<'a>,
     two: &Value<'a>,
@@ -61,7 +61,7 @@ impl Comparison<'_> {
         })
     }
 
-    /// Values can be nested deeper than the stack is.
+    /// Bounds the recursion depth.
     fn nested(
         &mut self,
         inner: impl FnOnce(&mut Self) -> Result<bool, EvaluationError>,
@@ -88,7 +88,7 @@ impl Comparison<'_> {
                 }
                 Ok(true)
             }
-            // Their elements are the same in whatever order.
+            // Order does not matter in sets and map lists.
             ListKind::Set | ListKind::Map(_) => {
                 let others = two.values()?;
                 for element in one.iter() {
@@ -116,7 +116,7 @@ impl Comparison<'_> {
         if let (Map::Typed(one, declared), Map::Typed(two, _)) = (one, two)
             && matches!(&declared.of, crate::types::Type::Structure(_))
         {
-            // What the schema doesn't know counts as well.
+            // Fields that the schema does not declare are compared too.
             self.meter.work(one.len() as u64)?;
             return Ok(one == two);
         }
@@ -132,8 +132,7 @@ impl Comparison<'_> {
     }
 }
 
-/// The order of two numbers of any types; `None` when one is none, `Some(None)` for what has no
-/// order.
+/// Orders two numbers of any types; `None` if one is not a number, `Some(None)` for NaN.
 fn numbers(one: &Value<'_>, two: &Value<'_>) -> Option<Option<Ordering>> {
     let whole = |value: &Value<'_>| match value {
         Value::Int(value) => Some(i128::from(*value)),
@@ -165,7 +164,7 @@ fn whole_to_double(one: i128, two: f64) -> Option<Ordering> {
     Some(order.then(rest))
 }
 
-/// The order of two values that have one. Nothing is less, equal or greater than what is no number.
+/// Orders two comparable values; `None` for NaN.
 pub(crate) fn compare<'a>(
     one: &Value<'a>,
     two: &Value<'a>,

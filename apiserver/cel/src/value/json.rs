@@ -96,7 +96,8 @@ fn go_type(json: &Json) -> &'static str {
 }
 
 impl Value<'_> {
-    /// The value as JSON, copied. It fails for what JSON can't say, and for what is too large.
+    /// Copies the value into JSON. Fails for values that JSON cannot represent and for very large
+    /// ones.
     pub fn to_json(&self) -> Result<Json, EvaluationError> {
         let mut left = limits::LIST_ELEMENTS;
         to_json(self, &mut left, limits::VALUE_NESTING)

@@ -1,4 +1,4 @@
-//! Lists: those of objects, and those that an expression made.
+//! List values, borrowed from JSON or built by an expression.
 
 use std::rc::Rc;
 
@@ -11,7 +11,7 @@ use crate::error::EvaluationError;
 #[derive(Debug, Clone)]
 pub struct List<'a> {
     elements: Elements<'a>,
-    /// What the schema says of the list.
+    /// The declaration of the list.
     declared: Option<&'a Declared>,
 }
 
@@ -46,7 +46,7 @@ impl<'a> List<'a> {
         self.len() == 0
     }
 
-    /// The element at a place. It fails when the object doesn't keep to its schema.
+    /// The element at an index. Fails if it does not match its schema.
     pub fn get(&self, index: usize) -> Option<Outcome<'a>> {
         match &self.elements {
             Elements::Made(made) => made.get(index).cloned().map(Ok),
@@ -80,7 +80,7 @@ impl<'a> List<'a> {
         }
     }
 
-    /// Appends to a list that nobody else has; gives it back when somebody does.
+    /// Appends to an unshared list. A shared list is returned with the element.
     pub(crate) fn push(mut self, element: Value<'a>) -> Result<List<'a>, (List<'a>, Value<'a>)> {
         match &mut self.elements {
             Elements::Made(made) if self.declared.is_none() => match Rc::get_mut(made) {

@@ -1,5 +1,4 @@
-//! Maps and objects: those of the API server, those that an expression made, and those whose fields
-//! are worked out when they are asked for.
+//! Map and object values: borrowed from JSON, built by an expression, or computed lazily.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -22,14 +21,14 @@ pub enum Map<'a> {
     Fields(Rc<dyn Fields<'a> + 'a>),
 }
 
-/// An object whose fields are values of somebody else, worked out when they are asked for: so
-/// `variables.x` of an admission policy costs nothing when no expression uses it.
+/// An object whose fields are computed on access, so that an unused `variables.x` of an admission
+/// policy costs nothing.
 pub trait Fields<'a>: fmt::Debug {
     /// `None` when there is no such field.
     fn field(&self, name: &str) -> Option<Outcome<'a>>;
 }
 
-/// What an entry of a map can be found by.
+/// A map key.
 #[derive(Debug, Clone)]
 pub enum Key<'a> {
     Bool(bool),
@@ -178,7 +177,7 @@ fn typed_field<'a>(
 ) -> Result<Option<Value<'a>>, EvaluationError> {
     let found = match (&declared.reading, &declared.of) {
         (Reading::Map, _) => json.get(name).zip(declared.elements.as_deref()),
-        // A field that is null is none.
+        // A null field counts as absent.
         (_, Type::Structure(structure)) => structure.field(name).and_then(|field| {
             let value = json.get(&field.key).filter(|value| !value.is_null());
             value.map(|value| (value, &field.declared))

@@ -1,5 +1,5 @@
-//! Values while an expression is evaluated. Objects stay where they are: a value borrows their JSON
-//! and looks into it only where the expression does.
+//! Run-time values. Objects are not copied: a value borrows their JSON and converts only what the
+//! expression accesses.
 
 mod compare;
 mod json;
@@ -51,7 +51,7 @@ pub enum Value<'a> {
     Type(Rc<Type>),
     /// `Object{}` or `JSONPatch{}`, as mutating policies make them.
     Structure(Rc<Made<'a>>),
-    /// A part of an object that no schema describes; all that can be done is to compare it.
+    /// A part of an object without a schema. It can only be compared.
     Unknown(&'a Json),
     Ip(IpAddr),
     Cidr(Cidr),
@@ -97,7 +97,7 @@ impl<'a> Value<'a> {
         Value::List(List::made(elements))
     }
 
-    /// Borrows JSON whose types are only known as it is looked at.
+    /// Borrows JSON as a dynamically typed value.
     pub fn json(json: &'a Json) -> Value<'a> {
         from_json(json)
     }

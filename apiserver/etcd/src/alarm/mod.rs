@@ -1,7 +1,7 @@
-//! Alarms: what keeps this member from taking writes, and the quota that raises one of them.
+//! Alarms, which block writes, and the quota that raises NOSPACE.
 //!
-//! [`set`] is the alarms as data and [`quota`] what a request takes, both without I/O; here is
-//! what all cores share, and how it gets into the store and back.
+//! [`set`] and [`quota`] are pure logic. This file holds the state shared by all cores, and
+//! persists it in the store.
 
 mod quota;
 mod set;
@@ -26,26 +26,25 @@ use set::AlarmSet;
 use super::errors::{self, EtcdError};
 use crate::metrics;
 
-/// Where the alarms are kept beside the keys.
+/// The store document that holds the alarms.
 const DOCUMENT: &[u8] = b"etcd/alarms";
 
-/// How often it is looked whether there is space again.
+/// How often the quota is rechecked.
 const RECOVERY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How soon a member hears of what was raised at another one.
+/// How often alarms raised by other members are loaded.
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Changes by others that may come in between before a change is given up, and the wait each time: 2
-/// seconds.
+/// Retries after a concurrent change, and the wait between them: 2 seconds in total.
 const EDIT_ATTEMPTS: usize = 1_000;
 const EDIT_WAIT: Duration = Duration::from_millis(2);
 
-/// The alarms of the cluster, for all cores of a member.
+/// The cluster's alarms, shared by all cores of a member.
 #[derive(Debug)]
 pub struct Alarms {
     quota: Quota,
     state: Mutex<State>,
-    /// The same as in `state`, to be read for every request.
+    /// Copies of `state` that every request can read without the lock.
     no_space: AtomicBool,
     corrupt: AtomicBool,
 }
@@ -53,7 +52,7 @@ pub struct Alarms {
 #[derive(Debug, Default)]
 struct State {
     set: AlarmSet,
-    /// The version of the documents that `set` is of.
+    /// The store's documents version that `set` was read at.
     version: u64,
 }
 
@@ -72,9 +71,9 @@ impl Alarms {
         self.quota
     }
 
-    /// Reads what there is: of an earlier run of the member, or of other members.
+    /// Loads the alarms persisted by an earlier run or by other members.
     pub async fn load(&self, store: &Store) {
-        // Before the content: what is newer than its version is only read once more.
+        // Read the version first: content newer than its version only causes one extra reload.
         let version = store.documents_version();
         let set = decode(store.document(DOCUMENT).await);
         self.change(store, |state| {
@@ -84,7 +83,7 @@ impl Alarms {
         });
     }
 
-    /// Takes note of what other members raise and take back; on one core, until shutdown.
+    /// Reloads the alarms whenever other members change them. Runs on one core until shutdown.
     pub async fn follow(&self, store: &Store, shutdown: &Shutdown) {
         let mut known = None;
         while timer::timeout(FOLLOW_INTERVAL, shutdown.requested()).await.is_none() {
@@ -95,7 +94,7 @@ impl Alarms {
         }
     }
 
-    /// The alarms of one kind, or all.
+    /// The alarms of one type, or all for `None`.
     pub(super) fn list(&self, kind: AlarmType) -> Vec<AlarmMember> {
         self.state.lock().expect("no panic while held").set.list(kind)
     }
@@ -104,7 +103,7 @@ impl Alarms {
         !self.list(kind).is_empty()
     }
 
-    /// Raises an alarm as an operator asks for; it stays until it is taken back.
+    /// Raises an alarm for an operator. It stays until it is deactivated.
     pub(super) async fn activate(
         &self,
         store: &Store,
@@ -116,7 +115,7 @@ impl Alarms {
         }
     }
 
-    /// Takes an alarm back. Gives whether there was one.
+    /// Deactivates an alarm, and returns whether it was active.
     pub(super) async fn deactivate(
         &self,
         store: &Store,
@@ -125,8 +124,8 @@ impl Alarms {
         self.edit(store, |set| set.lower(alarm)).await
     }
 
-    /// Whether a write that takes `cost` more bytes may go on. One that takes none always may,
-    /// unless the data is corrupt.
+    /// Checks whether a write that adds `cost` bytes may proceed. A write with no cost is blocked
+    /// only by CORRUPT.
     pub(super) async fn check(&self, store: &Store, cost: u64) -> Result<(), EtcdError> {
         if self.corrupt.load(Ordering::Relaxed) {
             return Err(errors::CORRUPT);
@@ -148,7 +147,7 @@ impl Alarms {
         Err(errors::NO_SPACE)
     }
 
-    /// The quota would be exceeded: raises the alarm.
+    /// Raises NOSPACE because the quota is exceeded.
     async fn exceeded(&self, store: &Store) {
         let status = store.status();
         let alarm = AlarmMember { member_id: status.member_id, alarm: AlarmType::NoSpace.into() };
@@ -170,7 +169,7 @@ impl Alarms {
         self.edit_or_tell(store, |set| set.raise(alarm, true)).await;
     }
 
-    /// Takes the quota's own alarm back when there is space again.
+    /// Clears the quota's own alarm if there is space again.
     async fn recover(&self, store: &Store) {
         let used = store.live_bytes();
         let raised = |state: &State| state.set.is_automatic();
@@ -183,15 +182,15 @@ impl Alarms {
         if self.change(store, |state| state.set.lower_automatic()) {
             log::write(
                 LogLevel::Warn,
-                format_args!("{used} bytes are in use: writes are taken again"),
+                format_args!("{used} bytes are in use: writes are accepted again"),
             );
             self.edit_or_tell(store, AlarmSet::lower_automatic).await;
         }
     }
 
-    /// Looks now and then whether there is space again, or none any more: what other doors write
-    /// is refused by the store, and raises no alarm. On one core of the member that leads, until
-    /// shutdown.
+    /// Periodically raises or clears NOSPACE. The store refuses Kubernetes API writes over the
+    /// quota without raising an alarm. Runs on one core until shutdown, and acts only on the
+    /// leader.
     pub async fn watch_quota(&self, store: &Store, shutdown: &Shutdown) {
         while timer::timeout(RECOVERY_INTERVAL, shutdown.requested()).await.is_none() {
             if !store.is_leader() {
@@ -211,14 +210,14 @@ impl Alarms {
         self.no_space.store(is_raised(AlarmType::NoSpace), Ordering::Relaxed);
         let corrupt = is_raised(AlarmType::Corrupt);
         self.corrupt.store(corrupt, Ordering::Relaxed);
-        // Other doors' writes end there.
+        // The store itself refuses Kubernetes API writes.
         store.set_corrupt(corrupt);
         metrics::server().set_alarms(&state.set.list(AlarmType::None));
         result
     }
 
-    /// Changes what is written down, then knows it, too. Others may do so at the same time, here and
-    /// on other members: each goes on with what the one before has made of it.
+    /// Updates the persisted alarms with compare-and-swap, retrying after concurrent changes, then
+    /// reloads them.
     async fn edit<R>(
         &self,
         store: &Store,
@@ -245,10 +244,10 @@ impl Alarms {
         Err(StoreError::TooManyRequests)
     }
 
-    /// An alarm that can't be written down holds all the same, until the member stops.
+    /// An alarm that cannot be persisted still applies until the member stops.
     async fn edit_or_tell<R>(&self, store: &Store, edit: impl Fn(&mut AlarmSet) -> R) {
         if let Err(error) = self.edit(store, edit).await {
-            log::write(LogLevel::Warn, format_args!("an alarm is not written down: {error}"));
+            log::write(LogLevel::Warn, format_args!("failed to persist an alarm: {error}"));
         }
     }
 }

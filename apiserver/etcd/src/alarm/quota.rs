@@ -1,25 +1,25 @@
-//! The quota: how much a request takes, and when there is no more space, or some again.
+//! The storage quota: request costs, and the thresholds for raising and clearing NOSPACE.
 
 use mainstay_proto::kv::{PutRequest, Request, RequestOp, TxnRequest};
 
-/// Bytes that a key costs besides itself and its value, and a lease. As etcd reckons.
+/// The per-key and per-lease overhead in bytes, as etcd counts them.
 const KEY_OVERHEAD: u64 = 256;
 const LEASE_OVERHEAD: u64 = 64;
 
-/// What may be in use, bytes of live keys and values; 0 for no limit.
+/// The limit on bytes of live keys and values; 0 for none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Quota(u64);
 
-/// How a quota finds what is in use.
+/// How usage compares with the quota.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Verdict {
-    /// So far below the quota that an alarm can be taken back.
+    /// Far enough below the quota to clear the alarm.
     Recovered,
     Tight,
 }
 
 impl Quota {
-    /// As in `--quota-backend-bytes`: none for 0 and for less.
+    /// From `--quota-backend-bytes`; 0 or less means no limit.
     pub fn of_flag(bytes: i64) -> Quota {
         Quota(u64::try_from(bytes).unwrap_or(0))
     }
@@ -33,15 +33,15 @@ impl Quota {
         self.0 > 0
     }
 
-    /// Whether `cost` bytes more may be in use.
+    /// Whether `cost` more bytes fit.
     pub(super) fn allows(self, used: u64, cost: u64) -> bool {
         !self.is_set() || used.saturating_add(cost) < self.0
     }
 
-    /// A twentieth of the quota lies between no space and space again, so that a store at its limit
-    /// does not raise an alarm and take it back with every write.
+    /// Applies a hysteresis of 5%, so that a store at its limit does not toggle the alarm with
+    /// every write.
     pub(super) fn verdict(self, used: u64) -> Verdict {
-        // Without a quota there is none that its alarm could be for: it was another run's.
+        // Without a quota, the alarm is left over from an earlier run.
         if !self.is_set() || used < self.0 - self.0 / 20 {
             Verdict::Recovered
         } else {
@@ -58,8 +58,7 @@ pub(crate) fn lease_cost() -> u64 {
     LEASE_OVERHEAD
 }
 
-/// That of the costlier branch; 0 for a transaction that puts nothing. The depth of nested
-/// transactions is bounded by their decoder.
+/// The cost of the more expensive branch; 0 without puts. The decoder bounds the nesting depth.
 pub(crate) fn transaction_cost(request: &TxnRequest) -> u64 {
     let branch = |operations: &[RequestOp]| {
         let cost = |operation: &RequestOp| match &operation.request {

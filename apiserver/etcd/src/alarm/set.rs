@@ -1,33 +1,33 @@
-//! The alarms as data: which member raised which, and whether the quota did.
+//! The set of active alarms.
 
 use mainstay_proto::maintenance::{AlarmMember, AlarmType};
 use prost::Message;
 
-/// Alarms that may exist at a time: one of each kind for every member id that anyone names. An
-/// operator has a handful; more than this is somebody's loop.
+/// The maximum number of alarms. There can be one per type and member ID, but an operator needs
+/// only a few.
 const ALARMS: usize = 256;
 
-/// All alarms. The message is what is written down.
+/// All alarms. This message is the persisted format.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct AlarmSet {
-    /// In order of kind and member.
+    /// Sorted by type and member.
     #[prost(message, repeated, tag = "1")]
     alarms: Vec<AlarmMember>,
-    /// The NOSPACE alarm of this member is the quota's: it goes when there is space again.
+    /// The NOSPACE alarm that the quota raised, which clears when there is space again.
     #[prost(message, optional, tag = "2")]
     automatic: Option<AlarmMember>,
 }
 
 impl AlarmSet {
-    /// Those of one kind; all for `None`.
+    /// The alarms of one type, or all for `None`.
     pub(super) fn list(&self, kind: AlarmType) -> Vec<AlarmMember> {
         let wanted =
             |alarm: &&AlarmMember| kind == AlarmType::None || alarm.alarm == i32::from(kind);
         self.alarms.iter().filter(wanted).copied().collect()
     }
 
-    /// Adds an alarm, unless there are too many; gives whether it is there now. One that was raised
-    /// by an operator stays the operator's.
+    /// Adds an alarm unless the set is full, and returns whether it is active. An alarm that an
+    /// operator raised never becomes automatic.
     pub(super) fn raise(&mut self, alarm: AlarmMember, automatic: bool) -> bool {
         match self.find(alarm) {
             Ok(_) if !automatic && self.automatic == Some(alarm) => self.automatic = None,
@@ -41,7 +41,7 @@ impl AlarmSet {
         true
     }
 
-    /// Takes an alarm out. Gives whether there was one.
+    /// Removes an alarm, and returns whether it was active.
     pub(super) fn lower(&mut self, alarm: AlarmMember) -> bool {
         if self.automatic == Some(alarm) {
             self.automatic = None;
@@ -55,12 +55,12 @@ impl AlarmSet {
         }
     }
 
-    /// Whether the quota raised an alarm that is still there.
+    /// Whether the quota's alarm is active.
     pub(super) fn is_automatic(&self) -> bool {
         self.automatic.is_some()
     }
 
-    /// Takes the quota's alarm out. Gives whether there was one.
+    /// Removes the quota's alarm, and returns whether it was active.
     pub(super) fn lower_automatic(&mut self) -> bool {
         self.automatic.is_some_and(|alarm| self.lower(alarm))
     }
@@ -100,7 +100,7 @@ mod tests {
         for (raised, goes) in [
             (&[true][..], true),
             (&[false], false),
-            // Raised by the operator first, or afterwards: it is the operator's.
+            // An alarm that the operator raised, before or after the quota, stays.
             (&[false, true], false),
             (&[true, false], false),
             (&[true, true], true),

@@ -1,4 +1,4 @@
-//! The document of the store that holds users and roles, as bytes.
+//! The encoding of the store document that holds users and roles.
 
 use bytes::Bytes;
 use mainstay_proto::auth::Permission;
@@ -6,10 +6,10 @@ use prost::Message;
 
 use super::state::{AuthState, Role, User};
 
-/// Its name in the store.
+/// The document's name.
 pub(super) const NAME: &[u8] = b"etcd-auth";
 
-/// Field numbers are for ever: documents lie on disks.
+/// This is an on-disk format: field numbers must not change.
 #[derive(Clone, PartialEq, Message)]
 struct Document {
     #[prost(bool, tag = "1")]
@@ -68,10 +68,10 @@ pub(super) fn encode(state: &AuthState) -> Bytes {
     document.encode_to_vec().into()
 }
 
-/// The state that a document holds; without one nobody has made a user yet.
+/// Decodes the state; no document means the initial state.
 ///
 /// # Errors
-/// When the bytes are no such document.
+/// The bytes are not a valid document.
 pub(super) fn decode(content: Option<&Bytes>) -> Result<AuthState, String> {
     let Some(content) = content else { return Ok(AuthState::default()) };
     let document = Document::decode(&content[..]).map_err(|error| {
@@ -131,7 +131,7 @@ mod tests {
         assert_eq!(decode(Some(&encode(&state))), Ok(state));
     }
 
-    /// Tools that turn etcd's files into data directories and back write and read the same.
+    /// The import and export tools use the same format.
     #[test]
     fn tools_write_and_read_the_same_document() {
         use mainstay_bbolt::etcd::document as tools;
@@ -140,7 +140,7 @@ mod tests {
         let theirs = tools::decode(&encode(&state)).expect("readable");
         assert!(theirs.enabled && theirs.revision == state.revision && theirs.users.len() == 2);
         let back = decode(Some(&tools::encode(&theirs).expect("writable"))).expect("readable");
-        // What they leave out voids tokens that only a running server has given out.
+        // The tools omit the password revision, which only invalidates tokens of a running server.
         let mut expected = state;
         expected.users.values_mut().for_each(|user| user.password_revision = 0);
         assert_eq!(back, expected);

@@ -1,4 +1,4 @@
-//! The one place where a request meets the rights of its caller.
+//! Authenticates and authorizes every request to the etcd API.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -26,18 +26,18 @@ use super::{AuthOptions, document};
 use crate::errors::{EtcdError, from_store};
 use crate::{errors, limits, metrics};
 
-/// Where members keep what simple tokens are sealed with.
+/// The store document with the secret that members sign simple tokens with.
 const TOKEN_SECRET: &[u8] = b"auth/token-secret";
 
-/// What a request says about who sends it.
+/// The credentials and metadata of a request.
 #[derive(Debug, Clone)]
 pub(crate) struct Caller {
     token: Option<Box<str>>,
     connection: Rc<ConnectionInfo>,
-    /// Wants to be told when there is no leader, rather than to wait.
+    /// The client prefers an error to waiting when there is no leader.
     requires_leader: bool,
-    /// By the JSON gateway, where a certificate names nobody: a browser would send it along with
-    /// whatever some page makes it ask.
+    /// The request came through the JSON gateway, where a client certificate identifies no user: a
+    /// browser would attach it to cross-site requests.
     gateway: bool,
 }
 
@@ -53,7 +53,7 @@ impl Caller {
         };
         let requires_leader = field(headers, leader).is_some_and(|value| value == "true");
         let token = field(headers, first).or_else(|| field(headers, "authorization"));
-        // What is no text, or too long, is no token that was ever made; it must not count as none.
+        // A non-text or oversized token is invalid, and must not count as absent.
         let token = token.map(|value| {
             let text = value.to_str().unwrap_or_default();
             let text = text.strip_prefix("Bearer ").unwrap_or(text);
@@ -62,36 +62,36 @@ impl Caller {
         Caller { token, connection, requires_leader, gateway }
     }
 
-    /// Whether the call, or the stream, is of no use to its caller without a leader.
+    /// Whether the call or stream must fail when there is no leader.
     pub(crate) fn requires_leader(&self) -> bool {
         self.requires_leader
     }
 
-    /// The token, if one was shown: good or not, and empty if it can't be.
+    /// The token, valid or not, if one was sent. Empty if it is malformed.
     pub(super) fn shown_token(&self) -> Option<&str> {
         self.token.as_deref()
     }
 
-    /// Watchers that streams of the caller's connection have.
+    /// The number of watchers on the caller's connection.
     pub(crate) fn watchers(&self) -> &Cell<usize> {
         &self.connection.watchers
     }
 
-    /// The name in the client's certificate.
+    /// The common name of the client certificate.
     fn common_name(&self) -> Option<Arc<str>> {
         let leaf = self.connection.peer_certificates.first()?;
         common_name(leaf).map(Arc::from)
     }
 }
 
-/// The leave to do something, for as long as that takes.
+/// The authorization of a request, which can be rechecked while it runs.
 #[derive(Debug)]
 pub(crate) struct Permit {
     caller: Rc<Caller>,
     need: Need,
-    /// Whom the caller turned out to be; a token that runs out later changes nothing.
+    /// The authenticated identity. A token that expires later does not affect it.
     identity: RefCell<Option<Identity>>,
-    /// Of the documents when it was last looked at.
+    /// The documents version at the last check.
     version: Cell<u64>,
 }
 
@@ -102,23 +102,23 @@ impl Permit {
     }
 }
 
-/// Users, roles and tokens, as one door sees them.
+/// One core's view of users, roles and tokens.
 pub(crate) struct Auth {
     store: Store,
     pub(super) options: Arc<AuthOptions>,
-    /// The store's document as it was at some version.
+    /// The cached auth document and the version that it was read at.
     known: RefCell<Option<(u64, Known)>>,
     waiting: RefCell<Waiting>,
 }
 
-/// The document, as it is and as it is meant.
+/// The auth document, raw and decoded.
 #[derive(Clone)]
 pub(super) struct Known {
     pub(super) content: Option<Bytes>,
     pub(super) view: Rc<View>,
 }
 
-/// Who wants to hear of changes.
+/// The tasks that wait for a change.
 #[derive(Default)]
 struct Waiting {
     next_id: u64,
@@ -130,13 +130,13 @@ impl Auth {
         Rc::new(Auth { store, options, known: RefCell::default(), waiting: RefCell::default() })
     }
 
-    /// Another number when users, roles or anything else among the documents has changed.
+    /// Changes whenever any store document, including users and roles, changes.
     pub(crate) fn version(&self) -> u64 {
         self.store.documents_version()
     }
 
-    /// Users and roles as every change that was acknowledged left them: one atomic load, unless
-    /// there was a change.
+    /// Users and roles, reflecting every acknowledged change. Costs one atomic load if nothing
+    /// changed.
     pub(super) async fn view(&self) -> Result<Rc<View>, Status> {
         let version = self.version();
         if let Some((at, known)) = &*self.known.borrow()
@@ -148,9 +148,9 @@ impl Auth {
         Ok(newest.view)
     }
 
-    /// Asks the store for the document.
+    /// Reads the document from the store.
     pub(super) async fn newest(&self) -> Result<Known, Status> {
-        // Before the content: what is newer than its version is only asked for once more.
+        // Read the version first: content newer than its version only causes one extra reload.
         let version = self.version();
         if self.options.has_company && self.options.tokens.lack_secret() {
             self.learn_secret().await;
@@ -173,15 +173,15 @@ impl Auth {
         Ok(known)
     }
 
-    /// What members seal tokens with, if there is such a secret.
+    /// Loads the token secret, if there is one.
     async fn learn_secret(&self) {
         if let Some(secret) = self.store.document(TOKEN_SECRET).await {
             self.options.tokens.set_secret(&secret);
         }
     }
 
-    /// Before a token is given out: sees to it that other members are going to know it. The first
-    /// member that does so chooses the secret.
+    /// Ensures that the cluster has a token secret before a token is issued. The first member to
+    /// need one chooses it.
     pub(super) async fn agree_on_secret(&self) -> Result<(), Status> {
         if !self.options.has_company || !self.options.tokens.lack_secret() {
             return Ok(());
@@ -197,7 +197,7 @@ impl Auth {
         Ok(())
     }
 
-    /// Finds out who asks.
+    /// Authenticates the caller.
     pub(super) fn identify(
         &self,
         caller: &Caller,
@@ -219,13 +219,13 @@ impl Auth {
         Ok(Some(Identity { user: shown.user, revision }))
     }
 
-    /// Lets a unary request pass, or not. `None` while authentication is off.
+    /// Authorizes a unary request. Returns `None` while authentication is disabled.
     pub(crate) async fn admit<Q: Guarded>(
         &self,
         caller: &Rc<Caller>,
         request: &Q,
     ) -> Result<Option<Permit>, Status> {
-        // From before anything is looked at, so that no change is missed.
+        // Read the version first, so that no change is missed.
         let version = self.version();
         let view = self.view().await?;
         if !view.state.enabled {
@@ -236,7 +236,7 @@ impl Auth {
         Ok(Some(permit))
     }
 
-    /// Lets something that takes its time begin, or not; to be [`renewed`](Auth::renew).
+    /// Authorizes a long-running request, which must then call [`renew`](Auth::renew).
     pub(crate) async fn permit(&self, caller: &Rc<Caller>, need: Need) -> Result<Permit, Status> {
         let permit = Permit::new(caller, need, self.version());
         let view = self.view().await?;
@@ -246,7 +246,7 @@ impl Auth {
         Ok(permit)
     }
 
-    /// Whether a permit still holds: one atomic load, unless there was a change.
+    /// Rechecks a permit. Costs one atomic load if nothing changed.
     pub(crate) async fn renew(&self, permit: &Permit) -> Result<(), Status> {
         let version = self.version();
         if permit.version.get() == version {
@@ -260,7 +260,7 @@ impl Auth {
         Ok(())
     }
 
-    /// Does `work` for as long as a permit holds: what waits for others ends when the right to it does.
+    /// Runs `work` and cancels it if the permit is lost.
     pub(crate) async fn while_permitted<A>(
         &self,
         permit: &Permit,
@@ -314,7 +314,7 @@ impl Auth {
         Ok(())
     }
 
-    /// A lease that is not there keeps nobody out: the request finds out by itself.
+    /// A missing lease is not a permission error; the request itself reports it.
     async fn look_at_lease(
         &self,
         who: Option<&Identity>,
@@ -333,7 +333,7 @@ impl Auth {
         Ok(())
     }
 
-    /// Whether a request to the gateway has to be refused because of its certificate.
+    /// Whether a gateway request must be refused because of its client certificate.
     pub(crate) async fn refuses_at_gateway(&self, caller: &Caller) -> bool {
         if !self.options.client_cert_auth || caller.common_name().is_none_or(|name| name.is_empty())
         {
@@ -342,7 +342,7 @@ impl Auth {
         self.view().await.is_ok_and(|view| view.state.enabled)
     }
 
-    /// Resolves when the version is another one than `since`, a moment later.
+    /// Completes shortly after the version differs from `since`.
     pub(crate) async fn changed(&self, since: u64) {
         let id = {
             let mut waiting = self.waiting.borrow_mut();
@@ -364,11 +364,11 @@ impl Auth {
         .await;
     }
 
-    /// Wakes those who wait for changes; for as long as the server runs.
+    /// Wakes the tasks that wait for changes. Runs until shutdown.
     pub(crate) async fn tell_of_changes(self: Rc<Self>, shutdown: Shutdown) {
         let mut told = self.version();
         loop {
-            // So that the first request after a change finds it here. What can't be read is told then.
+            // Preload for the first request after a change, which also reports any error.
             let _unreadable = self.view().await;
             let pause = pin!(timer::sleep(limits::AUTH_CHANGE_INTERVAL));
             if let Either::Right(_) = select(pause, pin!(shutdown.requested())).await {
@@ -377,14 +377,14 @@ impl Auth {
             let version = self.version();
             if version != told {
                 told = version;
-                // They stay: some know of this change already, and wait for the next.
+                // Keep the wakers: some tasks have already seen this change and wait for the next.
                 self.waiting.borrow().wakers.values().for_each(Waker::wake_by_ref);
             }
         }
     }
 }
 
-/// Whoever was let in by a token stays the one, unless the password has changed or the user is gone.
+/// A token's identity stays valid unless the user was deleted or the password changed.
 fn keep(known: Identity, view: &View) -> Result<Identity, EtcdError> {
     if !view.state.is_token_good(&known.user, known.revision) {
         return Err(errors::INVALID_AUTH_TOKEN);
@@ -392,7 +392,7 @@ fn keep(known: Identity, view: &View) -> Result<Identity, EtcdError> {
     Ok(Identity { revision: view.state.revision, ..known })
 }
 
-/// Who does not wait any more is not woken.
+/// Removes a waker when its task stops waiting.
 struct Forget<'a> {
     auth: &'a Auth,
     id: u64,

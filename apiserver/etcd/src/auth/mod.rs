@@ -1,7 +1,7 @@
-//! Users, roles and permissions: who may do what with etcd's API.
+//! Authentication and authorization for the etcd API.
 //!
-//! [`state`], [`permission`], [`need`] and [`token`] are pure data; [`requests`] says what each request
-//! needs, [`guard`] is where requests pass, [`service`] the methods that change users and roles.
+//! [`state`], [`permission`], [`need`] and [`token`] are pure logic. [`requests`] defines what each
+//! request needs, [`guard`] enforces it, and [`service`] implements the Auth service.
 
 mod document;
 mod guard;
@@ -24,22 +24,22 @@ pub(super) use need::{Guarded, Need, Who};
 use self::password::Passwords;
 use self::token::Tokens;
 
-/// How users show who they are; shared by all cores.
+/// Authentication settings, shared by all cores.
 #[derive(Debug)]
 pub struct AuthOptions {
     tokens: Tokens,
     passwords: Passwords,
-    /// A client without a token is the user that its certificate names.
+    /// A client without a token is the user named by its certificate.
     client_cert_auth: bool,
-    /// Other members must know the tokens of this one.
+    /// Other members must accept this member's tokens.
     has_company: bool,
 }
 
 impl AuthOptions {
-    /// From `--auth-token`, `--auth-token-ttl` and `--bcrypt-cost` (4 to 31). Reads key files.
+    /// From `--auth-token`, `--auth-token-ttl` and `--bcrypt-cost` (4 to 31). Reads the key files.
     ///
     /// # Errors
-    /// What is wrong with the flag `--auth-token`.
+    /// `--auth-token` is invalid.
     pub fn new(
         token_flag: &str,
         simple_token_ttl: Duration,

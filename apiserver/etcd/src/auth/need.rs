@@ -1,4 +1,4 @@
-//! What a request needs its caller to be or to have, and whether a caller does.
+//! The permissions that a request requires, and the check against a caller's.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -13,46 +13,46 @@ use super::state::AuthState;
 use crate::errors;
 use crate::errors::EtcdError;
 
-/// A request that says what it needs. Every unary method's request has to, so none is forgotten.
+/// A request that declares its required permissions. Every unary request must implement it, so none
+/// is overlooked.
 pub(crate) trait Guarded {
-    /// The answer shows what others may have hidden meanwhile: it is held against the rights again
-    /// before it is given.
+    /// The response reveals data, so permissions are rechecked before it is sent.
     const READS: bool = false;
 
-    /// The method waits for what others do: its rights are held against changes meanwhile.
+    /// The method blocks on other clients, so permissions are rechecked while it waits.
     const WAITS: bool = false;
 
-    /// Whether a member answers it that has no vote yet: what shows its own state alone.
+    /// Whether a learner serves the request, which is true if it reads only local state.
     fn learners_answer(&self) -> bool {
         false
     }
 
-    /// What the caller needs. A request that is wrong in itself is told so first, as in etcd.
+    /// The required permissions. As in etcd, validation errors are reported first.
     fn need(&self) -> Result<Need, Status>;
 }
 
-/// Who has to ask.
+/// The kind of caller that a request requires.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Who {
-    /// No matter who, and no matter whether the token is good.
+    /// Anyone, even with an invalid token.
     Anyone,
-    /// Any user that there is.
+    /// Any existing user.
     User,
     Root,
-    /// Root, or the user asked about.
+    /// Root, or the named user.
     RootOrUser(String),
-    /// Root, or a user who has the role asked about.
+    /// Root, or a user with the named role.
     RootOrRole(String),
 }
 
-/// All that one request needs.
+/// Everything that one request requires.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Need {
     pub(super) who: Who,
     pub(super) keys: Vec<(Access, Span)>,
-    /// Access to every key that is attached to these leases.
+    /// Access to every key attached to these leases.
     pub(super) leases: Vec<(Access, LeaseId)>,
-    /// To read every key that is attached to any lease.
+    /// Read access to every key attached to any lease.
     pub(super) all_leases: bool,
 }
 
@@ -70,7 +70,7 @@ impl Need {
         self
     }
 
-    /// Lease 0 is none.
+    /// Lease 0 means no lease.
     pub(crate) fn lease(mut self, access: Access, lease: LeaseId) -> Need {
         if lease != 0 {
             self.leases.push((access, lease));
@@ -79,27 +79,27 @@ impl Need {
     }
 }
 
-/// Somebody who has shown who they are.
+/// An authenticated user.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Identity {
     pub(super) user: Arc<str>,
-    /// The auth revision that the token speaks for: with an older one than the newest no key can
-    /// be touched.
+    /// The auth revision that the token is valid for. A token with an outdated one can access no
+    /// keys.
     pub(super) revision: u64,
 }
 
-/// What a user may do with keys, of all roles together.
+/// The key permissions of a user, merged over all roles.
 #[derive(Debug)]
 struct Rights {
     read: KeySet,
     write: KeySet,
 }
 
-/// Users and roles, ready to be asked.
+/// Users and roles, with cached per-user permissions.
 #[derive(Debug)]
 pub(super) struct View {
     pub(super) state: AuthState,
-    /// Of the users who asked so far.
+    /// Computed on each user's first request.
     rights: RefCell<HashMap<Arc<str>, Rc<Rights>>>,
 }
 
@@ -108,13 +108,13 @@ impl View {
         View { state, rights: RefCell::default() }
     }
 
-    /// All that can be said without looking at leases; whether those have to be looked at.
+    /// Checks everything except leases, and returns whether leases must be checked too.
     pub(super) fn check(&self, who: Option<&Identity>, need: &Need) -> Result<bool, EtcdError> {
         match &need.who {
             Who::Anyone => {}
             Who::User => {
                 let who = who.ok_or(errors::USER_EMPTY)?;
-                // A certificate can name one who never was.
+                // A certificate can name a user that does not exist.
                 if !self.state.users.contains_key(&*who.user) {
                     return Err(errors::PERMISSION_DENIED);
                 }
@@ -141,7 +141,7 @@ impl View {
         if user.is_root() { Ok(()) } else { Err(errors::PERMISSION_DENIED) }
     }
 
-    /// Whether all keys of `span` may be touched in this way.
+    /// Checks `access` to all keys of `span`.
     pub(super) fn keys(
         &self,
         who: Option<&Identity>,

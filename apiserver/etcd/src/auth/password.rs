@@ -1,4 +1,4 @@
-//! Passwords: hashed and compared away from the cores, a few at a time.
+//! Hashes and verifies passwords on blocking threads, with bounded concurrency.
 
 use std::sync::{Arc, OnceLock};
 
@@ -9,23 +9,23 @@ use super::turns::Line;
 use crate::errors::EtcdError;
 use crate::{errors, limits};
 
-/// bcrypt looks at no more; what is longer is refused rather than cut off.
+/// bcrypt ignores further bytes, so longer passwords are refused.
 const PASSWORD_BYTES: usize = 72;
 
-/// The one who hashes, for all cores.
+/// The password hasher shared by all cores.
 #[derive(Debug)]
 pub(super) struct Passwords {
     cost: u32,
-    /// Whoever wants to log in; anybody may.
+    /// The queue for logins, which anyone can join.
     logins: Arc<Line>,
-    /// New passwords. They are root's, and no flood of logins holds them up.
+    /// The queue for new passwords. Only root can join it, so a login flood does not delay it.
     changes: Arc<Line>,
-    /// Of no password: what a login of an unknown user is compared with, so that it takes as long.
+    /// A dummy hash for unknown users, so that their logins take equally long.
     nobody: Arc<OnceLock<Bytes>>,
 }
 
 impl Passwords {
-    /// Each step of `cost` (4 to 31) takes twice as long.
+    /// Each step of `cost` (4 to 31) doubles the time.
     pub(super) fn new(cost: u32) -> Passwords {
         Passwords {
             cost,
@@ -35,7 +35,7 @@ impl Passwords {
         }
     }
 
-    /// As bcrypt writes it, with a salt.
+    /// Returns a salted bcrypt hash.
     pub(super) async fn hash(&self, password: String) -> Result<Bytes, EtcdError> {
         if password.len() > PASSWORD_BYTES {
             return Err(errors::PASSWORD_TOO_LONG);
@@ -45,7 +45,7 @@ impl Passwords {
         hashed.map(Bytes::from).map_err(|_| errors::STOPPED)
     }
 
-    /// Whether `password` is the one that was hashed; with no hash it is not, after the same time.
+    /// Whether `password` matches the hash. Without a hash, returns `false` after the same time.
     pub(super) async fn matches(
         &self,
         password: String,
@@ -59,14 +59,14 @@ impl Passwords {
                 nobody.get_or_init(made).clone()
             });
             let text = std::str::from_utf8(&hashed).unwrap_or_default();
-            // What is no hash matches nothing.
+            // An invalid hash matches nothing.
             bcrypt::verify(&password, text).unwrap_or(false) && known
         })
         .await
     }
 }
 
-/// Waits for its turn; too many who wait are refused.
+/// Runs `work` in its turn; fails if the queue is full.
 async fn run<R: Send + 'static>(
     line: &Arc<Line>,
     work: impl FnOnce() -> R + Send + 'static,
@@ -74,7 +74,7 @@ async fn run<R: Send + 'static>(
     let waiter = line.join().ok_or(errors::TOO_MANY_REQUESTS)?;
     for _ in 0..limits::PASSWORD_WAITS {
         if let Some(turn) = waiter.turn() {
-            // Whoever hangs up leaves the work running: its turn is over when it is done.
+            // The work continues if the client disconnects, so it holds the turn until it finishes.
             let work = move || {
                 let result = work();
                 drop(turn);

@@ -1,17 +1,17 @@
-//! Sets of keys that a user may read or write, and whether a request stays within one.
+//! The key sets that a user may read or write, and containment checks.
 
 use std::borrow::Borrow;
 
 use bytes::Bytes;
 
-/// What is done with keys.
+/// The kind of access to keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Access {
     Read,
     Write,
 }
 
-/// All keys with `start <= key < end`; without an end, all from `start` on.
+/// The keys with `start <= key < end`; without an end, all from `start` on.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Span {
     start: Bytes,
@@ -19,7 +19,8 @@ pub(crate) struct Span {
 }
 
 impl Span {
-    /// As requests and permissions name keys: no range end is one key, a zero byte all from it on.
+    /// From etcd's notation: an empty range end means one key, and a zero byte means all keys from
+    /// `key` on.
     pub(crate) fn new(key: &Bytes, range_end: &Bytes) -> Span {
         match &range_end[..] {
             [] => Span::key(key),
@@ -29,7 +30,7 @@ impl Span {
     }
 
     pub(crate) fn key(key: &[u8]) -> Span {
-        // The smallest key that is greater.
+        // The key's immediate successor.
         let end = [key, &[0]].concat();
         Span { start: Bytes::copy_from_slice(key), end: Some(end.into()) }
     }
@@ -50,19 +51,19 @@ impl Span {
         self.end.as_ref().is_some_and(|end| *end <= self.start)
     }
 
-    /// Whether `key` is not behind the last key, or just behind it.
+    /// Whether `key` is at or before the span's exclusive end.
     fn reaches(&self, key: &[u8]) -> bool {
         self.end.as_ref().is_none_or(|end| &end[..] >= key)
     }
 }
 
-/// Whether a permission can be given for these keys: etcd's rule.
+/// Whether etcd accepts a permission for this range.
 pub(super) fn is_valid(key: &[u8], range_end: &[u8]) -> bool {
     !key.is_empty() && (matches!(range_end, [] | [0]) || key < range_end)
 }
 
-/// A set of keys: spans in order that neither overlap nor touch, so that a range which lies within
-/// several permissions together lies within one of them.
+/// A set of keys as sorted spans that neither overlap nor touch. A range covered by several
+/// permissions together therefore lies within one span.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct KeySet(Vec<Span>);
 
@@ -75,7 +76,7 @@ impl KeySet {
         for span in spans {
             match merged.last_mut() {
                 Some(last) if last.reaches(&span.start) => {
-                    // No end is the farthest.
+                    // An open end is the greatest.
                     last.end = match (last.end.take(), span.end) {
                         (Some(one), Some(other)) => Some(one.max(other)),
                         _ => None,
@@ -87,7 +88,7 @@ impl KeySet {
         KeySet(merged)
     }
 
-    /// Whether every key of `span` is in the set (for an empty one: the key where it begins).
+    /// Whether every key of `span` is in the set. For an empty span, its start key must be.
     pub(super) fn covers(&self, span: &Span) -> bool {
         let behind = self.0.partition_point(|own| own.start <= span.start);
         let Some(own) = behind.checked_sub(1).and_then(|place| self.0.get(place)) else {
@@ -117,7 +118,7 @@ mod tests {
         for (key, range_end, expected) in [
             ("a", "", true),
             ("a", "e", true),
-            // The single key `e` ends before the next one, `e` and a zero byte.
+            // The single key `e` ends before its successor, `e` and a zero byte.
             ("a", "e\0", true),
             ("a", "e\0\0", false),
             ("d", "f", false),
@@ -130,7 +131,7 @@ mod tests {
             ("y", "\0", true),
             ("\0", "\0", false),
             ("A", "b", false),
-            // Ranges that hold no key.
+            // Empty ranges.
             ("b", "a", true),
             ("h", "g", false),
         ] {
@@ -176,7 +177,7 @@ mod tests {
         }
     }
 
-    /// What `key` and `range_end` say, key by key.
+    /// Whether `candidate` is in the range, by the definition.
     fn holds(key: &str, range_end: &str, candidate: &str) -> bool {
         match range_end {
             "" => candidate == key,
@@ -185,8 +186,8 @@ mod tests {
         }
     }
 
-    /// All words of at most three letters; where a span of the words below begins or ends, one of
-    /// these lies on each side.
+    /// All words of up to three letters, which include one on each side of every generated span
+    /// boundary.
     fn universe() -> Vec<String> {
         let mut words = vec![String::new()];
         let mut longest = vec![String::new()];

@@ -1,4 +1,4 @@
-//! What each request needs: etcd's rules, service by service.
+//! The permissions that each request requires, by etcd's rules.
 
 use bytes::Bytes;
 use mainstay_net::grpc::Status;
@@ -60,7 +60,8 @@ impl Guarded for StatusRequest {
     }
 }
 
-/// A lease that this user could not end must not get a key either: with the lease it would go.
+/// Attaching a key to a lease requires permission to revoke the lease, because the key is deleted
+/// with it.
 fn put(need: Need, request: &PutRequest) -> Need {
     let key = Span::key(&request.key);
     let need = need.and(Access::Write, key.clone()).lease(Access::Write, request.lease);
@@ -73,7 +74,7 @@ fn delete_range(need: Need, request: &DeleteRangeRequest) -> Need {
     if request.prev_kv { need.and(Access::Read, span) } else { need }
 }
 
-/// Both branches, whichever is going to be taken.
+/// Covers both branches.
 fn transaction(mut need: Need, request: &TxnRequest) -> Need {
     for compare in &request.compare {
         need = need.and(Access::Read, Span::new(&compare.key, &compare.range_end));
@@ -86,7 +87,7 @@ fn transaction(mut need: Need, request: &TxnRequest) -> Need {
             }
             Some(Request::Put(request)) => put(need, request),
             Some(Request::DeleteRange(request)) => delete_range(need, request),
-            // As deep as a valid transaction can be.
+            // Validation bounds the depth.
             Some(Request::Txn(request)) => transaction(need, request),
         };
     }
@@ -95,7 +96,7 @@ fn transaction(mut need: Need, request: &TxnRequest) -> Need {
 
 impl Guarded for WatchCreateRequest {
     fn need(&self) -> Result<Need, Status> {
-        // No key stands for the smallest one.
+        // An empty key means the smallest key.
         let first = Bytes::from_static(&[0]);
         let key = if self.key.is_empty() { &first } else { &self.key };
         Ok(Need::read(Span::new(key, &self.range_end)))
@@ -132,16 +133,16 @@ impl Guarded for AlarmRequest {
     }
 }
 
-/// Whoever stands in line for `name` reads the line and writes a key of it.
+/// A candidate for `name` reads all candidates' keys and writes its own.
 fn candidate(name: &Bytes, lease: i64) -> Need {
     let prefix = prefix_of(name);
     let line = Span::prefix(&prefix);
-    // The key of a lease that is yet to be made can be any.
+    // The key of a lease that does not exist yet can be any under the prefix.
     let own = if lease == 0 { line.clone() } else { Span::key(&key_of(&prefix, lease)) };
     Need::read(line).and(Access::Write, own).lease(Access::Write, lease)
 }
 
-/// Reads a candidate's key and writes it.
+/// Read and write access to a candidate's key.
 fn own_key(key: &Bytes) -> Need {
     Need::read(Span::key(key)).and(Access::Write, Span::key(key))
 }

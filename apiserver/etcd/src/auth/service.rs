@@ -1,4 +1,4 @@
-//! Service Auth: users, roles, permissions, and tokens for passwords.
+//! The Auth service: users, roles, permissions and logins.
 
 use std::rc::Rc;
 
@@ -21,15 +21,15 @@ use super::state::AuthState;
 use crate::errors::{EtcdError, from_store};
 use crate::{Door, errors, limits};
 
-/// Times that a login is begun anew because the password changed while it was compared.
+/// Login retries when the password changes during verification.
 const LOGIN_ATTEMPTS: usize = 8;
 
 fn header(door: &Door) -> Option<ResponseHeader> {
     Some(door.header(door.store.revision()))
 }
 
-/// Makes a change of users and roles: on the newest state, which nobody else changes meanwhile, if
-/// the caller is root in that state. Once it is committed, every core knows.
+/// Applies a change to the latest auth state with compare-and-swap, if the caller is root in that
+/// state. Every core sees it once it is committed.
 async fn change(
     door: &Door,
     caller: &Caller,
@@ -71,7 +71,7 @@ pub(crate) async fn status(
     Ok(AuthStatusResponse { header: header(&door), enabled, auth_revision: revision })
 }
 
-/// A token for a password.
+/// Issues a token for a valid password.
 pub(crate) async fn authenticate(
     door: Rc<Door>,
     request: AuthenticateRequest,
@@ -88,8 +88,8 @@ pub(crate) async fn authenticate(
         if !options.passwords.matches(request.password.clone(), hashed).await? {
             return Err(errors::AUTH_FAILED.into());
         }
-        // Comparing took long. A token speaks for the password that was compared: it must not be
-        // younger than the one that is good now.
+        // Verification is slow. If the password changed meanwhile, a new token would be valid for a
+        // password that was not verified.
         let newest = door.auth.view().await?;
         let since = |state: &AuthState| {
             let user = state.users.get(&request.name).map(|user| user.password_revision);
@@ -107,7 +107,7 @@ pub(crate) async fn authenticate(
     Err(errors::TOO_MANY_REQUESTS.into())
 }
 
-/// The hash that a request brings or asks for. Hashes come in base64.
+/// The request's base64 hash, or the hash of its password.
 async fn hashed(door: &Door, password: String, hash: &str) -> Result<Bytes, Status> {
     if password.is_empty() && !hash.is_empty() {
         let hash = BASE64.decode(hash).map_err(|_| errors::NO_PASSWORD_USER)?;
@@ -116,7 +116,7 @@ async fn hashed(door: &Door, password: String, hash: &str) -> Result<Bytes, Stat
     Ok(door.auth.options.passwords.hash(password).await?)
 }
 
-/// No password is a password, too, unless the options say that there is none.
+/// An empty password is valid, unless the options say `no_password`.
 pub(crate) async fn user_add(
     door: Rc<Door>,
     caller: Rc<Caller>,
@@ -131,7 +131,7 @@ pub(crate) async fn user_add(
     Ok(proto::AuthUserAddResponse { header })
 }
 
-/// As in etcd, without a new password no password is good any more.
+/// As in etcd, an empty new password disables password logins.
 pub(crate) async fn user_change_password(
     door: Rc<Door>,
     caller: Rc<Caller>,
@@ -178,7 +178,7 @@ pub(crate) async fn role_list(
     Ok(proto::AuthRoleListResponse { header: header(&door), roles })
 }
 
-/// Methods that are one change of the state.
+/// Defines methods that make one change to the state.
 macro_rules! changes {
     ($($name:ident($request:ty) -> $response:ident: |$state:ident, $ask:ident| $apply:expr;)*) => {$(
         pub(in crate) async fn $name(

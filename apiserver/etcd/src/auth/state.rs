@@ -1,7 +1,7 @@
-//! Users, roles and permissions, and what each administrative request makes of them: pure data.
+//! Users, roles and permissions, and the administrative changes to them, without I/O.
 //!
-//! Rules, errors and their order are etcd's. Every change counts the revision up by one, but for
-//! turning authentication on, which changes nobody's rights.
+//! The rules, errors and their order are etcd's. Every change increments the revision, except
+//! enabling authentication.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,15 +12,15 @@ use super::permission;
 use crate::errors::EtcdError;
 use crate::{errors, limits};
 
-/// The user without whom authentication can't be on, and the role that may do everything.
+/// The user required for enabling authentication, and the role that may do everything.
 pub(super) const ROOT: &str = "root";
 
-/// Everything that is known of users and roles.
+/// The complete auth state.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct AuthState {
     pub(super) enabled: bool,
     pub(super) revision: u64,
-    /// Tokens made at an earlier revision are void: authentication was off meanwhile.
+    /// Tokens issued before this revision are invalid, because authentication was disabled since.
     pub(super) tokens_since: u64,
     pub(super) users: BTreeMap<String, User>,
     pub(super) roles: BTreeMap<String, Role>,
@@ -28,23 +28,23 @@ pub(super) struct AuthState {
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct User {
-    /// As bcrypt writes it; empty for one that no password matches.
+    /// The bcrypt hash; empty if no password matches.
     pub(super) password: Bytes,
-    /// May be a client certificate's name alone.
+    /// The user authenticates only by client certificate.
     pub(super) no_password: bool,
-    /// The revision that made the user or last changed the password: older tokens are void.
+    /// The revision of the user's creation or last password change. Older tokens are invalid.
     pub(super) password_revision: u64,
     pub(super) roles: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(super) struct Role {
-    /// By key and range end.
+    /// Sorted by key and range end.
     pub(super) permissions: Vec<Permission>,
 }
 
 impl Default for AuthState {
-    /// Before anybody made a user: etcd begins to count at 1.
+    /// The initial state; etcd's revision starts at 1.
     fn default() -> AuthState {
         let (users, roles) = (BTreeMap::new(), BTreeMap::new());
         AuthState { enabled: false, revision: 1, tokens_since: 0, users, roles }
@@ -66,8 +66,8 @@ impl AuthState {
         self.roles.get_mut(name).ok_or(errors::ROLE_NOT_FOUND)
     }
 
-    /// Whether a token that was made for a user at a revision is good: there still is that user, with
-    /// that password.
+    /// Whether a token issued at `made_at` is valid: the user still exists and has the same
+    /// password.
     pub(super) fn is_token_good(&self, user: &str, made_at: u64) -> bool {
         let user = self.users.get(user);
         user.is_some_and(|user| made_at >= user.password_revision.max(self.tokens_since))
@@ -97,7 +97,7 @@ impl AuthState {
         }
     }
 
-    /// `password` as bcrypt writes it; `None` for a user without one.
+    /// `password` is a bcrypt hash, or `None` for a user without one.
     pub(super) fn add_user(
         &mut self,
         name: &str,
@@ -132,7 +132,7 @@ impl AuthState {
         Ok(())
     }
 
-    /// A user without a password stays one; tokens made before are void in any case.
+    /// A user without a password remains so. Earlier tokens are invalidated in any case.
     pub(super) fn change_password(
         &mut self,
         name: &str,
@@ -148,7 +148,7 @@ impl AuthState {
         Ok(())
     }
 
-    /// The role root need not have been made.
+    /// The root role need not exist.
     pub(super) fn grant_role(&mut self, name: &str, role: &str) -> Result<(), EtcdError> {
         let role_exists = role == ROOT || self.roles.contains_key(role);
         let user = self.user(name)?;
@@ -187,7 +187,7 @@ impl AuthState {
         Ok(())
     }
 
-    /// Users lose the role with it.
+    /// Also revokes the role from all users.
     pub(super) fn delete_role(&mut self, name: &str) -> Result<(), EtcdError> {
         if self.enabled && name == ROOT {
             return Err(errors::INVALID_AUTH_MANAGEMENT);
@@ -200,7 +200,7 @@ impl AuthState {
         Ok(())
     }
 
-    /// A permission on the same keys is replaced.
+    /// Replaces any permission on the same range.
     pub(super) fn grant_permission(
         &mut self,
         name: &str,
@@ -241,7 +241,7 @@ impl AuthState {
         Ok(user.roles.iter().cloned().collect())
     }
 
-    /// Those of root are told as all keys, whatever was granted to it.
+    /// The root role reports all keys, whatever was granted to it.
     pub(super) fn permissions_of(&self, role: &str) -> Result<Vec<Permission>, EtcdError> {
         let found = self.roles.get(role).ok_or(errors::ROLE_NOT_FOUND)?;
         if role == ROOT {
@@ -252,7 +252,7 @@ impl AuthState {
         Ok(found.permissions.clone())
     }
 
-    /// The password that a user has to show, as bcrypt writes it.
+    /// The user to verify a password against.
     pub(super) fn password_of(&self, user: &str) -> Result<&User, EtcdError> {
         if !self.enabled {
             return Err(errors::AUTH_NOT_ENABLED);

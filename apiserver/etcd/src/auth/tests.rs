@@ -1,4 +1,4 @@
-//! Whole states, tables of requests against them.
+//! Table tests of the auth state and permission checks.
 
 use std::sync::Arc;
 
@@ -24,7 +24,8 @@ fn permission(kind: i32, key: &'static str, range_end: &'static str) -> Option<P
     Some(Permission { kind, key: key.into(), range_end: range_end.into() })
 }
 
-/// Root; `reader` of [a, m); `writer` of [a, c) and reader of [c, e); `nobody` without a role.
+/// Users: root; `reader` reads [a, m); `writer` writes [a, c) and reads [c, e); `nobody` has no
+/// role.
 fn state() -> AuthState {
     let mut state = AuthState::default();
     let password = Bytes::from_static(b"hash");
@@ -117,7 +118,7 @@ fn authentication_needs_root_and_voids_tokens_when_it_goes_off() {
     assert_eq!(state.enable(), Err(errors::ROOT_USER_NOT_FOUND));
     state.add_user("root", None).unwrap();
     assert_eq!(state.enable(), Err(errors::ROOT_ROLE_NOT_GRANTED));
-    // The role itself need not have been made.
+    // The role itself need not exist.
     state.grant_role("root", "root").unwrap();
     let revision = state.revision;
     assert_eq!(state.enable(), Ok(()));
@@ -239,7 +240,7 @@ fn no_token_is_kept_that_is_too_long_to_be_one() {
     );
 }
 
-/// A signed token speaks for the rights of its time, and has to be renewed when they change.
+/// A JWT is valid for one auth revision, and must be renewed when permissions change.
 #[test]
 fn old_revisions_touch_no_keys() {
     let view = View::new(state());
@@ -338,6 +339,6 @@ fn what_requests_need() {
     ] {
         assert_eq!(found.expect("valid"), expected);
     }
-    // What is wrong in itself is told before who asks matters.
+    // Validation errors come before authorization.
     assert!(range("", "").need().is_err() && put("").need().is_err());
 }

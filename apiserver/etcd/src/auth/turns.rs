@@ -1,12 +1,12 @@
-//! Whose turn it is: a line of those who wait, in the order in which they came.
+//! A bounded FIFO queue with limited concurrency.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// A line, shared by all cores.
+/// A queue shared by all cores.
 #[derive(Debug)]
 pub(super) struct Line {
-    /// So many may be at work at a time, and so many may wait.
+    /// The limits on running and on waiting entries.
     at_once: usize,
     waiting: usize,
     state: Mutex<State>,
@@ -15,7 +15,7 @@ pub(super) struct Line {
 #[derive(Debug, Default)]
 struct State {
     working: usize,
-    /// The numbers of those who wait, in order: nobody gets one twice.
+    /// The unique numbers of the waiting entries, in order.
     line: VecDeque<u64>,
     next: u64,
 }
@@ -25,7 +25,7 @@ impl Line {
         Arc::new(Line { at_once, waiting, state: Mutex::default() })
     }
 
-    /// A place at the end of the line; `None` when it is too long.
+    /// Joins the queue; `None` if it is full.
     pub(super) fn join(self: &Arc<Line>) -> Option<Waiter> {
         let mut state = self.state();
         if state.line.len() >= self.waiting {
@@ -39,12 +39,12 @@ impl Line {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        // Nothing panics while it is locked, and there is nothing that could be half done.
+        // No code panics or leaves partial state under this lock.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// Somebody in the line; out of it when dropped.
+/// A queue entry, removed when dropped.
 #[derive(Debug)]
 pub(super) struct Waiter {
     line: Arc<Line>,
@@ -52,8 +52,7 @@ pub(super) struct Waiter {
 }
 
 impl Waiter {
-    /// Leave to work, if it is this one's turn: fewer are before it than may begin. To be asked once
-    /// more only if it was not.
+    /// Takes a turn if fewer entries are ahead than free slots. Call again only after `None`.
     pub(super) fn turn(&self) -> Option<Turn> {
         let mut state = self.line.state();
         let before = state.line.binary_search(&self.number).ok()?;
@@ -76,7 +75,7 @@ impl Drop for Waiter {
     }
 }
 
-/// Somebody at work; the next one's turn when dropped.
+/// A running slot, released when dropped.
 #[derive(Debug)]
 pub(super) struct Turn(Arc<Line>);
 
@@ -95,7 +94,7 @@ mod tests {
         let line = Line::new(2, 10);
         let waiters: Vec<Waiter> = (0..5).map(|_| line.join().expect("room")).collect();
         let may_begin = |turns: &mut Vec<Option<Turn>>| {
-            // The last ones ask first.
+            // The last ones poll first.
             for (waiter, turn) in waiters.iter().zip(turns.iter_mut()).rev() {
                 if turn.is_none() {
                     *turn = waiter.turn();
@@ -122,12 +121,12 @@ mod tests {
         assert!(working.is_some() && waiters[1].turn().is_none());
         let last = line.join();
         assert!(last.is_some(), "who works does not wait");
-        // The next one hangs up.
+        // The next one disconnects.
         drop(waiters.remove(1));
         drop(working);
         assert!(last.as_ref().is_some_and(|last| last.turn().is_none()));
         assert!(waiters[1].turn().is_some());
-        // Whoever has had a turn and goes takes nobody's place.
+        // Dropping a waiter that had its turn removes no other entry.
         drop(waiters);
         assert!(last.is_some_and(|last| last.turn().is_some()));
         assert_eq!(line.state().working, 0);

@@ -1,7 +1,7 @@
-//! Automatic compaction: `--auto-compaction-mode` and `--auto-compaction-retention`, as etcd has them.
+//! Automatic compaction, with etcd's `--auto-compaction-mode` and `--auto-compaction-retention`.
 //!
-//! [`policy`] decides when and up to which revision, as plain data; here is the task that tells it
-//! the time and does what it says.
+//! [`policy`] decides when to compact and to which revision. This file has the task that carries it
+//! out.
 
 mod policy;
 
@@ -14,7 +14,7 @@ pub use policy::{Mode, Retention};
 
 use crate::metrics;
 
-/// Compacts as `retention` says while this member leads, until shutdown. For one core.
+/// Compacts according to `retention` while this member leads. Runs on one core until shutdown.
 pub async fn run(retention: Retention, store: &Store, shutdown: &Shutdown) {
     let mut policy = retention.begin(timer::monotonic_ms());
     loop {
@@ -23,12 +23,12 @@ pub async fn run(retention: Retention, store: &Store, shutdown: &Shutdown) {
             return;
         }
         let Some(revision) = policy.due(store.revision(), timer::monotonic_ms()) else { continue };
-        // All members observe, so that whoever leads next knows when to go on.
+        // Followers track the schedule too, so that the next leader continues it.
         if !store.is_leader() {
             policy.compacted(revision, timer::monotonic_ms());
             continue;
         }
-        // What an operator has compacted already is as good.
+        // A revision that an operator has already compacted counts as done.
         match store.compact(revision, false).await {
             Ok(_) | Err(StoreError::Compacted { .. }) => {
                 policy.compacted(revision, timer::monotonic_ms());

@@ -1,4 +1,4 @@
-//! When history is forgotten, and how much of it.
+//! Decides when to compact, and to which revision.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -7,37 +7,37 @@ use std::time::Duration;
 use mainstay_duration as duration;
 use mainstay_engine::Revision;
 
-/// Whether history is kept for a time or for a number of revisions.
+/// Whether history is retained by age or by number of revisions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub enum Mode {
     Periodic,
     Revision,
 }
 
-/// How much history is kept.
+/// How much history is retained.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Retention {
-    /// At least that of so long ago.
+    /// At least this much time.
     Time(Duration),
-    /// So many revisions.
+    /// This many revisions.
     Revisions(i64),
 }
 
-/// How often revisions are counted, in etcd.
+/// etcd's check interval in revision mode.
 const REVISION_INTERVAL: Duration = Duration::from_secs(300);
 
-/// The longest time between two compactions by time, in etcd.
+/// etcd's maximum interval between periodic compactions.
 const LONGEST_INTERVAL: Duration = Duration::from_secs(3600);
 
-/// In one interval the revision is looked at so often.
+/// Revision samples per interval.
 const LOOKS: u32 = 10;
 
-/// The shortest time between two looks, however short the retention.
+/// The minimum time between samples, however short the retention.
 const SHORTEST_LOOK: Duration = Duration::from_millis(100);
 
 impl Retention {
-    /// Reads `--auto-compaction-retention` as etcd does: a bare number is hours or revisions, 0 is
-    /// none at all.
+    /// Parses `--auto-compaction-retention` as etcd does: a bare number is hours or revisions, and
+    /// 0 disables compaction.
     pub fn parse(mode: Mode, text: &str) -> Result<Option<Retention>, String> {
         let number = text.parse::<i64>().ok().filter(|number| *number >= 0);
         let retention = match (mode, number) {
@@ -54,7 +54,7 @@ impl Retention {
         Ok(Some(retention).filter(|retention| *retention != Retention::Time(Duration::ZERO)))
     }
 
-    /// Starts to keep history, at `now_ms`.
+    /// Creates the policy at `now_ms`.
     pub(super) fn begin(self, now_ms: u64) -> Policy {
         Policy {
             retention: self,
@@ -77,20 +77,20 @@ impl fmt::Display for Retention {
     }
 }
 
-/// What has been seen, and what follows from it.
+/// The state of the compaction schedule.
 #[derive(Debug)]
 pub(super) struct Policy {
     retention: Retention,
-    /// The store's revisions of late, one a look: the first is as old as the retention.
+    /// Recent revision samples; the first is as old as the retention.
     seen: VecDeque<Revision>,
     last_compacted: Revision,
     last_success_ms: u64,
-    /// The first time is over, in which nothing is old enough.
+    /// The first retention period, in which nothing is old enough, has passed.
     waited: bool,
 }
 
 impl Policy {
-    /// How long to wait between two looks.
+    /// The time between samples.
     pub(super) fn interval(&self) -> Duration {
         match self.retention {
             Retention::Time(time) => (time.min(LONGEST_INTERVAL) / LOOKS).max(SHORTEST_LOOK),
@@ -98,18 +98,18 @@ impl Policy {
         }
     }
 
-    /// The store is at `revision` now.
+    /// Records the current revision.
     pub(super) fn observe(&mut self, revision: Revision) {
         let Retention::Time(time) = self.retention else { return };
         let looks = time.as_millis() / self.interval().as_millis().max(1);
         self.seen.push_back(revision);
-        // A flag can't ask for more than a century: a few million looks.
+        // The flag allows at most a century, which is a few million samples.
         while self.seen.len() as u128 > looks + 1 {
             self.seen.pop_front();
         }
     }
 
-    /// Up to which revision history is to be forgotten now, if at all.
+    /// The revision to compact to now, if any.
     pub(super) fn due(&mut self, revision: Revision, now_ms: u64) -> Option<Revision> {
         let due = match self.retention {
             Retention::Revisions(number) => revision - number,
@@ -128,7 +128,7 @@ impl Policy {
         Some(due)
     }
 
-    /// History up to `revision` is forgotten.
+    /// Records a compaction to `revision`.
     pub(super) fn compacted(&mut self, revision: Revision, now_ms: u64) {
         self.last_compacted = revision;
         self.last_success_ms = now_ms;
@@ -167,7 +167,7 @@ mod tests {
         }
     }
 
-    /// The compactions of `looks` looks at a store that takes ten revisions in each.
+    /// The compactions during `samples` samples of a store that gains ten revisions per sample.
     fn compactions(retention: Retention, looks: u64) -> Vec<(u64, Revision)> {
         let mut policy = retention.begin(0);
         let mut revision = 1;
@@ -187,10 +187,11 @@ mod tests {
     #[test]
     fn a_time_of_history_is_kept() {
         let minutes = |minutes: u64| Retention::Time(Duration::from_secs(60 * minutes));
-        // Each compacts what was there at least a whole retention before: ten looks of up to an hour.
+        // Each compacts to a revision at least one retention period old; a period of up to an hour
+        // has ten samples.
         assert_eq!(compactions(minutes(10), 31), [(10, 1), (20, 91), (30, 191)]);
         assert_eq!(compactions(minutes(60), 31), [(10, 1), (20, 91), (30, 191)]);
-        // Three hours are kept, and compacted every hour.
+        // Three hours are retained, with a compaction every hour.
         assert_eq!(compactions(minutes(180), 51), [(30, 1), (40, 91), (50, 191)]);
         assert_eq!(compactions(minutes(10), 9), []);
     }

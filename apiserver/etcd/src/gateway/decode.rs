@@ -1,6 +1,6 @@
-//! JSON to the bytes of a protobuf message, with the rules and the error texts of protojson.
+//! Converts JSON to protobuf bytes, with protojson's rules and error texts.
 //!
-//! As in etcd's gateway, members and enumeration names that nobody knows are passed over.
+//! As in etcd's gateway, unknown fields and enum names are ignored.
 
 use std::collections::BTreeSet;
 
@@ -12,19 +12,19 @@ use super::reader::{Reader, Token};
 use super::shape::{Field, Kind, Names, Shape, camel};
 use super::value;
 
-/// Why text is no message; clients know these messages.
+/// Why the text is not a valid message. Clients know these texts.
 #[derive(Debug, Error, Clone, PartialEq, Eq)]
 #[error("{0}")]
 pub(super) struct DecodeError(String);
 
 impl DecodeError {
-    /// protojson's errors begin with a word and a no-break space.
+    /// protojson's errors start with `proto:` and a no-break space.
     pub(super) fn proto(message: String) -> DecodeError {
         DecodeError(format!("proto:\u{a0}{message}"))
     }
 }
 
-/// The protobuf bytes of the one JSON value that `text` is. Depth is bounded by the JSON parser.
+/// Converts the single JSON value in `text`. The JSON parser bounds the depth.
 pub(super) fn message(text: &[u8], shape: &Shape) -> Result<Vec<u8>, DecodeError> {
     parser::parse(text).map_err(|error| DecodeError(syntax(&error.to_string())))?;
     let mut encoded = Vec::new();
@@ -32,7 +32,7 @@ pub(super) fn message(text: &[u8], shape: &Shape) -> Result<Vec<u8>, DecodeError
     Ok(encoded)
 }
 
-/// etcd decodes from a stream, which words one error in another way.
+/// etcd uses a streaming decoder, which words one error differently.
 fn syntax(message: &str) -> String {
     match message {
         "unexpected end of JSON input" => "unexpected EOF".to_owned(),
@@ -40,7 +40,7 @@ fn syntax(message: &str) -> String {
     }
 }
 
-/// What a message has had so far.
+/// The fields and oneofs of a message that are already set.
 #[derive(Default)]
 struct Seen {
     numbers: BTreeSet<u32>,
@@ -101,7 +101,7 @@ fn list(reader: &mut Reader<'_>, field: &Field, out: &mut Vec<u8>) -> Result<(),
     Ok(())
 }
 
-/// One value with its key.
+/// Encodes one value with its field key.
 fn element(reader: &mut Reader<'_>, field: &Field, out: &mut Vec<u8>) -> Result<(), DecodeError> {
     if let Kind::Message(shape) = field.kind {
         let mut inner = Vec::new();
@@ -135,11 +135,11 @@ fn delimited(number: u32, bytes: &[u8], out: &mut Vec<u8>) {
 enum Scalar {
     Varint(u64),
     Bytes(Vec<u8>),
-    /// A name that the enumeration does not have.
+    /// An unknown enum name.
     Unknown,
 }
 
-/// What a token means as `kind`; `None` when it can't be one.
+/// Interprets a token as `kind`; `None` if it is invalid.
 fn scalar(token: Token<'_>, kind: Kind) -> Option<Scalar> {
     Some(match kind {
         Kind::Bool => match token.raw {
@@ -157,7 +157,7 @@ fn scalar(token: Token<'_>, kind: Kind) -> Option<Scalar> {
     })
 }
 
-/// A number, or a string that is one.
+/// Parses a number, which may be quoted.
 fn integer(token: Token<'_>) -> Option<i128> {
     match token.string() {
         Some(text) => value::integer(&text),

@@ -1,5 +1,5 @@
-//! The bytes of a protobuf message to JSON: published names, 64-bit numbers as strings, bytes in
-//! base64, nothing that is not there.
+//! Converts protobuf bytes to JSON, with the proto field names, 64-bit numbers as strings, bytes in
+//! base64 and absent fields omitted.
 
 use std::fmt::Write as _;
 
@@ -11,9 +11,9 @@ use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_f
 use super::shape::{Field, Kind, Shape};
 use crate::limits;
 
-/// The bytes are not a message of this shape. Those of our own services always are.
+/// The bytes do not match the shape, which never happens for this server's own responses.
 #[derive(Debug, thiserror::Error, Clone, Copy, PartialEq, Eq)]
-#[error("the answer is not the message that it should be")]
+#[error("the response does not match its message type")]
 pub(super) struct Malformed;
 
 /// Appends `bytes`, a message of `shape`, to `out`.
@@ -21,7 +21,7 @@ pub(super) fn message(bytes: &[u8], shape: &Shape, out: &mut String) -> Result<(
     nested(bytes, shape, limits::GATEWAY_DEPTH, out)
 }
 
-/// Writes fields as they come: those that repeat come together.
+/// Writes fields in wire order; the elements of a repeated field must be adjacent.
 fn nested(
     mut bytes: &[u8],
     shape: &Shape,

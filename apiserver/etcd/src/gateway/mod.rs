@@ -1,7 +1,7 @@
-//! The JSON gateway: etcd's gRPC methods as `POST /v3/...` with JSON in and out.
+//! The JSON gateway, which serves etcd's gRPC methods as `POST /v3/...`.
 //!
-//! A request becomes the bytes of its message, by the [`tables`]; the method is called as any gRPC
-//! client would call it; its answer, one message or a stream of them, becomes JSON again.
+//! The [`tables`] convert a request to protobuf, the method is called as for any gRPC client, and
+//! each response message is converted back to JSON.
 
 mod decode;
 mod encode;
@@ -34,7 +34,8 @@ use self::scan::{Extent, Scanner};
 use self::shape::Shape;
 use super::{Caller, Door, Kind, limits};
 
-/// etcd's words for a certificate that names a user, where only tokens do.
+/// etcd's error for a client certificate with a common name, which the gateway does not
+/// authenticate.
 const COMMON_NAME: &str = "CommonName of client sending a request against gateway will be ignored and \
                            not used as expected\n";
 
@@ -43,7 +44,7 @@ pub(super) fn is_path(path: &str) -> bool {
     path.starts_with("/v3/")
 }
 
-/// Answers a request for a path of the gateway.
+/// Serves a gateway request.
 pub(super) async fn handle(
     door: Rc<Door>,
     caller: Rc<Caller>,
@@ -81,14 +82,14 @@ pub(super) async fn handle(
     }
 }
 
-/// The message that the gateway makes of one request's JSON text for a path; `None` when it has no
-/// such path. Where hostile texts go first.
+/// Converts a JSON request for `path` to protobuf; `None` for an unknown path. A fuzzing entry
+/// point.
 pub fn request_of_json(path: &str, text: &[u8]) -> Option<Result<Vec<u8>, String>> {
     let route = routes::find(path)?;
     Some(decode::message(text, route.request).map_err(|error| error.to_string()))
 }
 
-/// The JSON text that the gateway makes of one answer's message for a path.
+/// Converts a protobuf response for `path` to JSON.
 pub fn json_of_answer(path: &str, message: &[u8]) -> Option<Result<String, String>> {
     let route = routes::find(path)?;
     let mut text = String::new();
@@ -96,7 +97,7 @@ pub fn json_of_answer(path: &str, message: &[u8]) -> Option<Result<String, Strin
     Some(made.map(|()| text).map_err(|error| error.to_string()))
 }
 
-/// How long the client is going to wait for a single answer, if it says so.
+/// The client's `grpc-timeout`, if any.
 fn timeout(headers: &HeaderMap) -> Result<Option<Duration>, Status> {
     let Some(value) = headers.get("grpc-timeout") else { return Ok(None) };
     let timeout = grpc::parse_timeout(value.as_bytes()).ok_or_else(|| {
@@ -106,7 +107,8 @@ fn timeout(headers: &HeaderMap) -> Result<Option<Duration>, Status> {
     Ok(Some(timeout))
 }
 
-/// The one message of a request. Only the first value of a body counts, and none is an empty one.
+/// Reads a single request message. Only the body's first value counts, and an empty body is an
+/// empty message.
 async fn whole(body: RequestBody, limit: usize, shape: &Shape) -> Result<Bytes, Status> {
     let text = collect(body, limit).await.map_err(|error| match error {
         CollectError::TooLarge { limit } => too_large(limit),
@@ -131,12 +133,12 @@ async fn unary(route: Route, mut replies: Replies) -> Response<BoxedBody> {
                 Err(error) => refuse(&Status::new(Code::Internal, error.to_string())),
             }
         }
-        Ok(None) => refuse(&Status::new(Code::Internal, "the method gave no answer")),
+        Ok(None) => refuse(&Status::new(Code::Internal, "the method returned no response")),
         Err(status) => refuse(&status),
     }
 }
 
-/// Each message on a line of its own. A failure before the first is told by the HTTP status.
+/// Streams one message per line. An error before the first message sets the HTTP status.
 async fn streamed(route: Route, mut replies: Replies) -> Response<BoxedBody> {
     let first = match replies.next().await {
         Ok(Some(message)) => line(&message, route.response),
@@ -185,11 +187,11 @@ fn error_json(status: &Status) -> mainstay_json::Value {
     json!({ "code": status.code as u8, "message": status.message })
 }
 
-/// An answer that says why there is none.
+/// An error response.
 fn refuse(status: &Status) -> Response<BoxedBody> {
     let body = BoxedBody::full(error_json(status).to_string());
     let mut response = respond(http_status(status.code), body);
-    // grpc-gateway puts the text here, too.
+    // grpc-gateway also puts the text in this header.
     if status.code == Code::Unauthenticated
         && let Ok(text) = HeaderValue::from_str(&status.message)
     {

@@ -1,4 +1,4 @@
-//! Walks over text that is known to be JSON, and knows where it is.
+//! A tokenizer for validated JSON that tracks positions for error messages.
 
 use std::borrow::Cow;
 
@@ -9,14 +9,14 @@ use super::decode::DecodeError;
 use super::scan;
 use crate::limits;
 
-/// A place in a text. Every step is safe on text that is not JSON after all: it ends early.
+/// A cursor in the text. On invalid JSON it ends early and never panics.
 #[derive(Debug)]
 pub(super) struct Reader<'a> {
     text: &'a [u8],
     place: usize,
 }
 
-/// A string, number, word or opening bracket, as written.
+/// The source text of a string, number, literal or opening bracket.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Token<'a> {
     pub(super) place: usize,
@@ -28,7 +28,7 @@ impl<'a> Reader<'a> {
         Reader { text, place: 0 }
     }
 
-    /// The next value or its opening bracket, without passing it.
+    /// The next token, without consuming it.
     pub(super) fn peek(&mut self) -> Token<'a> {
         self.skip_punctuation();
         let rest = &self.text[self.place..];
@@ -39,20 +39,20 @@ impl<'a> Reader<'a> {
         Token { place: self.place, raw: &rest[..length] }
     }
 
-    /// The next value or its opening bracket.
+    /// Consumes the next token.
     pub(super) fn next(&mut self) -> Token<'a> {
         let token = self.peek();
         self.place += token.raw.len();
         token
     }
 
-    /// Passes a whole value, brackets and what is in them.
+    /// Skips a whole value, including nested ones.
     pub(super) fn skip_value(&mut self) {
         self.skip_punctuation();
         self.place += scan::value_length(&self.text[self.place..]);
     }
 
-    /// Passes the end of an object or a list, or tells that there is more.
+    /// Consumes the end of an object or array; returns `false` if more elements follow.
     pub(super) fn at_end(&mut self) -> bool {
         self.skip_punctuation();
         match self.text.get(self.place) {
@@ -65,27 +65,27 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Where text that is JSON may have commas and colons, it has them.
+    /// The text is valid JSON, so commas and colons need no checking.
     fn skip_punctuation(&mut self) {
         while let Some(b' ' | b'\t' | b'\n' | b'\r' | b',' | b':') = self.text.get(self.place) {
             self.place += 1;
         }
     }
 
-    /// An error about a value, as protojson words it.
+    /// An error about a value, in protojson's format.
     pub(super) fn invalid(&self, token: Token<'_>, what: &str) -> DecodeError {
         let (line, column) = self.position(token.place);
         DecodeError::proto(format!("(line {line}:{column}): {what}{}", shown(token.raw)))
     }
 
-    /// A value that is no object or list where there has to be one.
+    /// An error for a value where an object or array is required.
     pub(super) fn unexpected(&self, token: Token<'_>) -> DecodeError {
         let (line, column) = self.position(token.place);
         let shown = shown(token.raw);
         DecodeError::proto(format!("syntax error (line {line}:{column}): unexpected token {shown}"))
     }
 
-    /// Line and column of a place, from 1, the column in characters.
+    /// The 1-based line and character column of an offset.
     fn position(&self, place: usize) -> (usize, usize) {
         let before = &self.text[..place];
         let line_start = before.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1);
@@ -95,7 +95,7 @@ impl<'a> Reader<'a> {
 }
 
 impl<'a> Token<'a> {
-    /// What a string says; `None` when it is none.
+    /// The decoded string; `None` for other tokens.
     pub(super) fn string(self) -> Option<Cow<'a, str>> {
         match parser::parse(self.raw) {
             Ok(Node::String(text)) => Some(text),
@@ -104,7 +104,7 @@ impl<'a> Token<'a> {
     }
 }
 
-/// A token as a message shows it.
+/// A token, truncated for an error message.
 fn shown(raw: &[u8]) -> Cow<'_, str> {
     match raw.get(..limits::GATEWAY_SHOWN_BYTES) {
         Some(beginning) if raw.len() > limits::GATEWAY_SHOWN_BYTES => {

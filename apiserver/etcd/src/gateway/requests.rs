@@ -1,4 +1,4 @@
-//! A body of JSON values, one after the other, as the body of a gRPC call.
+//! Adapts a body of consecutive JSON values to a body of gRPC messages.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -13,7 +13,7 @@ use super::shape::Shape;
 use super::{decode, decode_error, too_large};
 use crate::limits;
 
-/// Turns each value into a message as soon as all of it is here; holds at most one of them.
+/// Converts each value as soon as it is complete, and buffers at most one.
 pub(super) struct Requests {
     body: RequestBody,
     shape: &'static Shape,
@@ -28,7 +28,7 @@ impl Requests {
         Requests { body, shape, received, scanner, ended: false }
     }
 
-    /// The next message from what is here.
+    /// The next buffered message, if complete.
     fn take(&mut self) -> Result<Option<Bytes>, Status> {
         let whole = match self.scanner.extent(&self.received) {
             Extent::Nothing => return Ok(None),
@@ -36,7 +36,7 @@ impl Requests {
                 let too_much = self.received.len() > limits::GATEWAY_BYTES;
                 return if too_much { Err(too_large(limits::GATEWAY_BYTES)) } else { Ok(None) };
             }
-            // What is missing will be told.
+            // The decoder reports the truncation.
             Extent::Unfinished => 0..self.received.len(),
             Extent::Whole { start, end } => start..end,
         };

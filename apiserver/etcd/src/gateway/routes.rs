@@ -1,10 +1,10 @@
-//! Which path is which method, and the messages of both directions.
+//! Maps gateway paths to methods and their message types.
 
 use super::shape::Shape;
 use super::tables::{DONE, EMPTY, admin, kv};
 use crate::Method;
 
-/// One path of the gateway.
+/// One gateway route.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Route {
     pub(super) method: Method,
@@ -14,7 +14,7 @@ pub(super) struct Route {
 
 macro_rules! routes {
     ($($($path:literal)|+ => $method:ident($request:expr) -> $response:expr;)*) => {
-        /// The route of a path, as in `/v3/kv/range`.
+        /// The route of a path such as `/v3/kv/range`.
         pub(super) fn find(path: &str) -> Option<Route> {
             Some(match path {
                 $($($path)|+ => Route {

@@ -1,22 +1,22 @@
-//! Finds where a JSON value ends, in text that may still be arriving.
+//! Finds the end of a JSON value in text that arrives incrementally.
 
-/// What is known of the value that a text begins with.
+/// The extent of the first value in a text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Extent {
-    /// White space alone, so far.
+    /// Only whitespace so far.
     Nothing,
-    /// It goes on behind what is here.
+    /// The value is incomplete.
     Unfinished,
     /// The bytes from `start` to `end`. They may still be malformed.
     Whole { start: usize, end: usize },
 }
 
-/// Looks at each byte once, however the text arrives.
+/// Examines each byte once, however the text is split.
 ///
-/// Counts brackets outside strings and nothing more: whether the text is JSON is for others to say.
+/// It only counts brackets outside strings, and does not validate the JSON.
 #[derive(Debug, Default)]
 pub(super) struct Scanner {
-    /// Bytes looked at.
+    /// Bytes scanned so far.
     place: usize,
     start: Option<usize>,
     depth: usize,
@@ -25,7 +25,7 @@ pub(super) struct Scanner {
 }
 
 impl Scanner {
-    /// Goes on with `text`, which is what was seen before and perhaps more.
+    /// Continues with `text`, which must extend the text of the previous call.
     pub(super) fn extent(&mut self, text: &[u8]) -> Extent {
         while let Some(&byte) = text.get(self.place) {
             self.place += 1;
@@ -34,7 +34,7 @@ impl Scanner {
                     b' ' | b'\t' | b'\n' | b'\r' => continue,
                     b'{' | b'[' => self.depth = 1,
                     b'"' => self.in_string = true,
-                    // No message begins like this: what is here will do to say so.
+                    // No message starts like this, and the available text suffices for the error.
                     _ => {
                         let (start, rest) = (self.place - 1, &text[self.place..]);
                         let length = rest.iter().take_while(|byte| is_scalar(**byte)).count();
@@ -67,12 +67,12 @@ impl Scanner {
     }
 }
 
-/// Whether a byte may belong to a number or a word.
+/// Whether a byte can be part of a number or literal.
 fn is_scalar(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'-' | b'.')
 }
 
-/// The length of the value that `text` begins with, when all of it is there.
+/// The length of the first value in a complete `text`.
 pub(super) fn value_length(text: &[u8]) -> usize {
     match Scanner::default().extent(text) {
         Extent::Whole { end, .. } => end,

@@ -1,17 +1,17 @@
-//! How a message is described: its fields by number, name and kind, as data.
+//! Message descriptors: fields by number, name and kind.
 
-/// A message's fields, in the order in which they are written.
+/// A message's fields, in output order.
 #[derive(Debug)]
 pub(super) struct Shape(pub(super) &'static [Field]);
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Field {
     pub(super) number: u32,
-    /// As in the published API: `range_end`, `ID`.
+    /// The proto field name, such as `range_end` or `ID`.
     pub(super) name: &'static str,
     pub(super) kind: Kind,
     pub(super) repeated: bool,
-    /// The group, by its full name, of which a message may have one member.
+    /// The full name of the field's oneof.
     pub(super) oneof: Option<&'static str>,
 }
 
@@ -27,11 +27,11 @@ pub(super) enum Kind {
     Message(&'static Shape),
 }
 
-/// An enumeration: the name of each number from 0 on.
+/// An enum's names, indexed by value.
 pub(super) type Names = [&'static str];
 
 impl Shape {
-    /// The field of a JSON member: its published name or the same in lower camel case.
+    /// Finds a field by its proto name or its lowerCamelCase form.
     pub(super) fn named(&self, name: &str) -> Option<&'static Field> {
         self.0.iter().find(|field| field.name == name || is_camel(name, field.name))
     }
@@ -46,7 +46,7 @@ fn is_camel(name: &str, published: &str) -> bool {
     camel(published).eq(name.chars())
 }
 
-/// `range_end` as `rangeEnd`, letter by letter; `ID` stays.
+/// Converts `range_end` to `rangeEnd`; `ID` is unchanged.
 pub(super) fn camel(published: &str) -> impl Iterator<Item = char> {
     let mut after_underscore = false;
     published.chars().filter_map(move |letter| {
@@ -64,12 +64,12 @@ impl Field {
         Field { number, name, kind, repeated: false, oneof: None }
     }
 
-    /// The same, any number of times.
+    /// Makes the field repeated.
     pub(super) const fn repeated(self) -> Field {
         Field { repeated: true, ..self }
     }
 
-    /// The same, as one of a group.
+    /// Makes the field a member of a oneof.
     pub(super) const fn one_of(self, group: &'static str) -> Field {
         Field { oneof: Some(group), ..self }
     }

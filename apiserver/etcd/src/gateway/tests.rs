@@ -1,5 +1,4 @@
-//! JSON to messages and back: what is taken, what is refused in which words, and that nothing that
-//! a client sends can do more harm than to be refused.
+//! Tests of JSON conversion: accepted input, error texts, and robustness against arbitrary input.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -124,7 +123,7 @@ fn depth_is_bounded() {
     assert!(error(&nested(80)).is_ok());
     assert_eq!(error(&nested(100)), Err("exceeded max depth".to_owned()));
     assert_eq!(error(&nested(100_000)), Err("exceeded max depth".to_owned()));
-    // An answer as deep as no request can make it.
+    // A response nested deeper than any request can produce.
     let deep = (0..200).fold(Vec::new(), |inner, _| {
         let message = [grpc_key(3, inner.len()), inner].concat();
         [grpc_key(4, message.len()), message].concat()
@@ -135,7 +134,7 @@ fn depth_is_bounded() {
     assert!(encode::message(&deep, &kv::TXN_RESPONSE, &mut text).is_err());
 }
 
-/// The key and length of a field that holds `length` bytes.
+/// The key and length prefix of a field of `length` bytes.
 fn grpc_key(number: u32, length: usize) -> Vec<u8> {
     let mut bytes = Vec::new();
     prost::encoding::encode_key(number, prost::encoding::WireType::LengthDelimited, &mut bytes);
@@ -195,7 +194,7 @@ fn a_body_is_bounded() {
     }
 }
 
-/// All that a stream of requests makes of `chunks`, until it ends or fails.
+/// The messages and final error that a request stream yields for `chunks`.
 fn streamed_requests(chunks: Vec<Bytes>) -> (Vec<Bytes>, Option<Status>) {
     let chunks = stream::iter(chunks.into_iter().map(Ok));
     let body = RequestBody::Made(BoxedBody::stream(chunks));
@@ -239,7 +238,7 @@ fn a_stream_of_requests_is_cut_into_messages() {
     assert_eq!(status.expect("too large").code, Code::ResourceExhausted);
 }
 
-/// Text that looks like JSON more often than not.
+/// Text that often resembles JSON.
 fn json_like() -> impl Strategy<Value = String> {
     let piece = prop::sample::select(vec![
         "{",
@@ -286,7 +285,7 @@ proptest! {
             if let Ok(bytes) = decode::message(text.as_bytes(), shape) {
                 let mut again = String::new();
                 let written = encode::message(&bytes, shape, &mut again);
-                // Fields in another order than the table's are none of our own services' messages.
+                // The encoder rejects fields out of table order, which this server never produces.
                 if written.is_ok() {
                     let reread = decode::message(again.as_bytes(), shape);
                     prop_assert_eq!(reread, Ok(bytes), "{} became {}", text, again);

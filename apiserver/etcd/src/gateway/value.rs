@@ -1,15 +1,14 @@
-//! Numbers and bytes as JSON writes them for protobuf.
+//! Parses protobuf's JSON forms of integers and bytes.
 
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use base64::{Engine as _, alphabet};
 use mainstay_json::node::Node;
 use mainstay_json::parser;
 
-/// Digits, and the powers of ten to either side of them, that a number may have: no 64-bit one
-/// needs more than 20, and 38 fit.
+/// The maximum significant digits: a 64-bit number needs 20, and an `i128` holds 38.
 const DIGITS: usize = 38;
 
-/// A whole number in JSON's notation, `1e3` and `2.0` included.
+/// Parses an integer in JSON notation, including `1e3` and `2.0`.
 pub(super) fn integer(text: &str) -> Option<i128> {
     if text.trim() != text || !matches!(parser::parse(text.as_bytes()), Ok(Node::Number(_))) {
         return None;
@@ -31,7 +30,7 @@ pub(super) fn integer(text: &str) -> Option<i128> {
     }
 }
 
-/// Base64 in either alphabet, padded or not; Go's decoder also passes over line ends.
+/// Decodes base64 in either alphabet, padded or not. Like Go, ignores line breaks.
 pub(super) fn base64(text: &str) -> Option<Vec<u8>> {
     let padding = if text.len().is_multiple_of(4) {
         DecodePaddingMode::RequireCanonical

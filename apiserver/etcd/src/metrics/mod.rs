@@ -1,7 +1,7 @@
-//! Counters of the doors, for Prometheus.
+//! The Prometheus metrics of the etcd API and the store.
 //!
-//! [`registry`] counts, each core for itself in memory of its own, and [`server`] for the process;
-//! [`page`] adds the cores up and writes the text, with etcd's names where they mean the same here.
+//! [`registry`] has the per-core counters and [`server`] the process-wide ones. [`page`] sums them
+//! and renders the text, with etcd's names where the meaning is the same.
 
 mod page;
 mod peers;

@@ -1,4 +1,4 @@
-//! The text that Prometheus reads.
+//! Renders the Prometheus text format.
 
 use std::fmt::Write as _;
 
@@ -11,10 +11,10 @@ use super::server::{CHECKS, server};
 use super::{peers, process};
 use crate::{ETCD_CLUSTER_VERSION, ETCD_VERSION, Method};
 
-/// A metric's name, what it means, and how to add it up.
+/// A metric's name, help text and per-core value.
 type Sum = (&'static str, &'static str, fn(&CoreMetrics) -> u64);
 
-/// etcd's counters that mean the same here.
+/// etcd's counters that have the same meaning here.
 const COUNTERS: &[Sum] = &[
     ("etcd_mvcc_range_total", "Total number of ranges seen by this member.", |core| {
         core.range_total.get()
@@ -65,7 +65,7 @@ const GAUGES: &[Sum] = &[
     ("etcd_debugging_mvcc_watcher_total", "Total number of watchers.", |core| core.watchers.get()),
 ];
 
-/// The whole page. `disk_bytes` are what the store has on disk.
+/// Renders the whole page. `disk_bytes` is the store's size on disk.
 pub fn render(status: &StoreStatus, disk_bytes: u64) -> String {
     let mut page = Page::default();
     for (name, help, pick) in COUNTERS {
@@ -125,7 +125,7 @@ fn store(page: &mut Page, status: &StoreStatus, disk_bytes: u64) {
             f64::from(u8::from(status.no_space)),
         ),
         ("mainstay_store_leases", "Leases that exist.", status.leases as f64),
-        ("mainstay_store_watchers", "Watchers of all doors.", status.watchers as f64),
+        ("mainstay_store_watchers", "Watchers of the etcd API and the Kubernetes API.", status.watchers as f64),
     ] {
         page.single(name, "gauge", help, value);
     }
@@ -160,7 +160,7 @@ fn store(page: &mut Page, status: &StoreStatus, disk_bytes: u64) {
     }
 }
 
-/// Alarms, quota, compaction and checks.
+/// Alarms, quota, compaction and health checks.
 fn operation(page: &mut Page, status: &StoreStatus) {
     let server = server();
     for (name, help, counter) in [
@@ -209,13 +209,13 @@ fn operation(page: &mut Page, status: &StoreStatus) {
     checks(page);
 }
 
-/// Health checks by page and name.
+/// Health checks by endpoint and name.
 fn checks(page: &mut Page) {
     let labels = |(kind, name): (&str, &str)| format!("name=\"{name}\",type=\"{kind}\"");
     let checks = || CHECKS.into_iter().zip(&server().checks);
     let name = "etcd_server_healthcheck";
     page.head(name, "gauge", "The result of each kind of healthcheck.");
-    // One that nobody asked for has no result, and 0 would say that it failed.
+    // Omit a check that never ran, because 0 would mean failure.
     for (check, metrics) in checks().filter(|(_, metrics)| metrics.has_result()) {
         page.line(name, &format!("{{{}}}", labels(check)), metrics.last_succeeded.get() as f64);
     }
@@ -229,7 +229,7 @@ fn checks(page: &mut Page) {
     }
 }
 
-/// What the log has cost.
+/// WAL metrics.
 fn log(page: &mut Page, status: &StoreStatus) {
     let name = "etcd_disk_wal_fsync_duration_seconds";
     page.head(name, "histogram", "The time from handing a batch to the log until it is durable.");
@@ -248,7 +248,7 @@ fn log(page: &mut Page, status: &StoreStatus) {
     );
 }
 
-/// What members make of each other, and names that dashboards look for.
+/// Cluster metrics, and constant ones that dashboards expect.
 fn cluster(page: &mut Page, status: &StoreStatus) {
     for (name, kind, help, value) in [
         (
@@ -298,7 +298,7 @@ fn cluster(page: &mut Page, status: &StoreStatus) {
     );
 }
 
-/// Calls by method, as the gRPC middleware that etcd uses counts them.
+/// Calls by method, as etcd's gRPC middleware counts them.
 fn calls(page: &mut Page) {
     type Pick = fn(&CoreMetrics, Method) -> u64;
     let totals: [(&str, &str, Pick); 3] = [
@@ -330,7 +330,7 @@ fn calls(page: &mut Page) {
     for &method in Method::ALL {
         for code in Code::ALL {
             let value = sum(|core| core.calls[method as usize].handled[code as usize].get());
-            // Like the middleware: a pair that has not occurred is not shown, success always is.
+            // Like the middleware, omit codes that have not occurred, except OK.
             if value > 0 || code == Code::Ok {
                 let labels = format!("{{grpc_code=\"{}\",{}}}", code_label(code), labels(method));
                 page.line(name, &labels, value as f64);
@@ -339,10 +339,10 @@ fn calls(page: &mut Page) {
     }
 }
 
-/// How long unary calls took; those that nobody has called are left out.
+/// The latency of unary calls, omitting methods that were never called.
 fn call_times(page: &mut Page) {
     let name = "grpc_server_handling_seconds";
-    let help = "How long unary RPCs took until they were answered.";
+    let help = "The latency of unary RPCs.";
     page.head(name, "histogram", help);
     for &method in Method::ALL {
         let counts = handling(method);
@@ -379,7 +379,8 @@ impl Page {
         let _infallible = writeln!(self.0, "{name}{labels} {value}");
     }
 
-    /// The lines of a histogram that [`head`](Page::head) has declared. `labels` without braces.
+    /// Writes the samples of a histogram declared with [`head`](Page::head). `labels` has no
+    /// braces.
     pub(super) fn histogram(&mut self, name: &str, labels: &str, counts: DurationCounts) {
         let comma = if labels.is_empty() { "" } else { "," };
         let mut below = 0;

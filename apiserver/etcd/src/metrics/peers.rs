@@ -1,13 +1,13 @@
-//! What goes between this member and others, as etcd calls it.
+//! Peer traffic metrics, with etcd's names.
 
 use mainstay_engine::runtime::peers::PeerCounts;
 
 use super::page::Page;
 
-/// Which figure of a peer it is.
+/// Selects a value of a peer.
 type Figure = fn(&PeerCounts) -> u64;
 
-/// Those by peer alone: name, kind, label, what it means.
+/// Metrics labelled by peer: name, type, label, help text and value.
 const BY_PEER: [(&str, &str, &str, &str, Figure); 4] = [
     (
         "etcd_network_peer_sent_bytes_total",
@@ -39,7 +39,7 @@ const BY_PEER: [(&str, &str, &str, &str, Figure); 4] = [
     ),
 ];
 
-/// Those between this member and a peer.
+/// Metrics labelled by this member and the peer.
 const BETWEEN: [(&str, &str, &str, Figure); 3] = [
     ("etcd_network_known_peers", "gauge", "The current number of known peers.", |_| 1),
     (
@@ -56,7 +56,7 @@ const BETWEEN: [(&str, &str, &str, Figure); 3] = [
     ),
 ];
 
-/// Nothing, for a member that is alone.
+/// Writes nothing for a standalone member.
 pub(super) fn write(page: &mut Page, member_id: u64, peers: &[PeerCounts]) {
     if peers.is_empty() {
         return;
@@ -89,7 +89,7 @@ mod tests {
     fn figures_have_the_labels_that_etcd_gives_them() {
         let mut page = Page::default();
         write(&mut page, 0xab, &[]);
-        assert_eq!(page.text(), "", "alone");
+        assert_eq!(page.text(), "", "standalone");
         let peer = PeerCounts {
             id: 0xcd,
             is_active: true,

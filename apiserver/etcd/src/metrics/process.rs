@@ -1,9 +1,8 @@
-//! What the kernel says about this process.
+//! Process metrics from `/proc`.
 
 use std::fs;
 
-/// Figures under the names that Prometheus clients use for them; a figure that can't be read is
-/// left out.
+/// The standard `process_*` metrics, omitting any that cannot be read.
 pub(super) fn figures() -> Vec<(&'static str, &'static str, f64)> {
     let mut figures = Vec::new();
     let stat = fs::read_to_string("/proc/self/stat").unwrap_or_default();
@@ -28,10 +27,10 @@ pub(super) fn figures() -> Vec<(&'static str, &'static str, f64)> {
     figures
 }
 
-/// User and system time, from the line of `/proc/self/stat`. The kernel counts in ticks of 10 ms
-/// there, on every architecture that we run on.
+/// User plus system time from `/proc/self/stat`, whose tick is 10 ms on every supported
+/// architecture.
 fn cpu_seconds(stat: &str) -> Option<f64> {
-    // The name in parentheses may hold anything; fields are counted from behind it.
+    // The command name in parentheses may contain anything, so count fields after it.
     let mut fields = stat.rsplit_once(')')?.1.split_ascii_whitespace().skip(11);
     let user: f64 = fields.next()?.parse().ok()?;
     let system: f64 = fields.next()?.parse().ok()?;

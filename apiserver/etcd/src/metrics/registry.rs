@@ -1,4 +1,4 @@
-//! The counters, one set for each core.
+//! Per-core counters.
 
 use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -13,7 +13,7 @@ use crate::{Kind, Method};
 const METHODS: usize = Method::ALL.len();
 const CODES: usize = Code::ALL.len();
 
-/// A number that one core changes and any may read.
+/// A counter that one core updates and any core may read.
 #[derive(Debug, Default)]
 pub struct Counter(AtomicU64);
 
@@ -35,7 +35,7 @@ impl Counter {
     }
 }
 
-/// Counts what exists: one more now, one fewer when dropped.
+/// Increments a counter, and decrements it when dropped.
 #[derive(Debug)]
 pub struct Gauge(&'static Counter);
 
@@ -79,7 +79,7 @@ pub(super) struct CallMetrics {
     pub(super) received: Counter,
     pub(super) sent: Counter,
     pub(super) handled: [Counter; CODES],
-    /// Of unary calls: from the head to the answer.
+    /// The latency of unary calls, from the request headers to the response.
     pub(super) handling: Durations,
 }
 
@@ -112,7 +112,7 @@ impl CoreMetrics {
         }
     }
 
-    /// Counts a call from its beginning.
+    /// Starts counting a call.
     pub fn call(&'static self, method: Method) -> CallGuard {
         self.calls[method as usize].started.add(1);
         CallGuard { metrics: self, method, begun_us: monotonic_us(), ended: Cell::new(false) }
@@ -131,13 +131,13 @@ pub(super) fn sum(pick: impl Fn(&CoreMetrics) -> u64) -> u64 {
     OF_CORES.iter().map(pick).fold(0, u64::wrapping_add)
 }
 
-/// The sum over all cores of how long calls of a method took.
+/// A method's latency histogram, summed over all cores.
 pub(super) fn handling(method: Method) -> DurationCounts {
     let of_core = |core: &CoreMetrics| core.calls[method as usize].handling.counts();
     OF_CORES.iter().map(of_core).fold(DurationCounts::default(), DurationCounts::and)
 }
 
-/// Counts one call; when it is dropped unended, the client has gone away.
+/// Counts one call. If dropped before `end`, the call counts as cancelled.
 #[derive(Debug)]
 pub struct CallGuard {
     metrics: &'static CoreMetrics,
@@ -151,19 +151,19 @@ impl CallGuard {
         &self.metrics.calls[self.method as usize]
     }
 
-    /// A message of so many bytes came in.
+    /// Counts a received message.
     pub fn received(&self, bytes: usize) {
         self.metrics().received.add(1);
         self.metrics.received_bytes.add(bytes as u64);
     }
 
-    /// A message of so many bytes went out.
+    /// Counts a sent message.
     pub fn sent(&self, bytes: usize) {
         self.metrics().sent.add(1);
         self.metrics.sent_bytes.add(bytes as u64);
     }
 
-    /// The call is over; counts once.
+    /// Counts the end of the call, once.
     pub fn end(&self, code: Code) {
         if !self.ended.replace(true) {
             self.metrics().handled[code as usize].add(1);

@@ -1,4 +1,4 @@
-//! Figures of the process as a whole, not of one core.
+//! Process-wide metrics.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -9,7 +9,7 @@ use mainstay_proto::maintenance::{AlarmMember, AlarmType};
 
 use super::registry::Counter;
 
-/// A number that is what it was last set to.
+/// A gauge that holds the last value set.
 #[derive(Debug, Default)]
 pub struct Value(AtomicU64);
 
@@ -23,7 +23,7 @@ impl Value {
     }
 }
 
-/// The checks of `/livez` and `/readyz`, as etcd's metrics call them.
+/// The checks of `/livez` and `/readyz`, as etcd's metrics label them.
 pub(super) const CHECKS: [(&str, &str); 5] = [
     ("livez", "serializable_read"),
     ("readyz", "data_corruption"),
@@ -32,7 +32,7 @@ pub(super) const CHECKS: [(&str, &str); 5] = [
     ("readyz", "non_learner"),
 ];
 
-/// How one check went.
+/// The results of one check.
 #[derive(Debug)]
 pub(super) struct CheckMetrics {
     pub(super) last_succeeded: Value,
@@ -41,7 +41,7 @@ pub(super) struct CheckMetrics {
 }
 
 impl CheckMetrics {
-    /// Whether it was made at all.
+    /// Whether the check has ever run.
     pub(super) fn has_result(&self) -> bool {
         self.successes.get() + self.failures.get() > 0
     }
@@ -55,26 +55,26 @@ impl CheckMetrics {
     }
 }
 
-/// Seldom written, by whichever core it happens on.
+/// Rarely written metrics, updated by any core.
 #[derive(Debug)]
 pub struct ServerMetrics {
-    /// 0 for none.
+    /// 0 means no quota.
     pub quota_bytes: Value,
     pub auto_compactions: Counter,
-    /// Compactions that clients asked for.
+    /// Compactions requested by clients.
     pub compactions: Counter,
-    /// Calls to Defragment, which has nothing to do.
+    /// Calls to Defragment.
     pub defragments: Counter,
-    /// Writes that the store did not take: too many wait for the disk, or it is full.
+    /// Writes that the store refused because of a WAL backlog or a full disk.
     pub failed_writes: Counter,
     /// Writes refused because of an alarm or the quota.
     pub refused_writes: Counter,
-    /// Reads for which no leader vouched in time.
+    /// Linearizable reads that no leader confirmed in time.
     pub failed_read_indexes: Counter,
     pub(super) promotions: Counter,
     pub(super) failed_promotions: Counter,
     pub(super) checks: [CheckMetrics; CHECKS.len()],
-    /// Of etcd's users and roles, once somebody has asked for them.
+    /// The auth revision, once it has been loaded.
     pub auth_revision: Value,
     pub(super) no_space_alarms: Value,
     pub(super) corrupt_alarms: Value,
@@ -98,23 +98,23 @@ static SERVER: ServerMetrics = ServerMetrics {
     peers: OnceLock::new(),
 };
 
-/// The figures of this process.
+/// The process-wide metrics.
 pub fn server() -> &'static ServerMetrics {
     &SERVER
 }
 
 impl ServerMetrics {
-    /// What goes between members, counted from now on. The same for the whole life of the process.
+    /// The process's peer traffic counters, created on first use.
     pub fn peers(&self) -> Arc<PeerMetrics> {
         Arc::clone(self.peers.get_or_init(Arc::default))
     }
 
-    /// What was counted, by peer; nothing for a member that is alone.
+    /// The counts by peer; empty for a standalone member.
     pub(super) fn peer_counts(&self) -> Vec<PeerCounts> {
         self.peers.get().map(|peers| peers.counts()).unwrap_or_default()
     }
 
-    /// Counts a check of `/readyz`, or else of `/livez`.
+    /// Counts a check of `/readyz` if `ready`, otherwise of `/livez`.
     pub fn count_check(&self, ready: bool, name: &str, succeeded: bool) {
         let page = if ready { "readyz" } else { "livez" };
         let Some(position) = CHECKS.iter().position(|check| *check == (page, name)) else { return };
@@ -123,12 +123,12 @@ impl ServerMetrics {
         (if succeeded { &check.successes } else { &check.failures }).add(1);
     }
 
-    /// Counts that a learner was to become a voter.
+    /// Counts an attempt to promote a learner.
     pub fn count_promotion<T>(&self, promoted: &Result<T, StoreError>) {
         (if promoted.is_ok() { &self.promotions } else { &self.failed_promotions }).add(1);
     }
 
-    /// Tells which alarms there are.
+    /// Sets the alarm gauges.
     pub fn set_alarms(&self, alarms: &[AlarmMember]) {
         let count = |kind: AlarmType| {
             let of_kind = |alarm: &&AlarmMember| alarm.alarm == i32::from(kind);

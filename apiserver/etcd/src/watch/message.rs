@@ -1,4 +1,4 @@
-//! What a watch stream sends: watchers created and ended, events, progress.
+//! Builds watch responses: creation, cancellation, events and progress.
 
 use bytes::Bytes;
 use mainstay_engine::request::Event;
@@ -9,14 +9,14 @@ use prost::Message;
 
 use crate::convert;
 
-/// The id in answers that are about no watcher, or about all of them.
+/// The watch ID in responses that concern no watcher, or all of them.
 pub(super) const NO_WATCHER: i64 = -1;
 
 pub(super) fn created(header: ResponseHeader, watch_id: i64) -> Bytes {
     encode(&WatchResponse { created: true, ..about(header, watch_id) })
 }
 
-/// A watcher that could not be made.
+/// A watcher that could not be created.
 pub(super) fn refused(header: ResponseHeader, reason: &str) -> Bytes {
     encode(&WatchResponse {
         created: true,
@@ -26,36 +26,35 @@ pub(super) fn refused(header: ResponseHeader, reason: &str) -> Bytes {
     })
 }
 
-/// The end of a watcher: asked for by the client if there is no reason.
+/// A cancellation. An empty reason means that the client asked for it.
 pub(super) fn canceled(header: ResponseHeader, watch_id: i64, cancel_reason: String) -> Bytes {
     encode(&WatchResponse { canceled: true, cancel_reason, ..about(header, watch_id) })
 }
 
-/// The end of a watcher whose next events have been compacted. As in etcd, the header's revision
-/// is 0.
+/// A cancellation because the next events were compacted. As in etcd, the header's revision is 0.
 pub(super) fn compacted(header: ResponseHeader, watch_id: i64, compact_revision: i64) -> Bytes {
     encode(&WatchResponse { canceled: true, compact_revision, ..about(header, watch_id) })
 }
 
-/// The end of a watcher that can't be served any more.
+/// A cancellation because the watcher cannot be served.
 pub(super) fn broken(header: ResponseHeader, watch_id: i64, reason: &str) -> Bytes {
     let cancel_reason = reason.to_owned();
     encode(&WatchResponse { canceled: true, cancel_reason, ..about(header, watch_id) })
 }
 
-/// Everything up to the header's revision has been sent.
+/// A progress notification: all events up to the header's revision have been sent.
 pub(super) fn progress(header: ResponseHeader, watch_id: i64) -> Bytes {
     encode(&about(header, watch_id))
 }
 
-/// Events of whole revisions, in one message.
+/// The events of whole revisions, in one message.
 pub(super) fn events(header: ResponseHeader, watch_id: i64, events: &[Event]) -> Bytes {
     let events = events.iter().map(convert::event).collect();
     encode(&WatchResponse { events, ..about(header, watch_id) })
 }
 
-/// The same for a client that allows fragments: in as many messages of `limit` bytes as it takes, of
-/// which all but the last are marked.
+/// The same events in messages of at most `limit` bytes, for a client that allows fragments. All
+/// but the last are marked.
 pub(super) fn fragments(
     header: ResponseHeader,
     watch_id: i64,
@@ -81,16 +80,16 @@ pub(super) fn fragments(
     parts
 }
 
-/// Whether one message of these events could have more than `limit` bytes.
+/// Whether a single message of these events might exceed `limit` bytes.
 pub(super) fn may_exceed(events: &[Event], limit: usize) -> bool {
-    /// More than the numbers, tags and lengths of a record, or of a message's head.
+    /// An upper bound on the numbers, tags and lengths of a record or a message header.
     const AROUND_BYTES: usize = 128;
     let records = events.iter().flat_map(|event| event.previous.iter().chain([&event.record]));
     let bytes = records.map(|record| AROUND_BYTES + record.key().len() + record.value().len());
     AROUND_BYTES + bytes.sum::<usize>() > limit
 }
 
-/// An event inside a message: its bytes, their length, a tag of one byte.
+/// The encoded size of an event field: a one-byte tag, the length and the content.
 fn framed_bytes(length: usize) -> usize {
     1 + prost::length_delimiter_len(length) + length
 }

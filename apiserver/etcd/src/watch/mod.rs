@@ -1,9 +1,9 @@
-//! Service Watch: many watchers on one stream, each a cursor into the store's history.
+//! The Watch service: many watchers per stream, each a cursor into the store's history.
 //!
-//! [`session`] is the stream's state, [`watchers`] whose turn it is, [`progress`] when they have come
-//! far enough, [`message`] what is sent,
-//! [`recent`] what was just sent to others, [`rights`] what may be seen, [`room`] how many watchers there may be.
-//! Nothing is queued per watcher: the next events are fetched when the client has taken the last.
+//! [`session`] holds a stream's state and [`watchers`] schedules its watchers. [`progress`] decides
+//! on progress notifications, [`message`] builds responses and [`recent`] caches them. [`rights`]
+//! checks permissions and [`capacity`] limits the number of watchers. Nothing is queued per
+//! watcher: events are fetched when the client has read the previous ones.
 
 mod message;
 mod progress;

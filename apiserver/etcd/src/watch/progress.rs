@@ -1,24 +1,24 @@
-//! When a stream may say how far its watchers have come.
+//! Decides when a stream may send progress notifications.
 //!
-//! A client takes such a notice for the place to go on from after a break. So it must not overtake an
-//! event, which would be lost; nor lie before one that was sent, which would come twice.
+//! A client resumes from a notification's revision after a disconnect. It must therefore not
+//! overtake an event, which would be lost, nor precede one already sent, which would be repeated.
 
 use mainstay_engine::Revision;
 
 use super::message::NO_WATCHER;
 use super::watchers::Watchers;
 
-/// Notices that are due once every watcher has come as far as `target`.
+/// The notifications that are due once every watcher has reached `target`.
 #[derive(Default)]
 pub(super) struct Progress {
-    /// The client asked: one answer for the whole stream.
+    /// The client requested one notification for the whole stream.
     requested: bool,
-    /// The interval passed: one for each watcher that wants it.
+    /// The interval passed, so each watcher that asked for them is due one.
     interval: bool,
     target: Revision,
-    /// Watchers with lower ids are known to be there.
+    /// Watchers with lower IDs have reached the target.
     behind_id: i64,
-    /// The latest event that any watcher was sent.
+    /// The revision of the latest event sent to any watcher.
     latest_event: Revision,
 }
 
@@ -29,7 +29,8 @@ impl Progress {
     }
 
     pub(super) fn interval_passed(&mut self, revision: Revision) {
-        // Or watchers that lag by more than an interval would never be there.
+        // Keep an existing target, or watchers that lag by more than an interval would never reach
+        // one.
         if !std::mem::replace(&mut self.interval, true) {
             self.aim_at(revision);
         }
@@ -47,7 +48,7 @@ impl Progress {
         (self.target, self.behind_id) = (target, i64::MIN);
     }
 
-    /// Gives `tell` the id and the revision of each notice that can be sent now.
+    /// Calls `notify` with the watch ID and revision of each notification that can be sent now.
     pub(super) fn tell(&mut self, watchers: &mut Watchers, mut tell: impl FnMut(i64, Revision)) {
         if !self.requested && !self.interval {
             return;
@@ -73,8 +74,8 @@ impl Progress {
         match reached.filter(|_| self.requested) {
             Some(reached) if reached < self.latest_event => return self.aim_at(self.latest_event),
             Some(reached) if latest_start <= reached => tell(NO_WATCHER, reached),
-            // As in etcd, there is no answer for a stream without watchers, nor for one with a
-            // watcher that begins later.
+            // As in etcd, nothing is sent on a stream without watchers, or with one that starts at
+            // a future revision.
             _ => {}
         }
         self.requested = false;

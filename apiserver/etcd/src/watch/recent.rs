@@ -1,5 +1,5 @@
-//! The events that this core has encoded last. Watchers of one range are woken one after the other, and
-//! nearly all of them want the same.
+//! A per-core cache of encoded events. Watchers of one range are woken in sequence, and nearly all
+//! need the same bytes.
 
 use std::collections::VecDeque;
 
@@ -12,20 +12,20 @@ use prost::Message;
 use super::message;
 use crate::limits::{WATCH_RECENT_BYTES, WATCH_RECENT_MESSAGES};
 
-/// A few messages, the newest first.
+/// A few recent messages, newest first.
 #[derive(Default)]
 pub(crate) struct Recent(VecDeque<Sent>);
 
 struct Sent {
     events: Vec<Event>,
     to: (ResponseHeader, i64),
-    /// The events are its end, from `events_at` on.
+    /// The encoded message; its events start at `events_at`.
     message: Bytes,
     events_at: usize,
 }
 
 impl Recent {
-    /// What [`message::events`] gives.
+    /// A cached [`message::events`].
     pub(super) fn events(
         &mut self,
         header: ResponseHeader,
@@ -49,7 +49,7 @@ impl Recent {
     }
 }
 
-/// The very same records, so that nobody is sent anything but what the store gave for him.
+/// Compares records by identity, so that a watcher is sent only what the store returned for it.
 fn are_same(these: &[Event], those: &[Event]) -> bool {
     let is_same = |(this, that): (&Event, &Event)| {
         this.record.is(&that.record)

@@ -1,4 +1,4 @@
-//! What the user of a watch stream may see, and when that has changed.
+//! Authorizes a stream's watchers and detects permission changes.
 
 use std::rc::Rc;
 use std::task::{Context, Poll};
@@ -13,7 +13,7 @@ use crate::{Caller, Door, errors};
 pub(super) struct Rights {
     auth: Rc<Auth>,
     caller: Rc<Caller>,
-    /// Of users and roles, when the stream's watchers were last held against them.
+    /// The auth version that the stream's watchers were last checked against.
     version: u64,
     changed: LocalBoxFuture<'static, ()>,
 }
@@ -25,20 +25,20 @@ impl Rights {
         Rights { auth, caller, version, changed }
     }
 
-    /// The leave to watch, or etcd's reason why not.
+    /// A permit for the watcher, or etcd's cancel reason.
     pub(super) async fn permit(
         &self,
         create: &WatchCreateRequest,
     ) -> Result<Result<Permit, String>, Status> {
         match self.auth.permit(&self.caller, create.need()?).await {
             Ok(permit) => Ok(Ok(permit)),
-            // etcd looks at this one thing first.
+            // etcd checks this before permissions.
             Err(_) if create.start_revision < 0 => Ok(Err(errors::WATCH_COMPACTED.to_owned())),
             Err(status) => Ok(Err(reason(status)?)),
         }
     }
 
-    /// Why what was allowed is allowed no longer.
+    /// The cancel reason if the permit is no longer valid.
     pub(super) async fn lost(&self, permit: &Permit) -> Result<Option<String>, Status> {
         match self.auth.renew(permit).await {
             Ok(()) => Ok(None),
@@ -50,13 +50,13 @@ impl Rights {
         self.auth.version() != self.version
     }
 
-    /// Everything is going to be held against what there is now.
+    /// Records the current auth version before all watchers are rechecked.
     pub(super) fn note_change(&mut self) {
         self.version = self.auth.version();
         self.changed = changed(&self.auth, self.version);
     }
 
-    /// Ready once, soon after a change.
+    /// Ready once, shortly after a change.
     pub(super) fn poll_changed(&mut self, context: &mut Context<'_>) -> Poll<()> {
         let poll = self.changed.poll_unpin(context);
         if poll.is_ready() {
@@ -71,7 +71,7 @@ fn changed(auth: &Rc<Auth>, since: u64) -> LocalBoxFuture<'static, ()> {
     Box::pin(async move { auth.changed(since).await })
 }
 
-/// Why there may be no watcher, as etcd says it. What has nothing to do with rights ends the stream.
+/// etcd's cancel reason for an auth error. Any other error ends the stream.
 fn reason(status: Status) -> Result<String, Status> {
     match status.code {
         Code::PermissionDenied | Code::Unauthenticated | Code::InvalidArgument => {

@@ -1,4 +1,4 @@
-//! What a stream's watchers make the process hold, and whether there may be more of them.
+//! Limits the number and memory of a stream's watchers.
 
 use std::rc::Rc;
 
@@ -8,15 +8,15 @@ use mainstay_proto::watch::WatchCreateRequest;
 
 use crate::{Caller, limits};
 
-/// What a watcher makes the process hold, bytes, about: itself, and its range here, among the rights it
-/// needs and at the store.
+/// The approximate memory of a watcher in bytes. Its range is held three times: here, in its permit
+/// and in the store.
 pub(super) fn cost(create: &WatchCreateRequest) -> usize {
     limits::WATCHER_BYTES + 3 * (create.key.len() + create.range_end.len())
 }
 
-/// All watchers of one stream.
+/// The accounting of one stream's watchers.
 pub(super) struct Room {
-    /// Knows how many all streams of the connection have.
+    /// Holds the watcher count of the whole connection.
     caller: Rc<Caller>,
     watchers: usize,
     held: Held,
@@ -27,7 +27,7 @@ impl Room {
         Room { caller, watchers: 0, held: Held::connection() }
     }
 
-    /// Whether there is a place for one more watcher, of this cost.
+    /// Whether another watcher of this cost fits.
     pub(super) fn has_place(&self, cost: usize) -> bool {
         self.watchers < limits::WATCHERS_PER_STREAM
             && self.caller.watchers().get() < limits::WATCHERS_PER_CONNECTION

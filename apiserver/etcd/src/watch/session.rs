@@ -25,10 +25,10 @@ use super::watchers::{Entry, Slot, Watchers};
 use crate::metrics::{CallGuard, Gauge};
 use crate::{Caller, Door, convert, errors, limits};
 
-/// Watchers held against changed rights before other tasks get their turn: a millisecond's worth.
+/// Watchers rechecked against changed permissions before yielding: about a millisecond.
 const RENEWALS_AT_ONCE: usize = 512;
 
-/// Answers a watch call with a stream that lives as long as the client wants it.
+/// Serves a Watch call until the client ends it.
 pub(crate) fn serve(
     door: Rc<Door>,
     caller: Rc<Caller>,
@@ -36,7 +36,8 @@ pub(crate) fn serve(
     call: CallGuard,
 ) -> Response<BoxedBody> {
     let mut session = Some(Box::new(Session::new(door.clone(), caller.clone(), body, call)));
-    // Has the session while that does something that may wait. Events do not, and need no future.
+    // Owns the session during a step that may block. Delivering events never blocks and needs no
+    // future.
     let mut errand: Option<LocalBoxFuture<'static, Result<Box<Session>, Status>>> = None;
     let messages = stream::poll_fn(move |context| {
         loop {
@@ -63,27 +64,27 @@ struct Session {
     call: CallGuard,
     watchers: Watchers,
     room: Room,
-    /// The slots that watchers have left.
+    /// The memory of vacant watcher slots.
     spare: Held,
     next_id: i64,
     progress: Progress,
-    /// Before all that is waited for beside events.
+    /// Guards the polling of everything but events.
     bell: Bell,
     seldom: Box<Seldom>,
-    /// Encoded and not yet taken: the messages of one step.
+    /// The encoded but unsent messages of one step.
     outgoing: VecDeque<Bytes>,
-    /// Events among them.
+    /// The memory of the events among them.
     held: Held,
     _counted: Gauge,
 }
 
-/// What a stream waits for beside events and rights.
+/// What a stream waits for, other than events and permission changes.
 struct Seldom {
-    /// `None` once the client has sent its last request; watchers go on.
+    /// `None` once the client has closed its side; the watchers continue.
     requests: Option<Messages<RequestBody>>,
-    /// Runs while some watcher wants notices of progress.
+    /// Runs while any watcher wants progress notifications.
     interval: Option<LocalBoxFuture<'static, ()>>,
-    /// This stream's part of a tenth of the interval, in sixteenths.
+    /// This stream's offset, in sixteenths of a tenth of the interval.
     apart: u32,
     stopping: LocalBoxFuture<'static, ()>,
 }
@@ -149,7 +150,7 @@ impl Session {
         }
     }
 
-    /// Called when the client has room for a message, and not before: that is all the flow control there is.
+    /// Polled only when the client can take a message, which is the only flow control needed.
     fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<Next> {
         let mut is_idle = false;
         loop {
@@ -174,7 +175,7 @@ impl Session {
                     return Poll::Ready(Next::Errand(Happened::Batch(slot, batch)));
                 }
                 Poll::Ready((slot, batch)) => self.deliver(slot, batch),
-                // One may have found that nothing is for it, which is progress.
+                // A watcher may have advanced without finding events, so check progress once more.
                 Poll::Pending => is_idle = true,
             }
         }
@@ -216,16 +217,17 @@ impl Session {
             Some(WatchRequestUnion::Create(create)) => self.create(create).await?,
             Some(WatchRequestUnion::Cancel(cancel)) => self.cancel(cancel.watch_id),
             Some(WatchRequestUnion::Progress(_)) => {
-                // What this core's watchers can have come to by now; the others' commits are on their way.
+                // The revision that this core's watchers can have reached; later commits are still
+                // in transit.
                 self.progress.request(self.door.store.published_revision());
             }
-            // etcd ignores what it does not know.
+            // etcd ignores unknown requests.
             None => {}
         }
         Ok(())
     }
 
-    /// Ends the watchers whose user may not watch any more.
+    /// Cancels the watchers whose user has lost permission.
     async fn renew_permits(&mut self) -> Result<(), Status> {
         self.rights.note_change();
         let mut ended = Vec::new();
@@ -244,7 +246,7 @@ impl Session {
     }
 
     async fn create(&mut self, create: WatchCreateRequest) -> Result<(), Status> {
-        // Copies: a part of what was received would keep all of it.
+        // Copy, because a slice would retain the whole received buffer.
         let create = WatchCreateRequest {
             key: Bytes::copy_from_slice(&create.key),
             range_end: Bytes::copy_from_slice(&create.range_end),
@@ -292,7 +294,7 @@ impl Session {
                 }
                 Ok(())
             }
-            // As etcd does: the watcher is made, and ended by its first answer.
+            // As in etcd, the watcher is created and then cancelled.
             Err(StoreError::Compacted { compacted, .. }) => {
                 let header = self.door.header(self.door.store.revision());
                 self.outgoing.push_back(message::created(header, watch_id));
@@ -304,7 +306,7 @@ impl Session {
         }
     }
 
-    /// The id for a new watcher, or why there can't be one.
+    /// The ID for a new watcher, or the reason for refusing it.
     fn check(&mut self, create: &WatchCreateRequest) -> Result<i64, &'static str> {
         if create.start_revision < 0 {
             return Err(errors::WATCH_COMPACTED);
@@ -329,7 +331,7 @@ impl Session {
         Ok(watch_id)
     }
 
-    /// Ends a watcher that the client is done with; an id that is not there is ignored, as in etcd.
+    /// Cancels a watcher. As in etcd, an unknown ID is ignored.
     fn cancel(&mut self, watch_id: i64) {
         self.end(watch_id, String::new());
     }
@@ -341,7 +343,7 @@ impl Session {
         }
     }
 
-    /// Whether there was such a watcher.
+    /// Removes a watcher, and returns whether it existed.
     fn forget(&mut self, watch_id: i64) -> bool {
         let Some(entry) = self.watchers.remove(watch_id) else { return false };
         self.room.remove(entry.cost);
@@ -350,7 +352,7 @@ impl Session {
     }
 
     fn deliver(&mut self, slot: Slot, batch: Result<WatchBatch, StoreError>) {
-        // It may have lost its rights meanwhile.
+        // It may have lost its permission meanwhile.
         let Some(entry) = self.watchers.at(slot) else { return };
         let watch_id = entry.watch_id;
         let batch = match batch {
@@ -382,13 +384,12 @@ impl Session {
             StoreError::Compacted { compacted, .. } => {
                 message::compacted(header, watch_id, *compacted)
             }
-            // The store is stopping, and so will this stream by its own signal; or it can't read
-            // what it wrote.
+            // The store is stopping, which also ends this stream, or it cannot read its history.
             other => message::broken(header, watch_id, &other.to_string()),
         });
     }
 
-    /// Streams that a client opened together tell their progress a little apart.
+    /// Adds jitter, so that streams opened together do not notify at the same moment.
     fn start_interval(&mut self) {
         let interval = self.door.options.progress_interval;
         let sleep = timer::sleep(interval + interval / 160 * self.seldom.apart);
@@ -396,7 +397,7 @@ impl Session {
     }
 }
 
-/// Up to where a new watcher has nothing to send: one that begins in the past has all since then.
+/// The revision up to which a new watcher has nothing to send.
 fn sent_before(start_revision: Revision, created_revision: Revision) -> Revision {
     if (1..=created_revision).contains(&start_revision) {
         start_revision - 1
@@ -405,10 +406,10 @@ fn sent_before(start_revision: Revision, created_revision: Revision) -> Revision
     }
 }
 
-/// A create request that passed [`Session::check`].
+/// Converts a create request that passed [`Session::check`].
 fn watch_request(create: WatchCreateRequest) -> request::WatchRequest {
     let filters: Vec<FilterType> = create.filters().collect();
-    // The smallest key that there is.
+    // An empty key means the smallest key.
     let key = if create.key.is_empty() { Bytes::from_static(&[0]) } else { create.key };
     let range: KeyRange = convert::key_range(key, create.range_end);
     request::WatchRequest {

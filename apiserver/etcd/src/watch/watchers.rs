@@ -1,4 +1,4 @@
-//! The watchers of one stream, and which of them has events.
+//! The watchers of one stream, and their scheduling.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,45 +14,45 @@ use crate::auth::Permit;
 use crate::limits;
 use crate::metrics::Gauge;
 
-/// A watcher as the stream knows it.
+/// One watcher of a stream.
 pub(super) struct Entry {
     pub(super) watch_id: i64,
     pub(super) watcher: Watcher,
     pub(super) permit: Permit,
-    /// Wants to hear from time to time how far it has come ...
+    /// The watcher wants periodic progress notifications.
     pub(super) progress_notify: bool,
-    /// ... unless it got events since it last did.
+    /// It has had no events since the last interval, so it is due one.
     pub(super) silent: bool,
     pub(super) fragment: bool,
-    /// Before this revision the watcher has no progress to tell of; 0 for any.
+    /// No progress is reported before this revision; 0 for no restriction.
     pub(super) start_revision: Revision,
-    /// Its last batch reached so far.
+    /// The revision that its last batch reached.
     pub(super) delivered: Revision,
-    /// What it makes the process hold, bytes.
+    /// Its memory in bytes.
     pub(super) cost: usize,
     pub(super) _counted: Gauge,
 }
 
 impl Entry {
-    /// Everything up to this revision has been sent, provided that each batch was that the watcher gave.
+    /// The revision up to which everything has been sent, provided that every returned batch was.
     pub(super) fn position(&mut self) -> Revision {
         self.delivered = self.delivered.max(self.watcher.synced_revision().unwrap_or(0));
         self.delivered
     }
 }
 
-/// Where a watcher lies; another one that is inserted after its end may get the same.
+/// A watcher's index, which is reused after it is removed.
 pub(super) type Slot = usize;
 
 pub(super) struct Watchers {
     slots: Slab<(Entry, Waker)>,
     by_id: BTreeMap<i64, Slot>,
     ready: Arc<Ready>,
-    /// Were woken and are not asked yet, the next one last.
+    /// Woken slots not yet polled, next one last.
     round: Vec<u32>,
 }
 
-/// This one is asked whenever the stream is, as long as it is alone. Most are, and need no queue.
+/// A sole watcher in this slot is polled directly. Most streams have one watcher and need no queue.
 const FIRST: Slot = 0;
 
 impl Watchers {
@@ -66,7 +66,7 @@ impl Watchers {
     }
 
     pub(super) fn insert(&mut self, entry: Entry) {
-        // It may have been alone, and knows nothing of the queue then.
+        // It may have been polled directly, with the task's waker instead of its own.
         if let Some((_, first)) = self.slots.get(FIRST) {
             first.wake_by_ref();
         }
@@ -81,7 +81,7 @@ impl Watchers {
         self.by_id.remove(&watch_id).map(|slot| self.slots.remove(slot).0)
     }
 
-    /// Bytes of the slots that watchers have left.
+    /// The memory of vacant slots.
     pub(super) fn spare_bytes(&self) -> usize {
         (self.slots.capacity() - self.slots.len()) * size_of::<(Entry, Waker)>()
     }
@@ -90,23 +90,23 @@ impl Watchers {
         self.slots.get_mut(slot).map(|(entry, _)| entry)
     }
 
-    /// All of them, by their ids.
+    /// All watchers, in ID order.
     pub(super) fn iter(&self) -> impl Iterator<Item = &Entry> {
         self.by_id.values().map(|slot| &self.slots[*slot].0)
     }
 
-    /// The same, to change them.
+    /// Calls `act` on every watcher, in ID order.
     pub(super) fn for_each(&mut self, mut act: impl FnMut(&mut Entry)) {
         self.by_id.values().for_each(|slot| act(&mut self.slots[*slot].0));
     }
 
-    /// The first id from `from_id` on whose watcher has not come as far as `target`.
+    /// The first ID from `from_id` on whose watcher has not reached `target`.
     pub(super) fn first_behind(&mut self, from_id: i64, target: Revision) -> Option<i64> {
         let mut rest = self.by_id.range(from_id..);
         rest.find(|(_, slot)| self.slots[**slot].0.position() < target).map(|(id, _)| *id)
     }
 
-    /// The next batch of any watcher. They take turns.
+    /// The next batch of any watcher, in round-robin order.
     pub(super) fn poll_next(
         &mut self,
         context: &mut Context<'_>,

@@ -1,4 +1,4 @@
-//! Queues by example, and against what must be true of any history.
+//! Example-based and property tests of the queues.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ fn wide(first: u32) -> Seats {
     Seats { first, ..Seats::ONE }
 }
 
-/// A hash whose flow has one queue only, where there are no others in its hand.
+/// A well-mixed hash for a flow number.
 fn flow(number: u64) -> u64 {
     number.wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }
@@ -100,7 +100,7 @@ fn who_gives_up_leaves_no_trace() {
     assert_eq!(queues.part(), Part::default());
 }
 
-/// Runs a level under constant load for a while; gives how much each flow was served.
+/// Runs a level under constant load. Returns the seats served per flow.
 fn contest(limit: u32, wanted: &[(u64, usize, u32)]) -> BTreeMap<u64, u32> {
     const TOOK_US: u64 = 2_000;
     let mut queues: Queues<u64> = Queues::new(Discipline::Queue(QUEUING), limit, 0);
@@ -141,7 +141,7 @@ fn contest(limit: u32, wanted: &[(u64, usize, u32)]) -> BTreeMap<u64, u32> {
 
 #[test]
 fn a_storm_leaves_others_their_part() {
-    // One flow keeps forty wide requests under way, another one asks for a little.
+    // One flow keeps forty wide requests outstanding, and another two narrow ones.
     let served = contest(8, &[(1, 40, 4), (2, 2, 1)]);
     let alone = contest(8, &[(2, 2, 1)]);
     // Each of its requests waits for about one other one to end.
@@ -172,8 +172,8 @@ fn step() -> impl Strategy<Value = Step> {
 }
 
 proptest! {
-    /// Whatever happens: seats are counted right, nobody is lost, nobody waits while there is room,
-    /// and in the end everything is served.
+    /// In any history, seats are counted correctly, no request is lost, none waits while it fits,
+    /// and all are eventually served.
     #[test]
     fn histories(steps in prop::collection::vec(step(), 1..200)) {
         let mut queues = queues(4);
@@ -247,7 +247,7 @@ fn check(
     prop_assert_eq!(queues.seats_in_use(), taken.map(|(_, one)| one.seats.most()).sum::<u32>());
     let active = queues.queues().iter().filter(|queue| queue.is_active()).count();
     prop_assert_eq!(queues.active as usize, active);
-    // Nothing could begin: the next one in turn does not fit.
+    // The next request in order must not fit.
     if let Some(index) = queues.next_queue()
         && queues.seats_in_use() < queues.limit()
     {

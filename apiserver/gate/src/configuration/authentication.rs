@@ -1,5 +1,4 @@
-//! `AuthenticationConfiguration`: which issuers of tokens are believed, what of their claims makes a
-//! user, and who may come without saying who they are.
+//! `AuthenticationConfiguration`: trusted JWT issuers, their claim mappings, and anonymous access.
 
 use mainstay_json::Value;
 use serde::Deserialize;
@@ -10,11 +9,11 @@ use crate::oidc::{Authenticator, Claim, Extra, Source};
 
 const AUTHENTICATORS_MAX: usize = 64;
 
-/// What a document says.
+/// A validated configuration.
 #[derive(Debug, Default, PartialEq)]
 pub struct Configuration {
     pub authenticators: Vec<Authenticator>,
-    /// Whether somebody may stay unknown, and on which paths; all if there are none.
+    /// Whether anonymous requests are allowed, and on which paths. No paths means all.
     pub anonymous: Option<(bool, Vec<String>)>,
 }
 
@@ -100,7 +99,8 @@ struct UserRule {
     message: String,
 }
 
-/// Reads a document. `own_issuers` are those of service accounts: nobody else may speak for them.
+/// Parses and validates a document. `own_issuers` are the service account issuers, which no JWT
+/// authenticator may use.
 pub fn read(document: &Value, own_issuers: &[String]) -> Result<Configuration, String> {
     let document: Document = super::decode(document, "AuthenticationConfiguration")?;
     let mut problems = Problems::default();
@@ -135,7 +135,7 @@ pub fn read(document: &Value, own_issuers: &[String]) -> Result<Configuration, S
     Ok(Configuration { authenticators, anonymous })
 }
 
-/// Reads one authenticator and notes what is wrong with it.
+/// Converts one authenticator and collects its validation errors.
 struct Reader<'a> {
     problems: &'a mut Problems,
     place: String,
@@ -249,7 +249,7 @@ impl Reader<'_> {
         self.problems.invalid(&field, policy, why);
     }
 
-    /// Claims that must have a value, and conditions.
+    /// Returns the required claims and the CEL rules.
     fn claim_rules(&mut self, rules: Vec<ClaimRule>) -> (Vec<Claim>, Vec<Condition>) {
         let (mut required, mut conditions): (Vec<Claim>, Vec<Condition>) = Default::default();
         for (at, rule) in rules.into_iter().enumerate() {
@@ -320,7 +320,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Where a part of the user comes from; `None` if nothing is said, or nothing good.
+    /// The source of a user attribute, or `None` if the mapping is absent or invalid.
     fn source(&mut self, name: &str, mapping: &Mapping, has_prefix: bool) -> Option<Source> {
         let place = self.field(name);
         match (mapping.claim.is_empty(), mapping.expression.is_empty()) {
@@ -393,7 +393,7 @@ impl Reader<'_> {
         extra
     }
 
-    /// An address that nobody has confirmed is no name: somebody has to ask whether it was.
+    /// A user name derived from `claims.email` requires a check of `claims.email_verified`.
     fn email(&mut self, user_name: &Option<Source>, rules: &[Condition], extra: &[Extra]) {
         let Some(Source::Expression(user_name)) = user_name else { return };
         let confirmed = |expression: &Expression| expression.uses_claim("email_verified");

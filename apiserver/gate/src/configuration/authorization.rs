@@ -1,4 +1,4 @@
-//! `AuthorizationConfiguration`: who is asked whether somebody may do something.
+//! `AuthorizationConfiguration`: the authorizer chain.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -13,10 +13,10 @@ use crate::user::is_subdomain;
 const TYPES: [&str; 6] = ["ABAC", "AlwaysAllow", "AlwaysDeny", "Node", "RBAC", "Webhook"];
 const VERSIONS: [&str; 2] = ["v1", "v1beta1"];
 const CONDITIONS_MAX: usize = 64;
-/// The longest that a request may wait for another server's word.
+/// The maximum webhook timeout.
 const TIMEOUT_MAX: Duration = Duration::from_secs(30);
 
-/// One who is asked.
+/// One authorizer in the chain.
 #[derive(Debug, PartialEq)]
 pub struct Authorizer {
     pub name: String,
@@ -33,19 +33,19 @@ pub enum Kind {
     Webhook(Box<Webhook>),
 }
 
-/// Another server that is asked.
+/// An authorization webhook.
 #[derive(Debug, PartialEq)]
 pub struct Webhook {
     pub kubeconfig: PathBuf,
-    /// Of the reviews that are sent: `v1` or `v1beta1`.
+    /// The SubjectAccessReview version: `v1` or `v1beta1`.
     pub version: String,
     pub timeout: Duration,
-    /// How long its answers are believed; zero: they are not kept.
+    /// How long approvals and denials are cached. Zero disables caching.
     pub allowed_for: Duration,
     pub refused_for: Duration,
-    /// What happens when it can't be asked: it is refused, or others are asked.
+    /// Whether a failed call denies the request instead of passing it to the next authorizer.
     pub refuses_on_failure: bool,
-    /// It is asked only when all of them hold.
+    /// The webhook is called only if all conditions hold.
     pub conditions: Vec<Condition>,
 }
 
@@ -97,10 +97,10 @@ struct MatchCondition {
     expression: String,
 }
 
-/// Reads durations as Go writes them.
+/// Parses a duration in Go's syntax.
 pub type ParseDuration = fn(&str) -> Result<Duration, String>;
 
-/// The authorizers of a document, in their order.
+/// Parses and validates a document, and returns its authorizers in order.
 pub fn read(document: &Value, parse: ParseDuration) -> Result<Vec<Authorizer>, String> {
     let document: Document = super::decode(document, "AuthorizationConfiguration")?;
     let mut problems = Problems::default();

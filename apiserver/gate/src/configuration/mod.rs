@@ -1,5 +1,5 @@
-//! Files that configure authentication and authorization, with kube-apiserver's fields, rules and
-//! words.
+//! Authentication and authorization configuration files, with kube-apiserver's fields, validation
+//! and error texts.
 
 pub mod authentication;
 pub mod authorization;
@@ -15,8 +15,8 @@ const VERSIONS: [&str; 3] = [
     "apiserver.config.k8s.io/v1alpha1",
 ];
 
-/// Reads a document of one kind. Fields that there are not are an error: a rule that is misspelt must
-/// not be a rule that is left out.
+/// Decodes a document of the given kind. Unknown fields are errors, so that a misspelled rule is
+/// not silently dropped.
 fn decode<T: DeserializeOwned>(document: &Value, kind: &str) -> Result<T, String> {
     let text = |name: &str| document[name].as_str().unwrap_or("");
     let (version, own_kind) = (text("apiVersion"), text("kind"));

@@ -1,6 +1,6 @@
-//! What is wrong with a field, in kube-apiserver's words.
+//! Field errors in kube-apiserver's format.
 
-/// Everything that is wrong with a document.
+/// All validation errors of a document.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Problems(Vec<String>);
 
@@ -36,7 +36,7 @@ impl Problems {
         self.0.push(text);
     }
 
-    /// All in one line, if there are any.
+    /// Joins the errors, if any, into one line.
     pub fn into_result(mut self) -> Result<(), String> {
         match self.0.len() {
             0 => Ok(()),

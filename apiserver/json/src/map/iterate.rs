@@ -1,4 +1,4 @@
-//! Going through the members of an object.
+//! Iterators over the members of an object.
 
 use std::collections::btree_map;
 use std::{slice, vec};
@@ -58,12 +58,12 @@ iterator!(
     (name, value) => (name, value)
 );
 iterator!(
-    /// The members in order, to change their values.
+    /// The members in order, with mutable values.
     IterMut<'a>, FewIterMut<'a>, btree_map::IterMut<'a, Text, Value>, (&'a Text, &'a mut Value),
     (name, value) => (&*name, value)
 );
 iterator!(
-    /// The members in order, taken out.
+    /// The members in order, by value.
     IntoIter, FewIntoIter, btree_map::IntoIter<Text, Value>, (Text, Value),
     member => member
 );

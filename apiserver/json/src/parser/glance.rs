@@ -1,5 +1,5 @@
-//! A part of a stored document, without reading the rest. What is passed over is not checked, and of two
-//! members with one name the first counts: not for what clients send.
+//! Extracts one value from a stored document without parsing the rest. Skipped parts are not
+//! validated and the first of duplicate keys wins, so this is not for client input.
 
 use memchr::memmem;
 
@@ -12,9 +12,9 @@ pub fn glance<'p>(bytes: &[u8], path: impl IntoIterator<Item = &'p str>) -> Opti
     parse_value(glance_at_text(bytes, path)?).ok()
 }
 
-/// The same as it is written.
+/// Like [`glance`], but returns the value's JSON text.
 pub fn glance_at_text<'p>(bytes: &[u8], path: impl IntoIterator<Item = &'p str>) -> Option<&[u8]> {
-    // `Parser::new` would go through all of it, to see whether it is UTF-8.
+    // `Parser::new` would validate the whole input as UTF-8.
     let mut parser: Parser<'_> = Parser { bytes, text: None, ..Parser::new(b"") };
     for name in path {
         let mut more = parser.opens(b'{', b'}')?;
@@ -29,9 +29,10 @@ pub fn glance_at_text<'p>(bytes: &[u8], path: impl IntoIterator<Item = &'p str>)
     Some(parser.skip()?.json)
 }
 
-/// `false` only if no value in the document reads as `word`. Several times as fast as a [`glance`].
+/// Returns `false` only if no value in the document equals `word`. Several times faster than
+/// [`glance`].
 pub fn may_mention(bytes: &[u8], word: &str) -> bool {
-    // Numbers and other characters can be written in more ways.
+    // Numbers and other characters have more than one JSON spelling.
     let is_plain = word.starts_with(|first: char| first.is_ascii_alphabetic())
         && word.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte));
     !is_plain

@@ -1,21 +1,22 @@
-//! JSON piece by piece, for who knows what comes and needs no [`Node`](crate::node::Node).
-//! `None` always means that it was something else; the parser is of no use then.
+//! A pull parser for callers that know the structure and need no
+//! [`Node`](crate::kube::codec::node::Node). `None` means that the input did not match, and leaves
+//! the parser unusable.
 
 use std::borrow::Cow;
 
 use super::{Parser, plain_length};
 
-/// A value that was passed over.
+/// A skipped value.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Skipped<'a> {
-    /// As it is written.
+    /// Its JSON text.
     pub json: &'a [u8],
-    /// Without white space, and no character by its number.
+    /// It has no white space and no `\u` escapes.
     pub is_compact: bool,
 }
 
 impl<'a> Parser<'a> {
-    /// All that was read so far.
+    /// The input consumed so far.
     pub fn behind(&self) -> &'a [u8] {
         &self.bytes[..self.place]
     }
@@ -25,7 +26,7 @@ impl<'a> Parser<'a> {
         self.peek().is_none()
     }
 
-    /// Enters an object or a list; whether there is something in it.
+    /// Enters an object or list. Returns whether it is non-empty.
     pub fn opens(&mut self, open: u8, close: u8) -> Option<bool> {
         if !self.accept(open) {
             return None;
@@ -44,7 +45,7 @@ impl<'a> Parser<'a> {
         self.accept(close).then_some(false)
     }
 
-    /// The name of a member, and all that is before its value.
+    /// Reads a member's name and advances to its value.
     pub fn key(&mut self) -> Option<Cow<'a, str>> {
         let key = self.text()?;
         self.skip_space();
@@ -55,7 +56,7 @@ impl<'a> Parser<'a> {
         Some(key)
     }
 
-    /// Like [`key`](Parser::key), for who only wants to know whether it is `name`.
+    /// Like [`key`](Parser::key), but only compares the name with `name`.
     pub fn key_is(&mut self, name: &str) -> Option<bool> {
         let rest = self.bytes[self.place..].strip_prefix(b"\"")?;
         let (plain, behind) = rest.split_at(plain_length(rest));
@@ -97,7 +98,7 @@ impl<'a> Parser<'a> {
         str::from_utf8(&self.bytes[start..self.place]).ok()?.parse().ok()
     }
 
-    /// Passes over a value. Only its brackets and strings are looked at.
+    /// Skips a value, checking only its brackets and strings.
     pub fn skip(&mut self) -> Option<Skipped<'a>> {
         let start = self.place;
         let (mut depth, mut is_compact) = (0_usize, true);
@@ -108,7 +109,7 @@ impl<'a> Parser<'a> {
                     match byte {
                         b'{' | b'[' => depth += 1,
                         b'}' | b']' => depth = depth.checked_sub(1)?,
-                        // Numbers and words, and what stands between members.
+                        // Numbers, literals and separators.
                         _ => is_compact &= byte > b' ',
                     }
                     self.place += 1;
@@ -121,7 +122,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Whether it is written without numbers of characters.
+    /// Skips a string. Returns whether it has no `\u` escapes.
     fn skip_string(&mut self) -> Option<bool> {
         let mut is_compact = true;
         self.place += 1;

@@ -1,5 +1,5 @@
-//! What the parser makes of a document: a [`Node`], which keeps what messages tell, or a [`Value`] at
-//! once.
+//! The parser's output types: a [`Node`], which keeps the details that error messages need, or a
+//! [`Value`].
 
 use std::borrow::Cow;
 use std::vec::Drain;
@@ -7,7 +7,7 @@ use std::vec::Drain;
 use crate::node::{Node, number};
 use crate::{Text, Value};
 
-/// A document in the making, from the leaves on.
+/// Builds a document bottom-up.
 pub trait Tree<'a>: Sized {
     /// The name of an object's member.
     type Name;

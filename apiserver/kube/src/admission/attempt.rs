@@ -1,4 +1,4 @@
-//! One write, as plugins look at it.
+//! A create or update, as the built-in admission plugins see it.
 
 use std::rc::Rc;
 
@@ -9,18 +9,18 @@ use mainstay_machinery::status::ApiError;
 use crate::registry::context::WriteContext;
 use crate::registry::{Registry, Target, storage_error};
 
-/// What a plugin may want to know besides the new object.
+/// What a plugin needs besides the new object.
 #[derive(Clone, Copy)]
 pub(super) struct Attempt<'a> {
     pub(super) registry: &'a Registry,
     pub(super) target: &'a Target,
-    /// The object as it is now; none when it is new.
+    /// The stored object; `None` for a create.
     pub(super) old: Option<&'a Object>,
     pub(super) context: &'a WriteContext,
 }
 
 impl Attempt<'_> {
-    /// Whether it is about objects of this resource as a whole, and not a part of them.
+    /// Whether the request targets this resource itself, not one of its subresources.
     pub(super) fn is_of(&self, group: &str, plural: &str) -> bool {
         self.is_part_of(group, plural, "")
     }
@@ -38,7 +38,7 @@ impl Attempt<'_> {
         ApiError::forbidden(self.target.resource(), name, why)
     }
 
-    /// An object of a built-in resource that a plugin needs to look at.
+    /// Reads an object of a built-in resource.
     pub(super) async fn find(
         &self,
         group: &str,
@@ -57,7 +57,7 @@ impl Attempt<'_> {
         Ok(self.registry.find(&target).await?.map(|(object, _)| object))
     }
 
-    /// All objects of a built-in resource of the whole cluster, of which there are few.
+    /// Lists a cluster-scoped built-in resource. Only for resources with few objects.
     pub(super) async fn list(
         &self,
         group: &str,

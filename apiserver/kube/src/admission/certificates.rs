@@ -1,5 +1,6 @@
-//! CertificateApproval, CertificateSigning, CertificateSubjectRestriction and ClusterTrustBundleAttest: who may
-//! vouch for whom. Who asks for a certificate is written into the request by the server, never by the client.
+//! The CertificateApproval, CertificateSigning, CertificateSubjectRestriction and
+//! ClusterTrustBundleAttest plugins. The server, never the client, writes the requester into a
+//! certificate signing request.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -37,7 +38,7 @@ fn signer(object: &Object) -> &str {
     object::text_at(object, &["spec", "signerName"])
 }
 
-/// Whether the user may do something in a signer's name, or in that of all signers of its domain.
+/// Whether the user has `verb` on the signer, or on all signers of its domain.
 async fn may(attempt: Attempt<'_>, verb: &str, signer: &str) -> bool {
     let domain = signer.split('/').next().unwrap_or("");
     for name in [signer, &format!("{domain}/*")] {
@@ -78,7 +79,7 @@ pub(super) async fn check_signing(attempt: Attempt<'_>, request: &Object) -> Res
     Err(attempt.forbidden(request, &why))
 }
 
-/// Nobody becomes a member of the group that may do everything by way of a request.
+/// Rejects client certificate requests for the `system:masters` group.
 pub(super) fn check_subject(attempt: Attempt<'_>, request: &Object) -> Result<(), ApiError> {
     if !attempt.is_of(GROUP, REQUESTS) || attempt.old.is_some() || signer(request) != CLIENT_SIGNER
     {

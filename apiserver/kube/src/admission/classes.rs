@@ -1,4 +1,5 @@
-//! DefaultStorageClass and DefaultIngressClass: whoever names no class gets the default one.
+//! The DefaultStorageClass and DefaultIngressClass plugins: an object without a class gets the
+//! default class.
 
 use std::cmp::Reverse;
 use std::rc::Rc;
@@ -14,7 +15,7 @@ const STORAGE: [&str; 2] = [
     "storageclass.beta.kubernetes.io/is-default-class",
 ];
 const INGRESS: [&str; 1] = ["ingressclass.kubernetes.io/is-default-class"];
-/// Where the class of a claim and of an ingress was named before there were fields for them.
+/// The legacy annotations that name the class of a claim and of an ingress.
 pub(super) const CLAIM_ANNOTATION: &str = "volume.beta.kubernetes.io/storage-class";
 const INGRESS_ANNOTATION: &str = "kubernetes.io/ingress.class";
 
@@ -38,7 +39,7 @@ pub(super) async fn of_ingress(attempt: Attempt<'_>, ingress: &mut Object) -> Re
     Ok(())
 }
 
-/// An empty name is one: it says that there is to be no class.
+/// An empty name counts: it requests no class explicitly.
 fn has_class(object: &Object, field: &str, annotation: &str) -> bool {
     object::at(object, &["spec", field]).is_some_and(|class| !class.is_null())
         || object::at(object, &["metadata", "annotations", annotation]).is_some()
@@ -50,7 +51,7 @@ fn set_class(object: &mut Object, field: &str, class: Option<&str>) {
     }
 }
 
-/// Of several defaults the newest, then the first by name.
+/// The default class. Among several, the newest wins, then the first by name.
 fn default_of<'a>(classes: &'a [Rc<Object>], annotations: &[&str]) -> Option<&'a str> {
     let is_default = |class: &&Object| {
         let is_true =

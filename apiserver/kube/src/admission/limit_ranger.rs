@@ -1,5 +1,4 @@
-//! LimitRanger: what containers may ask for in a namespace, and what they ask for when they say
-//! nothing.
+//! The LimitRanger plugin: default, minimum and maximum resources in a namespace.
 
 use std::rc::Rc;
 
@@ -17,7 +16,7 @@ use crate::registry::{Registry, Target, storage_error};
 const ANNOTATION: &str = "kubernetes.io/limit-ranger";
 const CONTAINERS: [&str; 2] = ["containers", "initContainers"];
 
-/// Sets what a new pod leaves out.
+/// Sets the default requests and limits of a pod.
 pub(super) async fn set_pod_defaults(
     registry: &Registry,
     target: &Target,
@@ -28,7 +27,7 @@ pub(super) async fn set_pod_defaults(
     Ok(())
 }
 
-/// Refuses a pod or a claim that asks for too much or too little.
+/// Rejects a pod or claim whose resources are outside a LimitRange.
 pub(super) async fn check(attempt: Attempt<'_>, object: &Object) -> Result<(), ApiError> {
     let problems_of = match () {
         () if attempt.is_of("", "persistentvolumeclaims") => problems_of_claim,
@@ -41,7 +40,7 @@ pub(super) async fn check(attempt: Attempt<'_>, object: &Object) -> Result<(), A
     Ok(())
 }
 
-/// Whether containers get their amounts: in a new pod, and when it is resized.
+/// Whether the request sets container resources: a pod create or a resize.
 pub(super) fn is_sized(attempt: Attempt<'_>) -> bool {
     (attempt.is_of("", "pods") && attempt.old.is_none()) || attempt.is_part_of("", "pods", "resize")
 }
@@ -110,7 +109,7 @@ fn limits(range: &Object) -> Vec<Place<'_>> {
     Place::of(range, "spec").child("limits").items()
 }
 
-/// Gives containers the requests and limits that they don't have, and notes it on the pod.
+/// Adds missing requests and limits to containers, and records that in an annotation.
 fn set_defaults(pod: &mut Object, range: &Object) {
     let mut notes = Vec::new();
     for limit in limits(range).iter().filter(|limit| limit.child("type").text() == "Container") {
@@ -156,10 +155,10 @@ fn add_missing(container: &mut Object, kind: &str, defaults: &Place<'_>) -> Vec<
     set
 }
 
-/// What something asks for, to be held against what a range allows. Of what is wrong with one amount the
-/// first thing is told.
+/// Requests and limits to check against a LimitRange. Only the first violation per resource is
+/// reported.
 struct Bounds<'a> {
-    /// What it is, as messages name it.
+    /// The LimitRange type, as named in errors.
     kind: &'a str,
     requests: &'a Amounts,
     limits: &'a Amounts,
@@ -207,7 +206,7 @@ impl Bounds<'_> {
         }
     }
 
-    /// How many times the request a limit may be.
+    /// Checks `maxLimitRequestRatio`.
     fn uneven(&self, name: &str, most: &Quantity) -> Option<String> {
         let text = format!("{name} max limit to request ratio per {} is {most}", self.kind);
         let amount = |of: &Amounts| of.get(name).filter(|own| !own.is_zero()).map(Quantity::to_f64);

@@ -1,8 +1,8 @@
-//! What is asked before a write: may this object be made, changed, deleted, and what is added to it?
+//! Admission control.
 //!
-//! As in kube-apiserver plugins are asked twice, in the order of [`plugins`]: those that change an object
-//! before its rules are checked (`create`, `update`), those that only refuse when it is as it would be
-//! stored (`check_create`, `check_update`). Each plugin is a file; this one is their order.
+//! As in kube-apiserver, plugins run in two phases, in the order of [`plugins`]. The mutating phase
+//! (`create`, `update`) precedes validation. The validating phase (`check_create`, `check_update`)
+//! sees the object as it would be stored.
 
 mod attempt;
 mod certificates;
@@ -48,8 +48,8 @@ use super::authz::node::node_of;
 use super::registry::context::WriteContext;
 use super::registry::{Registry, Target};
 
-/// Everybody who may change a new object: plugins, then webhooks and policies. When these change it, all
-/// are asked once more, as the new object may be another one to them.
+/// The mutating phase of a create: built-in plugins, then policies and webhooks. If those change
+/// the object, the phase runs a second time.
 pub async fn create(
     registry: &Registry,
     target: &Target,
@@ -67,7 +67,7 @@ pub async fn create(
     Ok(())
 }
 
-/// Plugins that may change a new object.
+/// Runs the built-in mutating plugins for a create.
 async fn change_new(
     registry: &Registry,
     target: &Target,
@@ -81,8 +81,8 @@ async fn change_new(
     order::change(Attempt { registry, target, old: None, context }, object).await
 }
 
-/// Plugins that may refuse a new object, which is as it would be stored. What quotas were charged is to
-/// be kept until it is.
+/// The validating phase of a create. The caller holds the returned quota charges until the object
+/// is stored.
 pub async fn check_create(
     registry: &Registry,
     target: &Target,
@@ -91,14 +91,14 @@ pub async fn check_create(
 ) -> Result<Vec<Charge>, ApiError> {
     order::check(Attempt { registry, target, old: None, context }, object).await?;
     outside::check(registry, target, object, None, context).await?;
-    // Last, so that nothing is counted that others refuse.
+    // Quota comes last, so that rejected objects are not charged.
     match registry.admission.enabled.has(Plugin::ResourceQuota) {
         true => quota::charge(registry, target, object, None, context).await,
         false => Ok(Vec::new()),
     }
 }
 
-/// Everybody who may change an object that is written again; gives whether webhooks or policies did.
+/// The mutating phase of an update. Returns whether a webhook or policy changed the object.
 pub async fn update(
     registry: &Registry,
     target: &Target,
@@ -118,7 +118,7 @@ pub async fn update(
     Ok(true)
 }
 
-/// Plugins that may change an object that is written again.
+/// Runs the built-in mutating plugins for an update.
 async fn change_old(
     registry: &Registry,
     target: &Target,
@@ -130,7 +130,7 @@ async fn change_old(
     order::change(Attempt { registry, target, old: Some(old), context }, new).await
 }
 
-/// Like [`check_create`] for an object that is written again.
+/// Like [`check_create`], for an update.
 pub async fn check_update(
     registry: &Registry,
     target: &Target,
@@ -140,7 +140,7 @@ pub async fn check_update(
 ) -> Result<Vec<Charge>, ApiError> {
     order::check(Attempt { registry, target, old: Some(old), context }, new).await?;
     outside::check(registry, target, new, Some(old), context).await?;
-    // Nothing else can come to use more than when it was made.
+    // Only these resources can increase their usage in an update.
     let may_grow = is_pod(target) || is_claim(target) || is_service(target);
     match may_grow && registry.admission.enabled.has(Plugin::ResourceQuota) {
         true => quota::charge(registry, target, new, Some(old), context).await,
@@ -148,9 +148,8 @@ pub async fn check_update(
     }
 }
 
-/// Whether nobody would have a word to say of an update that changes nothing but what no rule looks at
-/// ([`Strategy::renewed`](mainstay_resources::Strategy)). The plugins that are on by default look at who writes,
-/// or at other things than those that can be renewed.
+/// Whether admission can be skipped for an update that changes only heartbeat fields. The default
+/// plugins do not inspect those fields, but NodeRestriction does check the user.
 pub fn ignores_renewals(registry: &Registry, target: &Target, context: &WriteContext) -> bool {
     let is_its_own = |node| node == target.name || is_core(target, "events");
     registry.admission.enabled.has_no_more_than_default()
@@ -158,7 +157,7 @@ pub fn ignores_renewals(registry: &Registry, target: &Target, context: &WriteCon
         && outside::ignores_update(registry, target, context)
 }
 
-/// Plugins that add to the binding of a pod to its node.
+/// Runs the mutating plugins for a pod's binding.
 pub async fn bind(
     registry: &Registry,
     pod: &Target,
@@ -183,7 +182,7 @@ pub async fn delete(registry: &Registry, target: &Target, user: &User) -> Result
     }
 }
 
-/// An eviction deletes a pod.
+/// Admits an eviction.
 pub async fn evict(registry: &Registry, target: &Target, user: &User) -> Result<(), ApiError> {
     match registry.admission.enabled.has(Plugin::NodeRestriction) {
         true => node_restriction::delete(registry, target, user, true).await,
@@ -203,7 +202,7 @@ fn is_pod(target: &Target) -> bool {
     is_core(target, "pods")
 }
 
-/// Whether a target is of this resource of the core group.
+/// Whether the target is this resource of the core group.
 fn is_core(target: &Target, plural: &str) -> bool {
     target.entry.resource.group.is_empty() && target.entry.resource.plural == plural
 }

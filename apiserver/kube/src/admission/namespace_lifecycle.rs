@@ -1,5 +1,5 @@
-//! NamespaceLifecycle: nothing is created in a namespace that does not exist or is going, and some
-//! namespaces can't go.
+//! The NamespaceLifecycle plugin: rejects creates in a missing or terminating namespace, and the
+//! deletion of system namespaces.
 
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -7,7 +7,7 @@ use mainstay_machinery::status::{ApiError, Named};
 
 use crate::registry::{Registry, Target, storage_error};
 
-/// Namespaces that the system itself lives in.
+/// Namespaces that cannot be deleted.
 const IMMORTAL: [&str; 3] = ["default", "kube-system", "kube-public"];
 
 const NAMESPACES: Named<'_> = Named { group: "", kind: "namespaces" };

@@ -1,5 +1,5 @@
-//! TaintNodesByCondition and PodTopologyLabels: a new node is not ready until somebody says so, and a pod knows
-//! the zone and region of its node.
+//! The TaintNodesByCondition and PodTopologyLabels plugins: a new node gets the not-ready taint,
+//! and a pod gets its node's zone and region labels.
 
 use mainstay_json::json;
 use mainstay_machinery::object;
@@ -9,7 +9,7 @@ use mainstay_machinery::status::ApiError;
 use super::attempt::Attempt;
 
 const NOT_READY: &str = "node.kubernetes.io/not-ready";
-/// The labels of a node that its pods get.
+/// The node labels that are copied to pods.
 const TOPOLOGY: [&str; 2] = ["topology.kubernetes.io/region", "topology.kubernetes.io/zone"];
 
 pub(super) fn taint(attempt: Attempt<'_>, node: &mut Object) {
@@ -26,7 +26,7 @@ pub(super) fn taint(attempt: Attempt<'_>, node: &mut Object) {
     }
 }
 
-/// Gives a new pod that has a node, or a binding to one, the labels of that node's place.
+/// Copies the node's topology labels to a binding, or to a new pod with `spec.nodeName`.
 pub(super) async fn label(attempt: Attempt<'_>, object: &mut Object) -> Result<(), ApiError> {
     let path: &[&str] = match () {
         () if attempt.is_of("", "pods") => &["spec", "nodeName"],

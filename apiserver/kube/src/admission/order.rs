@@ -1,9 +1,7 @@
-//! Which plugin is asked about what: each in its turn, first those that change an object, and once its rules are
-//! checked, those that may refuse it.
+//! Dispatches a request to the enabled built-in plugins, in the mutating and the validating phase.
 //!
-//! Some have nothing to do here. JobValidation waits for a feature gate that is off by default
-//! (`WorkloadWithJob`), and AlwaysAdmit does nothing anywhere. Webhooks, policies and quotas come after all
-//! others.
+//! JobValidation depends on the `WorkloadWithJob` feature gate, which is off, and AlwaysAdmit does
+//! nothing. Webhooks, policies and quota run after these plugins.
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
@@ -16,7 +14,7 @@ use super::{
     pod_groups, pod_security, pods, priority, resize, runtime_class, service_account, volumes,
 };
 
-/// Asks the plugins that may change an object.
+/// Runs the mutating phase.
 pub(super) async fn change(attempt: Attempt<'_>, object: &mut Object) -> Result<(), ApiError> {
     for plugin in attempt.registry.admission.enabled.in_order() {
         change_by(plugin, attempt, object).await?;
@@ -67,7 +65,7 @@ async fn change_by(
     Ok(())
 }
 
-/// Asks the plugins that may refuse an object, which is as it would be stored.
+/// Runs the validating phase on the object as it would be stored.
 pub(super) async fn check(attempt: Attempt<'_>, object: &Object) -> Result<(), ApiError> {
     for plugin in attempt.registry.admission.enabled.in_order() {
         check_by(plugin, attempt, object).await?;

@@ -1,5 +1,5 @@
-//! Where webhooks and policies are asked about a request: the last who change an object, and the last
-//! but for quotas who refuse it.
+//! Calls webhooks and policies. They are last in the mutating phase, and only quota follows them in
+//! the validating phase.
 
 use std::mem::take;
 
@@ -17,12 +17,12 @@ use crate::registry::context::{Warnings, WriteContext};
 use crate::registry::scale::{scale_of, set_replicas};
 use crate::registry::{Registry, Target};
 
-/// Who deletes an object, and where warnings go.
+/// The user of a delete, and the collector of its warnings.
 #[derive(Clone, Copy)]
 pub struct Deletion<'a> {
     pub user: &'a User,
     pub notes: &'a Warnings,
-    /// Not one object is deleted but a collection, whose objects nobody has named.
+    /// The delete is part of a deletecollection, so the request names no object.
     pub of_collection: bool,
 }
 
@@ -39,14 +39,14 @@ fn attributes<'a>(
     request
 }
 
-/// Whether the rules of all webhooks and policies are about other things than this update.
+/// Whether no webhook or policy matches this update.
 pub(super) fn ignores_update(registry: &Registry, target: &Target, context: &WriteContext) -> bool {
     let (extensions, WriteContext { user, warnings, .. }) = (&registry.extensions, context);
     (extensions.changes_nothing() && extensions.refuses_nothing())
         || extensions.ignore(&Attributes::new(registry, Operation::Update, target, user, warnings))
 }
 
-/// Lets webhooks and policies change an object; gives whether they did.
+/// Runs the mutating policies and webhooks. Returns whether the object changed.
 pub(super) async fn change(
     registry: &Registry,
     target: &Target,
@@ -67,7 +67,7 @@ pub(super) async fn change(
         false => take(object),
     });
     let old = old_scale.as_ref().or(old);
-    // Boxed: what is asked and answered would make every write's future large.
+    // Boxed, because this future would make the future of every write large.
     let asked = Box::pin(registry.extensions.change(&request, &mut changing, old, rounds)).await;
     let changed = changing.unwrap_or_default();
     if is_scale(target) {
@@ -78,12 +78,12 @@ pub(super) async fn change(
     asked
 }
 
-/// Whether only the number of replicas is written: all that anybody is shown is a `Scale`.
+/// For the `scale` subresource, webhooks and policies see a `Scale`.
 fn is_scale(target: &Target) -> bool {
     target.subresource == "scale"
 }
 
-/// Asks webhooks and policies whether an object may be stored.
+/// Runs the validating policies and webhooks.
 pub(super) async fn check(
     registry: &Registry,
     target: &Target,
@@ -97,7 +97,7 @@ pub(super) async fn check(
     let operation = if old.is_some() { Operation::Update } else { Operation::Create };
     let mut request = attributes(registry, operation, target, context);
     if request.name.is_empty() {
-        // By now it has one, even if the client left that to the server.
+        // A generated name is known by now.
         object::name(new).clone_into(&mut request.name);
     }
     let scale = |object: &Object| is_scale(target).then(|| scale_of(&target.entry, object));
@@ -107,7 +107,8 @@ pub(super) async fn check(
     Box::pin(registry.extensions.check(&request, objects)).await
 }
 
-/// Asks about what is created and not stored: a binding, an eviction, a request for a token, a review.
+/// Admits the creation of an object that is not stored: a binding, eviction, token request or
+/// review.
 pub async fn pass_by(
     registry: &Registry,
     target: &Target,
@@ -123,7 +124,7 @@ pub async fn pass_by(
     check(registry, target, object, None, context).await
 }
 
-/// Asks whether an object may be deleted.
+/// Admits a delete.
 pub async fn check_delete(
     registry: &Registry,
     target: &Target,
@@ -148,7 +149,7 @@ pub async fn check_delete(
     Box::pin(extensions.check(&request, Objects { new: None, old: Some(old) })).await
 }
 
-/// Asks about a connection to a pod, a service or a node. `path` is where it goes behind a proxy.
+/// Admits a connection to a pod, service or node. `path` is the path behind a proxy.
 pub async fn connect(
     registry: &Registry,
     target: &Target,

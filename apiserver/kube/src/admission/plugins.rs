@@ -1,14 +1,13 @@
-//! The names of kube-apiserver's admission plugins, in the order in which they are asked, and which of
-//! them are on.
+//! The names and order of kube-apiserver's admission plugins, and the set of enabled ones.
 
-/// Declares the plugins in their order, each with whether it is on unless a flag says otherwise.
+/// Declares the plugins in order, each with whether it is enabled by default.
 macro_rules! plugins {
     ($($name:ident $is_on:literal,)*) => {
         /// An admission plugin.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub enum Plugin { $($name,)* }
 
-        /// All of them.
+        /// All plugins, in order.
         const ALL: &[(Plugin, &str, bool)] =
             &[$((Plugin::$name, stringify!($name), $is_on),)*];
     };
@@ -22,7 +21,7 @@ plugins! {
     LimitPodHardAntiAffinityTopology false,
     LimitRanger true,
     ServiceAccount true,
-    // Off in a bare kube-apiserver, but on in every cluster that has nodes.
+    // Off in a bare kube-apiserver, but enabled in every cluster that has nodes.
     NodeRestriction true,
     TaintNodesByCondition true,
     AlwaysPullImages false,
@@ -61,7 +60,7 @@ plugins! {
 
 const _: () = assert!(ALL.len() <= u64::BITS as usize, "one bit for each plugin");
 
-/// The plugins that are on, a bit for each.
+/// The set of enabled plugins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Enabled(u64);
 
@@ -82,8 +81,8 @@ impl Default for Enabled {
 }
 
 impl Enabled {
-    /// The plugins of `--enable-admission-plugins` and `--disable-admission-plugins`. The error is
-    /// what kube-apiserver says to such flags.
+    /// Applies `--enable-admission-plugins` and `--disable-admission-plugins`. Errors are worded as
+    /// by kube-apiserver.
     pub fn select(enable: &[String], disable: &[String]) -> Result<Enabled, String> {
         let both = enable.iter().filter(|name| !name.is_empty() && disable.contains(name));
         let mut both: Vec<&str> = both.map(String::as_str).collect();
@@ -99,12 +98,12 @@ impl Enabled {
         Ok(Enabled((Enabled::default().0 & !off) | on))
     }
 
-    /// Those that are on, in the order in which they are asked.
+    /// The enabled plugins, in order.
     pub fn in_order(self) -> impl Iterator<Item = Plugin> {
         ALL.iter().map(|(plugin, _, _)| *plugin).filter(move |plugin| self.has(*plugin))
     }
 
-    /// Whether no plugin is on that is off by default.
+    /// Whether only default plugins are enabled.
     pub fn has_no_more_than_default(self) -> bool {
         const DEFAULT: u64 = default_bits();
         self.0 & !DEFAULT == 0

@@ -1,5 +1,5 @@
-//! PodGroupProtection and PodGroupWorkloadExists: groups of pods stay while pods are in them, and belong to a
-//! workload that there is.
+//! The PodGroupProtection and PodGroupWorkloadExists plugins: a PodGroup is kept while it has pods,
+//! and must refer to an existing Workload.
 
 use mainstay_json::json;
 use mainstay_machinery::object;
@@ -10,7 +10,7 @@ use super::attempt::Attempt;
 use crate::registry::Target;
 
 const GROUP: &str = "scheduling.k8s.io";
-/// kube-controller-manager takes it away when no pod is left.
+/// kube-controller-manager removes this when the group has no pods.
 const FINALIZER: &str = "scheduling.k8s.io/podgroup-protection";
 
 pub(super) fn protect(attempt: Attempt<'_>, group: &mut Object) {

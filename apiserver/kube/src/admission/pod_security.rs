@@ -1,5 +1,5 @@
-//! PodSecurity: the labels of a namespace say how much its pods may do. Pods that do more are refused, and
-//! who writes a template of such pods is warned.
+//! The PodSecurity plugin: enforces the Pod Security Standards selected by namespace labels, and
+//! warns about pod templates that violate them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,18 +16,18 @@ use crate::registry::context::WriteContext;
 use crate::registry::{Registry, Target, storage_error};
 use crate::storage::keys;
 
-/// What the names of annotations for the audit log begin with.
+/// The prefix of audit annotations.
 const ANNOTATION: &str = "pod-security.kubernetes.io/";
 
-/// Pods that are read at a time.
+/// Pods read per page.
 const CHUNK: usize = 500;
 
-/// What a `PodSecurityConfiguration` says.
+/// A `PodSecurityConfiguration`.
 #[derive(Debug, Clone, Default)]
 pub struct PodSecurity {
-    /// For what a namespace has no label.
+    /// The levels for namespaces without labels.
     pub defaults: Policy,
-    /// Nothing is asked of these users, in these namespaces, and of pods of these runtime classes.
+    /// Exempt users, namespaces and runtime classes.
     pub users: Vec<String>,
     pub namespaces: Vec<String>,
     pub runtime_classes: Vec<String>,
@@ -55,7 +55,7 @@ impl PodSecurity {
             let field = label.rsplit('/').next().unwrap_or("");
             return Err(format!("defaults.{field}: Invalid value: {value:?}: {why}"));
         }
-        // Here no default follows from another one.
+        // In the configuration, `warn` does not default to `enforce`.
         if !labels.contains_key("pod-security.kubernetes.io/warn") {
             defaults.warn.level = Level::Privileged;
         }
@@ -71,7 +71,7 @@ impl PodSecurity {
         })
     }
 
-    /// Why nothing is asked of a pod, if that is so.
+    /// The reason why a pod is exempt, if it is.
     fn exemption(
         &self,
         target: &Target,
@@ -93,7 +93,7 @@ impl PodSecurity {
     }
 }
 
-/// Refuses what the namespace's policy does not allow, and tells of what it warns of.
+/// Enforces the namespace's policy, and records its warnings and audit annotations.
 pub(super) async fn check(
     registry: &Registry,
     target: &Target,
@@ -142,7 +142,7 @@ pub(super) async fn check(
     Ok(())
 }
 
-/// The `metadata` and `spec` of the pods that a write is about: a pod's own, or a template's.
+/// The `metadata` and `spec` of the pod or pod template in an object.
 fn pod_of<'a>(target: &Target, object: &'a Object) -> Option<(&'a Value, &'a Value)> {
     const IGNORED: [&str; 3] = ["binding", "eviction", "status"];
     let row = &target.entry.resource;
@@ -162,8 +162,7 @@ fn pod_of<'a>(target: &Target, object: &'a Object) -> Option<(&'a Value, &'a Val
     Some((&template["metadata"], template.get("spec")?))
 }
 
-/// Whether something changes that a policy has a say in: of a pod that is there only images can, and
-/// which containers it has.
+/// Whether a pod update needs evaluation: it changes an image or adds a container.
 fn is_significant(new: &Object, old: &Object) -> bool {
     let images = |pod: &Object, field: &str| -> Vec<Value> {
         let containers = object::list_at(pod, &["spec", field]).iter();
@@ -190,7 +189,7 @@ async fn policy_of(registry: &Registry, namespace: &str) -> Result<Policy, ApiEr
     Ok(Policy::of_labels(object::labels(&namespace), defaults).0)
 }
 
-/// Labels must make sense, and who forbids what pods do already is told of them.
+/// Validates a namespace's labels, and warns about existing pods that violate a stricter level.
 async fn check_namespace(
     registry: &Registry,
     target: &Target,
@@ -231,8 +230,8 @@ async fn check_namespace(
     Ok(())
 }
 
-/// What pods of a namespace do that a level would not allow, as warnings. Of pods that have the same
-/// controller one is looked at first, as there may be more than can be looked at.
+/// Warnings about the existing pods that violate a level. The number of checked pods is bounded, so
+/// one pod per controller is checked first.
 async fn violations_in(
     registry: &Registry,
     namespace: &str,
@@ -287,11 +286,11 @@ fn controller(pod: &Object) -> Option<String> {
     controllers.next().map(|owner| owner["uid"].as_str().unwrap_or("").to_owned())
 }
 
-/// What is wrong with pods that were looked at.
+/// The violations of the checked pods.
 #[derive(Default)]
 struct Findings {
     checked: usize,
-    /// By what is wrong: the first pod by name, and how many there are.
+    /// By violation: the first pod by name, and the number of pods.
     pods: BTreeMap<String, (String, usize)>,
 }
 

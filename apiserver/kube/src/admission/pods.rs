@@ -1,4 +1,4 @@
-//! DefaultTolerationSeconds: how long a pod stays on a node that has gone silent.
+//! The DefaultTolerationSeconds plugin: how long a pod stays on a not-ready or unreachable node.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;

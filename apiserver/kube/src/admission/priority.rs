@@ -1,4 +1,4 @@
-//! Priority: how important a pod is, which is the number behind the name of its class.
+//! The Priority plugin: resolves a pod's priority class to its priority and preemption policy.
 
 use std::rc::Rc;
 
@@ -11,14 +11,14 @@ use super::attempt::Attempt;
 use crate::registry::Target;
 
 const GROUP: &str = "scheduling.k8s.io";
-/// The two classes that every cluster has.
+/// The classes that every cluster has.
 const OF_THE_SYSTEM: [(&str, i64); 2] =
     [("system-cluster-critical", 2_000_000_000), ("system-node-critical", 2_000_001_000)];
 const PREEMPTS: &str = "PreemptLowerPriority";
-/// What a pod has of its class.
+/// The pod fields that come from the class.
 const TAKEN: [&str; 2] = ["priority", "preemptionPolicy"];
 
-/// What a class gives to its pods.
+/// The values that a class gives its pods.
 #[derive(Debug, PartialEq)]
 struct Given {
     class: String,
@@ -44,7 +44,7 @@ impl Given {
     }
 }
 
-/// A new pod gets what its class gives; one that is written again keeps what it has.
+/// Resolves the class of a new pod. An update keeps the existing values.
 pub(super) async fn of_pod(attempt: Attempt<'_>, pod: &mut Object) -> Result<(), ApiError> {
     if let Some(old) = attempt.old {
         keep(pod, old);
@@ -85,7 +85,7 @@ async fn class(attempt: Attempt<'_>, name: &str) -> Result<Option<Given>, ApiErr
     }))
 }
 
-/// The class of pods that name none. There should be one; of several it is the least important.
+/// The default class. If a race created several, the lowest priority wins.
 fn default_of(classes: &[Rc<Object>]) -> Option<&Object> {
     let is_default = |class: &&Object| class.get("globalDefault") == Some(&Value::Bool(true));
     classes
@@ -95,7 +95,7 @@ fn default_of(classes: &[Rc<Object>]) -> Option<&Object> {
         .min_by_key(|class| object::integer_at(class, &["value"]))
 }
 
-/// A pod may say itself what it is given, but nothing else.
+/// Sets the resolved values. Rejects a pod that specifies different ones.
 fn give(pod: &mut Object, given: Given) -> Result<(), String> {
     const COMPUTED: &str =
         "must not be provided in pod spec; priority admission controller computed";
@@ -122,7 +122,7 @@ fn give(pod: &mut Object, given: Given) -> Result<(), String> {
     Ok(())
 }
 
-/// There is one default at most.
+/// Allows at most one default class.
 pub(super) async fn check_class(attempt: Attempt<'_>, class: &Object) -> Result<(), ApiError> {
     let is_default = class.get("globalDefault") == Some(&Value::Bool(true));
     if !is_default || !attempt.is_of(GROUP, "priorityclasses") {
@@ -140,7 +140,7 @@ pub(super) async fn check_class(attempt: Attempt<'_>, class: &Object) -> Result<
     }
 }
 
-/// The classes of the system's own pods stay.
+/// System classes cannot be deleted.
 pub(super) fn delete(target: &Target) -> Result<(), ApiError> {
     let row = &target.entry.resource;
     let is_class = row.group == GROUP && row.plural == "priorityclasses";

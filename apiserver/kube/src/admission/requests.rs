@@ -1,5 +1,4 @@
-//! What a pod asks for as a whole (KEP-753, KEP-2837): the containers that run together, or the one that needs
-//! most before them, and what its runtime costs.
+//! Computes a pod's total requests and limits (KEP-753, KEP-2837).
 
 use std::collections::BTreeMap;
 
@@ -8,15 +7,15 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::quantity::Quantity;
 
-/// Amounts by the names of resources.
+/// Quantities by resource name.
 pub(super) type Amounts = BTreeMap<String, Quantity>;
 
-/// The `requests` or the `limits` of a pod, with what its runtime costs.
+/// A pod's `requests` or `limits`, including its overhead.
 pub(super) fn of_pod(pod: &Object, kind: &str) -> Amounts {
     let mut all = of_containers(pod, kind);
     let overhead = object::at(pod, &["spec", "overhead"]).map(read).unwrap_or_default();
     for (name, amount) in overhead {
-        // What is not limited does not become so by what is added.
+        // Overhead does not add a limit to an unlimited resource.
         if kind == "requests" || all.contains_key(&name) {
             add(&mut all, &name, amount);
         }
@@ -24,14 +23,13 @@ pub(super) fn of_pod(pod: &Object, kind: &str) -> Amounts {
     all
 }
 
-/// The `requests` or the `limits` of a pod's containers together, or of the pod as a whole where it has
-/// such.
+/// The total `requests` or `limits` of a pod's containers. Pod-level resources take precedence.
 pub(super) fn of_containers(pod: &Object, kind: &str) -> Amounts {
     let mut running = Amounts::new();
     for container in object::list_at(pod, &["spec", "containers"]) {
         add_all(&mut running, &read(&container["resources"][kind]));
     }
-    // Those before the others run one by one, beside sidecars that were started earlier and stay.
+    // Init containers run one at a time, beside the sidecars that started before them.
     let (mut sidecars, mut most) = (Amounts::new(), Amounts::new());
     for container in object::list_at(pod, &["spec", "initContainers"]) {
         let own = read(&container["resources"][kind]);
@@ -52,7 +50,7 @@ pub(super) fn of_containers(pod: &Object, kind: &str) -> Amounts {
     running
 }
 
-/// The amounts in a map.
+/// Parses a map of quantities.
 pub(super) fn read(amounts: &Value) -> Amounts {
     let entries = amounts.as_object().into_iter().flatten();
     entries
@@ -60,7 +58,7 @@ pub(super) fn read(amounts: &Value) -> Amounts {
         .collect()
 }
 
-/// Adds an amount to what is there.
+/// Adds a quantity to a resource's total.
 pub(super) fn add(amounts: &mut Amounts, name: &str, amount: Quantity) {
     let sum = match amounts.get(name) {
         Some(own) => own.plus(&amount),
@@ -73,7 +71,7 @@ fn add_all(amounts: &mut Amounts, others: &Amounts) {
     others.iter().for_each(|(name, amount)| add(amounts, name, amount.clone()));
 }
 
-/// Takes those of the other amounts that are larger.
+/// Takes the maximum for each resource.
 fn raise(amounts: &mut Amounts, others: Amounts) {
     for (name, amount) in others {
         if amounts.get(&name).is_none_or(|own| own.compare(&amount).is_lt()) {

@@ -1,4 +1,5 @@
-//! PodResizeValidator and NodeDeclaredFeatureValidator: a running pod changes only as far as its node can follow.
+//! The PodResizeValidator and NodeDeclaredFeatureValidator plugins: reject a pod update that its
+//! node cannot carry out.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -9,7 +10,7 @@ use mainstay_machinery::status::ApiError;
 use super::attempt::Attempt;
 use super::requests::of_pod;
 
-/// The node of a pod whose specification changes; none for others.
+/// The pod's node, if the update changes the pod's spec.
 async fn node_of(attempt: Attempt<'_>, pod: &Object) -> Result<Option<Object>, ApiError> {
     let name = object::text_at(pod, &["spec", "nodeName"]);
     let generation = |pod: &Object| object::integer_at(pod, &["metadata", "generation"]);
@@ -34,7 +35,7 @@ pub(super) async fn check_room(attempt: Attempt<'_>, pod: &Object) -> Result<(),
     Err(error.with_details(details))
 }
 
-/// Why a node can't give a pod what it asks for, and the cause by its name.
+/// Why the node cannot satisfy the pod's requests, and the type of the cause.
 fn problem(pod: &Object, node: &Object) -> Option<(String, &'static str)> {
     let system = object::text_at(node, &["metadata", "labels", "kubernetes.io/os"]);
     if !matches!(system, "" | "linux") {
@@ -83,7 +84,7 @@ pub(super) async fn check_features(attempt: Attempt<'_>, pod: &Object) -> Result
     Err(attempt.forbidden(pod, &why))
 }
 
-/// What a kubelet has to be able to do for a change of a pod.
+/// The kubelet features that an update requires.
 fn features(pod: &Object, old: &Object) -> Vec<&'static str> {
     let of_all = |pod: &Object| object::at(pod, &["spec", "resources"]).cloned();
     let of_first = |pod: &Object| -> Vec<Value> {

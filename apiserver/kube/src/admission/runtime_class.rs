@@ -1,4 +1,4 @@
-//! RuntimeClass: what the runtime of a pod costs besides its containers, and where it is to be found.
+//! The RuntimeClass plugin: applies a class's overhead and scheduling constraints to its pods.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -26,7 +26,7 @@ async fn class_of(attempt: Attempt<'_>, pod: &Object) -> Result<Option<Object>, 
     }
 }
 
-/// Sets what the class of a new pod says.
+/// Applies the runtime class to a new pod.
 pub(super) async fn complete(attempt: Attempt<'_>, pod: &mut Object) -> Result<(), ApiError> {
     if !attempt.is_of("", "pods") {
         return Ok(());
@@ -45,7 +45,7 @@ pub(super) async fn complete(attempt: Attempt<'_>, pod: &mut Object) -> Result<(
     }
 }
 
-/// Has a pod go where nodes have its runtime.
+/// Merges the class's node selector and tolerations into the pod.
 fn place(pod: &mut Object, scheduling: &Object) -> Result<(), String> {
     let spec = object::map_mut(pod, "spec");
     if let Some(wanted) = object::map(scheduling, "nodeSelector") {
@@ -70,7 +70,7 @@ fn place(pod: &mut Object, scheduling: &Object) -> Result<(), String> {
     Ok(())
 }
 
-/// Refuses a pod that counts on another overhead than its class has.
+/// Rejects a pod whose overhead differs from that of its class.
 pub(super) async fn check(attempt: Attempt<'_>, pod: &Object) -> Result<(), ApiError> {
     if !attempt.is_of("", "pods") {
         return Ok(());
@@ -91,7 +91,7 @@ pub(super) async fn check(attempt: Attempt<'_>, pod: &Object) -> Result<(), ApiE
     Err(attempt.forbidden(pod, why))
 }
 
-/// Whether two maps hold the same amounts, however they are written.
+/// Whether two maps hold equal quantities.
 fn is_same(left: &Value, right: &Value) -> bool {
     let amounts = |value: &Value| -> Option<Vec<(String, Quantity)>> {
         let entries = value.as_object()?.iter();

@@ -1,7 +1,7 @@
-//! ServiceAccount: every pod acts as an account of its namespace, and finds a token of it.
+//! The ServiceAccount plugin: sets a pod's service account and mounts its token.
 //!
-//! Unlike in kube-apiserver an account `default` that is not there is no reason to refuse a pod that
-//! names none: this server may run without the controller that makes one in each namespace.
+//! Unlike kube-apiserver, it admits a pod whose `default` account does not exist, because the
+//! server may run without the controller that creates that account.
 
 use std::rc::Rc;
 
@@ -16,8 +16,7 @@ use crate::storage::keys;
 const DEFAULT_ACCOUNT: &str = "default";
 const TOKEN_PATH: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 const VOLUME_PREFIX: &str = "kube-api-access-";
-/// A token is good for an hour and a few seconds: kube-apiserver knows by the odd number that it
-/// was asked for here.
+/// One hour and seven seconds. The token endpoint recognizes injected volumes by this value.
 const TOKEN_SECONDS: i64 = 3607;
 const MIRROR_ANNOTATION: &str = "kubernetes.io/config.mirror";
 
@@ -26,7 +25,7 @@ pub(super) async fn create(
     target: &Target,
     pod: &mut Object,
 ) -> Result<(), ApiError> {
-    // Mirror pods are shown by a kubelet for pods that it runs anyway.
+    // A mirror pod represents a static pod, which its kubelet runs regardless.
     if object::at(pod, &["metadata", "annotations", MIRROR_ANNOTATION]).is_some() {
         return match reference_of_mirror(pod) {
             Some(why) => Err(ApiError::forbidden(target.resource(), object::name(pod), why)),
@@ -59,7 +58,7 @@ pub(super) async fn create(
     Ok(())
 }
 
-/// What the pod refers to though a mirror pod may not: its kubelet has no right to read it.
+/// A reference that a mirror pod must not have, because it would give its kubelet access.
 fn reference_of_mirror(pod: &Object) -> Option<&'static str> {
     if !object::text_at(pod, &["spec", "serviceAccountName"]).is_empty() {
         return Some("a mirror pod may not reference service accounts");
@@ -74,7 +73,7 @@ fn reference_of_mirror(pod: &Object) -> Option<&'static str> {
         .then_some("a mirror pod may not use ServiceAccountToken volume projections")
 }
 
-/// Whether a secret is named anywhere below: for images, variables or volumes.
+/// Whether the value references a Secret at any depth.
 fn names_secrets(value: &Value) -> bool {
     let is_name = |(name, value): (&Text, &Value)| {
         let named = name == "imagePullSecrets"
@@ -104,14 +103,14 @@ async fn find(
     }
 }
 
-/// The pod's own word counts, then the account's; yes when neither has one.
+/// The pod's setting takes precedence over the account's. The default is true.
 fn automounts(spec: &Object, account: &Object) -> bool {
     const FIELD: &str = "automountServiceAccountToken";
     let own = spec.get(FIELD).and_then(Value::as_bool);
     own.or_else(|| account.get(FIELD).and_then(Value::as_bool)).unwrap_or(true)
 }
 
-/// Gives every container that has nothing there yet the account's token.
+/// Mounts the token in every container that has no mount at that path.
 fn mount_token(registry: &Registry, spec: &mut Object) {
     let present = object::list(spec, "volumes")
         .iter()
@@ -143,7 +142,7 @@ fn mount_token(registry: &Registry, spec: &mut Object) {
     }
 }
 
-/// The token, the certificate to know the server by, and the namespace.
+/// The projected volume with the token, the cluster CA and the namespace.
 fn token_volume(name: &str) -> Value {
     json!({"name": name, "projected": {
         "defaultMode": 420,

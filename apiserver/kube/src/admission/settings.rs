@@ -1,5 +1,4 @@
-//! What admission plugins are told at start: which of them run, and the file of
-//! `--admission-control-config-file`.
+//! The admission configuration: the enabled plugins and `--admission-control-config-file`.
 
 use std::path::{Path, PathBuf};
 
@@ -18,20 +17,20 @@ use super::quota::charges::Charges;
 use crate::encoding;
 use crate::encoding::BodyFormat;
 
-/// What plugins are told; the same on every core.
+/// The admission configuration, shared by all cores.
 #[derive(Debug, Clone)]
 pub struct Settings {
     pub enabled: Enabled,
-    /// Seconds that a pod stays on a node that is not ready.
+    /// The default toleration of a not-ready node, in seconds.
     pub not_ready_seconds: i64,
-    /// Seconds that a pod stays on a node that can't be reached.
+    /// The default toleration of an unreachable node, in seconds.
     pub unreachable_seconds: i64,
     pub pod_security: PodSecurity,
     pub(super) tolerations: Tolerations,
     pub(super) node_selectors: NodeSelectors,
     pub(super) event_rates: EventRates,
     pub(super) image_policy: Option<ImagePolicy>,
-    /// Charges of quotas that are under way.
+    /// The pending quota charges.
     pub charges: Charges,
 }
 
@@ -53,7 +52,7 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// What the flags, and the file that they name, say.
+    /// Reads the flags and the configuration file.
     pub fn read(flags: &AdmissionFlags) -> Result<Settings, String> {
         let enabled =
             Enabled::select(&flags.enable_admission_plugins, &flags.disable_admission_plugins)?;
@@ -61,7 +60,7 @@ impl Settings {
             Some(file) => Configurations::read(file)?,
             None => Configurations::default(),
         };
-        // The others have something to do without a configuration, too.
+        // Only this plugin requires a configuration.
         let image_policy = match enabled.has(Plugin::ImagePolicyWebhook) {
             true => of_plugins.read_one(Plugin::ImagePolicyWebhook, ImagePolicy::read)?,
             false => None,
@@ -86,7 +85,7 @@ impl Settings {
     }
 }
 
-/// The documents of single plugins.
+/// The configuration documents of individual plugins.
 #[derive(Debug, Default)]
 struct Configurations(Vec<(Plugin, Object)>);
 
@@ -118,7 +117,7 @@ impl Configurations {
         Ok(Configurations(found))
     }
 
-    /// What the document of a plugin says; as always when there is none.
+    /// Parses a plugin's document, or returns the default if it has none.
     fn read_one<T: Default>(
         &self,
         plugin: Plugin,
@@ -132,7 +131,7 @@ impl Configurations {
     }
 }
 
-/// A path in a file is meant from where that file lies.
+/// Resolves a path relative to the file that contains it.
 fn beside(file: &Path, path: &str) -> PathBuf {
     file.parent().unwrap_or(Path::new("")).join(path)
 }

@@ -1,8 +1,8 @@
-//! What tolerations mean beside each other.
+//! Merges and compares tolerations.
 
 use mainstay_json::Value;
 
-/// Puts two lists together and leaves out what others there cover.
+/// Concatenates two lists, dropping tolerations that others cover.
 pub(super) fn merge(first: &[Value], second: &[Value]) -> Vec<Value> {
     let all: Vec<&Value> = first.iter().chain(second).collect();
     let mut merged: Vec<Value> = Vec::new();

@@ -1,5 +1,4 @@
-//! StorageObjectInUseProtection and PersistentVolumeClaimResize: volumes and claims don't vanish while they are
-//! in use, and grow only where that is possible.
+//! The StorageObjectInUseProtection and PersistentVolumeClaimResize plugins.
 
 use mainstay_json::json;
 use mainstay_machinery::object;
@@ -10,7 +9,7 @@ use mainstay_machinery::status::ApiError;
 use super::attempt::Attempt;
 use super::classes::CLAIM_ANNOTATION;
 
-/// The finalizers that hold new objects; controllers take them away.
+/// The finalizers added to new objects. Controllers remove them.
 const FINALIZERS: [(&str, &str, &str); 3] = [
     ("", "persistentvolumes", "kubernetes.io/pv-protection"),
     ("", "persistentvolumeclaims", "kubernetes.io/pvc-protection"),

@@ -1,4 +1,5 @@
-//! Whether the servers behind `APIService` objects answer, in kube-apiserver's words.
+//! Computes the Available condition of `APIService` objects, with kube-apiserver's reasons and
+//! messages.
 
 use std::time::Duration;
 
@@ -12,16 +13,16 @@ use super::objects::Condition;
 use super::resolve::{self, port_name};
 use crate::server::Kube;
 
-/// An answer comes quickly or not at all.
+/// A healthy server responds quickly.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// One failure in so many tries is none: one of several endpoints may just be restarting.
+/// Attempts before a server counts as unavailable, because one of its endpoints may be restarting.
 const TRIES: usize = 3;
 
-/// Who asks, for the other server.
+/// The user and group that this server identifies as.
 const ASKS_AS: (&str, &str) = ("system:kube-aggregator", "system:masters");
 
-/// What is served here is there.
+/// The condition of a locally served API.
 pub(super) fn local() -> Condition {
     Condition {
         is_available: true,
@@ -34,7 +35,7 @@ fn unavailable(reason: &'static str, message: String) -> Condition {
     Condition { is_available: false, reason, message }
 }
 
-/// Looks at a server's service, its endpoints, and whether it answers.
+/// Checks the Service, its endpoints and the server's discovery document.
 pub(super) async fn check(kube: &Kube, remote: &Remote) -> Condition {
     match find_problem(kube, remote).await {
         Some(problem) => problem,
@@ -90,7 +91,7 @@ async fn find_problem(kube: &Kube, remote: &Remote) -> Option<Condition> {
     problem
 }
 
-/// Asks for what every API server has to serve.
+/// Requests the discovery document that every API server must serve.
 async fn ask(kube: &Kube, remote: &Remote) -> Result<(), String> {
     let to_endpoints = kube.options.aggregation.to_endpoints;
     let (registry, port) = (&kube.registry, remote.port);
@@ -115,7 +116,7 @@ async fn ask(kube: &Kube, remote: &Remote) -> Result<(), String> {
     }
 }
 
-/// A question of this server's own.
+/// A request under this server's own identity.
 pub(super) fn request(url: &str) -> Result<Request<Bytes>, String> {
     Request::get(url)
         .header("x-remote-user", ASKS_AS.0)

@@ -1,4 +1,5 @@
-//! What one member does for all: objects for what is served here, and conditions for all.
+//! The controller that registers `APIService` objects for local APIs and updates all conditions. It
+//! runs on one member.
 
 use std::collections::HashMap;
 use std::pin::pin;
@@ -20,16 +21,16 @@ use super::{GROUP, PLURAL, availability, follow, objects};
 use crate::registry::storage_error;
 use crate::server::Kube;
 
-/// How often a server that answers is asked again: kube-apiserver's interval.
+/// The interval for rechecking an available server, as in kube-apiserver.
 const CHECK_INTERVAL_MS: u64 = 30_000;
 
-/// ... and one that does not: its service may come at any moment.
+/// The interval for an unavailable one, whose Service may appear at any time.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Servers that are asked at the same time.
+/// Concurrent availability checks.
 const AT_ONCE: usize = 16;
 
-/// Runs until it is dropped, or shutdown.
+/// Runs until dropped or shutdown.
 pub async fn run(kube: &Rc<Kube>) {
     let files = TlsFiles::new(kube.options.aggregation.tls.clone());
     let mut registered = Registered::default();
@@ -53,7 +54,7 @@ async fn work(
     let start = registry.storage.revision(directory.as_bytes()) + 1;
     let changes = registry.storage.watch(directory.as_bytes(), false, start).await;
     let mut changes = changes.map_err(storage_error)?;
-    // When each server answered last.
+    // When each server last passed its check.
     let mut answered_ms: HashMap<String, u64> = HashMap::new();
     while !kube.shutdown.is_requested() {
         let generation = registry.catalog.generation();
@@ -68,7 +69,7 @@ async fn work(
         }
         let services = objects::all(registry, GROUP, PLURAL, "").await?;
         check_all(kube, files, &services, &mut answered_ms).await?;
-        // Custom resources come and go without a change of these objects, and so do services.
+        // Custom resources and Services change without any event on these objects.
         let asks_others = services.iter().any(follow::is_remote);
         let is_idle = || !asks_others && registry.catalog.generation() == generation;
         let mut stopped = pin!(kube.shutdown.requested());
@@ -84,7 +85,7 @@ async fn work(
     Ok(())
 }
 
-/// Brings the conditions of all objects up to date.
+/// Updates the conditions of all objects.
 async fn check_all(
     kube: &Kube,
     files: &TlsFiles,
@@ -98,7 +99,7 @@ async fn check_all(
     for service in services {
         match follow::remote(service, &own) {
             None => objects::set_condition(&kube.registry, service, &availability::local()).await?,
-            // A change of what it says is looked at at once.
+            // The key includes the spec, so a changed spec is checked immediately.
             Some(remote) if remote.is_available && answered_ms.contains_key(&key(service)) => {}
             Some(remote) => remotes.push((service, remote)),
         }
@@ -116,7 +117,7 @@ async fn check_all(
     Ok(())
 }
 
-/// An object as its author left it.
+/// Identifies an object and its spec.
 fn key(service: &Object) -> String {
     let spec = service.get("spec").map(ToString::to_string).unwrap_or_default();
     format!("{} {spec}", object::uid(service))

@@ -1,4 +1,4 @@
-//! What another API server serves: asked for once a minute, for discovery and OpenAPI here.
+//! Fetches an aggregated server's discovery and OpenAPI documents, once a minute.
 
 use std::time::Duration;
 
@@ -10,10 +10,10 @@ use crate::server::Kube;
 
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Bytes of one of its documents: the largest of kube-apiserver's own have 3 MB.
+/// The maximum document size; kube-apiserver's largest are 3 MB.
 const DOCUMENT_BYTES: usize = 16 << 20;
 
-/// Asks for its resources and its OpenAPI document; the latter may be missing.
+/// Fetches the server's resources and, if it has one, its OpenAPI document.
 pub(super) async fn ask(kube: &Kube, remote: &Remote) -> Result<Described, String> {
     let path = format!("apis/{}/{}", remote.group, remote.version);
     let mut list = get(kube, remote, &format!("/{path}")).await?;
@@ -28,7 +28,7 @@ async fn open_api(kube: &Kube, remote: &Remote, path: &str) -> Result<(String, V
     let index = get(kube, remote, "/openapi/v3").await?;
     let url = index["paths"][path]["serverRelativeURL"].as_str();
     let url = url.ok_or_else(|| format!("no document for {path}"))?;
-    // The hash changes with the document, and nothing else does.
+    // The hash changes exactly when the document does.
     let hash = url.split_once("hash=").map_or("", |(_, hash)| hash).to_owned();
     let known = remote.described.as_ref().and_then(|described| described.open_api.as_ref());
     if let Some(known) = known.filter(|(known, _)| !hash.is_empty() && *known == hash) {

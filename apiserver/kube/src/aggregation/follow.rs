@@ -1,4 +1,4 @@
-//! `APIService` objects as they change: one core of each process tells all cores of it.
+//! The `APIService` informer. One core runs it and publishes the result to all cores.
 
 use std::pin::pin;
 use std::rc::Rc;
@@ -20,18 +20,18 @@ use super::{GROUP, PLURAL, Remote, describe, objects};
 use crate::registry::storage_error;
 use crate::server::Kube;
 
-/// How often other servers are asked what they serve.
+/// How often the discovery documents of aggregated servers are refreshed.
 const DESCRIBE_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The pause after a failure.
+/// The delay after a failure.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// Follows them until shutdown.
+/// Runs the informer until shutdown.
 pub async fn run(kube: &Rc<Kube>) {
     let files = TlsFiles::new(kube.options.aggregation.tls.clone());
     while !kube.shutdown.is_requested() {
         if let Err(error) = follow(kube, &files).await {
-            log::write(LogLevel::Warn, format_args!("APIServices are read anew: {error}"));
+            log::write(LogLevel::Warn, format_args!("APIService watch failed, relisting: {error}"));
         }
         if timer::timeout(RETRY_AFTER, kube.shutdown.requested()).await.is_some() {
             return;
@@ -48,7 +48,7 @@ async fn follow(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiError> {
     let mut described_at_ms = 0;
     while !kube.shutdown.is_requested() {
         let mut remotes = read(kube, files).await?;
-        // Known at once; what it serves may take a moment.
+        // Publish the routes first, because fetching discovery may take a while.
         kube.options.aggregated.publish(remotes.iter().cloned().map(Arc::new).collect());
         let now_ms = timer::monotonic_ms();
         let is_time = now_ms >= described_at_ms + DESCRIBE_INTERVAL.as_millis() as u64;
@@ -61,7 +61,7 @@ async fn follow(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiError> {
                     Ok(described) => remote.described = Some(Arc::new(described)),
                     Err(error) => log::write(
                         LogLevel::Warn,
-                        format_args!("what {} serves can't be told: {error}", remote.name),
+                        format_args!("failed to fetch the discovery document of {}: {error}", remote.name),
                     ),
                 }
             }
@@ -77,7 +77,7 @@ async fn follow(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Those that services serve, with what is known of them.
+/// Lists the remote APIServices, keeping their known discovery documents.
 async fn read(kube: &Kube, files: &TlsFiles) -> Result<Vec<Remote>, ApiError> {
     let known = kube.options.aggregated.remotes();
     let own = files.options();
@@ -91,12 +91,12 @@ async fn read(kube: &Kube, files: &TlsFiles) -> Result<Vec<Remote>, ApiError> {
     Ok(remotes.collect())
 }
 
-/// Whether another server is meant.
+/// Whether the APIService points to another server.
 pub(super) fn is_remote(service: &Object) -> bool {
     object::at(service, &["spec", "service"]).is_some_and(|service| service.is_object())
 }
 
-/// What an object says; `None` for what is served here. `own` is what this server shows.
+/// Parses a remote APIService; `None` for a local one. `own` holds the proxy client certificate.
 pub(super) fn remote(service: &Object, own: &TlsOptions) -> Option<Remote> {
     let at = |path: &[&str]| object::text_at(service, path).to_owned();
     if !is_remote(service) {

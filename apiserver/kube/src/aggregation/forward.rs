@@ -1,4 +1,4 @@
-//! Takes a request to the API server that it is for, with word of who asks.
+//! Proxies a request to an aggregated API server, with the user's identity in headers.
 
 use std::time::Duration;
 
@@ -15,13 +15,14 @@ use crate::proxy::Upstream;
 use crate::server::Kube;
 use crate::{answer, proxy};
 
-/// Clients ask all servers what they serve before they do anything: none may hold them up.
+/// Clients fetch discovery from all servers before anything else, so no server may delay them for
+/// long.
 const DISCOVERY_PATIENCE: Duration = Duration::from_secs(5);
 
-/// What kube-apiserver says instead of a redirect.
+/// kube-apiserver's response in place of a redirect.
 const REDIRECTED: &str = "the backend attempted to redirect this request, which is not permitted";
 
-/// Answers with what the other server says.
+/// Proxies the request and returns the server's response.
 pub async fn serve(
     kube: &Kube,
     call: &Call,
@@ -62,12 +63,12 @@ pub async fn serve(
     }
 }
 
-/// A client that follows takes its credentials to wherever the other server says.
+/// A client that followed a redirect would send its credentials wherever the server points.
 fn is_redirect(answer: &Answer) -> bool {
     answer.status().is_redirection() && answer.headers().contains_key(LOCATION)
 }
 
-/// Who asks, as servers believe it of one with the right certificate.
+/// The request headers that identify the user to a server that trusts the proxy client certificate.
 fn identity(user: &User) -> HeaderMap {
     let mut headers = HeaderMap::new();
     let mut add = |name: HeaderName, text: &str| {
@@ -91,7 +92,7 @@ fn identity(user: &User) -> HeaderMap {
     headers
 }
 
-/// What may not stand in the name of a header is written as in a URL.
+/// Percent-encodes the bytes that are invalid in a header name.
 fn escape(key: &str) -> String {
     let mut escaped = String::new();
     for byte in key.bytes() {

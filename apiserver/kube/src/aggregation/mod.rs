@@ -1,9 +1,9 @@
-//! Other API servers behind this one (`APIService` objects): a group and version that a service serves
-//! is reached, and found in discovery, as if it were served here.
+//! API aggregation: a group version that an `APIService` delegates to a Service is routed and
+//! discovered as if it were local.
 //!
-//! One core of each process follows the objects (`follow`) and publishes a [`Table`] for all cores.
-//! `forward` takes requests there. The member that leads keeps objects for what is served here
-//! (`register`) and says which servers answer (`availability`).
+//! The `informer` on one core publishes a [`Table`] for all cores, and `forward` proxies requests.
+//! The leader maintains the objects of local APIs (`register`) and the Available conditions
+//! (`availability`).
 
 mod availability;
 mod controller;
@@ -26,26 +26,26 @@ use mainstay_machinery::request::path::RequestInfo;
 use mainstay_net::client::{TlsOptions, TlsPaths};
 pub use priorities::of_group as group_priority;
 
-/// The group of `APIService` objects, and their plural.
+/// The group and plural of `APIService`.
 pub const GROUP: &str = "apiregistration.k8s.io";
 pub const PLURAL: &str = "apiservices";
 
-/// What the flags say.
+/// The aggregation flags.
 #[derive(Debug, Clone, Default)]
 pub struct AggregationOptions {
-    /// The certificate by which other API servers know this one; without it they don't believe who its
-    /// users are.
+    /// The proxy client certificate. Without it, aggregated servers do not trust the identity
+    /// headers.
     pub tls: TlsPaths,
-    /// Connect to a service's endpoints and not to its own address.
+    /// Connect to a Service's endpoints instead of its cluster IP.
     pub to_endpoints: bool,
-    /// Clients are told of redirects; without it a server that answers with one has failed.
+    /// Pass redirects on to clients. Otherwise a redirect is an error.
     pub tells_redirects: bool,
 }
 
-/// A group and version that a service serves.
+/// A group version served by an aggregated server.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Remote {
-    /// Of the object: `v1beta1.metrics.k8s.io`.
+    /// The object's name, such as `v1beta1.metrics.k8s.io`.
     pub name: String,
     pub group: String,
     pub version: String,
@@ -55,25 +55,25 @@ pub struct Remote {
     pub service: String,
     pub port: u16,
     pub tls: Arc<TlsOptions>,
-    /// What the object's condition says.
+    /// The object's Available condition.
     pub is_available: bool,
-    /// What it serves; `None` until it has said so once.
+    /// Its discovery data; `None` until first fetched.
     pub described: Option<Arc<Described>>,
 }
 
-/// What another API server says of itself.
+/// An aggregated server's discovery data.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Described {
     /// `resources` of its `APIResourceList`.
     pub resources: Vec<Value>,
-    /// Its OpenAPI v3 document, and what changes with it.
+    /// The hash and content of its OpenAPI v3 document.
     pub open_api: Option<(String, Value)>,
 }
 
-/// All of them, as every core sees them.
+/// A snapshot of all remote APIServices.
 pub type Remotes = Arc<Vec<Arc<Remote>>>;
 
-/// What one core publishes and all others read.
+/// The routing table that one core publishes and all cores read.
 #[derive(Debug, Default)]
 pub struct Table {
     generation: AtomicU64,
@@ -81,7 +81,7 @@ pub struct Table {
 }
 
 impl Table {
-    /// Changes with the table.
+    /// Increases with every change of the table.
     pub fn generation(&self) -> u64 {
         self.generation.load(Ordering::Acquire)
     }
@@ -99,7 +99,7 @@ impl Table {
     }
 }
 
-/// Who serves what a request is about, if it is another server.
+/// The aggregated server for the request's path, if any.
 pub fn find<'a>(remotes: &'a [Arc<Remote>], info: &RequestInfo) -> Option<&'a Arc<Remote>> {
     if remotes.is_empty() {
         return None;
@@ -112,14 +112,14 @@ pub fn find<'a>(remotes: &'a [Arc<Remote>], info: &RequestInfo) -> Option<&'a Ar
     remotes.iter().find(|remote| remote.group == group && remote.version == version)
 }
 
-/// For Prometheus, in kube-apiserver's words: which of them don't answer.
+/// Renders kube-apiserver's availability metric.
 pub fn measures(remotes: &[Arc<Remote>]) -> String {
     const NAME: &str = "aggregator_unavailable_apiservice";
     if remotes.is_empty() {
         return String::new();
     }
     let mut page = format!(
-        "# HELP {NAME} Whether an API server behind this one does not answer (1).\n# TYPE {NAME} gauge\n"
+        "# HELP {NAME} Whether an aggregated API server is unavailable (1).\n# TYPE {NAME} gauge\n"
     );
     for remote in remotes {
         let value = u8::from(!remote.is_available);

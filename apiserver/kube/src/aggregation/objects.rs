@@ -1,4 +1,4 @@
-//! `APIService` objects and what they speak of, read and written.
+//! Reads and writes `APIService` objects and the objects that they refer to.
 
 use std::rc::Rc;
 
@@ -22,8 +22,7 @@ pub(super) fn entry(registry: &Registry, group: &str, plural: &str) -> Result<Rc
     registry.catalog.entry(group, "v1", plural).cloned().ok_or_else(ApiError::no_such_path)
 }
 
-/// All objects of a resource in a namespace (in all of them when it is empty); what can't be read is
-/// left out.
+/// Lists a resource in a namespace, or in all if it is empty. Undecodable objects are skipped.
 pub(super) async fn all(
     registry: &Registry,
     group: &str,
@@ -56,7 +55,7 @@ fn context() -> WriteContext {
     }
 }
 
-/// Somebody was faster: it is looked at again.
+/// Ignores a concurrent change, which triggers another reconciliation.
 fn unless_changed<T>(result: Result<T, ApiError>) -> Result<(), ApiError> {
     match result {
         Err(error) if [404, 409].contains(&error.code().as_u16()) => Ok(()),
@@ -81,7 +80,7 @@ pub(super) async fn delete(registry: &Registry, service: &Object) -> Result<(), 
     unless_changed(registry.delete(&target, &options, Now::new(timer::wall_clock())).await)
 }
 
-/// Puts a condition on an object, unless it has it.
+/// Sets the Available condition if it differs.
 pub(super) async fn set_condition(
     registry: &Registry,
     service: &Object,
@@ -95,7 +94,7 @@ pub(super) async fn set_condition(
     unless_changed(registry.update(&target, service, &context()).await)
 }
 
-/// Whether a service can be asked, and why.
+/// An Available condition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Condition {
     pub(super) is_available: bool,
@@ -104,7 +103,7 @@ pub(super) struct Condition {
 }
 
 impl Condition {
-    /// The status with this condition; `None` when the object has it.
+    /// The status with this condition; `None` if the object already has it.
     fn status_of(&self, service: &Object, now: &str) -> Option<Value> {
         let conditions = object::list_at(service, &["status", "conditions"]);
         let known = conditions.iter().find(|one| one["type"] == "Available");

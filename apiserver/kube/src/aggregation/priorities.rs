@@ -1,9 +1,9 @@
-//! In which order groups and versions are told: kube-apiserver's numbers, the highest first.
+//! kube-apiserver's group and version priorities, which order discovery from highest to lowest.
 
-/// Custom resources come behind all built-in ones.
+/// Custom resources rank after all built-in groups.
 const CUSTOM: (i64, i64) = (1000, 100);
 
-/// A group, its priority, its versions with theirs.
+/// A group, its priority, and its versions with their priorities.
 type Group = (&'static str, i64, &'static [(&'static str, i64)]);
 
 const BUILTIN: [Group; 21] = [
@@ -30,7 +30,7 @@ const BUILTIN: [Group; 21] = [
     ("internal.apiserver.k8s.io", 16000, &[("v1alpha1", 9)]),
 ];
 
-/// The priorities of a built-in group and version; `None` for those that are not registered.
+/// The priorities of a built-in group version; `None` if it has no APIService.
 pub(super) fn builtin(group: &str, version: &str) -> Option<(i64, i64)> {
     let (_, priority, versions) = BUILTIN.iter().find(|(name, ..)| *name == group)?;
     let (_, of_version) = versions.iter().find(|(name, _)| *name == version)?;
@@ -42,9 +42,9 @@ pub(super) fn custom() -> (i64, i64) {
     CUSTOM
 }
 
-/// The priority of a group that is served here.
+/// The priority of a locally served group.
 pub fn of_group(group: &str) -> i64 {
-    // This group is nobody's but its own server's, and always first.
+    // This group cannot be delegated, and always comes first.
     if group == super::GROUP {
         return i64::MAX;
     }

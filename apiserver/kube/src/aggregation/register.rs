@@ -1,5 +1,5 @@
-//! `APIService` objects for what is served here: one for each built-in group and version, made at the
-//! start, and one for each of custom resources, kept as long as those are there.
+//! Auto-registers `APIService` objects for local APIs: once at start for built-in group versions,
+//! and continuously for custom resources.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,11 +11,11 @@ use super::priorities;
 use crate::registry::catalog::Catalog;
 
 const LABEL: &str = "kube-aggregator.kubernetes.io/automanaged";
-/// The label's values: looked after at the start only, or always.
+/// The label's values: reconciled only at start, or always.
 const AT_START: &str = "onstart";
 const ALWAYS: &str = "true";
 
-/// What has to be done to an object.
+/// A change to make to an object.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Step {
     Create(Object),
@@ -23,16 +23,16 @@ pub(super) enum Step {
     Delete(Object),
 }
 
-/// What was done since this member leads.
+/// The controller's state since this member became the leader.
 #[derive(Debug, Default)]
 pub(super) struct Registered {
-    /// Objects that were there when it began.
+    /// The objects that existed at the start.
     at_start: Option<BTreeSet<String>>,
-    /// Objects that were right once.
+    /// The objects that were reconciled at least once.
     settled: BTreeSet<String>,
 }
 
-/// The objects that there should be, by name.
+/// The desired objects, by name.
 pub(super) fn wanted(catalog: &Catalog) -> BTreeMap<String, Object> {
     let mut wanted = BTreeMap::new();
     for entry in catalog.all() {
@@ -67,7 +67,7 @@ fn managed(service: &Object) -> &str {
 }
 
 impl Registered {
-    /// What has to be done now, of the objects that there are.
+    /// The changes that bring `found` to the desired state.
     pub(super) fn steps(
         &mut self,
         wanted: &BTreeMap<String, Object>,
@@ -79,13 +79,13 @@ impl Registered {
             found.iter().map(|one| (object::name(one), one)).collect();
         let mut steps = Vec::new();
         for (name, object) in wanted {
-            // What an administrator took away stays away until the next start.
+            // An object that an administrator deleted stays deleted until the next start.
             let is_done = managed(object) == AT_START && self.settled.contains(name);
             self.settled.insert(name.clone());
             match by_name.get(name.as_str()) {
                 _ if is_done => {}
                 None => steps.push(Step::Create(object.clone())),
-                // Somebody put another server in its place.
+                // A user has replaced it with an aggregated server.
                 Some(found) if managed(found).is_empty() => {}
                 Some(found) if managed(found) == AT_START && !at_start.contains(name) => {}
                 Some(found) if found.get("spec") == object.get("spec") => {}

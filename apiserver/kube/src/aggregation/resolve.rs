@@ -1,4 +1,4 @@
-//! From a service to an address that can be connected to.
+//! Resolves a Service port to a socket address.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -11,7 +11,7 @@ use mainstay_machinery::status::ApiError;
 use super::objects;
 use crate::registry::{Registry, Target};
 
-/// A service, if it is there.
+/// The Service, if it exists.
 pub(super) async fn service(
     registry: &Registry,
     namespace: &str,
@@ -26,7 +26,7 @@ pub(super) async fn service(
     Ok(registry.find(&target).await?.map(|(service, _)| service))
 }
 
-/// The slices with a service's endpoints.
+/// The Service's EndpointSlices.
 pub(super) async fn slices(
     registry: &Registry,
     namespace: &str,
@@ -48,12 +48,12 @@ pub(super) fn port_name(service: &Object, port: u16) -> Option<&str> {
     Some(found["name"].as_str().unwrap_or(""))
 }
 
-/// An endpoint can be used unless it says otherwise.
+/// An endpoint without a ready condition counts as ready.
 fn is_ready(endpoint: &&Value) -> bool {
     endpoint["conditions"]["ready"].as_bool().unwrap_or(true)
 }
 
-/// The addresses behind a service's port.
+/// The ready addresses of a Service port.
 pub(super) fn endpoints(slices: &[Object], port_name: &str) -> Vec<SocketAddr> {
     let mut found = Vec::new();
     for slice in slices {
@@ -69,10 +69,10 @@ pub(super) fn endpoints(slices: &[Object], port_name: &str) -> Vec<SocketAddr> {
     found
 }
 
-/// Where to connect for a port of a service.
+/// The address to connect to for a Service port.
 ///
 /// # Errors
-/// It can't be said; the text tells why, as kube-apiserver does.
+/// The port cannot be resolved; the text is kube-apiserver's.
 pub(super) async fn address(
     registry: &Registry,
     namespace: &str,

@@ -1,5 +1,5 @@
-//! Which families of addresses a service has: those that the cluster has ranges of. Services without a
-//! selector may stand for others of both families.
+//! Resolves the IP families of a Service from those the cluster has ranges for. A headless Service
+//! without a selector may have both families in any cluster.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
@@ -23,8 +23,8 @@ fn other(family: &str) -> &'static str {
     if family == "IPv4" { "IPv6" } else { "IPv4" }
 }
 
-/// Fills in the policy and the families of a service, or says why they can't be. `cluster` has the
-/// families that there are ranges of, the usual one first.
+/// Fills in `ipFamilyPolicy` and `ipFamilies`, or returns errors. `cluster` lists the configured
+/// families, the primary one first.
 pub(super) fn settle(
     service: &mut Object,
     old: Option<&Object>,
@@ -76,7 +76,7 @@ pub(super) fn settle(
     errors
 }
 
-/// A service that would like both families, and would before, is left as it is.
+/// Whether a `PreferDualStack` Service is unchanged. Such a Service keeps its families.
 fn prefers_both_as_before(service: &Object, old: &Object) -> bool {
     let text = |object: &Object, field: &str| object::text_at(object, &["spec", field]).to_owned();
     let same = |field: &str| texts(service, field) == texts(old, field);
@@ -86,7 +86,7 @@ fn prefers_both_as_before(service: &Object, old: &Object) -> bool {
         && same("ipFamilies")
 }
 
-/// A service gives its second family back by asking for one only.
+/// Releases the secondary family when the policy becomes `SingleStack`.
 fn release(service: &mut Object, old: &Object, errors: &mut Errors) {
     let policy = object::text_at(service, &["spec", "ipFamilyPolicy"]).to_owned();
     for (field, what) in [("clusterIPs", "cluster IP"), ("ipFamilies", "IP family")] {
@@ -106,7 +106,7 @@ fn release(service: &mut Object, old: &Object, errors: &mut Errors) {
     }
 }
 
-/// The addresses that a client asked for tell their families.
+/// Derives missing families from the requested cluster IPs.
 fn add_families_of_addresses(service: &mut Object, cluster: &[&'static str], errors: &mut Errors) {
     let policy = object::text_at(service, &["spec", "ipFamilyPolicy"]).to_owned();
     if policy == "SingleStack" {
@@ -138,7 +138,7 @@ fn add_families_of_addresses(service: &mut Object, cluster: &[&'static str], err
     object::map_mut(service, "spec").insert("ipFamilies", families);
 }
 
-/// What the cluster can't give.
+/// Reports families that the cluster does not have.
 fn check_cluster(service: &Object, families: &[String], cluster: &[&str], errors: &mut Errors) {
     if cluster.len() < 2
         && object::text_at(service, &["spec", "ipFamilyPolicy"]) == "RequireDualStack"

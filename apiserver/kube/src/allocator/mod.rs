@@ -1,8 +1,8 @@
-//! What a service owns besides its object: its cluster addresses and its node ports.
+//! Allocates and releases the cluster IPs and node ports of Services.
 //!
-//! An address is taken by creating the `IPAddress` object of its name, as kube-apiserver does: the
-//! store lets one of two creators win, whatever core or server they are on. Addresses come from the
-//! ranges of the flags and from those of all `ServiceCIDR`s that are ready.
+//! As in kube-apiserver, an address is allocated by creating the `IPAddress` object with its name:
+//! the store lets only one of two concurrent creators succeed, on any core or server. Addresses
+//! come from the ranges in the flags and from all ready `ServiceCIDR`s.
 
 mod families;
 mod node_ports;
@@ -23,17 +23,17 @@ use crate::registry::context::WriteContext;
 use crate::registry::{Registry, managed, storage_error};
 use crate::storage::{Write, Written, keys};
 
-/// Random tries before a whole range is searched for a free address.
+/// Random attempts before a range is searched sequentially for a free address.
 const RANDOM_TRIES: u64 = 16;
-/// Addresses that are looked at in one range: as many as the largest IPv4 range has.
+/// The most addresses searched in one range: the size of the largest IPv4 range.
 const SEARCHED: u64 = 1 << 24;
 const NO_RANGE: &str = "the provided network does not match the current range";
 
-/// What was taken for an object and is given back when it is not stored after all.
+/// What was allocated for an object. It must be rolled back if the object is not stored.
 #[derive(Debug, Default)]
 #[must_use = "what is not used must be given back"]
 pub struct Allocated {
-    /// The keys of address objects.
+    /// The storage keys of the `IPAddress` objects.
     address_keys: Vec<String>,
     node_ports: Vec<i64>,
 }
@@ -46,7 +46,7 @@ fn needs_address(service: &Object) -> bool {
     object::text_at(service, &["spec", "type"]) != "ExternalName"
 }
 
-/// The addresses of a service; none when it has none of its own.
+/// The cluster IPs of a Service; empty for a headless Service.
 fn addresses(service: &Object) -> Vec<&str> {
     let list = object::list_at(service, &["spec", "clusterIPs"]);
     let texts: Vec<&str> = list.iter().filter_map(Value::as_str).collect();
@@ -65,14 +65,14 @@ pub fn ranges_of(range: &Object) -> Vec<AddressRange> {
     texts.filter_map(|text| AddressRange::parse(text).ok()).collect()
 }
 
-/// One that says nothing is ready; one that is leaving is not.
+/// A `ServiceCIDR` is ready unless it is being deleted or its `Ready` condition is not true.
 fn is_ready(range: &Object) -> bool {
     let conditions = object::list_at(range, &["status", "conditions"]);
     let ready = conditions.iter().find(|condition| condition["type"] == "Ready");
     !object::is_being_deleted(range) && ready.is_none_or(|ready| ready["status"] == "True")
 }
 
-/// All objects of a resource without namespaces that lie in this folder.
+/// Lists a cluster-scoped resource of `networking.k8s.io`.
 async fn all(registry: &Registry, plural: &str) -> Result<Vec<Object>, ApiError> {
     let entry = registry.catalog.entry("networking.k8s.io", "v1", plural);
     let Some(entry) = entry else { return Ok(Vec::new()) };
@@ -82,7 +82,7 @@ async fn all(registry: &Registry, plural: &str) -> Result<Vec<Object>, ApiError>
     items.iter().map(|stored| registry.decode(entry, stored)).collect()
 }
 
-/// Where addresses may be taken from now: first the ranges of the flags, then others.
+/// The ranges available for allocation, those from the flags first.
 async fn ranges(registry: &Registry) -> Result<Vec<AddressRange>, ApiError> {
     let mut ranges: Vec<AddressRange> = registry.service_addresses.iter().collect();
     for object in all(registry, "servicecidrs").await?.iter().filter(|object| is_ready(object)) {
@@ -95,20 +95,21 @@ async fn ranges(registry: &Registry) -> Result<Vec<AddressRange>, ApiError> {
     Ok(ranges)
 }
 
-/// The ranges that there are besides those of one `ServiceCIDR`.
+/// The ranges of all `ServiceCIDR`s except the one called `name`.
 pub async fn other_ranges(registry: &Registry, name: &str) -> Result<Vec<AddressRange>, ApiError> {
     let objects = all(registry, "servicecidrs").await?;
     let others = objects.iter().filter(|object| object::name(object) != name);
     Ok(others.flat_map(ranges_of).collect())
 }
 
-/// The addresses that services have.
+/// All allocated cluster IPs.
 pub async fn taken_addresses(registry: &Registry) -> Result<Vec<IpAddr>, ApiError> {
     let objects = all(registry, "ipaddresses").await?;
     Ok(objects.iter().filter_map(|object| object::name(object).parse().ok()).collect())
 }
 
-/// Settles which addresses a service wants, before anything else of it is looked at.
+/// Resolves the IP families of a Service and checks its requested addresses. Runs before
+/// validation.
 pub async fn prepare(
     registry: &Registry,
     entry: &Entry,
@@ -138,7 +139,7 @@ pub async fn prepare(
     Err(ApiError::invalid(entry.named_kind(), object::name(object), &errors))
 }
 
-/// Gives a new object what it needs.
+/// Allocates addresses and node ports for a new Service.
 pub async fn for_create(
     registry: &Registry,
     entry: &Entry,
@@ -162,7 +163,7 @@ pub async fn for_create(
     }
 }
 
-/// Gives a changed object what it newly needs.
+/// Allocates the addresses and node ports that an update adds.
 pub async fn for_update(
     registry: &Registry,
     entry: &Entry,
@@ -196,7 +197,7 @@ pub async fn for_update(
     }
 }
 
-/// Frees what the old object had and the new one has not.
+/// Releases the addresses and node ports that an update removed.
 pub async fn after_update(registry: &Registry, entry: &Entry, new: &Object, old: &Object) {
     if is_service(entry) {
         let now = addresses(new);
@@ -207,7 +208,7 @@ pub async fn after_update(registry: &Registry, entry: &Entry, new: &Object, old:
     }
 }
 
-/// Frees what a deleted object had.
+/// Releases the addresses and node ports of a deleted Service.
 pub async fn after_delete(registry: &Registry, entry: &Entry, object: &Object) {
     if is_service(entry) {
         for address in addresses(object) {
@@ -224,8 +225,8 @@ pub async fn give_back(registry: &Registry, allocated: &Allocated) {
     node_ports::free_ports(registry, &allocated.node_ports).await;
 }
 
-/// Deletes a key whatever its version. A failure leaves an address taken that nobody has; the
-/// service itself is gone, so there is nobody to tell.
+/// Deletes a key at any revision. A failure leaks the address and is not reported, because the
+/// Service is already gone.
 async fn delete(registry: &Registry, key: &str) {
     let Ok((Some(stored), _)) = registry.storage.get(key.as_bytes()).await else { return };
     let write =
@@ -237,7 +238,7 @@ fn address_key(address: &str) -> String {
     keys::object("ipaddresses", "", address)
 }
 
-/// Gives a service an address of each of its families, but for those that it has already.
+/// Allocates an address for each IP family of the Service that has none yet.
 async fn give_addresses(
     registry: &Registry,
     entry: &Entry,
@@ -269,7 +270,7 @@ async fn give_addresses(
     Ok(allocated)
 }
 
-/// Takes an address for each family; tells also after a failure what was taken.
+/// Allocates an address for each family. Returns the allocated keys even on failure, for rollback.
 async fn take_all(
     registry: &Registry,
     entry: &Entry,
@@ -296,7 +297,7 @@ async fn take_all(
     (keys, Ok(()))
 }
 
-/// Takes the address that a service asks for; `None` when it has it already.
+/// Allocates a requested address. Returns `None` if the Service already owns it.
 async fn take_one(
     registry: &Registry,
     entry: &Entry,
@@ -325,7 +326,7 @@ async fn take_one(
     }
 }
 
-/// Whether an address that is taken was taken for this service, which was stored before.
+/// Whether an allocated address belongs to this already stored Service.
 async fn is_owner(registry: &Registry, service: &Object, address: &str) -> Result<bool, ApiError> {
     let is_stored = !object::meta_text(service, "resourceVersion").is_empty();
     let entry = registry.catalog.entry("networking.k8s.io", "v1", "ipaddresses");
@@ -338,7 +339,7 @@ async fn is_owner(registry: &Registry, service: &Object, address: &str) -> Resul
     Ok(parent("name") == object::name(service) && parent("namespace") == object::namespace(service))
 }
 
-/// Takes any free address of a family.
+/// Allocates any free address of a family.
 async fn take_any(
     registry: &Registry,
     entry: &Entry,
@@ -349,7 +350,7 @@ async fn take_any(
     let ranges = ranges(registry).await?;
     for range in ranges.into_iter().filter(|range| range.family() == family) {
         if context.options.dry_run {
-            // Which one it would be depends on the moment: the range's own stands for any.
+            // A dry run cannot predict the address, so it reports the network address.
             return Ok(range.network().to_string());
         }
         let usable = range.usable();
@@ -358,7 +359,7 @@ async fn take_any(
         let search = (0..usable.min(SEARCHED)).map(|step| (start + step) % usable);
         for index in random.chain(search) {
             let address = range.address(index);
-            // The first address is that of the service `kubernetes`.
+            // The first address is reserved for the `kubernetes` Service.
             let is_kept = index == 0 && range == registry.service_addresses.first;
             if is_kept && object::name(service) != "kubernetes" {
                 continue;
@@ -376,7 +377,7 @@ async fn take_any(
     Err(ApiError::internal(message))
 }
 
-/// Takes an address for a service; `false` when somebody has it.
+/// Allocates an address for a Service. Returns `false` if it is already allocated.
 async fn take(
     registry: &Registry,
     service: &Object,
@@ -402,7 +403,7 @@ async fn take(
         }},
     }));
     if let Some(entry) = registry.catalog.entry("networking.k8s.io", "v1", "ipaddresses") {
-        // The server takes it, whoever wants the service.
+        // The field manager is the server, not the client that creates the Service.
         let (type_id, context) = (entry.resource.type_id, server_context());
         managed::track_request(entry.schema(), type_id, "", &mut object, &context);
     }

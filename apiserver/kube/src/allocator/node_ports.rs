@@ -1,5 +1,5 @@
-//! Node ports of services: which are taken is one bitmap in storage, kept as kube-apiserver keeps
-//! it (a `RangeAllocation` whose data is a big number, bit for bit).
+//! Node port allocation. Allocated ports are one bitmap in storage, in kube-apiserver's format: a
+//! `RangeAllocation` whose data is a big integer.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -19,7 +19,7 @@ use crate::storage::{Write, Written};
 
 const KEY: &str = "/registry/ranges/servicenodeports";
 
-/// Ports from one to another.
+/// An inclusive range of ports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PortRange {
     first: u16,
@@ -27,7 +27,7 @@ pub struct PortRange {
 }
 
 impl PortRange {
-    /// Where `--service-node-port-range` says nothing.
+    /// The default of `--service-node-port-range`.
     pub const USUAL: PortRange = PortRange { first: 30_000, last: 32_767 };
 
     fn len(self) -> usize {
@@ -72,7 +72,7 @@ impl FromStr for PortRange {
     }
 }
 
-/// Which ports of a range are taken.
+/// The allocated ports of a range.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Bitmap {
     range: PortRange,
@@ -84,7 +84,7 @@ impl Bitmap {
         Bitmap { range, taken: vec![false; range.len()] }
     }
 
-    /// What was stored for the range `of`, as far as it is in `range`.
+    /// Decodes a bitmap stored for the range `of`, keeping the ports that are in `range`.
     fn decode(text: &str, of: PortRange, range: PortRange) -> Bitmap {
         let bytes = STANDARD.decode(text).unwrap_or_default();
         let bit = |index: usize| {
@@ -120,13 +120,13 @@ fn has_node_ports(service: &Object) -> bool {
     matches!(object::text_at(service, &["spec", "type"]), "NodePort" | "LoadBalancer")
 }
 
-/// Whether ports get a number that nobody asked for.
+/// Whether ports without a requested node port get one.
 fn gives_node_ports(service: &Object) -> bool {
     let wish = object::at(service, &["spec", "allocateLoadBalancerNodePorts"]);
     object::text_at(service, &["spec", "type"]) == "NodePort" || wish != Some(&Value::Bool(false))
 }
 
-/// Whether the nodes' answers to a balancer's health checks need a port.
+/// Whether the Service needs a health check node port.
 fn needs_health_port(service: &Object) -> bool {
     let spec = |name: &str| object::text_at(service, &["spec", name]);
     spec("type") == "LoadBalancer" && spec("externalTrafficPolicy") == "Local"
@@ -145,9 +145,9 @@ fn ports_of(service: &Object) -> Vec<i64> {
     numbers
 }
 
-/// Gives `service` the node ports that it wants and has not; `old` is what is stored of it. With
-/// `dry_run` nothing is taken. Gives the ports that were taken: they are the caller's to free when
-/// the service is not stored.
+/// Allocates the node ports that `service` needs and the stored `old` does not have. Allocates
+/// nothing with `dry_run`. Returns the new ports, which the caller must free if the Service is not
+/// stored.
 pub(super) async fn give(
     registry: &Registry,
     service: &mut Object,
@@ -177,20 +177,20 @@ pub(super) async fn give(
     Err(ApiError::too_many_requests("too many services want node ports at once", 1))
 }
 
-/// Where ports that nobody asked for come from.
+/// How unrequested ports are chosen.
 #[derive(Clone, Copy)]
 enum Start {
-    /// The next free one from this place on.
+    /// The first free port from this offset on.
     At(usize),
-    /// Numbers beyond all ranges: in a dry run nobody knows which it would be.
+    /// Placeholders beyond every range, because a dry run cannot predict the port.
     Guess,
 }
 
-/// What a dry run guesses begins behind this number.
+/// The placeholder ports of a dry run start after this number.
 const GUESSED_AFTER: i64 = 32_768;
 
 impl Bitmap {
-    /// Takes a port that is free, or none.
+    /// Allocates a free port, if there is one.
     fn take_free(&mut self, start: Start, taken: &[i64]) -> Option<i64> {
         let Start::At(start) = start else {
             return Some(taken.iter().copied().max().unwrap_or(GUESSED_AFTER) + 1);
@@ -201,7 +201,7 @@ impl Bitmap {
         Some(self.range.port(place))
     }
 
-    /// Takes this port, or tells why not.
+    /// Allocates this port, or returns the reason why it cannot.
     fn take(&mut self, port: i64) -> Result<(), String> {
         let Some(place) = self.range.place(port) else {
             return Err(format!(
@@ -217,7 +217,7 @@ impl Bitmap {
     }
 }
 
-/// The first node port that somebody asked for, by port.
+/// The first requested node port for each Service port.
 fn asked_by_port(spec: &Object) -> BTreeMap<i64, i64> {
     let mut asked = BTreeMap::new();
     for port in object::list(spec, "ports").iter().filter_map(Value::as_object) {
@@ -229,7 +229,8 @@ fn asked_by_port(spec: &Object) -> BTreeMap<i64, i64> {
     asked
 }
 
-/// Marks the ports in the bitmap and writes them into the service; gives those that are new.
+/// Marks the ports in the bitmap and writes them into the Service. Returns the newly allocated
+/// ones.
 fn take(
     bitmap: &mut Bitmap,
     service: &mut Object,
@@ -249,7 +250,7 @@ fn take(
     let spec = object::map_mut(service, "spec");
     let asked_for = asked_by_port(spec);
     if wants_ports && let Some(Value::Array(ports)) = spec.get_mut("ports") {
-        // Protocols of one port share a number, unless they ask for several.
+        // The protocols of one port share a node port, unless they request different ones.
         let mut by_port: BTreeMap<i64, i64> = BTreeMap::new();
         for (index, port) in ports.iter_mut().filter_map(Value::as_object_mut).enumerate() {
             let own_port = object::integer_at(port, &["port"]);
@@ -268,7 +269,7 @@ fn take(
             } else {
                 if !had.contains(&asked) && !taken.contains(&asked) {
                     let field = format!("spec.ports[{index}].nodePort");
-                    // In a dry run the range is not looked at.
+                    // A dry run does not check the range.
                     if matches!(start, Start::At(_)) || bitmap.range.place(asked).is_some() {
                         bitmap.take(asked).map_err(|why| refused(field, asked, why))?;
                     }
@@ -298,7 +299,7 @@ fn take(
     Ok(taken)
 }
 
-/// A service of another type has no node ports.
+/// Removes node ports from a Service whose type has none.
 fn drop_ports(service: &mut Object) {
     if object::text_at(service, &["spec", "type"]) == "LoadBalancer" {
         return;
@@ -311,14 +312,14 @@ fn drop_ports(service: &mut Object) {
     }
 }
 
-/// Frees the ports that `before` had and `after` has not.
+/// Frees the ports that `before` has and `after` lacks.
 pub(super) async fn free(registry: &Registry, before: &Object, after: Option<&Object>) {
     let kept = after.map(ports_of).unwrap_or_default();
     let gone: Vec<i64> = ports_of(before).into_iter().filter(|port| !kept.contains(port)).collect();
     free_ports(registry, &gone).await;
 }
 
-/// Frees ports. What can't be freed stays taken: its service is gone, so there is nobody to tell.
+/// Frees ports. A failure leaks them and is not reported, because the Service is already gone.
 pub(super) async fn free_ports(registry: &Registry, gone: &[i64]) {
     if gone.is_empty() {
         return;
@@ -375,7 +376,7 @@ mod tests {
         first.set(30_000, true);
         first.set(30_009, true);
         assert_eq!(STANDARD.decode(first.encode()).unwrap(), [0b10, 0b1]);
-        // The operator has chosen another range since.
+        // The configured range has changed.
         let other = Bitmap::decode(&first.encode(), usual, "30008-30010".parse().unwrap());
         assert_eq!(other.taken, [false, true, false]);
     }

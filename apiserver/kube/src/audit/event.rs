@@ -1,4 +1,4 @@
-//! One thing that is written down: an `Event` of `audit.k8s.io/v1`.
+//! The `Event` type of `audit.k8s.io/v1`.
 
 use std::collections::BTreeMap;
 use std::time::SystemTime;
@@ -66,14 +66,14 @@ impl Person {
     }
 }
 
-/// How somebody was allowed to act as somebody else.
+/// The constraint under which impersonation was allowed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Constraint {
     pub impersonation_constraint: String,
 }
 
-/// What a request is about.
+/// The object that a request refers to.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Reference {
@@ -95,7 +95,7 @@ pub struct Reference {
     pub subresource: String,
 }
 
-/// How a request ended; the details of a `Status`, when that was the answer.
+/// A response's code, and its details if it was a `Status`.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Status {
     metadata: Value,
@@ -123,7 +123,7 @@ impl Status {
         }
     }
 
-    /// Takes over what an answer says, if it is a `Status`.
+    /// Copies the details of a `Status` response.
     pub fn of(code: u16, answer: &Value) -> Status {
         if answer["kind"] != "Status" || answer["apiVersion"] != "v1" {
             return Status::code(code);
@@ -146,11 +146,11 @@ pub fn timestamp(time: SystemTime) -> String {
     OffsetDateTime::from(time).format(&format).unwrap_or_default()
 }
 
-/// What larger events than these lose, and are marked with.
+/// The annotation of an event whose objects were dropped for size.
 const TRUNCATED: &str = "audit.k8s.io/truncated";
 
 impl Event {
-    /// The event as it is at a stage: one line.
+    /// Serializes the event at a stage as one line.
     pub fn line(&mut self, stage: Stage, now: SystemTime) -> String {
         self.stage = stage.text();
         self.stage_timestamp = match stage {
@@ -160,7 +160,8 @@ impl Event {
         escaped(&serde_json::to_string(self).expect("an event is JSON")) + "\n"
     }
 
-    /// The same, no longer than `most` bytes; `None` when that is not to be had.
+    /// Like [`line`](Self::line), dropping the objects to fit `most` bytes. Returns `None` if it
+    /// still does not fit.
     pub fn short_line(&mut self, stage: Stage, now: SystemTime, most: usize) -> Option<String> {
         let line = self.line(stage, now);
         if line.len() <= most {
@@ -172,7 +173,7 @@ impl Event {
     }
 }
 
-/// JSON as Go writes it: what a browser might take for markup is escaped.
+/// Escapes HTML characters as Go's JSON encoder does.
 fn escaped(json: &str) -> String {
     if !json.contains(['&', '<', '>', '\u{2028}', '\u{2029}']) {
         return json.to_owned();

@@ -1,4 +1,4 @@
-//! The file of `--audit-log-path`, written by a thread of its own, and its older parts.
+//! The audit log file of `--audit-log-path` and its rotation. A dedicated thread writes it.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
@@ -22,27 +22,27 @@ use super::written::{Mode, Written};
 
 /// Lines that are written at once, when so many wait.
 const LINES_AT_ONCE: usize = 1000;
-/// How long a request that must not be lost waits before it looks for room again.
+/// How long a blocking request waits before it retries a full queue.
 const RETRY_INTERVAL: Duration = Duration::from_millis(5);
 /// What the names of compressed files end with.
 const COMPRESSED: &str = ".gz";
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
-/// Where lines go and how much of them is kept.
+/// The log's path, mode and retention.
 #[derive(Debug, Clone)]
 pub struct Settings {
     /// `-` for standard output.
     pub path: PathBuf,
     pub mode: Mode,
-    /// Bytes from which on a new file is begun; 0 for never.
+    /// The size at which the file is rotated, or 0 for never.
     pub most_bytes: u64,
-    /// Older files that stay; 0 for all.
+    /// Rotated files to keep, or 0 for all.
     pub backups: usize,
-    /// Days that they stay; 0 for ever.
+    /// Days to keep rotated files, or 0 for no limit.
     pub days: u64,
     /// Older files are compressed.
     pub compress: bool,
-    /// Lines that may wait.
+    /// The queue's capacity in lines.
     pub waiting: usize,
 }
 
@@ -51,7 +51,7 @@ struct Message {
     written: Option<Arc<Written>>,
 }
 
-/// The way to the thread that writes. Dropped, it waits until everything is written.
+/// A handle on the writer thread. Dropping it flushes the queue.
 #[derive(Debug)]
 pub struct Log {
     sender: Option<SyncSender<Message>>,
@@ -85,7 +85,7 @@ impl Log {
         self.lost.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Hands a line over without waiting.
+    /// Queues a line without waiting, and drops it if the queue is full.
     pub fn send(&self, line: String) {
         let sender = self.sender.as_ref().expect("it is there until the end");
         if sender.try_send(Message { line, written: None }).is_err() {
@@ -93,8 +93,8 @@ impl Log {
         }
     }
 
-    /// Hands a line over and waits for what the mode says; gives whether it was written, as far as that
-    /// is known.
+    /// Queues a line and, in a blocking mode, waits for it. Returns false if it is known not to be
+    /// written.
     pub async fn write(&self, line: String) -> bool {
         if self.mode == Mode::Batch {
             self.send(line);
@@ -152,7 +152,7 @@ struct LogFile {
     /// `None` for standard output.
     file: Option<File>,
     bytes: u64,
-    /// Compresses older files, which takes too long to do it between two lines.
+    /// Compresses rotated files in the background.
     compressing: Option<JoinHandle<()>>,
 }
 
@@ -245,7 +245,8 @@ impl LogFile {
         Ok(())
     }
 
-    /// Has a thread compress what is not yet. While one is at it, the next file waits for the next time.
+    /// Compresses rotated files on a thread. If one is still running, new files wait for the next
+    /// rotation.
     fn compress_old(&mut self) -> io::Result<()> {
         if self.compressing.as_ref().is_some_and(|thread| !thread.is_finished()) {
             return Ok(());
@@ -256,7 +257,7 @@ impl LogFile {
             for path in plain {
                 if let Err(error) = compress(&path) {
                     let path = path.display();
-                    log::write(LogLevel::Warn, format_args!("{path} stays as it is: {error}"));
+                    log::write(LogLevel::Warn, format_args!("cannot compress {path}: {error}"));
                 }
             }
         };
@@ -307,7 +308,7 @@ mod tests {
         let mut file = LogFile::open(settings.clone()).unwrap();
         for number in 0..5 {
             file.write(&format!("line-{number}\n")).unwrap();
-            // Names tell milliseconds.
+            // File names have millisecond precision.
             std::thread::sleep(Duration::from_millis(2));
         }
         assert_eq!(fs::read_to_string(&settings.path).unwrap(), "line-4\n");

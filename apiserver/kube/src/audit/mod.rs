@@ -1,4 +1,4 @@
-//! Audit: who asked for what, when, and how it ended, written down as the operator's policy says.
+//! Audit logging: records requests and their outcomes according to the audit policy.
 
 pub mod event;
 pub mod log;
@@ -20,18 +20,18 @@ use self::policy::{Policy, Stage};
 use self::webhook::Webhook;
 use self::written::Mode;
 
-/// Where events go. Shared by all cores.
+/// The audit policy and backends. Shared by all cores.
 #[derive(Debug)]
 pub struct Auditor {
     pub policy: Policy,
     pub log: Option<Log>,
     pub webhook: Option<Arc<Webhook>>,
-    /// Bytes of the largest event in the log, and of the largest that is sent; 0 for no limit.
+    /// The maximum event size for the log and for the webhook, or 0 for no limit.
     pub logged_bytes: usize,
     pub sent_bytes: usize,
 }
 
-/// What becomes of an event; `None` for what goes nowhere.
+/// An event serialized for each backend that takes it.
 struct Lines {
     logged: Option<String>,
     sent: Option<String>,
@@ -53,7 +53,7 @@ impl Auditor {
         Lines { logged, sent }
     }
 
-    /// Writes an event down; gives whether the request may go on.
+    /// Writes an event and returns whether the request may continue.
     async fn write(&self, event: &mut Event, stage: Stage) -> bool {
         let lines = self.lines(event, stage);
         let mut may_go_on = true;
@@ -66,7 +66,7 @@ impl Auditor {
         may_go_on
     }
 
-    /// The same, where nobody can wait.
+    /// Queues an event without waiting.
     fn send(&self, event: &mut Event, stage: Stage) {
         let lines = self.lines(event, stage);
         if let (Some(line), Some(log)) = (lines.logged, &self.log) {
@@ -77,7 +77,7 @@ impl Auditor {
         }
     }
 
-    /// Events that were lost, by back end, for the metrics page.
+    /// Renders the counts of lost events by backend.
     pub fn render(&self) -> String {
         let mut page = "# HELP apiserver_audit_error_total Audit events that were lost.\n\
                         # TYPE apiserver_audit_error_total counter\n"

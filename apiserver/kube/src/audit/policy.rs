@@ -1,4 +1,4 @@
-//! What is written down of which requests: the file of `--audit-policy-file`.
+//! The audit policy of `--audit-policy-file`.
 
 use std::path::Path;
 
@@ -7,16 +7,16 @@ use serde::Deserialize;
 
 use crate::authn::User;
 
-/// How much is written down.
+/// How much of a request is recorded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Deserialize)]
 pub enum Level {
     #[default]
     None,
-    /// Who, what and how it ended.
+    /// The user, the request's attributes and the outcome.
     Metadata,
-    /// And what was sent.
+    /// Also the request body.
     Request,
-    /// And what was answered.
+    /// Also the response body.
     RequestResponse,
 }
 
@@ -31,7 +31,7 @@ impl Level {
     }
 }
 
-/// When it is written down.
+/// When an event is emitted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 pub enum Stage {
     RequestReceived,
@@ -84,7 +84,7 @@ struct Resources {
     resource_names: Vec<String>,
 }
 
-/// What a policy says about one request.
+/// The policy's decision for one request.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Ruling {
     pub level: Level,
@@ -94,7 +94,7 @@ pub struct Ruling {
 
 impl Policy {
     /// # Errors
-    /// What is wrong with the file.
+    /// The file is unreadable or invalid.
     pub fn read(path: &Path) -> Result<Policy, String> {
         let text = std::fs::read_to_string(path).map_err(|error| error.to_string());
         text.and_then(|text| Policy::parse(&text))
@@ -124,7 +124,7 @@ impl Policy {
         Ok(policy)
     }
 
-    /// The first rule that is about a request decides.
+    /// The first matching rule decides.
     pub fn ruling(&self, user: &User, info: &RequestInfo) -> Ruling {
         let rule = self.rules.iter().find(|rule| rule.matches(user, info));
         let mut omitted = self.omit_stages.clone();

@@ -1,4 +1,4 @@
-//! What is noted of one request on its way.
+//! The audit record of one request.
 
 use std::cell::{Cell, RefCell};
 use std::io::Read as _;
@@ -29,13 +29,13 @@ use crate::chain::Call;
 use crate::fairness::is_long_running;
 use crate::{answer, encoding};
 
-/// Bytes of an answer that are kept to be written down.
+/// The largest response body that is captured.
 const ANSWER_BYTES: usize = 32 << 20;
 const AGENT_BYTES: usize = 1024;
 const FORWARDED: &str = "x-forwarded-for";
 const REAL: &str = "x-real-ip";
 
-/// Part of every request; empty when nothing is written down.
+/// A request's audit state. Empty if the request is not audited.
 #[derive(Default)]
 pub struct Trail(RefCell<Option<Record>>);
 
@@ -100,7 +100,7 @@ impl Record {
         }
     }
 
-    /// Takes note of the answer, as far as its bytes are known.
+    /// Records the response, with its body if that is known.
     fn answered(&mut self, code: u16, body: Option<&[u8]>, headers: &HeaderMap) {
         let object = body.and_then(|body| read(body, headers));
         let of_resource = self.event.object_ref.is_some();
@@ -111,7 +111,7 @@ impl Record {
         if self.ruling.level < Level::RequestResponse {
             return;
         }
-        // Documents are no objects; their refusals are.
+        // For non-resource paths only a `Status` is recorded.
         let object = object.filter(|object| of_resource || object["kind"] == "Status");
         self.event.response_object = object.map(|object| self.shown(object));
     }
@@ -125,7 +125,7 @@ impl Record {
 }
 
 impl Drop for Record {
-    /// The client hung up, or the request panicked.
+    /// Emits the final event if the client disconnected or the request panicked.
     fn drop(&mut self) {
         if self.ended.get() {
             return;
@@ -149,7 +149,7 @@ impl Drop for Record {
     }
 }
 
-/// An answer's object: whole, plain, and in JSON.
+/// Decompresses and decodes a response body.
 fn read(body: &[u8], headers: &HeaderMap) -> Option<Value> {
     let mut plain = Vec::new();
     let body = match headers.get(CONTENT_ENCODING) {
@@ -187,7 +187,7 @@ fn without_managed_fields(value: &mut Value) {
     }
 }
 
-/// Whom the request passed on its way, the last one being who connected.
+/// The client and proxy addresses, ending with the peer's.
 fn source_addresses(headers: &HeaderMap, connection: &ConnectionInfo) -> Vec<String> {
     let text = |name: &str| headers.get(name).and_then(|one| one.to_str().ok()).unwrap_or("");
     let address = |text: &str| text.trim().parse::<std::net::IpAddr>().ok();
@@ -205,13 +205,13 @@ impl Trail {
         }
     }
 
-    /// Whether notes are taken.
+    /// Whether the request is audited.
     pub fn is_kept(&self) -> bool {
         self.0.borrow().is_some()
     }
 
-    /// The user is known: begins to take notes, if the policy wants any. Gives the refusal of a request
-    /// that must not go on without.
+    /// Starts the record after authentication, if the policy asks for one. Returns the error
+    /// response if a strict backend fails.
     pub async fn begin(
         &self,
         auditor: Option<&Arc<Auditor>>,
@@ -238,7 +238,7 @@ impl Trail {
         Ok(())
     }
 
-    /// `by_right`: the constrained right that it took, if it was one.
+    /// Records impersonation, with the name of the constraint that allowed it, if any.
     pub fn impersonated(&self, user: &User, by_right: &str) {
         self.change(|record| {
             record.event.impersonated_user = Some(Person::of(user));
@@ -257,7 +257,7 @@ impl Trail {
         });
     }
 
-    /// Takes note of the object that was sent; `complete` makes it what the server understood.
+    /// Records the request object. `complete` applies its defaults.
     pub fn requested(&self, sent: &Object, complete: impl FnOnce(Object) -> Object) {
         self.change(|record| {
             if let Some(reference) = &mut record.event.object_ref {
@@ -279,7 +279,7 @@ impl Trail {
         });
     }
 
-    /// Takes note of a body that is no object of the resource: a patch, or options.
+    /// Records a body that is not an object of the resource: a patch or options.
     pub fn sent(&self, body: &[u8]) {
         self.change(|record| {
             if record.ruling.level >= Level::Request {
@@ -288,7 +288,7 @@ impl Trail {
         });
     }
 
-    /// The answer is known. The notes end when it has been sent.
+    /// Records the response. The record ends when the body has been sent.
     pub async fn finish(
         &self,
         auditor: Option<&Arc<Auditor>>,
@@ -300,7 +300,7 @@ impl Trail {
         let Some(auditor) = auditor else { return answer };
         let code = answer.status().as_u16();
         let Some(mut record) = self.0.take() else {
-            // Who it was is not known: all there is to tell is the refusal.
+            // The request was not authenticated, so only its rejection is recorded.
             if matches!(code, 400 | 401) {
                 let ruling = auditor.policy.ruling(&User::default(), &call.info);
                 if ruling.level > Level::None {
@@ -331,11 +331,11 @@ impl Trail {
     }
 }
 
-/// A body whose end is written down.
+/// A response body that emits the final audit event when it ends.
 struct Noted {
     body: BoxedBody,
     record: Option<Record>,
-    /// What was sent so far, when that is written down, too.
+    /// The bytes sent so far, if the policy records the response.
     kept: Option<Vec<u8>>,
     code: u16,
     headers: HeaderMap,

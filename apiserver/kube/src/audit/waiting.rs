@@ -1,6 +1,4 @@
-//! Events that wait to be sent to another server: how many, for how long, and which go together.
-//!
-//! Plain data: the time is handed in.
+//! The audit webhook's buffer: its bounds, batching and rate limit. The caller supplies the time.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,18 +10,18 @@ use super::written::{Mode, Written};
 #[derive(Debug, Clone)]
 pub struct Settings {
     pub mode: Mode,
-    /// Events that wait at most, and their bytes.
+    /// The buffer's limits in events and bytes.
     pub events: usize,
     pub bytes: usize,
-    /// Events that are sent together, and their bytes; one alone may have more.
+    /// A batch's limits in events and bytes. A single event may exceed them.
     pub batch_events: usize,
     pub batch_bytes: usize,
     pub longest_wait: Duration,
-    /// Batches in a second, and how many at once after a pause; `None` for no limit.
+    /// Batches per second and burst, or `None` for no limit.
     pub rate: Option<(f64, f64)>,
 }
 
-/// One event, and who waits until it is sent.
+/// An event, and the request that waits for it.
 #[derive(Debug)]
 pub struct Waiter {
     pub line: String,
@@ -35,9 +33,9 @@ pub struct Waiting {
     settings: Settings,
     events: VecDeque<Waiter>,
     bytes: usize,
-    /// Since when the oldest one waits, or since the last batch.
+    /// When the oldest event arrived or the last batch was taken.
     since_ms: u64,
-    /// Batches that may go now, and when that was so.
+    /// The rate limiter's tokens, and when they were counted.
     allowed: f64,
     counted_ms: u64,
 }
@@ -48,7 +46,7 @@ impl Waiting {
         Waiting { settings, events: VecDeque::new(), bytes: 0, since_ms: 0, allowed, counted_ms: 0 }
     }
 
-    /// Takes an event, unless too many wait. Gives whether it did.
+    /// Buffers an event. Returns false if the buffer is full.
     pub fn push(&mut self, event: Waiter, now_ms: u64) -> bool {
         let bytes = self.bytes + event.line.len();
         let is_full = self.events.len() >= self.settings.events || bytes > self.settings.bytes;
@@ -73,7 +71,7 @@ impl Waiting {
         !self.events.is_empty() && is_complete
     }
 
-    /// Takes a batch that is due, or with `all` whatever waits; nothing when batches go too fast.
+    /// Takes a batch if one is due and the rate allows it. With `all`, takes one regardless.
     pub fn take(&mut self, now_ms: u64, all: bool) -> Vec<Waiter> {
         if self.events.is_empty() || !(all || self.is_due(now_ms) && self.may_go(now_ms)) {
             return Vec::new();

@@ -1,6 +1,6 @@
-//! Events sent to another server, as `--audit-webhook-config-file` says.
+//! The audit webhook backend of `--audit-webhook-config-file`.
 //!
-//! Any core hands events over; a few senders on one core post them in batches.
+//! Any core queues events. A few senders on one core post them in batches.
 
 use std::future::poll_fn;
 use std::path::Path;
@@ -21,16 +21,16 @@ use super::written::{Mode, Written};
 use crate::authz::configuration;
 use crate::outside::Reviewer;
 
-/// Batches that are under way at a time: a slow answer holds up nothing, a server that hangs little.
+/// Batches in flight, so that one slow response does not block the others.
 const SENDERS: usize = 4;
-/// How often it is looked whether events have waited for long enough.
+/// How often senders check whether a batch is due.
 const LOOK_INTERVAL: Duration = Duration::from_millis(200);
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// How often a batch is sent that is not taken, and how the pauses in between grow: kube-apiserver's numbers.
+/// Attempts per batch and the backoff factor, as in kube-apiserver.
 const TRIES: u32 = 5;
 const PAUSE_GROWTH: f64 = 1.5;
 
-/// Where events are sent, and those that wait for it.
+/// The webhook server and its buffer.
 #[derive(Debug)]
 pub struct Webhook {
     server: Reviewer,
@@ -68,13 +68,13 @@ impl Webhook {
         self.lost.fetch_add(events as u64, Ordering::Relaxed);
     }
 
-    /// Hands an event over; it is lost when too many wait.
+    /// Queues an event, and drops it if the buffer is full.
     pub fn send(&self, line: String) {
         self.push(Waiter { line, written: None });
     }
 
-    /// Hands an event over and waits for what the mode says; gives whether it was taken, as far as that
-    /// is known.
+    /// Queues an event and, in a blocking mode, waits for it. Returns false if it is known to be
+    /// lost.
     pub async fn write(&self, line: String) -> bool {
         if self.mode == Mode::Batch {
             self.send(line);
@@ -101,7 +101,7 @@ impl Webhook {
         true
     }
 
-    /// Sends what waits, for ever. On one core.
+    /// Sends batches forever. Runs on one core.
     pub async fn run(&self, client: &Client) {
         join_all((0..SENDERS).map(|number| self.send_on(client, number))).await;
     }
@@ -111,7 +111,7 @@ impl Webhook {
             let _woken = timer::timeout(LOOK_INTERVAL, self.due(number)).await;
             let events = self.queue().waiting.take(timer::monotonic_ms(), false);
             if events.is_empty() {
-                // Batches that go too fast are due, and yet wait.
+                // A rate-limited batch is due but must wait.
                 timer::sleep(LOOK_INTERVAL / 4).await;
             } else {
                 self.post(client, events, TRIES).await;
@@ -132,7 +132,7 @@ impl Webhook {
         .await;
     }
 
-    /// Sends everything that still waits, once.
+    /// Sends all buffered events, with one attempt each.
     pub async fn finish(&self, client: &Client) {
         loop {
             let events = self.queue().waiting.take(timer::monotonic_ms(), true);

@@ -1,22 +1,22 @@
-//! What requests wait for: that their events are written.
+//! Audit modes, and waiting for an event to be written.
 
 use std::future::poll_fn;
 use std::sync::{Mutex, PoisonError};
 use std::task::{Poll, Waker};
 
-/// What requests wait for.
+/// Whether requests wait for their audit events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, clap::ValueEnum)]
 pub enum Mode {
-    /// For nothing: events are written soon, and lost when too many wait.
+    /// Buffer events and write them asynchronously; drop events when the buffer is full
     Batch,
-    /// Until their events are written.
+    /// Each request waits until its events are written
     #[default]
     Blocking,
-    /// The same, and a request whose arrival can't be written down is refused.
+    /// Like blocking, and reject a request whose RequestReceived event cannot be written
     BlockingStrict,
 }
 
-/// Tells a request that its event was written, or that it was not.
+/// Reports to a request whether its event was written.
 #[derive(Debug, Default)]
 pub struct Written(Mutex<(Option<bool>, Option<Waker>)>);
 

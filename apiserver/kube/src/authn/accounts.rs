@@ -1,4 +1,4 @@
-//! Service accounts as users: what a token says is held against what there is.
+//! Authenticates service account tokens, and checks their claims against the stored objects.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
@@ -15,19 +15,19 @@ use super::bearer::{Answer, Known, secret_text};
 use super::{Authentication, User};
 use crate::registry::{Registry, Target};
 
-/// Since when a Secret's token is not accepted any more.
+/// The label that marks a Secret-based token as invalid.
 const INVALID_SINCE: &str = "kubernetes.io/legacy-token-invalid-since";
 
-/// What a token can be bound to: the claim and the resource.
+/// The kinds that a token can be bound to: claim and resource.
 pub(super) const KINDS: [(&str, &str); 3] =
     [("pod", "pods"), ("secret", "secrets"), ("node", "nodes")];
 
-/// A token of ours with a good signature.
+/// A token of this issuer with a valid signature.
 pub(super) struct Verified {
     claims: Claims,
-    /// Whom it stands for as long as it is good.
+    /// The user that the token authenticates.
     user: User,
-    /// Objects that it depends on, as they were when they were last looked at, by key.
+    /// The objects that the token depends on, as last read, by storage key.
     seen: RefCell<HashMap<String, Seen>>,
 }
 
@@ -38,7 +38,7 @@ struct Seen {
     deleted_at: Option<i64>,
 }
 
-/// The user of a token that is meant for one of these audiences.
+/// Authenticates a token that is valid for one of `audiences`.
 pub(super) async fn user_of_token(
     authentication: &Authentication,
     registry: &Registry,
@@ -84,7 +84,7 @@ impl Verified {
         self.claims.content.pointer(path).and_then(Value::as_str).unwrap_or("")
     }
 
-    /// A token that was asked for: it ends with its time, its account, and what it is bound to.
+    /// Checks a bound token: its validity period, its account and its bound object.
     async fn check_bound(&self, registry: &Registry, now: Now) -> Result<(), String> {
         let now = now.unix_seconds();
         check_times(&self.claims.content, now).map_err(|why| {
@@ -106,14 +106,14 @@ impl Verified {
                 account.uid
             ));
         }
-        // Clocks may differ by this much.
+        // Allows for clock skew.
         let is_gone = |seen: &Seen| seen.deleted_at.is_some_and(|at| at < now - LEEWAY_SECONDS);
         if is_gone(&account) {
             return Err(format!("service account {namespace}/{name} has been deleted"));
         }
         for (claim, plural) in KINDS {
             let name = self.text(&format!("/kubernetes.io/{claim}/name"));
-            // The node of a pod is told along, and may go before the pod does.
+            // In a pod's token the node claim is informational; the node may be deleted first.
             let is_told_along = claim == "node" && !self.text("/kubernetes.io/pod/name").is_empty();
             if name.is_empty() || is_told_along {
                 continue;
@@ -133,7 +133,7 @@ impl Verified {
         Ok(())
     }
 
-    /// An object that the token depends on, as it is now.
+    /// Reads the current state of an object that the token depends on.
     async fn look(
         &self,
         registry: &Registry,
@@ -159,7 +159,7 @@ impl Verified {
         Some(seen)
     }
 
-    /// A token that is the content of a Secret: it ends with it.
+    /// Checks a legacy token, which is valid as long as its Secret exists.
     async fn check_secret(&self, registry: &Registry, token: &str) -> Result<(), String> {
         let claim = |name: &str| {
             let value = self.claims.content.get(format!("kubernetes.io/serviceaccount/{name}"));
@@ -255,7 +255,7 @@ fn bound_user(claims: &Value) -> User {
     User { extra, ..account }
 }
 
-/// An object of the core group.
+/// The target of an object in the core group.
 pub(super) fn target(
     registry: &Registry,
     plural: &str,

@@ -1,4 +1,4 @@
-//! Bearer tokens (RFC 6750): where a request has them, and who knows whose they are.
+//! Bearer tokens (RFC 6750): extracts them from a request and runs the token authenticators.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -18,30 +18,30 @@ use super::accounts::Verified;
 use super::{Authentication, User, accounts};
 use crate::registry::Registry;
 
-/// Browsers can't send the header with a WebSocket: they name the token as a protocol.
+/// Browsers cannot set headers on a WebSocket, so they send the token as a subprotocol.
 const PROTOCOL_PREFIX: &str = "base64url.bearer.authorization.k8s.io.";
 
-/// Whose token it is, and for which of the wanted audiences it is good.
+/// The token's user, and the requested audiences that it is valid for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Known {
     pub user: User,
     pub audiences: Vec<String>,
 }
 
-/// How long a user of an identity provider is known: kube-apiserver's time.
+/// How long an OIDC result is cached, as in kube-apiserver.
 const PROVIDER_COUNTS_FOR: Duration = Duration::from_secs(10);
 
-/// What another server said, and until when it counts.
+/// A remote authenticator's result and its expiry.
 #[derive(Clone)]
 pub(super) struct Told {
     known: Option<Known>,
     until_ms: u64,
 }
 
-/// What one kind of token says: somebody, not mine, or why it is no good.
+/// An authenticator's result: a user, `None` for a token of another kind, or an error.
 pub(super) type Answer = Result<Option<Known>, String>;
 
-/// The token of a request, if it has one; an error if it has one that can't be read.
+/// The request's token, if any. An error if it is malformed.
 pub(super) fn token(headers: &HeaderMap) -> Result<Option<String>, ()> {
     let header = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()).unwrap_or("");
     let mut words = header.trim().split(' ');
@@ -64,7 +64,7 @@ fn token_in_protocols(headers: &HeaderMap) -> Result<Option<String>, ()> {
         .partition(|protocol| protocol.starts_with(PROTOCOL_PREFIX));
     match tokens.as_slice() {
         [] => Ok(None),
-        // There must be another protocol to agree on.
+        // The handshake needs another subprotocol to select.
         [one] if !others.is_empty() => {
             let bytes = URL_SAFE_NO_PAD.decode(&one[PROTOCOL_PREFIX.len()..]).map_err(drop)?;
             String::from_utf8(bytes).map(Some).map_err(drop)
@@ -74,8 +74,8 @@ fn token_in_protocols(headers: &HeaderMap) -> Result<Option<String>, ()> {
 }
 
 impl Authentication {
-    /// Asks all who know tokens, those first that need nobody else. Nobody knowing it is an error
-    /// without reasons.
+    /// Runs the token authenticators, local ones first. The error is empty if none recognizes the
+    /// token.
     pub async fn user_of_token(
         &self,
         registry: &Registry,
@@ -108,21 +108,21 @@ impl Authentication {
         Err(reasons)
     }
 
-    /// A user whose token names no audience: it is for this server.
+    /// Authenticates a user whose token has no audience, which implies this server's audiences.
     fn of_anybody(&self, user: User, audiences: &[String]) -> Option<Known> {
         let own = self.settings.issuer.audiences().iter();
         let fitting: Vec<String> = own.filter(|own| audiences.contains(own)).cloned().collect();
         (!fitting.is_empty()).then(|| Known { user: user.known(), audiences: fitting })
     }
 
-    /// Takes note of a token whose signature is good.
+    /// Caches a token with a valid signature.
     pub(super) fn remember(&self, token: &str, verified: Verified) -> Rc<Verified> {
         let verified = Rc::new(verified);
         self.verified.borrow_mut().put(token, verified.clone());
         verified
     }
 
-    /// Asks those who have to be reached over the network, unless they have answered a moment ago.
+    /// Runs the OIDC and webhook authenticators, unless their result is cached.
     async fn ask_others(&self, client: &Client, token: &str, audiences: &[String]) -> Answer {
         let key = format!("{token} {audiences:?}");
         let known = self.reviewed.borrow_mut().get(&key);
@@ -139,7 +139,7 @@ impl Authentication {
         Ok(known)
     }
 
-    /// The answer, and how long it counts. An error counts for this request alone.
+    /// The result and how long to cache it. Errors are not cached.
     async fn ask_others_now(
         &self,
         client: &Client,
@@ -168,7 +168,7 @@ impl Authentication {
     }
 }
 
-/// The new node that a token in a Secret stands for.
+/// The user of a bootstrap token.
 async fn bootstrapper(registry: &Registry, token: &str, now: Now) -> Option<User> {
     let (id, secret) = bootstrap_token::parse(token)?;
     let name = format!("{}{id}", bootstrap_token::SECRET_PREFIX);
@@ -182,14 +182,14 @@ async fn bootstrapper(registry: &Registry, token: &str, now: Now) -> Option<User
     bootstrap_token::user((id, secret), |key| secret_text(&object, key), now.unix_seconds())
 }
 
-/// A value of a Secret as text; empty if there is none.
+/// A Secret's value as text; empty if it is absent.
 pub(super) fn secret_text(secret: &Object, key: &str) -> String {
     let encoded = object::text_at(secret, &["data", key]);
     let bytes = STANDARD.decode(encoded).unwrap_or_default();
     String::from_utf8(bytes).unwrap_or_default()
 }
 
-/// What a review says of a token that is no good: Go's way to show several errors, each once.
+/// The `TokenReview` error for an invalid token: the distinct errors, aggregated as in Go.
 pub fn refusal(reasons: &[String]) -> String {
     let mut all = vec!["invalid bearer token".to_owned()];
     for reason in reasons {

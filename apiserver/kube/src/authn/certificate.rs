@@ -1,6 +1,6 @@
-//! The user in a client certificate: the common name is the name, organizations are groups. The
-//! TLS layer has verified it against all authorities; where some of them vouch for a proxy alone, it is
-//! found out here which it was.
+//! Authenticates client certificates: the common name is the user, and the organizations are its
+//! groups. The TLS handshake verifies against all CAs together; this module determines whether the
+//! client CA or the front proxy CA signed it.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -19,12 +19,12 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 use super::User;
 use super::settings::FrontProxy;
 
-/// Certificate authorities that may have signed a certificate.
+/// A set of certificate authorities.
 #[derive(Debug)]
 pub struct Vouchers(Arc<dyn ClientCertVerifier>);
 
 impl Vouchers {
-    /// Made of the client authorities of the material; the rest of it means nothing here.
+    /// Uses only the client CAs of `material`.
     pub fn make(material: &Material, rules: &Rules) -> Result<Arc<Vouchers>, TlsError> {
         let provider = Arc::new(rules.policy.provider());
         let roots = Arc::new(authorities(material)?);
@@ -39,18 +39,18 @@ impl Vouchers {
     }
 }
 
-/// What a certificate says, read once for a connection.
+/// The identity in a certificate, read once per connection.
 struct Peer {
     user: Option<Rc<User>>,
-    /// Seconds since 1970.
+    /// The expiry, in Unix seconds.
     ends_at: i64,
-    /// Whether it is the proxy's, and whether it is one of a user.
+    /// Whether the front proxy CA signed it, and whether the client CA did.
     is_proxy: bool,
     is_user: bool,
 }
 
-/// The user that the connection's certificate proves, or whom a proxy with such a certificate speaks
-/// for; `None` without any.
+/// The user of the connection's certificate, or the one that a front proxy asserts. `None` without
+/// a certificate.
 pub(super) fn user(
     connection: &ConnectionInfo,
     headers: &HeaderMap,
@@ -134,7 +134,7 @@ mod tests {
         assert_eq!(user.name, "alice");
         assert_eq!(user.groups, ["system:masters", "system:authenticated"]);
         let late = super::user(&connection, &headers, None, 1_000_000_000);
-        assert_eq!(late.unwrap_err().code().as_u16(), 401, "it has ended since");
+        assert_eq!(late.unwrap_err().code().as_u16(), 401, "the certificate has expired");
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Identity providers as a file names them.
+//! Reads the structured authentication configuration.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ pub fn read(content: &[u8], issuers: &[String]) -> Result<Configuration, String>
     authentication::read(&document.node.into_value(), issuers)
 }
 
-/// Takes the providers of the file anew whenever it changes. Who may stay unknown is said at the start.
+/// Reloads the JWT authenticators when the file changes. Anonymous access is fixed at startup.
 pub async fn follow(authentication: &Authentication, shutdown: &Shutdown, tells: bool) {
     let settings = &authentication.settings;
     let Some(path) = &settings.configuration else { return };

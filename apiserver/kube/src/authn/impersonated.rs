@@ -1,4 +1,4 @@
-//! The user that a request wants to act as.
+//! Parses the impersonation headers.
 
 use std::collections::BTreeMap;
 
@@ -8,9 +8,9 @@ use mainstay_machinery::status::{ApiError, quoted};
 
 use super::User;
 
-/// The user that a request wants to act as, as its headers have it; `None` if it says nothing of the
-/// kind. Whether it may, and what else makes up that user, is authorization's business. A wish that
-/// can't be read is refused: taken for none, it would run with all that its sender may do.
+/// The user that a request impersonates, if any. Authorization decides whether it may. Malformed
+/// headers are rejected, because ignoring them would run the request with the sender's full
+/// privileges.
 pub fn impersonated(headers: &HeaderMap) -> Result<Option<User>, ApiError> {
     if !headers.keys().any(|name| name.as_str().starts_with("impersonate-")) {
         return Ok(None);
@@ -30,7 +30,7 @@ pub fn impersonated(headers: &HeaderMap) -> Result<Option<User>, ApiError> {
     wish.user()
 }
 
-/// What the headers say about the user to act as.
+/// The values of the impersonation headers.
 #[derive(Default)]
 struct Wish<'a> {
     name: Option<&'a str>,
@@ -63,7 +63,7 @@ impl<'a> Wish<'a> {
         Ok(Some(User { name, uid, groups, extra: extra.collect() }))
     }
 
-    /// kube-apiserver shows the wish as Go prints it.
+    /// The error for headers without a user name, formatted as by kube-apiserver.
     fn nameless(&self) -> ApiError {
         let list = |texts: &[&str]| {
             let texts: Vec<String> = texts.iter().map(|text| quoted(text)).collect();

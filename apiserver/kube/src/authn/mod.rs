@@ -1,5 +1,5 @@
-//! Who sends a request. A proxy in front of this server is asked first, then the client's certificate,
-//! then its token; who has none of them is nobody in particular.
+//! Authentication. The order is front proxy, client certificate, bearer token. A request without
+//! credentials is anonymous.
 
 pub mod accounts;
 pub mod bearer;
@@ -32,13 +32,13 @@ pub use self::settings::Settings;
 use crate::outside::Remembered;
 use crate::registry::Registry;
 
-/// Finds out who sends requests, on one core.
+/// One core's authenticators.
 pub struct Authentication {
     pub settings: Arc<Settings>,
-    /// Tokens of service accounts whose signatures were checked: that is the dear part, and its result
-    /// never changes. All else is asked anew for every request.
+    /// Service account tokens with verified signatures. Verification is expensive and its result
+    /// never changes; everything else is checked for each request.
     verified: RefCell<Remembered<Rc<accounts::Verified>>>,
-    /// What other servers have said of tokens.
+    /// The results of the OIDC and webhook authenticators.
     reviewed: RefCell<Remembered<bearer::Told>>,
     providers: RefCell<Rc<[oidc::Provider]>>,
 }
@@ -55,13 +55,13 @@ impl Authentication {
         authentication
     }
 
-    /// Believes these identity providers from now on, and no others.
+    /// Replaces the OIDC providers.
     pub fn believe(&self, providers: &[Arc<Authenticator>]) {
         self.providers.replace(providers.iter().map(oidc::Provider::new).collect());
         self.reviewed.replace(Remembered::new(REVIEWED_TOKENS));
     }
 
-    /// The user who sends a request for a path.
+    /// Authenticates a request.
     pub async fn user(
         &self,
         registry: &Registry,
@@ -76,7 +76,7 @@ impl Authentication {
         }
         if let Some(token) = bearer::token(headers).map_err(|()| ApiError::unauthorized())? {
             let audiences = self.settings.issuer.audiences();
-            // Boxed, so that requests without a token have no room for it.
+            // Boxed, so that requests without a token keep a small future.
             let known = Box::pin(self.user_of_token(registry, &token, audiences, now)).await;
             return known.map(|known| Rc::new(known.user)).map_err(|_| ApiError::unauthorized());
         }

@@ -1,5 +1,5 @@
-//! Tokens of OpenID Connect providers: their keys are fetched when they are first needed, and again when
-//! a token names one that is not known.
+//! Authenticates OpenID Connect tokens. A provider's keys are fetched on first use, and again when
+//! a token names an unknown key.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -21,23 +21,23 @@ use mainstay_json::Value;
 use mainstay_machinery::clock::Now;
 use mainstay_net::client::{Bounds, Client, Route, TlsOptions};
 
-/// The shortest time between two looks at a provider's keys: anybody can name a key that there is not.
+/// The minimum interval between key fetches, because any client can name an unknown key.
 const FETCH_INTERVAL_MS: u64 = 10_000;
 const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 const DOCUMENT_BYTES: usize = 1 << 20;
-/// Issuers that one refers to: mostly there is one.
+/// The most issuers of distributed claims that are cached per provider.
 const OTHER_ISSUERS: usize = 16;
 
-/// One provider, as one core knows it.
+/// One core's state for a provider.
 pub(super) struct Provider {
     authenticator: Arc<Authenticator>,
     route: Route,
     keys: RefCell<Rc<[PublicKey]>>,
-    /// One fetches at a time, and the others wait for what it finds.
+    /// Serializes fetches; waiters use the fetched keys.
     fetching: Mutex<()>,
-    /// `None` before the first time.
+    /// `None` before the first fetch.
     fetched_at_ms: Cell<Option<u64>>,
-    /// Issuers of claims that tokens of this one leave elsewhere.
+    /// The issuers of distributed claims.
     others: RefCell<BTreeMap<String, Rc<Provider>>>,
 }
 
@@ -55,7 +55,7 @@ impl Provider {
         }
     }
 
-    /// The user of a token; `None` if it is not this provider's.
+    /// Authenticates a token; `None` if it is from another issuer.
     pub(super) async fn user(
         &self,
         client: &Client,
@@ -77,7 +77,7 @@ impl Provider {
         self.authenticator.user(&claims).map(Some)
     }
 
-    /// The claims of a token that is good.
+    /// Verifies a token and returns its claims.
     async fn claims(
         &self,
         client: &Client,
@@ -88,7 +88,7 @@ impl Provider {
         self.authenticator.verify(token, &keys, now.unix_seconds()).cloned()
     }
 
-    /// A claim that is elsewhere: in a token, of this issuer or of one that it refers to.
+    /// Resolves a distributed claim, which arrives in a token of this or another issuer.
     async fn find_claim(
         &self,
         client: &Client,
@@ -101,7 +101,7 @@ impl Provider {
             answer.map_err(|why| format!("while getting distributed claim {name:?}: {why}"))?;
         let text = std::str::from_utf8(&answer).unwrap_or("").trim();
         let token = Unverified::read(text)
-            .ok_or_else(|| format!("{} answered something that is no token", place.url))?;
+            .ok_or_else(|| format!("{} did not return a JWT", place.url))?;
         let claims = match self.authenticator.is_for(&token) {
             true => self.claims(client, &token, now).await?,
             false => self.other(token.claimed_issuer()).claims(client, &token, now).await?,
@@ -162,7 +162,7 @@ impl Provider {
         }
     }
 
-    /// A document of the provider.
+    /// Fetches a JSON document from the provider.
     async fn read(&self, client: &Client, url: &str) -> Result<Value, String> {
         let refuse = |why: String| format!("oidc: authenticator not initialized: {why}");
         let document = self.get(client, url, "").await.map_err(refuse)?;
@@ -171,7 +171,7 @@ impl Provider {
 
     async fn get(&self, client: &Client, url: &str, token: &str) -> Result<Bytes, String> {
         if !url.starts_with("https://") {
-            return Err(format!("{url:?} is no https:// URL"));
+            return Err(format!("{url:?} is not an https:// URL"));
         }
         let mut request = Request::get(url).header(ACCEPT, "application/json");
         if !token.is_empty() {
@@ -183,7 +183,7 @@ impl Provider {
         let answer = answer.map_err(|error| error.to_string())?;
         match answer.status().is_success() {
             true => Ok(answer.into_body()),
-            false => Err(format!("{url} answered {}", answer.status())),
+            false => Err(format!("{url} returned {}", answer.status())),
         }
     }
 }

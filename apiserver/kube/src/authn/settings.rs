@@ -1,4 +1,4 @@
-//! What the flags say about who is who. Shared by all cores, and never changed.
+//! The authentication configuration. It is immutable and shared by all cores.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -13,48 +13,47 @@ use mainstay_net::tls::Reloading;
 use super::certificate::Vouchers;
 use super::webhook::TokenWebhook;
 
-/// How users are told.
+/// The authentication configuration.
 #[derive(Debug)]
 pub struct Settings {
-    /// Makes and checks the tokens of service accounts.
+    /// Signs and verifies service account tokens.
     pub issuer: Issuer,
-    /// How long tokens of service accounts may be good, seconds; longer wishes are cut. 0: any time.
+    /// The maximum lifetime of a service account token in seconds; 0 for no limit.
     pub token_seconds_max: i64,
-    /// Tokens of pods that are to be good for an hour and some seconds are so for a year: clients that
-    /// never read them again go on, and are told.
+    /// Extends injected pod tokens to a year, for clients that never reload them.
     pub extends_tokens: bool,
-    /// Where others find the keys of the issuer.
+    /// The URL of the issuer's JSON Web Key Set.
     pub keys_url: String,
     pub token_file: TokenFile,
     pub bootstrap_tokens: bool,
     pub front_proxy: Option<FrontProxy>,
-    /// Identity providers (OpenID Connect) that are believed at first.
+    /// The initial OpenID Connect providers.
     pub providers: Vec<Arc<Authenticator>>,
-    /// The file that names them, if one does: they change with it.
+    /// The configuration file of the providers, which is reloaded when it changes.
     pub configuration: Option<PathBuf>,
-    /// Who is asked about tokens that nobody here knows.
+    /// The webhook for tokens that no other authenticator recognizes.
     pub webhook: Option<TokenWebhook>,
     pub anonymous: Anonymous,
 }
 
-/// A proxy in front of this server that has found out who its clients are.
+/// An authenticating proxy in front of this server.
 #[derive(Debug)]
 pub struct FrontProxy {
     pub headers: Headers,
-    /// Common names of its certificate, one of which it must have; any if there are none.
+    /// The allowed common names of its certificate; empty allows any.
     pub allowed_names: Vec<String>,
-    /// Who vouches for the proxy.
+    /// The front proxy CAs.
     pub authorities: Arc<Reloading<Vouchers>>,
-    /// Who vouches for all others: with a proxy's authority among them, the handshake leaves open
-    /// which of them it was.
+    /// The client CAs. The handshake accepts both sets, so the certificate is verified against
+    /// each.
     pub client_authorities: Arc<Reloading<Vouchers>>,
 }
 
-/// Who may come without saying who they are.
+/// Anonymous access.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Anonymous {
     pub enabled: bool,
-    /// On these paths alone, unless there are none.
+    /// The allowed paths; empty allows all.
     pub paths: BTreeSet<String>,
 }
 

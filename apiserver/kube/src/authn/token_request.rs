@@ -1,4 +1,4 @@
-//! Makes tokens for service accounts: the subresource `token`.
+//! The `token` subresource of service accounts.
 
 use mainstay_gate::names::SERVICE_ACCOUNT_PREFIX;
 use mainstay_json::json;
@@ -18,12 +18,12 @@ const REQUEST_TYPE: &str = "io.k8s.api.authentication.v1.TokenRequest";
 const EXPIRATION_SECONDS: i64 = 3600;
 const EXPIRATION_MIN_SECONDS: i64 = 600;
 const EXPIRATION_MAX_SECONDS: i64 = 1 << 32;
-/// By this wish kubelets tell tokens that admission has put into pods.
+/// The lifetime that identifies tokens injected by the ServiceAccount admission plugin.
 const INJECTED_SECONDS: i64 = 3607;
-/// How long those are good in truth.
+/// The actual lifetime of an extended token.
 const EXTENDED_SECONDS: i64 = 365 * 24 * 3600;
 
-/// Answers a `TokenRequest` for the service account of the target.
+/// Issues a token for the target's service account.
 pub async fn request_token(
     registry: &Registry,
     settings: &Settings,
@@ -92,7 +92,7 @@ pub async fn request_token(
     Ok(request)
 }
 
-/// Cuts a wish for a longer life than there is.
+/// Caps the requested lifetime.
 fn shorten(spec: &mut Object, longest: i64, context: &WriteContext) {
     let seconds = object::integer_at(spec, &["expirationSeconds"]);
     if longest > 0 && seconds > longest {
@@ -136,7 +136,7 @@ fn check_names(account: &Target, request: &Object, owner: &Object) -> Result<(),
     Ok(())
 }
 
-/// A kubelet gets tokens for its pods and for nothing else.
+/// A kubelet may only request tokens bound to a pod.
 fn check_node(account: &Target, request: &Object, user: &User) -> Result<(), ApiError> {
     let text = |name: &str| object::text_at(request, &["spec", "boundObjectRef", name]);
     let why = match node_of(user) {
@@ -150,7 +150,7 @@ fn check_node(account: &Target, request: &Object, user: &User) -> Result<(), Api
     Err(ApiError::forbidden(account.resource(), &account.name, why))
 }
 
-/// Sets and checks what a client may leave out.
+/// Defaults and validates the lifetime.
 fn complete(request: &mut Object) -> Result<(), ApiError> {
     let spec = object::map_mut(request, "spec");
     if object::integer_at(spec, &["expirationSeconds"]) == 0 {
@@ -168,7 +168,7 @@ fn complete(request: &mut Object) -> Result<(), ApiError> {
     Err(ApiError::invalid(REQUEST, "", &errors))
 }
 
-/// What a token is bound to, by claim: with it, the token ends. A pod's node is told along.
+/// The objects that the token is bound to, by claim. A pod's node is included for information.
 async fn bound_object(
     registry: &Registry,
     account: &Target,
@@ -212,7 +212,7 @@ async fn bound_object(
         && !node.is_empty()
         && let Some(target) = accounts::target(registry, "nodes", "", &node)
     {
-        // Its name is known even when there is no such node, yet.
+        // The node may not be registered yet.
         let found = registry.find(&target).await?.map(|(node, _)| node);
         let named = || mainstay_machinery::object::into_object(json!({"metadata": {"name": node}}));
         bound.push(("node", found.unwrap_or_else(named)));

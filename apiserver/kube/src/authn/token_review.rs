@@ -1,4 +1,4 @@
-//! Answers a `TokenReview`: whose token is it?
+//! Serves `TokenReview`.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;

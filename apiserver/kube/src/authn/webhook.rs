@@ -1,4 +1,4 @@
-//! Another server that is asked whose a token is, by a `TokenReview`.
+//! The token webhook authenticator, which sends a `TokenReview`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,17 +10,17 @@ use super::User;
 use super::bearer::{Answer, Known};
 use crate::outside::Reviewer;
 
-/// The server, and how long its answers are believed.
+/// The webhook and the time for which its responses are cached.
 #[derive(Debug)]
 pub struct TokenWebhook {
     pub reviewer: Reviewer,
-    /// Of the reviews: `v1` or `v1beta1`.
+    /// The review's version: `v1` or `v1beta1`.
     pub version: String,
     pub kept_for: Duration,
 }
 
 impl TokenWebhook {
-    /// `own` are the audiences of this server: those of a token of which nothing else is said.
+    /// `own` are this server's audiences, which apply when the response names none.
     pub(super) async fn ask(
         &self,
         client: &Client,
@@ -76,7 +76,7 @@ mod tests {
         let (own, other) = (["a".to_owned()], ["b".to_owned()]);
         let alice = json!({"username": "alice", "groups": ["dev"], "extra": {"x": ["y"]}});
         let status = json!({"authenticated": true, "user": alice});
-        let known = read(&status, &own, &own).expect("an answer").expect("somebody");
+        let known = read(&status, &own, &own).expect("a response").expect("somebody");
         assert_eq!(known.user.name, "alice");
         assert_eq!(known.user.groups, ["dev", "system:authenticated"]);
         assert_eq!(read(&status, &other, &own), Ok(None), "for somebody else");

@@ -1,5 +1,5 @@
-//! Who is asked whether somebody may do something, and in which order: `--authorization-mode`. The
-//! first who knows decides; if nobody does, it is refused.
+//! The authorizer chain of `--authorization-mode`. The first authorizer with an opinion decides;
+//! without one, the request is denied.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -18,27 +18,27 @@ use crate::authn::{MASTERS_GROUP, User};
 use crate::outside::Remembered;
 use crate::registry::Registry;
 
-/// One who is asked.
+/// An authorizer.
 #[derive(Debug, Clone)]
 pub enum Authorizer {
-    /// What nodes need for their pods.
+    /// The Node authorizer.
     Node,
-    /// Roles and bindings.
+    /// Role-based access control.
     Rbac,
-    /// A policy file.
+    /// An ABAC policy file.
     Abac(Arc<Policies>),
     AlwaysAllow,
     AlwaysDeny,
-    /// Another server.
+    /// A webhook.
     Webhook(Arc<Webhook>),
 }
 
-/// The authorizers of one core; they change when their configuration does.
+/// One core's authorizer chain, which is replaced when its configuration changes.
 pub struct Authorizers {
     authorizers: RefCell<Rc<[Authorizer]>>,
-    /// What other servers have said.
+    /// The cached webhook decisions.
     pub(super) answers: RefCell<Answers>,
-    /// Which objects nodes may see, and for which pod's sake.
+    /// Objects that a node may read, each with the pod that justifies it.
     pub(super) related: RefCell<Remembered<Related>>,
 }
 
@@ -59,7 +59,7 @@ impl Authorizers {
 
     pub fn replace(&self, authorizers: Vec<Authorizer>) {
         self.authorizers.replace(authorizers.into());
-        // One of the same name may be another server now.
+        // A webhook of the same name may now be a different server.
         self.answers.replace(Answers::new(WEBHOOK_ANSWERS));
     }
 
@@ -71,17 +71,17 @@ impl Authorizers {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
     Allow,
-    /// Nobody else is asked.
+    /// Ends the chain.
     Deny,
     NoOpinion,
 }
 
-/// What was decided, and why.
+/// A decision and its reason.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Decision {
     pub verdict: Verdict,
     pub reason: String,
-    /// What went wrong; an authorizer that can't answer is not one that refuses.
+    /// An evaluation error, which is distinct from a denial.
     pub error: String,
 }
 
@@ -106,7 +106,7 @@ impl Decision {
         self.verdict == Verdict::Allow
     }
 
-    /// The error and the reason in one.
+    /// The error and the reason as one message.
     pub fn why(&self) -> String {
         match (self.error.as_str(), self.reason.as_str()) {
             (error, "") => error.to_owned(),
@@ -116,12 +116,12 @@ impl Decision {
     }
 }
 
-/// Asks all until one knows.
+/// Runs the chain.
 pub async fn decide(registry: &Registry, user: &User, asked: &Attributes<'_>) -> Decision {
     decide_on(None, registry, user, asked).await
 }
 
-/// The same for a request on a connection, which remembers what roles have allowed.
+/// Like [`decide`], using the connection's RBAC cache.
 pub async fn decide_on(
     connection: Option<&ConnectionInfo>,
     registry: &Registry,
@@ -156,8 +156,8 @@ pub async fn decide_on(
     undecided.into()
 }
 
-/// The same for who can't wait. `None` when somebody is to be asked who has to look up a node's pods, or
-/// to ask another server.
+/// Like [`decide`], but synchronous. `None` if the chain reaches the Node authorizer for a node, or
+/// a webhook.
 pub fn decide_at_once(
     registry: &Registry,
     user: &User,
@@ -181,7 +181,7 @@ pub fn decide_at_once(
     Some(undecided.into())
 }
 
-/// What those have to say who could not decide.
+/// The reasons and errors of the authorizers without an opinion.
 #[derive(Default)]
 struct Undecided {
     reasons: Vec<String>,
@@ -202,7 +202,7 @@ impl From<Undecided> for Decision {
     }
 }
 
-/// Several errors as Go shows them.
+/// Aggregates errors in Go's format.
 pub fn all_of(errors: &[String]) -> String {
     match errors {
         [] => String::new(),
@@ -212,7 +212,7 @@ pub fn all_of(errors: &[String]) -> String {
 }
 
 impl Authorizer {
-    /// What is known without waiting.
+    /// The decision of a synchronous authorizer.
     fn decide(&self, registry: &Registry, user: &User, asked: &Attributes<'_>) -> Decision {
         match self {
             Authorizer::Node | Authorizer::Webhook(_) => Decision::no_opinion(""),
@@ -232,11 +232,11 @@ fn asked_of_file<'a>(asked: &Attributes<'a>) -> Asked<'a> {
     Asked { verb, api_group: group, resource, namespace, path }
 }
 
-/// What somebody may do in a namespace, as far as it can be listed.
+/// A user's rules in a namespace, as far as the authorizers can list them.
 #[derive(Debug, Default)]
 pub struct Listing {
     pub rules: Vec<Rule>,
-    /// There may be more.
+    /// Some authorizer could not list its rules.
     pub incomplete: bool,
     pub errors: Vec<String>,
 }

@@ -1,4 +1,4 @@
-//! The roles and bindings that every cluster has, as data.
+//! The default roles and bindings.
 
 use mainstay_json::{Value, json};
 
@@ -7,7 +7,7 @@ use super::rule::Rule;
 
 const ROLES: &str = include_str!("roles.txt");
 
-/// The objects, roles before the bindings that name them.
+/// The objects, with roles before their bindings.
 pub fn objects() -> Vec<Value> {
     let mut roles: Vec<Value> = Vec::new();
     let mut bindings = Vec::new();
@@ -30,7 +30,7 @@ pub fn objects() -> Vec<Value> {
     roles
 }
 
-/// `place` is the name, behind the namespace if there is one.
+/// `qualified_name` is `name` or `namespace/name`.
 fn metadata(place: &str) -> Value {
     let (namespace, name) = place.split_once('/').unwrap_or(("", place));
     let mut metadata = json!({
@@ -86,7 +86,7 @@ fn read_rule(line: &str) -> Rule {
     rule
 }
 
-/// Binds a role, under its own name unless there is another.
+/// A binding for a role, named after it by default.
 fn binding(role: &Value, name: Option<&str>, subjects: &str) -> Value {
     let subjects: Vec<Value> = subjects
         .split(' ')

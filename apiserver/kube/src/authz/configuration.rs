@@ -1,4 +1,4 @@
-//! Authorizers as flags and files name them.
+//! Reads the structured authorization configuration.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -17,8 +17,7 @@ use super::webhook::Webhook;
 use crate::outside::{Reviewer, follow_file};
 use crate::registry::Registry;
 
-/// The authorizers of an `AuthorizationConfiguration`. `policies` are those of the mode ABAC, if there
-/// is a file with them.
+/// Reads an `AuthorizationConfiguration`. `policies` is the ABAC policy file, if there is one.
 pub fn read(content: &[u8], policies: Option<&Arc<Policies>>) -> Result<Vec<Authorizer>, String> {
     let document = yaml::parse(content).map_err(|error| error.to_string())?;
     if let Some(error) = document.strict_error() {
@@ -51,7 +50,7 @@ pub fn read(content: &[u8], policies: Option<&Arc<Policies>>) -> Result<Vec<Auth
     configured.into_iter().map(authorizer).collect()
 }
 
-/// Takes the authorizers of the file anew whenever it changes.
+/// Reloads the authorizers when the file changes.
 pub async fn follow(settings: &Settings, registry: &Registry, shutdown: &Shutdown, tells: bool) {
     let Some(path) = &settings.file else { return };
     follow_file::run(path, shutdown, tells, |content| {
@@ -62,7 +61,7 @@ pub async fn follow(settings: &Settings, registry: &Registry, shutdown: &Shutdow
     .await;
 }
 
-/// The server that a kubeconfig names; other files that it names are beside it.
+/// A client for the server in a kubeconfig. Its paths are relative to the kubeconfig.
 pub fn reviewer(path: &Path, timeout: Duration) -> Result<Reviewer, String> {
     let read = |path: &Path| {
         std::fs::read(path).map_err(|error| format!("{path}: {error}", path = path.display()))

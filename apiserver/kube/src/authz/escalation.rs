@@ -1,5 +1,5 @@
-//! Nobody gives away more than they have: who writes a role must hold its rules, who writes a
-//! binding those of its role, unless they may `escalate` or `bind`.
+//! RBAC privilege escalation prevention. A user must hold the rules of a role that they write or
+//! bind, unless they have the `escalate` or `bind` verb.
 
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -11,7 +11,7 @@ use super::{Attributes, decide};
 use crate::authn::{MASTERS_GROUP, User};
 use crate::registry::{Registry, Target};
 
-/// Refuses a new or changed role or binding that gives more than the user has.
+/// Rejects a role or binding that grants more than the user holds.
 pub async fn check(
     registry: &Registry,
     target: &Target,
@@ -30,8 +30,8 @@ pub async fn check(
     }
 }
 
-/// What of an object counts here. Its labels do: by them a role becomes a part of others. Who makes
-/// an object go, and after what, gives nothing away.
+/// The object without the fields that only affect garbage collection. Labels stay, because they
+/// aggregate a role into others.
 fn without_owners(object: &Object) -> Object {
     let mut object = object.clone();
     let metadata = object::metadata_mut(&mut object);
@@ -73,7 +73,7 @@ async fn check_role(
     let selects = |role: &Object| {
         !object::list_at(role, &["aggregationRule", "clusterRoleSelectors"]).is_empty()
     };
-    // What is selected may come later: nobody can tell now what it will be.
+    // An aggregation rule can select roles that do not exist yet.
     if (selects(new) || old.is_some_and(selects))
         && !missing(registry, target, user, &Rule::everything()).is_empty()
     {
@@ -102,7 +102,7 @@ async fn check_binding(
     confirm(registry, target, user, object::name(new), &given)
 }
 
-/// Refuses rules that the user does not have where the target is.
+/// Rejects rules that the user does not hold in the target's scope.
 fn confirm(
     registry: &Registry,
     target: &Target,
@@ -136,7 +136,7 @@ fn refusal(user: &User, missing: Vec<Rule>) -> String {
     )
 }
 
-/// Rules that differ in their verbs alone, as one.
+/// Merges rules that differ only in their verbs.
 fn compact(rules: Vec<Rule>) -> Vec<Rule> {
     let mut compact: Vec<Rule> = Vec::new();
     for rule in rules {

@@ -1,4 +1,4 @@
-//! Roles and bindings as they change: every core keeps what they say in memory.
+//! Keeps each core's RBAC policy current.
 
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_machinery::object;
@@ -10,7 +10,7 @@ use crate::registry::Registry;
 pub const GROUP: &str = "rbac.authorization.k8s.io";
 const PLURALS: [&str; 4] = ["clusterroles", "clusterrolebindings", "roles", "rolebindings"];
 
-/// Follows all roles and bindings until shutdown.
+/// Watches all roles and bindings until shutdown.
 pub async fn run(registry: &Registry, shutdown: &Shutdown) {
     follow::run(registry, shutdown, GROUP, &PLURALS, |entry, change| {
         let (policy, kind) = (&registry.policy, &entry.resource.kind);

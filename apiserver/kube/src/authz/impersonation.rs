@@ -1,8 +1,8 @@
-//! Acting as somebody else (KEP-5284): whom one may be, and what for, are two questions. Who holds the
-//! older right `impersonate` may do everything that the other user may.
+//! Constrained impersonation (KEP-5284), which authorizes the identity and the action separately.
+//! The legacy `impersonate` verb allows every action of the impersonated user.
 //!
-//! Each way to become somebody is asked in turn; the first that is open decides what the user is made
-//! of, and the first refusal is the one that is told.
+//! The modes are tried in order. The first that is authorized determines the resulting user; if
+//! none is, the first denial is returned.
 
 use std::collections::BTreeMap;
 
@@ -16,10 +16,10 @@ use crate::registry::Registry;
 const AUTHENTICATION: &str = "authentication.k8s.io";
 const NODES_GROUP: &str = "system:nodes";
 const NODE_NAME: &str = "authentication.kubernetes.io/node-name";
-/// With this many groups or extra values, the right to have any is asked for first.
+/// From this many groups or extra values on, a wildcard permission is checked first.
 const MANY: usize = 4;
 
-/// Ways to become somebody.
+/// The impersonation modes, in order.
 const WAYS: [Way; 5] = [
     Way { verb: "impersonate:associated-node", on: "impersonate-on:associated-node" },
     Way { verb: "impersonate:arbitrary-node", on: "impersonate-on:arbitrary-node" },
@@ -29,23 +29,23 @@ const WAYS: [Way; 5] = [
 ];
 
 struct Way {
-    /// The right to be somebody.
+    /// The verb that authorizes the identity.
     verb: &'static str,
-    /// The right to do something as somebody, in front of what is done; empty if there is no need.
+    /// The prefix of the verb that authorizes the action; empty for the legacy mode.
     on: &'static str,
 }
 
-/// One who wants to be another, for one request.
+/// The impersonation of one request.
 struct Attempt<'a> {
     registry: &'a Registry,
     user: &'a User,
-    /// As the headers have it.
+    /// The user in the headers.
     wanted: &'a User,
     asked: &'a Attributes<'a>,
 }
 
-/// The user that somebody becomes, complete with the groups that come by themselves, and the
-/// constrained right that it took; empty for the older one.
+/// Authorizes an impersonation. Returns the resulting user with its implicit groups, and the
+/// constrained verb that allowed it (empty for the legacy verb).
 pub async fn become_user(
     registry: &Registry,
     user: &User,
@@ -68,7 +68,7 @@ impl Way {
         !self.on.is_empty()
     }
 
-    /// Whether it is a way to such a user at all.
+    /// Whether this mode can impersonate the requested user.
     fn leads_to(&self, user: &User, wanted: &User) -> bool {
         let (node, account) = (node_named(&wanted.name), account_of(&wanted.name));
         let by_name_alone =
@@ -111,7 +111,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// Asks for the name; gives the groups that the user has before others are added.
+    /// Authorizes the user name. Returns the user's explicit groups.
     async fn check_name(&self, way: &Way) -> Result<Vec<String>, ApiError> {
         let name = self.wanted.name.as_str();
         let mut asked = of_user(way, way.group(), "users", name);
@@ -188,7 +188,7 @@ fn of_user<'a>(way: &Way, group: &'a str, resource: &'a str, name: &'a str) -> A
     Attributes { verb: way.verb, group, version, resource, name, ..Attributes::default() }
 }
 
-/// Why extra fields can't be taken over, if so.
+/// Why the extra fields are invalid, if they are.
 fn bad_extra(extra: &BTreeMap<String, Vec<String>>) -> Option<String> {
     extra.iter().find_map(|(key, values)| {
         let is_path = key.split_once('/').is_some_and(|(domain, path)| {
@@ -210,7 +210,7 @@ fn bad_extra(extra: &BTreeMap<String, Vec<String>>) -> Option<String> {
     })
 }
 
-/// Adds the group that everybody is in, or that nobody in particular is in.
+/// Adds `system:authenticated` or `system:unauthenticated`.
 fn complete(mut user: User) -> User {
     if user.name == names::ANONYMOUS && !user.is_in(names::UNAUTHENTICATED_GROUP) {
         user.groups.push(names::UNAUTHENTICATED_GROUP.to_owned());

@@ -1,4 +1,5 @@
-//! Who may do what: members of `system:masters` everything, everybody else what an authorizer allows.
+//! Authorization. Members of `system:masters` may do everything; other users need an authorizer's
+//! permission.
 
 pub mod authorizers;
 mod bootstrap;
@@ -29,16 +30,16 @@ use self::authorizers::Authorizer;
 use crate::authn::User;
 use crate::registry::Registry;
 
-/// Who is asked whether somebody may do something, and the file that says so, if one does.
+/// The authorizers and their configuration file, if any.
 #[derive(Debug, Clone, Default)]
 pub struct Settings {
     pub authorizers: Vec<Authorizer>,
     pub file: Option<PathBuf>,
-    /// For the mode ABAC; they don't change while the server runs.
+    /// The ABAC policies, which are fixed at startup.
     pub policies: Option<Arc<Policies>>,
 }
 
-/// What somebody wants to do: a verb on a resource, or on a path that is none.
+/// The attributes of a request: a verb on a resource or on a non-resource path.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Attributes<'a> {
     pub verb: &'a str,
@@ -47,11 +48,11 @@ pub struct Attributes<'a> {
     pub resource: &'a str,
     pub subresource: &'a str,
     pub name: &'a str,
-    /// Empty for the whole cluster.
+    /// Empty at the cluster scope.
     pub namespace: &'a str,
-    /// Empty for a resource.
+    /// Empty for a resource request.
     pub path: &'a str,
-    /// Selectors of a list or a watch, as text.
+    /// The field and label selectors of a list or watch.
     pub fields: &'a str,
     pub labels: &'a str,
 }
@@ -78,7 +79,7 @@ impl<'a> Attributes<'a> {
     }
 }
 
-/// Refuses what the user may not do, in kube-apiserver's words.
+/// Authorizes a request. The error is worded as by kube-apiserver.
 pub async fn authorize(
     registry: &Registry,
     user: &User,
@@ -87,7 +88,7 @@ pub async fn authorize(
     judge(user, asked, &decide(registry, user, asked).await)
 }
 
-/// What a decision means for who asks.
+/// Converts a decision to the request's result.
 pub fn judge(user: &User, asked: &Attributes<'_>, decision: &Decision) -> Result<(), ApiError> {
     if decision.is_allowed() {
         return Ok(());
@@ -122,7 +123,7 @@ fn refusal(user: &User, asked: &Attributes<'_>, reason: &str) -> ApiError {
     ApiError::forbidden(Named { group, kind: resource }, asked.name, &format!("{what}{reason}"))
 }
 
-/// Text that came from a client and may be shown by a browser.
+/// Escapes client-supplied text that a browser might render.
 fn harmless(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
@@ -134,7 +135,7 @@ mod tests {
 
     use super::*;
 
-    /// What every cluster begins with.
+    /// The default policy.
     fn policy() -> rbac::Policy {
         let policy = rbac::Policy::default();
         for object in bootstrap_objects() {

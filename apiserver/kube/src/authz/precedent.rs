@@ -1,7 +1,7 @@
-//! What a connection remembers of roles: the binding that allowed its last request. A client asks for much the
-//! same again and again, so that one is looked at first, and no other if it allows the next request as well.
+//! Caches the binding that allowed a connection's last request. Clients repeat similar requests, so
+//! that binding is checked first.
 //!
-//! Only what allows is remembered, and only until any role or binding changes.
+//! Only grants are cached, and any change to a role or binding invalidates them.
 
 use std::cell::RefCell;
 
@@ -9,12 +9,12 @@ use super::Attributes;
 use super::rbac::{Allowance, Policy};
 use crate::authn::User;
 
-/// Of one connection, on which several users may speak.
+/// The cache of one connection, which may carry requests of several users.
 #[derive(Default)]
 pub(super) struct Precedent(RefCell<Option<(User, Allowance)>>);
 
 impl Precedent {
-    /// The same verdict as [`Policy::allows`]; of several reasons perhaps another one.
+    /// Gives the same verdict as [`Policy::allows`], but possibly cites another binding.
     pub(super) fn allows(
         &self,
         policy: &Policy,

@@ -1,4 +1,4 @@
-//! Role-based access control: roles and bindings as they are now, and what they allow.
+//! Role-based access control.
 
 use std::cell::{OnceCell, RefCell, RefMut};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -13,36 +13,37 @@ use super::Attributes;
 use super::rule::Rule;
 use crate::authn::{SERVICE_ACCOUNT_PREFIX, User};
 
-/// What roles and bindings say, on one core; [`super::follow`] keeps it up to date.
+/// One core's index of roles and bindings, kept current by an informer.
 #[derive(Debug, Default)]
 pub struct Policy(RefCell<State>);
 
 #[derive(Debug, Default)]
 struct State {
-    /// Another one after each change.
+    /// Incremented by every change.
     generation: u64,
     /// By [`key`].
     roles: HashMap<String, Role>,
-    /// The keys of the cluster roles that are made of others.
+    /// The keys of the aggregated cluster roles.
     aggregated: BTreeSet<String>,
     /// By [`key`].
     bindings: HashMap<String, Rc<Binding>>,
-    /// By namespace, the empty one for bindings in the whole cluster.
+    /// By namespace; the empty key holds the cluster role bindings.
     grants: HashMap<String, Grants>,
 }
 
 #[derive(Debug)]
 struct Role {
-    /// What the object says.
+    /// The rules in the object.
     rules: Rc<[Rule]>,
     labels: Object,
-    /// The role is made of the cluster roles that one of these selectors selects.
+    /// The selectors of its aggregation rule.
     aggregates: Vec<Object>,
-    /// What it allows, all in all; found out when first asked, and anew when cluster roles change.
+    /// All rules of an aggregated role. Computed on first use, and reset when a cluster role
+    /// changes.
     effective: OnceCell<Rc<[Rule]>>,
 }
 
-/// The bindings of one namespace by whom they mean, in the order of their names.
+/// The bindings of one namespace, by subject and then by name.
 #[derive(Debug, Default)]
 struct Grants {
     users: HashMap<String, Bound>,
@@ -54,12 +55,12 @@ type Bound = BTreeMap<String, Rc<Binding>>;
 #[derive(Debug)]
 struct Binding {
     kind: &'static str,
-    /// With the namespace, if it has one.
+    /// Includes the namespace, if it has one.
     name: String,
     namespace: String,
     role_kind: String,
     role_name: String,
-    /// As [`key`] makes it.
+    /// The role's [`key`].
     role_key: String,
     subjects: Vec<Subject>,
 }
@@ -67,23 +68,23 @@ struct Binding {
 #[derive(Debug)]
 struct Subject {
     is_group: bool,
-    /// The user's, or the group's.
+    /// The user or group name.
     name: String,
-    /// `User "alice"`
+    /// The form used in messages: `User "alice"`.
     shown: String,
 }
 
-/// A rule that applies to a user, and why.
+/// A rule that applies to a user, with the binding that grants it.
 pub struct Grant<'a> {
     pub rule: &'a Rule,
-    /// All of its role.
+    /// All rules of the role.
     rules: &'a Rc<[Rule]>,
     binding: &'a Binding,
     subject: &'a Subject,
 }
 
 impl Grant<'_> {
-    /// As a reason of an access review.
+    /// The reason reported by an access review.
     pub fn reason(&self) -> String {
         let Binding { kind, name, role_kind, role_name, .. } = self.binding;
         let subject = &self.subject.shown;
@@ -91,10 +92,10 @@ impl Grant<'_> {
     }
 }
 
-/// What one binding has given to a user at some time.
+/// The rules that one binding granted at one generation of the policy.
 pub(super) struct Allowance {
     generation: u64,
-    /// Empty for the whole cluster.
+    /// Empty at the cluster scope.
     namespace: String,
     rules: Rc<[Rule]>,
     pub(super) reason: String,
@@ -105,14 +106,14 @@ fn key(kind: &str, namespace: &str, name: &str) -> String {
 }
 
 impl Policy {
-    /// The one way to change anything: no [`Allowance`] outlives it.
+    /// Every mutation goes through this, which invalidates all [`Allowance`]s.
     fn change(&self) -> RefMut<'_, State> {
         let mut state = self.0.borrow_mut();
         state.generation += 1;
         state
     }
 
-    /// Takes note of a role or a binding as it is now.
+    /// Adds or replaces a role or binding.
     pub fn put(&self, object: &Object) {
         let mut state = self.change();
         let (namespace, name) = (object::namespace(object), object::name(object));
@@ -126,12 +127,12 @@ impl Policy {
         }
     }
 
-    /// Forgets a role or a binding.
+    /// Removes a role or binding.
     pub fn remove(&self, kind: &str, namespace: &str, name: &str) {
         self.change().remove(&key(kind, namespace, name));
     }
 
-    /// Forgets all of one kind but these, by namespace and name.
+    /// Removes all objects of a kind except those with these namespaces and names.
     pub fn retain(&self, kind: &str, known: &BTreeSet<(String, String)>) {
         let mut state = self.change();
         let known: BTreeSet<String> =
@@ -146,8 +147,8 @@ impl Policy {
         }
     }
 
-    /// Shows every rule that applies to a user in a namespace (none: the whole cluster only), until
-    /// `see` says that it has seen enough. Gives the roles that bindings name and that are not there.
+    /// Visits each rule that applies to a user in a namespace (empty: cluster scope only), until
+    /// the visitor returns true. Returns an error for each bound role that does not exist.
     pub fn visit(
         &self,
         user: &User,
@@ -177,12 +178,12 @@ impl Policy {
         missing
     }
 
-    /// Why a request is allowed; otherwise the roles that were looked for in vain.
+    /// The reason why a request is allowed, or else the errors about missing roles.
     pub fn allows(&self, user: &User, asked: &Attributes<'_>) -> Result<String, Vec<String>> {
         self.allowance(user, asked).map(|allowance| allowance.reason)
     }
 
-    /// The same, with all else that the binding allows.
+    /// Like [`Policy::allows`], with all rules of the allowing binding.
     pub(super) fn allowance(
         &self,
         user: &User,
@@ -199,7 +200,7 @@ impl Policy {
         found.ok_or(missing)
     }
 
-    /// Whether an allowance still holds, and covers another request of its user.
+    /// Whether an allowance is still valid and covers another request of its user.
     pub(super) fn allows_by(&self, allowance: &Allowance, asked: &Attributes<'_>) -> bool {
         allowance.generation == self.0.borrow().generation
             && (allowance.namespace.is_empty() || allowance.namespace == asked.namespace)
@@ -216,13 +217,13 @@ impl Policy {
         rules
     }
 
-    /// The rules of a role; `None` when there is none of that name.
+    /// The rules of a role; `None` if it does not exist.
     pub fn rules_of_role(&self, kind: &str, namespace: &str, name: &str) -> Option<Rc<[Rule]>> {
         let namespace = if kind == "ClusterRole" { "" } else { namespace };
         self.0.borrow().rules_of_role(&key(kind, namespace, name)).cloned()
     }
 
-    /// What a cluster role would allow that is made of what these selectors select.
+    /// The rules that an aggregation rule with these selectors would collect.
     pub fn rules_selected(&self, selectors: &[Value]) -> Vec<Rule> {
         let selectors: Vec<Object> =
             selectors.iter().filter_map(|selector| selector.as_object().cloned()).collect();
@@ -271,7 +272,7 @@ impl State {
         self.roles.insert(key, role);
     }
 
-    /// A changed cluster role may be a part of others.
+    /// Resets the aggregated roles, which may include the changed one.
     fn forget_aggregated(&mut self, changed: &str) {
         if !changed.starts_with("ClusterRole/") {
             return;
@@ -350,8 +351,8 @@ impl State {
         }))
     }
 
-    /// Adds the rules of the cluster roles that are selected, and of those that they are made of. A
-    /// controller may have written the same rules into the object already.
+    /// Adds the rules of the selected cluster roles, recursively. Skips rules that a controller has
+    /// already copied into the object.
     fn add_selected(
         &self,
         selectors: &[Object],

@@ -1,6 +1,6 @@
-//! Brings the roles and bindings that every cluster has up to date, as kube-apiserver does at every
-//! start: what is missing is added, what people added stays, and an object whose annotation
-//! `rbac.authorization.kubernetes.io/autoupdate` is `false` is left alone.
+//! Reconciles the default roles and bindings at startup, as kube-apiserver does. Missing rules and
+//! subjects are added, extra ones stay, and an object whose
+//! `rbac.authorization.kubernetes.io/autoupdate` annotation is `false` is not changed.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -10,16 +10,16 @@ use super::rule::Rule;
 
 const AUTO_UPDATE: &str = "rbac.authorization.kubernetes.io/autoupdate";
 
-/// What has to happen to an object that is there.
+/// The action that an existing object needs.
 #[derive(Debug, PartialEq)]
 pub enum Step {
     Nothing,
     Update(Object),
-    /// A binding can't be given another role: it goes, and a new one comes.
+    /// A binding's `roleRef` is immutable, so the binding is deleted and recreated.
     Replace,
 }
 
-/// Compares an object with what it should have at least.
+/// Compares an existing object with its default.
 pub fn step(existing: &Object, expected: &Object) -> Step {
     let annotations = object::metadata(existing).and_then(|own| object::map(own, "annotations"));
     if annotations.is_some_and(|own| object::text(own, AUTO_UPDATE) == "false") {
@@ -41,7 +41,7 @@ pub fn step(existing: &Object, expected: &Object) -> Step {
     if new == *existing { Step::Nothing } else { Step::Update(new) }
 }
 
-/// Adds the entries of a map that are not there; those that are keep their values.
+/// Adds the missing entries of a map. Existing entries keep their values.
 fn add_entries(metadata: &mut Object, expected: Option<&Object>, field: &str) {
     let Some(expected) = expected.and_then(|metadata| object::map(metadata, field)) else { return };
     let own = object::map_mut(metadata, field);
@@ -50,7 +50,7 @@ fn add_entries(metadata: &mut Object, expected: Option<&Object>, field: &str) {
     }
 }
 
-/// Adds the items of a list that are not there yet.
+/// Adds the missing items of a list.
 fn add_missing(
     object: &mut Object,
     expected: &Object,
@@ -66,7 +66,7 @@ fn add_missing(
     }
 }
 
-/// Adds what the rules of a role don't allow yet.
+/// Adds the rules that the role does not cover yet.
 fn add_rules(role: &mut Object, expected: &Object) {
     let own = Rule::read_all(object::list(role, "rules"));
     let wanted = Rule::read_all(object::list(expected, "rules"));
@@ -82,7 +82,7 @@ fn add_rules(role: &mut Object, expected: &Object) {
     }
 }
 
-/// Makes a role be made of others, or not, as it should.
+/// Adds the expected aggregation selectors, or removes an unexpected aggregation rule.
 fn add_selectors(role: &mut Object, expected: &Object) {
     let Some(wanted) = object::map(expected, "aggregationRule") else {
         role.remove("aggregationRule");

@@ -1,4 +1,4 @@
-//! Rules of reviews of access, in kube-apiserver's words.
+//! Validates access reviews, with kube-apiserver's errors.
 
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
@@ -11,7 +11,7 @@ use crate::registry::Target;
 const NEEDS_VALUES: &str = "must be specified when `operator` is 'In' or 'NotIn'";
 const HAS_VALUES: &str = "may not be specified when `operator` is 'Exists' or 'DoesNotExist'";
 
-/// Whether a review asks something that can be answered.
+/// Validates a review of the given kind.
 pub(super) fn check(kind: &str, target: &Target, review: &Object) -> Result<(), ApiError> {
     let mut errors = Errors::new();
     let spec = Place::of(review, "spec");
@@ -53,7 +53,7 @@ pub(super) fn check(kind: &str, target: &Target, review: &Object) -> Result<(), 
     Err(ApiError::invalid(Named { group, kind: "" }, "", &errors))
 }
 
-/// A review has no name, no labels and nothing else of an object.
+/// A review's metadata must be empty.
 fn metadata(place: &Place<'_>, is_local: bool, errors: &mut Errors) {
     let may_be = |name: &str| name == "managedFields" || is_local && name == "namespace";
     if place.map().is_some_and(|own| own.keys().any(|name| !may_be(name))) {
@@ -62,7 +62,7 @@ fn metadata(place: &Place<'_>, is_local: bool, errors: &mut Errors) {
     }
 }
 
-/// What every selector of a review must have: a text or requirements, not both.
+/// A selector must have either a raw selector or requirements.
 fn one_form(place: &Place<'_>, errors: &mut Errors) {
     let (raw, requirements) = (place.child("rawSelector"), place.child("requirements"));
     if !raw.is_empty() && !requirements.is_empty() {

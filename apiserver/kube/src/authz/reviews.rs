@@ -1,4 +1,4 @@
-//! Reviews: may somebody do something, what may I do, and who am I. Nothing of them is stored.
+//! Serves access reviews, rules reviews and `SelfSubjectReview`. None of them is stored.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
@@ -14,7 +14,7 @@ use crate::authn::User;
 use crate::registry::context::WriteContext;
 use crate::registry::{Registry, Target, create, managed};
 
-/// Answers a review of the target's kind; its spec says what is asked.
+/// Evaluates a review of the target's kind.
 pub async fn review(
     registry: &Registry,
     target: &Target,
@@ -71,7 +71,7 @@ pub async fn review(
     Ok(review)
 }
 
-/// A user as objects tell one.
+/// A user as a `UserInfo`.
 pub fn user_info(user: &User) -> Value {
     let mut info = json!({"username": user.name, "groups": user.groups});
     if !user.uid.is_empty() {
@@ -89,7 +89,7 @@ fn user_of(review: &Object) -> User {
     };
     let extra = object::at(review, &["spec", "extra"]).and_then(Value::as_object);
     let extra = extra.into_iter().flatten().map(|(key, values)| {
-        // Keys are lower case wherever they come from.
+        // Extra keys are always lower case.
         (key.to_lowercase(), texts(values.as_array().map_or(&[], Vec::as_slice)))
     });
     User {
@@ -100,11 +100,11 @@ fn user_of(review: &Object) -> User {
     }
 }
 
-/// What a selector of a review asks for, as the text that a request would have.
+/// A review's selector, in the text form of a request.
 #[derive(Default)]
 struct Selector {
     text: String,
-    /// Requirements that can't be understood do not count: the question is a wider one then.
+    /// Invalid requirements are dropped, which widens the review.
     problem: Option<&'static str>,
 }
 

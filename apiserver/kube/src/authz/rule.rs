@@ -1,4 +1,4 @@
-//! One rule of a role: which verbs on what.
+//! An RBAC policy rule.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::status::quoted;
@@ -83,8 +83,8 @@ impl Rule {
         })
     }
 
-    /// The same rule as rules of one verb, one group, one resource and at most one name, or of one
-    /// verb and one URL.
+    /// Splits the rule into rules with one verb, group and resource and at most one name, or with
+    /// one verb and URL.
     pub fn parts(&self) -> Vec<Rule> {
         let mut parts = Vec::new();
         for verb in &self.verbs {
@@ -112,7 +112,7 @@ impl Rule {
         parts
     }
 
-    /// Whether everything that `part` allows is allowed by this rule.
+    /// Whether this rule allows everything that `part` allows.
     pub fn covers(&self, part: &Rule) -> bool {
         let all_of = |own: &[String], wanted: &[String]| wanted.iter().all(|one| has(own, one));
         let resources = part.resources.iter().all(|wanted| {
@@ -131,7 +131,7 @@ impl Rule {
             && urls
     }
 
-    /// As messages show it.
+    /// The rule as formatted in errors.
     pub fn shown(&self) -> String {
         let mut parts = Vec::new();
         for (name, list) in [

@@ -1,4 +1,4 @@
-//! Another server that is asked whether somebody may do something, by a `SubjectAccessReview`.
+//! The webhook authorizer, which sends a `SubjectAccessReview`.
 
 use std::time::Duration;
 
@@ -14,26 +14,26 @@ use crate::authn::User;
 use crate::outside::{Remembered, Reviewer};
 use crate::registry::Registry;
 
-/// Questions longer than this are asked every time: who makes them up fills no memory.
+/// Larger reviews are not cached, so that clients cannot fill memory with them.
 const REMEMBERED_BYTES: usize = 10_000;
 
-/// The server, and what its answers are worth.
+/// An authorization webhook.
 #[derive(Debug)]
 pub struct Webhook {
     pub name: String,
     pub reviewer: Reviewer,
-    /// Of the reviews: `v1` or `v1beta1`.
+    /// The review's version: `v1` or `v1beta1`.
     pub version: String,
-    /// How long its answers are believed; zero: they are not kept.
+    /// How long allowed and denied decisions are cached; zero disables the cache.
     pub allowed_for: Duration,
     pub refused_for: Duration,
-    /// What is said when it can't be asked.
+    /// The verdict when the call fails.
     pub on_failure: Verdict,
-    /// It is asked only when all of them hold.
+    /// The webhook is called only if all conditions are true.
     pub conditions: Vec<Condition>,
 }
 
-/// An answer, and until when it counts.
+/// A decision and its expiry.
 #[derive(Debug, Clone)]
 pub(super) struct Told {
     decision: Decision,
@@ -95,7 +95,7 @@ fn read(status: &Value) -> Decision {
     Decision { verdict, reason, error: error.to_owned() }
 }
 
-/// The spec of a review, as version `v1` has it.
+/// The review's spec in version `v1`.
 fn spec(user: &User, asked: &Attributes<'_>) -> Value {
     let mut spec = reviews::user_info(user);
     let name = spec["username"].take();
@@ -143,7 +143,7 @@ fn fields(selector: &str) -> Vec<Value> {
         .collect()
 }
 
-/// Older servers call the groups by another name.
+/// v1beta1 names the groups field `group`.
 fn in_version(mut spec: Value, version: &str) -> Value {
     if version == "v1beta1"
         && let Some(fields) = spec.as_object_mut()

@@ -1,4 +1,4 @@
-//! What a webhook's answer says, in the words of Kubernetes' Go client.
+//! Parses a webhook's response, with client-go's error texts.
 
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
@@ -8,10 +8,10 @@ use mainstay_json::node::Node;
 use mainstay_machinery::codec;
 use mainstay_machinery::codec::yaml::Document;
 
-/// As much of an answer that is no object is told to people.
+/// Bytes of an invalid response that are quoted in an error.
 const SHOWN_BYTES: usize = 2048;
 
-/// The object in an answer, or what its status code means.
+/// The object in a response, or the error for its status code.
 pub(super) fn read(answer: &Response<Bytes>) -> Result<Value, String> {
     let status = answer.status();
     if !(200..=206).contains(&status.as_u16()) {
@@ -29,7 +29,7 @@ pub(super) fn read(answer: &Response<Bytes>) -> Result<Value, String> {
     let why = match mainstay_json::parser::parse(body) {
         Ok(node @ (Node::Object(_) | Node::Null)) => return Ok(node.into_value()),
         Ok(node) => no_object(&node),
-        // Go's client takes what is no JSON for YAML, where nearly every text is a string.
+        // client-go falls back to YAML, in which nearly any text is a string.
         Err(error) => match codec::yaml::parse(&body[..body.len().min(SHOWN_BYTES)]) {
             Ok(Document { node: Node::Object(_), .. }) | Err(_) => error.to_string(),
             Ok(document) => no_object(&document.node),
@@ -43,7 +43,7 @@ fn no_object(node: &Node<'_>) -> String {
     format!("json: cannot unmarshal {} into Go value of type struct {{ {fields} }}", node.word())
 }
 
-/// The message of a `Status`, if the answer has one, or what Go's client makes of the code.
+/// The message of a `Status` body, or client-go's text for the status code.
 fn told(answer: &Response<Bytes>) -> String {
     let body = answer.body();
     if let Ok(Value::Object(status)) = serde_json::from_slice(body)

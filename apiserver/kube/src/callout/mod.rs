@@ -1,4 +1,4 @@
-//! Asking webhooks: where one is, and what it answers. Errors read as those of kube-apiserver.
+//! The client for admission and conversion webhooks, with kube-apiserver's error texts.
 
 mod answer;
 mod service;
@@ -22,7 +22,7 @@ use super::registry::Registry;
 
 const AGENT: &str = concat!("mainstay/", env!("CARGO_PKG_VERSION"));
 
-/// A webhook's `clientConfig`: where it is and whose certificate it shows.
+/// A webhook's `clientConfig`: its location and CA bundle.
 #[derive(Debug, Clone)]
 pub struct Callee {
     place: CalleePlace,
@@ -31,7 +31,7 @@ pub struct Callee {
 
 #[derive(Debug, Clone)]
 enum CalleePlace {
-    /// Without its path.
+    /// `host` is the URL without its path.
     Url {
         host: String,
         path: String,
@@ -69,7 +69,7 @@ impl Callee {
         Callee { place, tls: Arc::new(tls) }
     }
 
-    /// The URL as people are told it.
+    /// The URL as it appears in errors.
     fn url(&self, query: &str) -> String {
         match &self.place {
             CalleePlace::Url { host, path } => format!("{host}{path}{query}"),
@@ -79,11 +79,11 @@ impl Callee {
         }
     }
 
-    /// Sends a review and waits for its answer. `timeout` is told to the webhook, too, if it is the
-    /// configuration's own.
+    /// Sends a review and returns the response. With `sends_timeout`, the timeout is also passed in
+    /// the query.
     ///
     /// # Errors
-    /// There is none, or it is no JSON: the text says why.
+    /// There is no response, or it is not JSON.
     pub async fn ask(
         &self,
         registry: &Registry,
@@ -122,7 +122,7 @@ impl Callee {
     }
 }
 
-/// A path as kube-apiserver asks for it: without empty parts and without a slash at its end.
+/// Normalizes a path as kube-apiserver does: no empty segments and no trailing slash.
 fn clean_path(path: &str) -> String {
     let parts = path.split('/').filter(|part| !part.is_empty() && *part != ".");
     let joined = parts.fold(String::new(), |joined, part| joined + "/" + part);

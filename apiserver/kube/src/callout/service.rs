@@ -1,4 +1,4 @@
-//! From a service to an address that can be connected to.
+//! Resolves a webhook's Service to an address.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -7,19 +7,19 @@ use mainstay_machinery::object;
 
 use crate::registry::{Registry, Target};
 
-/// Where a service answers.
+/// Where a Service is reached.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Place {
-    /// Its own address.
+    /// Its cluster IP.
     Address(SocketAddr),
-    /// Another name with a port, which has to be looked up.
+    /// An external name and port, to be resolved.
     Host(String),
 }
 
-/// Where a port of a service answers: at its cluster IP, as kube-apiserver assumes by default.
+/// Resolves a Service port to its cluster IP, as kube-apiserver does by default.
 ///
 /// # Errors
-/// The service can't be connected to; the text says why.
+/// The Service is missing or cannot be connected to.
 pub async fn resolve(
     registry: &Registry,
     namespace: &str,

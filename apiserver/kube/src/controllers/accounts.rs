@@ -1,4 +1,4 @@
-//! What every namespace has: a service account `default`, and the certificate by which pods know this server.
+//! Gives every namespace its `default` service account and the `kube-root-ca.crt` ConfigMap.
 
 use mainstay_json::json;
 use mainstay_machinery::object;
@@ -23,7 +23,7 @@ pub(super) fn notice_certificate(seen: &Seen<'_>) -> Option<Task> {
     notice(seen, Controller::RootCertificate, "configmaps", CERTIFICATE)
 }
 
-/// Looks at a namespace that is new, or whose object of this name has changed.
+/// Queues a namespace that is new or whose object of this name has changed.
 fn notice(seen: &Seen<'_>, controller: Controller, resource: &str, name: &str) -> Option<Task> {
     let namespace = match seen.resource {
         "namespaces" if !seen.is_gone() && seen.old.is_none() => seen.about,
@@ -35,7 +35,7 @@ fn notice(seen: &Seen<'_>, controller: Controller, resource: &str, name: &str) -
     Some(Task::new(controller, namespace))
 }
 
-/// The object of this name in a namespace that is not being deleted; `None` when there is no such namespace.
+/// The target of this name, or `None` if the namespace is absent or terminating.
 async fn place(
     registry: &Registry,
     plural: &str,

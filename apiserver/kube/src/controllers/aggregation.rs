@@ -1,4 +1,4 @@
-//! Roles that aggregate others (`aggregationRule`) get the rules of all roles that they select.
+//! Fills ClusterRoles that have an `aggregationRule` with the rules of the roles that they select.
 
 use std::rc::Rc;
 
@@ -20,7 +20,7 @@ use crate::registry::{Registry, Target};
 const GROUP: &str = "rbac.authorization.k8s.io";
 const MANAGER: &str = "clusterrole-aggregation-controller";
 
-/// There are few roles: with each change all are looked at.
+/// There are few roles, so any change reconciles all of them.
 pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
     let is_role = seen.resource == "clusterroles";
     is_role.then(|| Task::new(Controller::RoleAggregation, ""))
@@ -86,7 +86,7 @@ async fn save(
     context.options = WriteOptions { force: true, ..WriteOptions::default() };
     let target = Target { name: name.into(), ..all.clone() };
     match registry.apply(&target, role.to_string().as_bytes(), &context).await {
-        // It has gone in the meantime.
+        // The role was deleted meanwhile.
         Err(error) if error.code() == http::StatusCode::NOT_FOUND => Ok(()),
         result => result.map(drop),
     }

@@ -1,4 +1,5 @@
-//! Requests for certificates: those of kubelets are approved, approved ones signed, and old ones deleted.
+//! CertificateSigningRequests: approves those of kubelets, signs approved ones and deletes old
+//! ones.
 
 use std::time::Duration;
 
@@ -30,10 +31,10 @@ const KUBELET_SERVER: &str = "kubernetes.io/kubelet-serving";
 const CLIENT: &str = "kubernetes.io/kube-apiserver-client";
 const ANY: &str = "kubernetes.io/legacy-unknown";
 
-/// How long a certificate is good for unless less is asked for, and the least.
+/// The default and maximum lifetime of a certificate, and the minimum.
 const LIFE_SECONDS: u64 = 365 * 24 * 3600;
 const LIFE_MIN_SECONDS: u64 = 600;
-/// How long requests stay that are settled, and that nobody has settled.
+/// How long finished and pending requests are kept.
 const SETTLED_SECONDS: i64 = 3600;
 const OPEN_SECONDS: i64 = 24 * 3600;
 
@@ -54,7 +55,7 @@ async fn find(registry: &Registry, name: &str) -> Result<Option<(Target, Object)
     Ok(found.map(|(request, _)| (target, request)))
 }
 
-/// Whether a condition says that something is so.
+/// Whether the request has a true condition of this type.
 fn is(request: &Object, kind: &str) -> bool {
     let conditions = object::list_at(request, &["status", "conditions"]).iter();
     conditions.filter(|one| one["type"] == kind).any(|one| one["status"] != "False")
@@ -90,7 +91,7 @@ async fn add_condition(
     Ok(Next::Done)
 }
 
-/// Approves what a kubelet asks for to be a client, if it may.
+/// Approves an authorized kubelet's client certificate request.
 pub(super) async fn approve(desk: &Desk, name: &str) -> Result<Next, ApiError> {
     let registry = &desk.registry;
     let Some((target, request)) = find(registry, name).await? else { return Ok(Next::Done) };
@@ -127,7 +128,7 @@ pub(super) async fn approve(desk: &Desk, name: &str) -> Result<Next, ApiError> {
     add_condition(registry, &target, request, "approval", condition).await
 }
 
-/// Who asked: the server has written it into the request.
+/// The requesting user, as the server recorded it.
 fn user_of(request: &Object) -> User {
     let spec = |name: &str| object::text_at(request, &["spec", name]).to_owned();
     let groups = object::list_at(request, &["spec", "groups"]).iter();
@@ -139,9 +140,9 @@ fn user_of(request: &Object) -> User {
     }
 }
 
-/// Why a signer does not sign a request, if it does not.
+/// Why a signer rejects a request, if it does.
 fn refusal(signer: &str, asked: &Asked, usages: &[&str]) -> Option<String> {
-    // Other API servers believe whatever one of this name says of who asks.
+    // Aggregated API servers trust the user headers of any client with this name.
     if asked.common_name == PROXY_CLIENT {
         return Some(format!("subject common name {PROXY_CLIENT} is this server's own"));
     }
@@ -189,7 +190,7 @@ fn client_refusal(usages: &[&str]) -> Option<String> {
     lacks.then(|| format!("missing required usage for client certificate: {PURPOSE}"))
 }
 
-/// Signs what is approved, for the signers that every cluster has.
+/// Signs approved requests for the built-in signers.
 pub(super) async fn sign(desk: &Desk, name: &str) -> Result<Next, ApiError> {
     let registry = &desk.registry;
     let Some(signer) = &desk.options.signer else { return Ok(Next::Done) };
@@ -235,7 +236,7 @@ fn life_seconds(request: &Object) -> u64 {
     wanted.map_or(LIFE_SECONDS, |seconds| seconds.clamp(LIFE_MIN_SECONDS, LIFE_SECONDS))
 }
 
-/// Deletes a request that is settled, or that nobody has settled for a day.
+/// Deletes a request an hour after it is finished, or after a day pending.
 pub(super) async fn clean(desk: &Desk, name: &str) -> Result<Next, ApiError> {
     let Some((target, request)) = find(&desk.registry, name).await? else { return Ok(Next::Done) };
     let left = end_of(&request).unwrap_or(i64::MAX).saturating_sub(write::now().unix_seconds());
@@ -248,7 +249,7 @@ pub(super) async fn clean(desk: &Desk, name: &str) -> Result<Next, ApiError> {
     Ok(Next::Done)
 }
 
-/// When a request is to go, in seconds since 1970.
+/// When a request expires, in Unix seconds.
 fn end_of(request: &Object) -> Option<i64> {
     let made = parse_time(object::meta_text(request, "creationTimestamp"))?;
     let conditions = object::list_at(request, &["status", "conditions"]);

@@ -1,5 +1,5 @@
-//! The one place where all controllers work: a watch over everything, a queue of what has to be looked at,
-//! and a few hands. What is looked at is read anew, so nothing is lost that happens in the meantime.
+//! The controller manager. One watch feeds a work queue, and a few workers reconcile its items.
+//! Each item's object is read again when it is processed, so no change is missed.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,20 +29,20 @@ use crate::registry::{Registry, storage_error};
 use crate::storage::keys::ROOT;
 use crate::storage::{ChangeStream, Changes};
 
-/// Objects that are read at a time when everything is looked at.
+/// Objects read per page of the initial list.
 const CHUNK: usize = 500;
-/// How long to wait before everything is looked at again after a failure.
+/// The pause before relisting after a failure.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 /// The longest sleep. Nothing depends on it.
 const SLEEP_MAX_MS: u64 = 60_000;
-/// The least time between two looks at what has changed: where much is written, a few looks see it all.
+/// The minimum time between reads of the watch, so that heavy writes are handled in batches.
 const LOOK_INTERVAL_MS: u64 = 5;
 /// What changes all the time and matters to no controller.
 const PASSED_OVER: [&str; 2] = ["/registry/events/", "/registry/leases/"];
 /// The part of it that need not even be seen: the Lease of a kube-controller-manager is elsewhere.
 const UNSEEN: [&str; 2] = ["/registry/events/", "/registry/leases/kube-node-lease/"];
 
-/// What is to be done about a task that was worked on.
+/// What to do with a task after it was processed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Next {
     Done,
@@ -55,11 +55,11 @@ pub struct Desk {
     pub options: ControllerOptions,
     pub queue: RefCell<Queue>,
     pub graph: RefCell<Graph>,
-    /// Since when namespaces that are being deleted have been empty, by uid.
+    /// When each terminating namespace was first found empty, by UID.
     pub empty_since_ms: RefCell<BTreeMap<String, u64>>,
     /// All quotas, as `namespace/name`.
     pub quotas: RefCell<BTreeSet<String>>,
-    /// Until when a kube-controller-manager does all this.
+    /// Until when an external kube-controller-manager holds its lease.
     pub elsewhere_until_ms: Cell<u64>,
 }
 
@@ -78,7 +78,7 @@ pub async fn run(registry: &Rc<Registry>, options: &ControllerOptions, shutdown:
         if let Err(error) = desk.follow(shutdown).await {
             log::write(
                 LogLevel::Warn,
-                format_args!("controllers look at everything anew: {error}"),
+                format_args!("controllers are relisting after an error: {error}"),
             );
         }
         if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
@@ -106,8 +106,8 @@ impl Desk {
         tasks.into_iter().for_each(|task| queue.add(task, due_ms));
     }
 
-    /// Looks at everything, then at what changes. Ends at shutdown, and when so much had to be looked at
-    /// that everything has to be again.
+    /// Lists everything, then watches. Returns at shutdown, or when a queue overflow requires a
+    /// resync.
     async fn follow(self: &Rc<Desk>, shutdown: &Shutdown) -> Result<(), ApiError> {
         let storage = self.registry.storage.clone();
         let revision = storage.revision(ROOT.as_bytes());
@@ -173,7 +173,7 @@ impl Desk {
         }
     }
 
-    /// Asks each controller what it has to look at because of a change.
+    /// Queues the tasks that each controller derives from an event.
     fn notice(&self, seen: &Seen<'_>) {
         if PASSED_OVER.iter().any(|directory| seen.key.starts_with(directory)) {
             elsewhere::notice(self, seen);
@@ -203,7 +203,7 @@ impl Desk {
         self.add(tasks.filter(|task| runs(task.controller)));
     }
 
-    /// Works on one task, and has it come again if that is needed.
+    /// Processes one task and requeues it if needed.
     async fn work(self: Rc<Desk>, task: Task) {
         let about = task.about.as_str();
         let done = match task.controller {
@@ -237,7 +237,7 @@ impl Desk {
             Err(error) => {
                 let text = format!("{:?} of {}, will retry: {error}", task.controller, task.about);
                 let is_first = queue.failed(task, now_ms);
-                // Once is enough, and that somebody else was faster is nothing to tell of.
+                // Only the first failure is logged at info level, and conflicts never are.
                 let is_news = is_first && error.status().reason != "Conflict";
                 let level = if is_news { LogLevel::Info } else { LogLevel::Debug };
                 log::write(level, format_args!("{text}"));
@@ -258,7 +258,7 @@ fn after(key: &[u8]) -> Vec<u8> {
     end
 }
 
-/// The next thing that happens; changes are looked at after a `rest`.
+/// Waits for the next event. Changes are read only after `rest`.
 async fn next_event<F: Future<Output = ()>>(
     changes: &mut dyn ChangeStream,
     rest: Duration,
@@ -279,7 +279,7 @@ async fn next_event<F: Future<Output = ()>>(
     let next = select(changed, worked);
     match select(next, pin!(shutdown.requested())).await {
         Either::Left((Either::Left((Ok(batch), _)), _)) => Event::Changes(batch),
-        // The history is gone: everything is looked at anew.
+        // The history was compacted, so relist.
         Either::Left((Either::Left((Err(_), _)), _)) => Event::Stop,
         Either::Left((Either::Right(_), _)) => Event::Worked,
         Either::Right(_) => Event::Stop,

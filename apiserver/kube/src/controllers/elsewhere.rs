@@ -1,5 +1,5 @@
-//! Where a kube-controller-manager runs, it does all this: as long as it holds its lease, the controllers here
-//! only take note of what happens.
+//! Pauses the built-in controllers while an external kube-controller-manager holds its lease. They
+//! keep queueing tasks meanwhile.
 
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::clock::parse_time;
@@ -15,7 +15,7 @@ use super::write;
 
 const LEASE: &str = "kube-system/kube-controller-manager";
 
-/// Looks whether there is one already.
+/// Reads the lease at startup.
 pub(super) async fn look(desk: &Desk) -> Result<(), ApiError> {
     let target = write::target(&desk.registry, "coordination.k8s.io", "leases", LEASE)?;
     if let Some((lease, _)) = desk.registry.find(&target).await? {
@@ -24,7 +24,7 @@ pub(super) async fn look(desk: &Desk) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Takes note of a lease that was renewed.
+/// Observes a change of the lease.
 pub(super) fn notice(desk: &Desk, seen: &Seen<'_>) {
     if seen.resource == "leases"
         && seen.about == LEASE
@@ -41,13 +41,13 @@ fn observe(desk: &Desk, lease: &Object) {
         let holder = object::text_at(lease, &["spec", "holderIdentity"]);
         log::write(
             LogLevel::Info,
-            format_args!("controllers rest: the kube-controller-manager {holder} works"),
+            format_args!("built-in controllers paused: {holder} holds the kube-controller-manager lease"),
         );
     }
     desk.elsewhere_until_ms.set(now_ms + left_ms);
 }
 
-/// For how many seconds more somebody holds a lease.
+/// The remaining seconds of a held lease.
 fn held_for_seconds(lease: &Object, now: i64) -> u64 {
     let holder = object::text_at(lease, &["spec", "holderIdentity"]);
     let seconds = object::integer_at(lease, &["spec", "leaseDurationSeconds"]);

@@ -1,4 +1,4 @@
-//! Jobs that have ended go after the time that they say (`ttlSecondsAfterFinished`).
+//! Deletes finished Jobs after `ttlSecondsAfterFinished`.
 
 use mainstay_json::Value;
 use mainstay_machinery::clock::parse_time;
@@ -39,7 +39,7 @@ pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
     Ok(Next::Done)
 }
 
-/// When a job is to go, in seconds since 1970: it must have ended, and say for how long it stays.
+/// When a finished Job with a TTL expires, in Unix seconds.
 fn end_of(job: &Object) -> Option<i64> {
     let seconds = object::at(job, &["spec", "ttlSecondsAfterFinished"])?.as_i64()?;
     let is_end = |one: &&Value| {

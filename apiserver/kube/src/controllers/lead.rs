@@ -1,5 +1,5 @@
-//! Which of several API servers on one etcd runs the controllers: whoever holds a Lease, as with
-//! kube-controller-manager. (Members of one cluster have a leader anyway.)
+//! Elects the API server that runs the controllers among those that share an external etcd, through
+//! a Lease as kube-controller-manager does. A Mainstay cluster uses its Raft leader instead.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -18,8 +18,7 @@ use crate::registry::Registry;
 
 const LEASE: &str = "kube-system/mainstay-controllers";
 
-/// How long the lease is held without being renewed, how early its holder stops to rely on it, and how
-/// often it is looked at: kube-controller-manager's numbers.
+/// The lease duration, renew deadline and retry period, as in kube-controller-manager.
 const HELD_SECONDS: i64 = 15;
 const RELIED_ON: Duration = Duration::from_secs(10);
 const LOOK_INTERVAL: Duration = Duration::from_secs(2);
@@ -29,7 +28,7 @@ const LOOK_INTERVAL: Duration = Duration::from_secs(2);
 pub struct Lead(Rc<Cell<u64>>);
 
 impl Lead {
-    /// For as long as the clock that never jumps says so.
+    /// Whether the lease is held, by the monotonic clock.
     pub fn is_held(&self) -> bool {
         timer::monotonic_ms() < self.0.get()
     }
@@ -41,7 +40,7 @@ impl Lead {
         spawn_local(async move {
             while !shutdown.is_requested() {
                 let asked_ms = timer::monotonic_ms();
-                // An error is as good as a lease of somebody else: it runs out.
+                // After an error the lease is simply not extended.
                 if let Ok(true) = renew(&registry, &identity).await {
                     until_ms.set(asked_ms + RELIED_ON.as_millis() as u64);
                 }
@@ -51,7 +50,7 @@ impl Lead {
     }
 }
 
-/// Takes the lease or renews it; false when somebody else holds it.
+/// Acquires or renews the lease. Returns false if another server holds it.
 async fn renew(registry: &Registry, identity: &str) -> Result<bool, ApiError> {
     let target = write::target(registry, "coordination.k8s.io", "leases", LEASE)?;
     let now = write::now();
@@ -74,7 +73,7 @@ async fn renew(registry: &Registry, identity: &str) -> Result<bool, ApiError> {
         return Ok(false);
     }
     lease.insert("spec", spec);
-    // The resourceVersion of what was read: of two who take it, one fails.
+    // The update is conditional on the resourceVersion, so only one candidate wins.
     Ok(registry.update(&target, lease, &context).await.is_ok())
 }
 

@@ -1,8 +1,8 @@
-//! Controllers that are part of this server, so that a cluster without a kube-controller-manager still does what
-//! its clients wait for. Of several members' the one that leads runs them.
+//! Built-in controllers, so that a cluster works without a kube-controller-manager. Only the leader
+//! runs them.
 //!
-//! [`desk`] is where they work. Each controller has two sides: `notice` says what has to be looked at because
-//! of a change, `work` looks at it.
+//! [`manager`] runs them. Each has a `notice` function that maps an event to tasks, and a `work`
+//! function that reconciles one.
 
 pub mod accounts;
 pub mod aggregation;
@@ -37,23 +37,23 @@ use mainstay_net::pki::signing::Signer;
 use self::names::Selected;
 use crate::authn;
 
-/// How soon a member notices that it leads now, or does no more.
+/// How often leadership is checked.
 const LOOK_INTERVAL: Duration = Duration::from_millis(250);
 
-/// What controllers are told at start.
+/// The controllers' settings.
 #[derive(Debug, Clone, Default)]
 pub struct ControllerOptions {
     pub selected: Selected,
-    /// Certificates of those who vouch for this server, PEM.
+    /// The CA certificates that verify this server, in PEM.
     pub root_certificate: Arc<str>,
-    /// Signs certificates that clients ask for.
+    /// Signs CertificateSigningRequests.
     pub signer: Option<Arc<Signer>>,
     /// Makes the tokens of service accounts.
     pub authentication: Option<Arc<authn::Settings>>,
 }
 
-/// Does `work` while this server leads; until shutdown. It is left where it is when the lead is lost,
-/// and begun anew with the next one: what it has half done, its successor finds in the store.
+/// Runs `work` while this server leads, until shutdown. It is cancelled when leadership is lost and
+/// restarted when it returns. The next leader resumes from the stored state.
 pub async fn while_leading<F: Future<Output = ()>>(
     leads: impl Fn() -> bool,
     shutdown: &Shutdown,
@@ -71,7 +71,7 @@ pub async fn while_leading<F: Future<Output = ()>>(
     }
 }
 
-/// Resolves when something is so, or at shutdown.
+/// Waits for a condition or for shutdown.
 async fn until(shutdown: &Shutdown, is_so: impl Fn() -> bool) {
     while !is_so() && timer::timeout(LOOK_INTERVAL, shutdown.requested()).await.is_none() {}
 }

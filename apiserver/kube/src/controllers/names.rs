@@ -1,4 +1,4 @@
-//! Controllers by the names that kube-controller-manager has for them, and which of them run.
+//! Controller names, as in kube-controller-manager, and the `--controllers` selection.
 
 /// Declares the controllers, each with its name and the older one.
 macro_rules! controllers {
@@ -14,17 +14,17 @@ macro_rules! controllers {
 controllers! {
     /// Empties namespaces that are being deleted.
     Namespace "namespace-controller" "namespace",
-    /// Deletes what belongs to nobody any more.
+    /// Deletes objects whose owners are gone.
     GarbageCollector "garbage-collector-controller" "garbagecollector",
     /// Gives each namespace its service account `default`.
     ServiceAccount "serviceaccount-controller" "serviceaccount",
-    /// Tells each namespace by which certificate this server is known.
+    /// Publishes the root CA in each namespace.
     RootCertificate "root-ca-certificate-publisher-controller" "root-ca-cert-publisher",
-    /// Puts tokens into the Secrets that ask for one.
+    /// Fills service account token Secrets.
     AccountToken "serviceaccount-token-controller" "serviceaccount-token",
     /// Gathers the rules of roles into those that aggregate them.
     RoleAggregation "clusterrole-aggregation-controller" "clusterrole-aggregation",
-    /// Counts what quotas limit.
+    /// Recalculates quota usage.
     ResourceQuota "resourcequota-controller" "resourcequota",
     /// Approves certificates for kubelets.
     CertificateApproval "certificatesigningrequest-approving-controller" "csrapproving",
@@ -40,11 +40,11 @@ controllers! {
     VolumeProtection "persistentvolume-protection-controller" "pv-protection",
     /// Deletes bootstrap tokens that have expired.
     BootstrapToken "token-cleaner-controller" "tokencleaner",
-    /// Tells what of admission policies does not fit the objects that they are about.
+    /// Type-checks ValidatingAdmissionPolicies.
     PolicyStatus "validatingadmissionpolicy-status-controller" "validatingadmissionpolicy-status",
     /// Deletes pods that wait for a node that does not exist.
     PodGarbage "pod-garbage-collector-controller" "podgc",
-    /// Has ranges of addresses for services be ready, and stay while they are needed.
+    /// Maintains the status and finalizer of ServiceCIDRs.
     ServiceRange "service-cidr-controller" "service-cidr-controller",
 }
 
@@ -92,8 +92,8 @@ const ELSEWHERE: [(&str, &str); 35] = [
 pub struct Selected(u32);
 
 impl Selected {
-    /// Reads `--controllers`: `*` for all, a name for one, `-` before a name for all but that one. As in
-    /// kube-controller-manager the first word about a controller counts. `-*` is none.
+    /// Parses `--controllers`: `*` enables all, `name` enables one, `-name` disables one and `-*`
+    /// enables none. As in kube-controller-manager, the first mention of a controller wins.
     pub fn read(words: &[String]) -> Result<Selected, String> {
         for word in words.iter().filter(|word| !matches!(word.as_str(), "*" | "-*" | "")) {
             let name = word.strip_prefix('-').unwrap_or(word);
@@ -123,7 +123,7 @@ impl Selected {
     }
 }
 
-/// Those that `--controllers` asks for and that this server does not have.
+/// The requested controllers that this server does not implement.
 pub fn asked_in_vain(words: &[String]) -> Vec<&str> {
     words.iter().map(String::as_str).filter(|word| is_elsewhere(word)).collect()
 }

@@ -1,4 +1,4 @@
-//! Pods that are being deleted and whose node does not exist: nobody else would ever let them go.
+//! Force-deletes terminating pods whose node does not exist, since no kubelet will.
 
 use mainstay_machinery::clock::parse_time;
 use mainstay_machinery::object;
@@ -11,7 +11,7 @@ use super::queue::Task;
 use super::seen::Seen;
 use super::write;
 
-/// A pod whose node exists is looked at again after this: the node may go before the pod does.
+/// The recheck interval while the node exists, as it may be deleted before the pod.
 const RETRY_MS: u64 = 20_000;
 
 pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
@@ -27,7 +27,7 @@ pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
         return Ok(Next::Done);
     };
     if object::integer_at(&pod, &["metadata", "deletionGracePeriodSeconds"]) == 0 {
-        // Finalizers hold it, and whoever set them.
+        // Only finalizers remain, which are their owners' concern.
         return Ok(Next::Done);
     }
     let left = end - write::now().unix_seconds();

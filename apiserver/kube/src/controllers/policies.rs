@@ -1,4 +1,4 @@
-//! What of a `ValidatingAdmissionPolicy` does not fit the objects that it is about is told in its status.
+//! Reports a `ValidatingAdmissionPolicy`'s type-checking warnings in its status.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;

@@ -1,5 +1,5 @@
-//! Claims that pods use, and volumes that claims are bound to, stay until that is over: a finalizer holds
-//! them, and is taken away here.
+//! Removes the protection finalizer from claims that no pod uses and from volumes that are not
+//! bound.
 
 use std::rc::Rc;
 
@@ -19,7 +19,7 @@ use crate::registry::{Registry, Target};
 
 const CLAIM: &str = "kubernetes.io/pvc-protection";
 const VOLUME: &str = "kubernetes.io/pv-protection";
-/// A claim that is in use is looked at again after this, in case nobody tells of the end.
+/// The recheck interval of a claim in use, in case no event reports its release.
 const RETRY_MS: u64 = 30_000;
 
 /// Claims that are being deleted, and those of pods that are gone.
@@ -67,7 +67,7 @@ pub(super) async fn release_volume(desk: &Desk, about: &str) -> Result<Next, Api
     let target = write::target(&desk.registry, "", "persistentvolumes", about)?;
     let Some(volume) = held(&desk.registry, &target, VOLUME).await? else { return Ok(Next::Done) };
     if object::text_at(&volume, &["status", "phase"]) == "Bound" {
-        // Its next phase is a change that is noticed.
+        // A phase change will queue it again.
         return Ok(Next::Done);
     }
     release(&desk.registry, &target, volume, VOLUME).await
@@ -99,7 +99,7 @@ async fn release(
     Ok(Next::Done)
 }
 
-/// Whether a pod that has a node uses a claim. Others are not started any more.
+/// Whether a scheduled pod uses the claim. Unscheduled pods can no longer start with it.
 async fn is_used(registry: &Rc<Registry>, claim: &Target) -> Result<bool, ApiError> {
     let pods = write::target(registry, "", "pods", &format!("{}/", claim.namespace))?;
     let mut reader =

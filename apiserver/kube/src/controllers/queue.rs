@@ -1,15 +1,14 @@
-//! What controllers have to look at, and when. A thing that is to be looked at is in here once, however
-//! much happens to it.
+//! The controllers' work queue: delayed, deduplicated and bounded.
 
 use std::collections::{BTreeMap, HashMap};
 
 use super::names::Controller;
 
-/// One thing that one controller has to look at.
+/// One item for one controller.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Task {
     pub controller: Controller,
-    /// What it is: `namespace/name`, a name, or whatever else the controller knows it by.
+    /// The item's key: `namespace/name`, a name, or a form specific to the controller.
     pub about: String,
 }
 
@@ -24,16 +23,16 @@ impl Task {
 pub struct Queue {
     due: BTreeMap<(u64, u64), Task>,
     places: HashMap<Task, (u64, u64)>,
-    /// How often those that failed have been tried.
+    /// Consecutive failures by task.
     tries: HashMap<Task, u32>,
     next_number: u64,
     limit: usize,
     overflowed: bool,
 }
 
-/// The longest time until something that failed is tried again.
+/// The maximum retry backoff.
 const RETRY_MAX_MS: u64 = 60_000;
-/// The time until it is tried for the second time; it doubles with each try.
+/// The initial retry backoff, which doubles with each failure.
 const RETRY_MS: u64 = 100;
 
 impl Queue {
@@ -42,8 +41,8 @@ impl Queue {
         Queue { limit, ..Queue::default() }
     }
 
-    /// Adds a task, or has it be due earlier. What finds no room is lost, and
-    /// [`take_overflow`](Self::take_overflow) tells.
+    /// Adds a task or moves it earlier. If the queue is full the task is dropped, which
+    /// [`take_overflow`](Self::take_overflow) reports.
     pub fn add(&mut self, task: Task, at_ms: u64) {
         match self.places.get(&task) {
             Some(place) if place.0 <= at_ms => return,
@@ -74,12 +73,12 @@ impl Queue {
         self.due.first_key_value().map(|((at_ms, _), _)| *at_ms)
     }
 
-    /// A task is done: the next failure is its first.
+    /// Resets a task's backoff.
     pub fn succeeded(&mut self, task: &Task) {
         self.tries.remove(task);
     }
 
-    /// A task failed and is to be tried again, later each time. Gives whether this was its first failure.
+    /// Requeues a failed task with backoff. Returns whether this was its first failure.
     pub fn failed(&mut self, task: Task, now_ms: u64) -> bool {
         let tries = self.tries.entry(task.clone()).or_default();
         let is_first = *tries == 0;
@@ -89,7 +88,7 @@ impl Queue {
         is_first
     }
 
-    /// Whether tasks were lost since the last call: everything has to be looked at again then.
+    /// Whether tasks were dropped since the last call, which requires a resync.
     pub fn take_overflow(&mut self) -> bool {
         std::mem::take(&mut self.overflowed)
     }

@@ -1,5 +1,4 @@
-//! Counts anew what quotas limit when objects have gone, which nobody takes out of a quota's status
-//! otherwise.
+//! Recalculates quota usage after deletions, which admission does not subtract.
 
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -12,7 +11,7 @@ use super::seen::Seen;
 use super::write;
 use crate::admission::quota;
 
-/// How long after a deletion the count is made: many mostly go together.
+/// The delay before recalculating, since deletions come in bursts.
 pub(super) const DELAY_MS: u64 = 500;
 
 pub(super) fn notice(desk: &Desk, seen: &Seen<'_>) -> Vec<Task> {

@@ -1,5 +1,5 @@
-//! Ranges of addresses for services (`ServiceCIDR`, KEP-1880): they are ready once a finalizer holds them, and
-//! stay until no service has an address that only they have.
+//! The ServiceCIDR controller (KEP-1880). A range is ready once it has the finalizer, and is kept
+//! while it is the only one that contains some Service's address.
 
 use mainstay_json::json;
 use mainstay_machinery::clock::parse_time;
@@ -20,9 +20,9 @@ const GROUP: &str = "networking.k8s.io";
 const PLURAL: &str = "servicecidrs";
 const FINALIZER: &str = "networking.k8s.io/service-cidr-finalizer";
 const MANAGER: &str = "service-cidr-controller";
-/// For API servers that have not heard yet that the range is leaving.
+/// Time for all API servers to learn that the range is terminating.
 const GRACE_SECONDS: i64 = 10;
-/// A range that is in use is looked at again after this: nobody tells when an address is free.
+/// The recheck interval of a range in use, since released addresses queue nothing.
 const RETRY_MS: u64 = 30_000;
 
 pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
@@ -40,7 +40,7 @@ pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
         if !is_held {
             finalizers.push(FINALIZER.to_owned());
             object::metadata_mut(&mut range).insert("finalizers", finalizers.into());
-            // Its change is noticed, and the rest done then.
+            // The update queues the range again.
             write::update(registry, &target, range).await?;
             return Ok(Next::Done);
         }
@@ -66,7 +66,7 @@ pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
     Ok(Next::Done)
 }
 
-/// Sets the condition `Ready`, unless it says so already.
+/// Sets the `Ready` condition unless it is current.
 async fn tell(
     registry: &Registry,
     about: &str,
@@ -80,7 +80,7 @@ async fn tell(
         one["type"] == "Ready"
             && one["status"] == status
             && one["reason"].as_str().unwrap_or("") == reason
-            // The default range is told to be ready in words of its own.
+            // The default range has its own ready message.
             && (status == "True" || one["message"] == message)
     });
     if is_told {

@@ -1,4 +1,4 @@
-//! Changes as controllers see them: stored bytes that are decoded only when somebody wants to know.
+//! Watch events for controllers. The stored bytes are decoded on demand.
 
 use bytes::Bytes;
 use mainstay_json::Value;
@@ -13,7 +13,7 @@ use crate::storage::keys::ROOT;
 /// How far into the stored bytes their metadata can begin: `kind` and `apiVersion` stand before it.
 const METADATA_WITHIN_BYTES: usize = 512;
 
-/// An object that has changed, is new, or (at the start) is there.
+/// An object that was listed, created, updated or deleted.
 pub struct Seen<'a> {
     pub key: &'a str,
     /// The first part of the key: `pods`, or a group of custom resources.
@@ -54,13 +54,13 @@ impl<'a> Seen<'a> {
         self.old.is_some_and(|bytes| fields.iter().any(|field| may_have(bytes, field)))
     }
 
-    /// Whether the new object is being deleted, or may be: a look at its bytes.
+    /// Whether the new object may be terminating, judged by a text search.
     pub fn may_be_leaving(&self) -> bool {
         self.new.is_some_and(|bytes| may_have(bytes, "deletionTimestamp"))
     }
 }
 
-/// Whether an object may have a field of this name. Bytes that are no JSON don't tell.
+/// Whether an object may have a field of this name. Always true for protobuf.
 pub fn may_have(bytes: &[u8], field: &str) -> bool {
     bytes.starts_with(value::PROTOBUF_PREFIX)
         || memchr::memmem::find(bytes, field.as_bytes()).is_some()
@@ -73,7 +73,7 @@ fn decode(key: &str, bytes: &[u8]) -> Option<Object> {
     value::decode(key.as_bytes(), bytes, 0).ok()
 }
 
-/// What garbage collection wants to know of an object.
+/// The metadata that the garbage collector needs.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Metadata {
@@ -83,7 +83,7 @@ pub struct Metadata {
     pub deletion_timestamp: Option<String>,
 }
 
-/// Whom an object belongs to.
+/// A reference to an owner.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct OwnerReference {
@@ -95,7 +95,7 @@ pub struct OwnerReference {
 }
 
 impl Metadata {
-    /// Reads the metadata of stored bytes, and no more of them where that can be helped.
+    /// Reads the metadata of a stored value, without decoding the rest if possible.
     pub fn read(key: &str, bytes: &[u8]) -> Option<Metadata> {
         const FIELD: &[u8] = b"\"metadata\":";
         let head = &bytes[..bytes.len().min(METADATA_WITHIN_BYTES)];

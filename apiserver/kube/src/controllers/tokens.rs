@@ -1,5 +1,5 @@
-//! Secrets with tokens: those of service accounts are filled in, and go with their account; bootstrap tokens go
-//! when they have expired.
+//! Token Secrets: fills those of service accounts and deletes them with their account, and deletes
+//! expired bootstrap tokens.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -101,7 +101,7 @@ pub(super) async fn fill(desk: &Desk, about: &str) -> Result<Next, ApiError> {
     Ok(Next::Done)
 }
 
-/// A token of an account that is good for as long as the Secret is there.
+/// A legacy token that is valid while its Secret exists.
 fn token(desk: &Desk, target: &Target, account: &Object) -> Result<String, ApiError> {
     let (namespace, name) = (&target.namespace, object::name(account));
     let claims = json!({
@@ -117,7 +117,7 @@ fn token(desk: &Desk, target: &Target, account: &Object) -> Result<String, ApiEr
     signed.ok_or_else(|| ApiError::internal("tokens can't be signed"))
 }
 
-/// Has all Secrets of accounts in a namespace looked at.
+/// Queues all service account token Secrets of a namespace.
 async fn look_at_all(desk: &Desk, target: &Target) -> Result<Next, ApiError> {
     let directory = target.entry.directory(&target.namespace);
     let storage = &desk.registry.storage;

@@ -1,4 +1,4 @@
-//! How controllers read and write objects: as any client would, admission included.
+//! Reads and writes for controllers. They pass admission like any client's.
 
 use std::rc::Rc;
 
@@ -18,7 +18,7 @@ use crate::registry::context::{Warnings, WriteContext};
 use crate::registry::{Registry, Target};
 use crate::storage::keys::ROOT;
 
-/// Who is written into managed fields: who would do this in other clusters.
+/// The field manager, named as in clusters with a kube-controller-manager.
 pub const MANAGER: &str = "kube-controller-manager";
 
 pub fn now() -> Now {
@@ -52,7 +52,7 @@ pub fn target(
     })
 }
 
-/// The object that a key of the store is of; `None` when nothing serves it.
+/// The target of a storage key, or `None` if no served resource owns it.
 pub fn target_of_key(registry: &Registry, key: &str) -> Option<Target> {
     let path = key.strip_prefix(ROOT)?;
     let rest = |entry: &Rc<Entry>| -> Option<String> {
@@ -83,7 +83,7 @@ pub async fn create(registry: &Registry, target: &Target, object: Value) -> Resu
     }
 }
 
-/// Writes an object that was read before, if nobody else has changed it; an object that is gone is fine.
+/// Updates an object at the resourceVersion that was read. Ignores NotFound.
 pub async fn update(registry: &Registry, target: &Target, object: Object) -> Result<(), ApiError> {
     match registry.update(target, object, &context(MANAGER)).await {
         Err(error) if error.code() == StatusCode::NOT_FOUND => Ok(()),
@@ -91,7 +91,7 @@ pub async fn update(registry: &Registry, target: &Target, object: Object) -> Res
     }
 }
 
-/// Deletes an object; one that is gone is fine.
+/// Deletes an object. Ignores NotFound.
 pub async fn delete(
     registry: &Registry,
     target: &Target,

@@ -1,4 +1,4 @@
-//! The columns that a definition gives to people.
+//! The table columns of custom resources.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
@@ -37,7 +37,7 @@ impl Column {
         }
     }
 
-    /// The column of a resource that gives none.
+    /// The default column of a version without `additionalPrinterColumns`.
     pub(super) fn age() -> Column {
         const PATH: &str = ".metadata.creationTimestamp";
         Column {

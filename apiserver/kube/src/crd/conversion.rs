@@ -1,5 +1,5 @@
-//! Custom objects from one version to another by a webhook (`spec.conversion.strategy: Webhook`):
-//! the question, and what may be made of its answer.
+//! Conversion webhooks (`spec.conversion.strategy: Webhook`): builds the ConversionReview and
+//! validates the response.
 
 use std::time::Duration;
 
@@ -11,19 +11,19 @@ use mainstay_machinery::{metadata, object};
 use crate::callout::Callee;
 use crate::registry::Registry;
 
-/// How long an answer is waited for.
+/// The timeout of a webhook call.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The webhook that converts the objects of one definition.
+/// The conversion webhook of one CRD.
 #[derive(Debug, Clone)]
 pub struct Conversion {
     callee: Callee,
-    /// The first version of `ConversionReview` that it takes and that this server knows.
+    /// The first `ConversionReview` version that both the webhook and this server support.
     review: Option<&'static str>,
 }
 
 impl Conversion {
-    /// The webhook of a definition; `None` when versions differ in nothing but their name.
+    /// Reads the webhook of a CRD; `None` if its conversion strategy is not `Webhook`.
     pub fn read(definition: &Object) -> Option<Conversion> {
         let conversion = object::at(definition, &["spec", "conversion"])?.as_object()?;
         if object::text(conversion, "strategy") != "Webhook" {
@@ -40,7 +40,7 @@ impl Conversion {
         Some(Conversion { callee: Callee::read(&config), review })
     }
 
-    /// Converts objects, none of which is in the wanted version yet.
+    /// Converts objects to `api_version`. None of them may have that version already.
     pub async fn convert(
         &self,
         registry: &Registry,
@@ -78,7 +78,7 @@ impl Conversion {
     }
 }
 
-/// What is wrong with a converted object.
+/// Why a converted object is rejected.
 #[derive(Debug, PartialEq, Eq)]
 enum Wrong {
     Version(String),
@@ -87,7 +87,7 @@ enum Wrong {
 }
 
 impl Wrong {
-    /// One object is told of in other words than one of several.
+    /// Upstream words the error differently for a single object and for a list.
     fn text(&self, index: usize, count: usize) -> String {
         match (self, count) {
             (Wrong::Version(why), 1) => format!("returned invalid object at index 0: {why}"),
@@ -108,7 +108,7 @@ fn shown_kind(object: &Object) -> String {
     format!("{}, Kind={}", object::text(object, "apiVersion"), object::text(object, "kind"))
 }
 
-/// The objects of an answer; the error says why there are none.
+/// Extracts the converted objects from a response, or the reason for its failure.
 fn converted_objects(version: &str, uid: &str, review: Value) -> Result<Vec<Value>, String> {
     let text = |field: &str| review.get(field).and_then(Value::as_str).unwrap_or("");
     let is_strict = version.ends_with("/v1");
@@ -137,8 +137,8 @@ fn converted_objects(version: &str, uid: &str, review: Value) -> Result<Vec<Valu
     Ok(object::list(response, "convertedObjects").to_vec())
 }
 
-/// A converted object that is still the same one. Of its metadata a webhook may change labels and
-/// annotations; everything else is put back.
+/// Checks that a converted object keeps its identity, and restores all metadata except labels and
+/// annotations.
 fn checked(original: &Object, converted: Value, api_version: &str) -> Result<Object, Wrong> {
     let Value::Object(mut converted) = converted else {
         return Err(Wrong::Identity("it is no object".to_owned()));
@@ -178,7 +178,7 @@ fn checked(original: &Object, converted: Value, api_version: &str) -> Result<Obj
     Ok(converted)
 }
 
-/// Labels or annotations, if there are some.
+/// The labels or annotations, checked to be a map of strings.
 fn texts<'a>(metadata: &'a Object, field: &str) -> Result<Option<&'a Object>, String> {
     let given = match metadata.get(field) {
         None | Some(Value::Null) => return Ok(None),

@@ -1,5 +1,5 @@
-//! Bodies as custom objects: what every object has is checked here, everything else is left to the
-//! schema.
+//! Decodes request bodies as custom objects: checks type and object metadata, and prunes unknown
+//! fields.
 
 use mainstay_json::Value;
 use mainstay_json::node::Node;
@@ -13,8 +13,7 @@ use super::{CustomType, prune};
 
 const OBJECT_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 
-/// Reads a body that should be an object of this kind. A wrong kind is let through: validation
-/// tells it.
+/// Decodes a body. A wrong `kind` is accepted here and reported by validation.
 pub fn decode(
     custom: &CustomType,
     expected: &GroupVersionKind,
@@ -61,7 +60,7 @@ pub fn decode(
     Ok(Decoded { value, strict_errors: problems })
 }
 
-/// The document, and which fields it has twice.
+/// Parses the document and lists its duplicate fields.
 fn read<'a>(
     expected: &GroupVersionKind,
     format: Format,

@@ -1,10 +1,10 @@
-//! The defaults of a schema.
+//! Schema defaulting for custom objects.
 
 use mainstay_json::Value;
 
 use super::flag;
 
-/// Sets what is absent, or null where the schema has no null.
+/// Sets defaults for fields that are absent, or null without being nullable.
 pub fn apply(value: &mut Value, schema: &Value) {
     match value {
         Value::Object(members) => {
@@ -52,7 +52,7 @@ fn is_wrong_null(value: &Value, schema: &Value) -> bool {
     value.is_null() && !flag(schema, "nullable")
 }
 
-/// Takes out nulls where the schema has no null, as if they had not been written.
+/// Removes null fields that are not nullable.
 pub fn drop_nulls(value: &mut Value, schema: &Value) {
     match value {
         Value::Object(members) => {

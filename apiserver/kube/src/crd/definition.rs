@@ -1,4 +1,4 @@
-//! A definition: what the server sets in it, and the rows that it adds to the table.
+//! The strategy for CRDs, and the resources that an established CRD adds to the catalog.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::clock::Now;
@@ -13,11 +13,11 @@ use super::json_path::JsonPath;
 use super::schema::CustomSchema;
 use super::{CLEANUP_FINALIZER, CustomType, Row, ScalePaths, defaults, flag, types, word};
 
-/// In discovery's order.
+/// In the order of upstream's discovery documents.
 const VERBS: [&str; 8] =
     ["delete", "deletecollection", "get", "list", "patch", "create", "update", "watch"];
 
-/// What is special about definitions.
+/// The registry strategy for CRDs.
 pub fn strategy() -> Strategy {
     Strategy {
         defaults: complete,
@@ -43,7 +43,7 @@ pub fn strategy() -> Strategy {
     }
 }
 
-/// What a client may leave out.
+/// Sets the defaults of a CRD.
 fn complete(definition: &mut Object) {
     let spec = object::map_mut(definition, "spec");
     let names = object::map_mut(spec, "names");
@@ -73,7 +73,7 @@ pub fn is_true(definition: &Object, condition: &str) -> bool {
     conditions.iter().any(|one| one["type"] == condition && one["status"] == "True")
 }
 
-/// A definition on its way: it goes when its objects are gone.
+/// Marks a CRD as terminating. A finalizer holds it until its objects are deleted.
 pub fn marked_for_deletion(definition: &Object, now: Now) -> Object {
     let mut marked = definition.clone();
     let mut finalizers = object::finalizers(definition);
@@ -95,7 +95,7 @@ pub fn marked_for_deletion(definition: &Object, now: Now) -> Object {
     marked
 }
 
-/// The rows of a definition that is established; the preferred version first.
+/// The served versions of an established CRD, the preferred one first.
 pub fn rows(definition: &Object) -> Vec<Row> {
     if !is_true(definition, "Established") {
         return Vec::new();
@@ -206,8 +206,8 @@ fn scale_paths(version: &Value) -> Option<ScalePaths> {
     })
 }
 
-/// What clients of a deprecated version are told: the definition's words, or which version is
-/// newer and not deprecated.
+/// The warning for a deprecated version: the CRD's own text, or one that names a newer version that
+/// is not deprecated.
 fn deprecation(definition: &Object, version: &Value, resource: &Resource) -> Option<String> {
     if !flag(version, "deprecated") {
         return None;
@@ -231,8 +231,8 @@ fn deprecation(definition: &Object, version: &Value, resource: &Resource) -> Opt
     })
 }
 
-/// The order of versions: `v2` before `v1` before `v1beta2` before `v1alpha1`, others at the end by
-/// name.
+/// Orders versions by Kubernetes priority: `v2`, `v1`, `v1beta2`, `v1alpha1`, then other names
+/// alphabetically.
 pub fn by_preference(left: &str, right: &str) -> std::cmp::Ordering {
     match (rank(left), rank(right)) {
         (Some(left), Some(right)) => right.cmp(&left),

@@ -1,5 +1,4 @@
-//! Definitions as they change: every core brings its table up to date, and one of them also settles
-//! what they want.
+//! Watches CRDs. Every core updates its catalog; one core also runs the CRD controller.
 
 use std::collections::HashSet;
 use std::pin::pin;
@@ -19,17 +18,17 @@ use crate::registry::catalog::Entry;
 use crate::registry::{Registry, storage_error};
 use crate::storage::{ChangeStream, Changes, StorageError, Stored};
 
-/// What did not go at once is looked at again after this.
+/// The delay before failed or unfinished work is retried.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
-/// Nothing is expected: a change ends the wait.
+/// The wait when no work is pending. A change ends it early.
 const IDLE: Duration = Duration::from_secs(60);
 
-/// Follows all definitions until shutdown. `settles` on the one core that writes statuses and
-/// cleans up.
+/// Watches CRDs until shutdown. `reconciles` is set on the one core that writes their status and
+/// finalizes them.
 pub async fn run(registry: &Rc<Registry>, shutdown: &Shutdown, settles: bool) {
     while !shutdown.is_requested() {
         if let Err(error) = follow(registry, shutdown, settles).await {
-            log::write(LogLevel::Warn, format_args!("definitions are read anew: {error}"));
+            log::write(LogLevel::Warn, format_args!("watch of CustomResourceDefinitions failed, relisting: {error}"));
         }
         if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
             return;
@@ -80,7 +79,7 @@ async fn follow(
     }
 }
 
-/// The next changes; `None` when the server stops.
+/// The next batch of changes; `None` on shutdown.
 async fn next_or_stop(
     changes: &mut dyn ChangeStream,
     shutdown: &Shutdown,
@@ -91,16 +90,16 @@ async fn next_or_stop(
     }
 }
 
-/// Who is told of a definition's change.
+/// Applies CRD changes to the catalog and the controller.
 struct Follower {
     registry: Rc<Registry>,
-    /// Of definitions.
+    /// The catalog entry of CRDs.
     entry: Rc<Entry>,
     settler: Option<Settler>,
 }
 
 impl Follower {
-    /// Takes what is there for all there is; gives the revision.
+    /// Replaces the known CRDs with a fresh list and returns its revision.
     async fn read_all(&mut self, directory: &[u8]) -> Result<i64, ApiError> {
         let storage = self.registry.storage.clone();
         let page = storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
@@ -125,7 +124,7 @@ impl Follower {
             }
             Err(error) => {
                 self.remove(&name);
-                let text = format_args!("the definition {name} is left out: {error}");
+                let text = format_args!("cannot decode CustomResourceDefinition {name}, not serving it: {error}");
                 log::write(LogLevel::Warn, text);
             }
         }
@@ -139,7 +138,7 @@ impl Follower {
     }
 }
 
-/// The last part of a key.
+/// The last segment of a storage key.
 fn name_of(key: &[u8]) -> String {
     let name = key.rsplit(|byte| *byte == b'/').next().unwrap_or_default();
     String::from_utf8_lossy(name).into_owned()

@@ -1,11 +1,11 @@
-//! Formats that a schema may name. Others are allowed and mean nothing, of which operators are warned.
+//! The `format` values that validation recognizes. Others are ignored, with a warning.
 
 use mainstay_json::Value;
 use mainstay_machinery::limits::JSON_DEPTH;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-/// Of texts, without dashes.
+/// String formats, with dashes removed.
 const OF_TEXTS: [&str; 26] = [
     "bsonobjectid",
     "uri",
@@ -44,7 +44,7 @@ fn is_known(kind: &str, format: &str) -> bool {
     }
 }
 
-/// Keywords below which there are schemas: alone, in a list, or by name.
+/// Keywords that hold a schema, a list of schemas or a map of schemas.
 const BELOW: [&str; 12] = [
     "items",
     "allOf",
@@ -84,7 +84,7 @@ fn is_map(keyword: &str) -> bool {
     ["properties", "patternProperties", "definitions", "dependencies"].contains(&keyword)
 }
 
-/// What is said of the formats of a definition that were not there before.
+/// Warnings for unrecognized formats that the old CRD did not have.
 pub fn warnings(definition: &Object, old: Option<&Object>) -> Vec<String> {
     let mut before = Vec::new();
     let mut now = Vec::new();

@@ -1,4 +1,4 @@
-//! The JSON paths that definitions use: field names, and elements of lists for columns.
+//! The JSONPath subset that CRDs use for printer columns, scale paths and selectable fields.
 
 use mainstay_json::Value;
 
@@ -21,7 +21,7 @@ enum Step {
 }
 
 impl JsonPath {
-    /// Reads a path; `None` when it is none that is understood.
+    /// Parses a path; `None` if it is invalid or unsupported.
     pub fn parse(text: &str) -> Option<JsonPath> {
         let mut rest = text.strip_prefix('$').unwrap_or(text);
         let mut steps = Vec::new();
@@ -40,7 +40,7 @@ impl JsonPath {
         &self.text
     }
 
-    /// The names of a path of nothing but fields.
+    /// The field names, if the path consists of fields only.
     pub fn fields(&self) -> Option<Vec<&str>> {
         self.steps
             .iter()

@@ -1,6 +1,6 @@
-//! Custom resources: definitions become rows of the table at run time, and their objects take the
-//! road of all others. A schema is kept as the JSON that it is; what it says of an object is in one
-//! file each: `prune` what does not belong, `defaults`, `validate`, and `types` for apply.
+//! Custom resources. An established CRD adds entries to the catalog, and its objects use the same
+//! registry as built-in ones. Schemas stay JSON and drive `prune`, `defaults`, `validate`, and
+//! `types` for server-side apply.
 
 pub mod cel;
 pub mod columns;
@@ -32,31 +32,31 @@ use self::json_path::JsonPath;
 use self::schema::CustomSchema;
 use super::registry::context::Warnings;
 
-/// The group of definitions.
+/// The API group of CRDs.
 pub const GROUP: &str = "apiextensions.k8s.io";
 pub const PLURAL: &str = "customresourcedefinitions";
-/// Holds a definition that is being deleted until its objects are gone.
+/// The finalizer that holds a deleted CRD until its objects are gone.
 pub const CLEANUP_FINALIZER: &str = "customresourcecleanup.apiextensions.k8s.io";
 
-/// What is special about one version of one custom resource.
+/// The behavior of one version of a custom resource.
 #[derive(Debug)]
 pub struct CustomType {
     pub kind: String,
     pub schema: CustomSchema,
     pub columns: Vec<Column>,
-    /// What clients of a deprecated version are told.
+    /// The warning sent to clients of a deprecated version.
     pub deprecation: Option<String>,
     pub scale: Option<ScalePaths>,
     pub has_status: bool,
-    /// The definition is being deleted: nothing new is made.
+    /// The CRD is being deleted, so creates are refused.
     pub is_terminating: bool,
-    /// Reading an object may add to it, so that its stored bytes can't be sent as they are.
+    /// Defaulting may change an object on read, so its stored bytes cannot be sent as they are.
     pub has_defaults: bool,
-    /// The webhook that its versions need; none when they differ only in their name.
+    /// The conversion webhook; `None` for the `None` strategy.
     pub conversion: Option<Conversion>,
 }
 
-/// Where an object has its replicas.
+/// The fields behind the scale subresource.
 #[derive(Debug, Clone)]
 pub struct ScalePaths {
     pub replicas: JsonPath,
@@ -72,7 +72,7 @@ pub struct Row {
 }
 
 impl CustomType {
-    /// Brings an object that is read or sent into the form that the schema wants.
+    /// Applies defaults and drops nulls in an object from a request or from storage.
     pub fn complete(&self, object: &mut Object) {
         let mut value = Value::Object(std::mem::take(object));
         defaults::apply(&mut value, self.schema.value());
@@ -80,7 +80,7 @@ impl CustomType {
         *object = mainstay_machinery::object::into_object(value);
     }
 
-    /// What the schema says of a whole object, and of the one that it replaces.
+    /// Validates an object against the schema, ratcheting against `old`.
     pub fn validate(&self, object: &Object, old: Option<&Object>) -> Vec<FieldError> {
         let kind = mainstay_machinery::object::text(object, "kind");
         if kind != self.kind {
@@ -98,7 +98,7 @@ impl CustomType {
         errors
     }
 
-    /// What the schema says of a status, which is all that an update of it is held against.
+    /// Validates a write to the status subresource, which checks the status only.
     pub fn validate_status(&self, object: &Object, old: &Object) -> Vec<FieldError> {
         let whole = Value::Object(object.clone());
         let mut errors = Vec::new();
@@ -115,14 +115,14 @@ impl CustomType {
         errors
     }
 
-    /// Elements that may not be there twice, unless they were so before.
+    /// Checks sets and map lists for duplicates, unless the old object had some too.
     fn lists(&self, value: &Value, old: Option<&Value>, schema: &Value) -> Vec<FieldError> {
         let errors = validate::lists(value, schema);
         let were_wrong = || old.is_some_and(|old| !validate::lists(old, schema).is_empty());
         if !errors.is_empty() && were_wrong() { Vec::new() } else { errors }
     }
 
-    /// The rules in CEL. They are not evaluated for an object whose other errors make them fail.
+    /// Evaluates the CEL rules, unless earlier errors show that the object has the wrong structure.
     pub fn check_rules(
         &self,
         object: &Object,
@@ -144,7 +144,7 @@ impl CustomType {
     }
 }
 
-/// A number of replicas must be one.
+/// Validates a replica count.
 fn scale_number(object: &Value, path: &JsonPath) -> Option<FieldError> {
     match path.find(object)? {
         Value::Null => None,
@@ -177,17 +177,18 @@ fn scale_number(object: &Value, path: &JsonPath) -> Option<FieldError> {
     }
 }
 
-/// Whether a schema says so.
+/// Whether a boolean keyword is set to true.
 fn flag(schema: &Value, name: &str) -> bool {
     schema.get(name) == Some(&Value::Bool(true))
 }
 
-/// A text of a schema; empty when it has none.
+/// The value of a string keyword, or the empty string.
 fn word<'a>(schema: &'a Value, name: &str) -> &'a str {
     schema.get(name).and_then(Value::as_str).unwrap_or("")
 }
 
-/// Whether all versions say the same of something, so that it is told as one of the definition.
+/// Whether all versions have the same value for a field. Upstream then reports its errors at the
+/// top level of the spec.
 fn is_same_everywhere(versions: &Value, field: &str) -> bool {
     let mut versions = versions.as_array().into_iter().flatten();
     let Some(first) = versions.next() else { return true };

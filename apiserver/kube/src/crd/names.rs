@@ -1,4 +1,4 @@
-//! Which names a definition gets: those that no other definition of its group has.
+//! Name conflict detection among the CRDs of a group.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use mainstay_machinery::object::{Object, into_object};
 
 use super::word;
 
-/// The status of a definition among the others of its group. The same status when nothing is new.
+/// Computes a CRD's accepted names and conditions, given the other CRDs of its group.
 pub fn status(definition: &Object, others: &[&Object], now: &str) -> Object {
     let mut status = object::map(definition, "status").cloned().unwrap_or_default();
     let (accepted, conflict) = accepted_names(definition, others);
@@ -45,7 +45,7 @@ fn condition(kind: &str, holds: bool, reason: &str, message: &str) -> Value {
     json!({"type": kind, "status": status, "reason": reason, "message": message})
 }
 
-/// A condition that stays as it is keeps its time.
+/// Sets a condition, keeping its transition time if its status is unchanged.
 fn set_condition(conditions: &mut Vec<Value>, mut new: Value, now: &str) {
     let place = conditions.iter().position(|old| old["type"] == new["type"]);
     let old = place.map(|place| &conditions[place]);
@@ -62,7 +62,7 @@ fn set_condition(conditions: &mut Vec<Value>, mut new: Value, now: &str) {
 
 type Conflict = (&'static str, String);
 
-/// The names that are free or its own already, and the last conflict.
+/// The requested names that are free or already accepted, and the last conflict.
 fn accepted_names(definition: &Object, others: &[&Object]) -> (Object, Option<Conflict>) {
     let (mut resources, mut kinds) = (BTreeSet::new(), BTreeSet::new());
     for other in others {

@@ -1,4 +1,4 @@
-//! Fields that a schema does not know leave an object.
+//! Prunes fields that the schema does not specify.
 
 use mainstay_json::node::Node;
 use mainstay_json::{Map, Value};
@@ -8,11 +8,11 @@ use mainstay_machinery::schema::Schema;
 use super::{flag, word};
 
 const OBJECT_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
-/// What every object has besides its schema's fields.
+/// Fields that every resource has, whatever its schema says.
 const IMPLICIT: [&str; 3] = ["apiVersion", "kind", "metadata"];
 
-/// Takes out of a value what its schema does not know; `is_object` when it is an object of its own.
-/// The paths of what was taken are added to `unknown`.
+/// Removes unknown fields and appends a message for each to `unknown`. `is_object` is set for a
+/// resource root.
 pub fn prune(
     value: &mut Value,
     schema: &Value,
@@ -67,7 +67,7 @@ fn prune_members(
     });
 }
 
-/// The metadata of an object within an object.
+/// Prunes the metadata of a resource to the fields of ObjectMeta.
 fn prune_metadata(metadata: &mut Value, path: &str, unknown: &mut Vec<String>) {
     let schema = Schema::builtin();
     let Some(type_id) = schema.type_named(OBJECT_META) else { return };

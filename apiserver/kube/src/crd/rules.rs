@@ -1,4 +1,4 @@
-//! The rules of definitions.
+//! Validation of CRDs.
 
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
@@ -12,7 +12,7 @@ use super::{flag, is_same_everywhere, schema_rules, word};
 const SCOPES: [&str; 2] = ["Cluster", "Namespaced"];
 const SELECTABLE_FIELDS: usize = 8;
 
-/// A new or changed definition.
+/// Validates a CRD on create and update.
 pub fn definition(definition: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = Place::of(definition, "spec");
@@ -37,7 +37,7 @@ pub fn definition(definition: &Object) -> Errors {
     errors
 }
 
-/// What may not change once a definition is established.
+/// Checks the immutable fields of a CRD.
 pub fn change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let (now, before) = (Place::of(new, "spec"), Place::of(old, "spec"));
@@ -65,7 +65,8 @@ fn group(group: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// What versions may have in common, which is then told of the definition as a whole.
+/// Per-version fields, and the top-level names under which their errors are reported when all
+/// versions agree.
 const PARTS: [(&str, &str); 4] = [
     ("schema", "validation"),
     ("subresources", "subresources"),
@@ -109,7 +110,7 @@ fn version_name(name: &Place<'_>, errors: &mut Errors) {
     errors.extend(names::dns_1035_label(name.text()).iter().map(|why| name.invalid_text(why)));
 }
 
-/// What all versions have in common.
+/// Validates the fields that all versions share.
 fn common_parts(spec: &Place<'_>, errors: &mut Errors) {
     let list = spec.child("versions");
     let Some(first) = list.items().into_iter().next() else { return };
@@ -133,7 +134,7 @@ fn part(version: &Place<'_>, field: &str, path: &str, errors: &mut Errors) {
     }
 }
 
-/// The versions as they are told: by the names that Go has for their fields.
+/// An error that shows the versions with Go's field names, as upstream does.
 fn told(list: &Place<'_>, why: &str) -> FieldError {
     let versions: Vec<String> = list
         .items()
@@ -190,7 +191,7 @@ fn columns(version: &Place<'_>, path: &str, errors: &mut Errors) {
     }
 }
 
-/// What clients of a deprecated version are told.
+/// Validates `deprecationWarning`.
 fn deprecation(version: &Place<'_>, errors: &mut Errors) {
     let warning = version.child("deprecationWarning");
     if !warning.is_set() {

@@ -1,7 +1,7 @@
-//! The schema of one version of a custom resource, with what is made of it.
+//! The schema of one custom resource version, and the data derived from it.
 //!
-//! A large cluster has a thousand definitions, and most never see an object on most cores. Until
-//! the first one comes a schema lies packed, which takes a few kilobytes.
+//! A large cluster has a thousand CRDs, and most are never used on most cores. A schema therefore
+//! stays compressed, in a few kilobytes, until its first use.
 
 use std::cell::OnceCell;
 use std::io::Write;
@@ -26,7 +26,7 @@ impl Packed {
         Packed(packer.finish().expect("memory takes all writes").into())
     }
 
-    /// Whether both are one.
+    /// Whether both share one allocation.
     pub fn is(&self, other: &Packed) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }
@@ -39,11 +39,11 @@ impl Packed {
     }
 }
 
-/// A schema that is unpacked, and read in its several ways, at the first use of each.
+/// A schema whose parsed and compiled forms are each built on first use.
 #[derive(Debug)]
 pub struct CustomSchema {
     packed: Packed,
-    /// What its types are called: `example.com/v1.CronTab`.
+    /// The prefix of its type names, such as `example.com/v1.CronTab`.
     name: String,
     value: OnceCell<Value>,
     types: OnceCell<Schema>,
@@ -92,7 +92,7 @@ impl CustomSchema {
     }
 }
 
-/// All patterns of a schema that can be compiled; the rules of definitions refuse others.
+/// Compiles all patterns of a schema. CRD validation has rejected invalid ones.
 fn compile_patterns(schema: &Value, patterns: &mut Patterns) {
     match schema {
         Value::Object(members) => {

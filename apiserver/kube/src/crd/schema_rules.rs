@@ -1,5 +1,4 @@
-//! The rules of a schema: it must be structural, so that every field has one place that says what
-//! it is, and its patterns and defaults must make sense.
+//! Validation of a CRD schema: it must be structural and have valid patterns and defaults.
 
 use std::collections::HashMap;
 
@@ -10,7 +9,7 @@ use mainstay_resources::rules::place::{Errors, Place};
 use super::json_path::JsonPath;
 use super::{cel, flag, validate, word};
 
-/// Why these keywords of JSON Schema are not supported.
+/// Unsupported JSON Schema keywords and their error texts.
 const FORBIDDEN: [(&str, &str); 6] = [
     ("$ref", "$ref is not supported"),
     ("definitions", "definitions is not supported"),
@@ -21,7 +20,7 @@ const FORBIDDEN: [(&str, &str); 6] = [
 ];
 const TYPES: [&str; 6] = ["array", "boolean", "integer", "number", "object", "string"];
 
-/// A whole schema.
+/// Validates a root schema.
 pub(super) fn schema(schema: &Place<'_>, errors: &mut Errors) {
     let before = errors.len();
     let mut patterns = validate::Patterns::new();
@@ -31,7 +30,7 @@ pub(super) fn schema(schema: &Place<'_>, errors: &mut Errors) {
     }
     structure(schema, true, errors);
     metadata(schema, errors);
-    // What types there are is only known of a schema that is right.
+    // CEL types can only be derived from a valid schema.
     if errors.len() == before {
         cel::checks::expressions(schema, errors);
     }
@@ -77,7 +76,7 @@ fn keywords(schema: &Place<'_>, patterns: &mut validate::Patterns, errors: &mut 
     }
 }
 
-/// Whether a map is taken as a whole.
+/// Validates `x-kubernetes-map-type`.
 fn map_type(schema: &Place<'_>, errors: &mut Errors) {
     let (kind, place) = (schema.child("x-kubernetes-map-type"), schema.child("type"));
     if kind.is_set() && place.text() != "object" {
@@ -89,7 +88,7 @@ fn map_type(schema: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// What tells the elements of a list apart.
+/// Validates `x-kubernetes-list-type` and `x-kubernetes-list-map-keys`.
 fn list_keys(schema: &Place<'_>, errors: &mut Errors) {
     map_type(schema, errors);
     let kind = schema.child("x-kubernetes-list-type");
@@ -170,7 +169,7 @@ fn list_keys(schema: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Everything that is a schema below a schema and says what a field is.
+/// The schemas of a node's properties, map values and items.
 fn children<'a>(schema: &Place<'a>) -> Vec<Place<'a>> {
     let mut below = Vec::new();
     for (_, property) in schema.child("properties").entries() {
@@ -185,7 +184,7 @@ fn children<'a>(schema: &Place<'a>) -> Vec<Place<'a>> {
     below
 }
 
-/// Every field has a type, and nothing is specified twice.
+/// Checks that every field has a type and is specified once.
 fn structure(schema: &Place<'_>, is_root: bool, errors: &mut Errors) {
     for below in children(schema) {
         structure(&below, false, errors);
@@ -233,7 +232,7 @@ fn structure(schema: &Place<'_>, is_root: bool, errors: &mut Errors) {
     }
 }
 
-/// Alternatives may only say which values are valid, not what a field is.
+/// Subschemas of `allOf`, `anyOf`, `oneOf` and `not` may constrain values but not define fields.
 fn value_rules(schema: &Place<'_>, is_either: bool, errors: &mut Errors) {
     const NOT_HERE: [&str; 9] = [
         "additionalProperties",
@@ -263,7 +262,7 @@ fn value_rules(schema: &Place<'_>, is_either: bool, errors: &mut Errors) {
     }
 }
 
-/// A schema may say of metadata only how objects are named.
+/// Of the metadata, a schema may only constrain `name` and `generateName`.
 fn metadata(schema: &Place<'_>, errors: &mut Errors) {
     let Some((_, metadata)) =
         schema.child("properties").entries().into_iter().find(|(key, _)| *key == "metadata")
@@ -278,7 +277,7 @@ fn metadata(schema: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Whether a path leads to a field by which objects can be selected.
+/// Checks that a path names a field that can be a selectable field.
 pub(super) fn selected(schema: &Value, path: &str) -> Result<(), &'static str> {
     const NO_PATH: &str = "is an invalid path: does not refer to a valid field";
     let parsed = JsonPath::parse(path);

@@ -1,5 +1,5 @@
-//! What definitions need of the server: names that no other has, and when one goes, that its
-//! objects go before it. One core does this for all.
+//! The CRD controller: accepts names, establishes CRDs, and deletes the objects of a terminating
+//! CRD. It runs on one core.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -22,17 +22,17 @@ use crate::registry::list::ListReader;
 use crate::registry::{Registry, Target};
 use crate::storage::Stored;
 
-/// Who sets the status of definitions.
+/// The field manager of status writes.
 const MANAGER: &str = "kube-apiserver";
 
-/// Knows all definitions and works on those that want something.
+/// Tracks all CRDs and reconciles those with pending work.
 pub(super) struct Settler {
     registry: Rc<Registry>,
-    /// Of definitions.
+    /// The catalog entry of CRDs.
     entry: Rc<Entry>,
-    /// By name, without what makes them large.
+    /// All CRDs by name, without their large fields.
     outlines: BTreeMap<String, Object>,
-    /// The names of those that want something.
+    /// The names of CRDs with pending work.
     open: BTreeSet<String>,
 }
 
@@ -42,7 +42,7 @@ impl Settler {
         Settler { registry, entry, outlines: BTreeMap::new(), open: BTreeSet::new() }
     }
 
-    /// A definition as it is now.
+    /// Records the current state of a CRD.
     pub(super) fn set(&mut self, name: &str, definition: Object) {
         let outline = outline(definition);
         match is_settled(&outline) {
@@ -57,7 +57,7 @@ impl Settler {
         self.open.remove(name);
     }
 
-    /// Works on all that want something; gives whether some must be looked at again soon.
+    /// Reconciles all pending CRDs. Returns whether any needs a retry soon.
     pub(super) async fn settle(&mut self) -> bool {
         let now = Now::new(timer::wall_clock());
         let open: Vec<String> = self.open.iter().cloned().collect();
@@ -68,7 +68,7 @@ impl Settler {
                 false => self.accept_names(&name, now).await.map(|()| true),
             };
             if let Err(error) = &done {
-                let text = format_args!("the definition {name}, will retry: {error}");
+                let text = format_args!("reconciling CustomResourceDefinition {name} failed, will retry: {error}");
                 log::write(LogLevel::Warn, text);
             }
             busy |= !matches!(done, Ok(true));
@@ -92,7 +92,7 @@ impl Settler {
             return Ok(());
         }
         self.save_status(outline, &status, now).await?;
-        // The next ones must know before the change comes back as one.
+        // Later CRDs of this pass must see the accepted names before the watch delivers them.
         if let Some(outline) = self.outlines.get_mut(name) {
             outline.insert("status", Value::Object(status));
             if is_settled(outline) {
@@ -109,7 +109,7 @@ impl Settler {
         now: Now,
     ) -> Result<(), ApiError> {
         let target = self.target(object::name(outline), "status");
-        // Somebody else's change is one more event: it is looked at again then.
+        // A concurrent change produces its own event, which triggers another pass.
         let Some((mut new, _)) = self.registry.find(&target).await? else { return Ok(()) };
         if !is_same_version(&new, outline) {
             return Ok(());
@@ -138,7 +138,8 @@ impl Settler {
         }
     }
 
-    /// Deletes the objects of a definition that goes, then lets it go. Gives whether that is done.
+    /// Deletes the objects of a terminating CRD, then removes its finalizer. Returns whether that
+    /// is complete.
     async fn clean_up(&self, name: &str, now: Now) -> Result<bool, ApiError> {
         let outline = &self.outlines[name];
         let mut finalizers = object::finalizers(outline);
@@ -171,7 +172,7 @@ impl Settler {
     }
 }
 
-/// A definition without its schemas, which are also in the annotation that kubectl makes.
+/// Strips a CRD of its schemas, including the copy in kubectl's annotation.
 fn outline(mut definition: Object) -> Object {
     object::map_mut(&mut definition, "spec").remove("versions");
     let metadata = object::metadata_mut(&mut definition);
@@ -180,7 +181,7 @@ fn outline(mut definition: Object) -> Object {
     definition
 }
 
-/// Whether a definition has all that it wants.
+/// Whether a CRD has no pending work.
 fn is_settled(outline: &Object) -> bool {
     !object::is_being_deleted(outline)
         && is_true(outline, "NamesAccepted")
@@ -194,7 +195,7 @@ fn is_same_version(left: &Object, right: &Object) -> bool {
     version(left) == version(right)
 }
 
-/// Deletes all objects of a resource; gives whether none are left.
+/// Deletes all objects of a resource. Returns true if there were none.
 async fn delete_objects(
     registry: &Rc<Registry>,
     entry: Rc<Entry>,

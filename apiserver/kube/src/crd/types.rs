@@ -1,4 +1,4 @@
-//! The types of a custom resource's objects, for server-side apply.
+//! Converts a CRD schema to the types that server-side apply uses.
 
 use std::sync::{Arc, LazyLock};
 
@@ -7,19 +7,19 @@ use mainstay_machinery::schema::{Field, FieldKind, ListKind, Names, Schema, Type
 
 use super::{flag, word};
 
-/// Types of metadata, which are those of all objects.
+/// The metadata types that all objects share.
 const METADATA: [&str; 3] = ["ObjectMeta", "ManagedFieldsEntry", "OwnerReference"];
 const METADATA_PACKAGE: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.";
 
-/// The type of a whole object in [`types_of`].
+/// The ID of the root type in the result of [`types_of`].
 pub(super) const ROOT: TypeId = TypeId(METADATA.len() as u32);
 
-/// The types of a schema.
+/// Builds the type table of a schema.
 pub(super) fn types_of(schema: &Value, name: &str) -> Schema {
     static METADATA_TYPES: LazyLock<Vec<Arc<TypeDef>>> =
         LazyLock::new(|| METADATA.iter().map(|short| Arc::new(metadata_type(short))).collect());
     let mut types = METADATA_TYPES.clone();
-    // The object's own type is made last, and nothing refers to it: its place is kept free.
+    // Reserve the slot of the root type, which is built last and which nothing refers to.
     types.push(types[0].clone());
     let mut builder = Builder { types };
     builder.structure(schema, name, true);
@@ -29,7 +29,7 @@ pub(super) fn types_of(schema: &Value, name: &str) -> Schema {
     Schema::new(types, Vec::new())
 }
 
-/// A built-in type of metadata; custom resources show its fields by name.
+/// Copies a built-in metadata type, without its protobuf field numbers.
 fn metadata_type(short: &str) -> TypeDef {
     let builtin = Schema::builtin();
     let id = builtin.type_named(&format!("{METADATA_PACKAGE}{short}"));
@@ -59,7 +59,7 @@ fn copy_of(field: &Field, kind: FieldKind) -> Field {
     }
 }
 
-/// A kind with types named by their places here.
+/// Maps the built-in type IDs in a kind to those of this table.
 fn moved(kind: &FieldKind) -> FieldKind {
     match kind {
         FieldKind::Struct(id) => {

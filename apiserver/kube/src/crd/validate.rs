@@ -1,4 +1,4 @@
-//! Objects held against a schema, with the messages of kube-apiserver's validator.
+//! OpenAPI schema validation of custom objects, with kube-apiserver's messages.
 
 use std::collections::HashMap;
 
@@ -13,8 +13,8 @@ use super::{flag, word};
 /// Compiled patterns, by their text.
 pub type Patterns = HashMap<String, Regex>;
 
-/// The rules that a value breaks. `prefix` is the field that it is; messages don't name that. What
-/// was stored before and stays as it is breaks none (ratcheting, KEP-4008).
+/// Validates a value. `prefix` is its field path, which appears in an error's field but not in its
+/// message. Values unchanged from `old` are accepted (ratcheting, KEP-4008).
 pub fn validate(
     value: &Value,
     old: Option<&Value>,
@@ -31,7 +31,7 @@ pub fn validate(
 struct Check<'a> {
     patterns: &'a Patterns,
     prefix: &'a str,
-    /// The value that is looked at and the one that it comes from, if that is known.
+    /// The current value and its old counterpart, if they can be correlated.
     change: Option<Pair<'a>>,
     errors: Vec<FieldError>,
 }
@@ -46,7 +46,7 @@ impl<'a> Check<'a> {
         }
     }
 
-    /// The rule is broken: the field `path` in the body, and `why`.
+    /// Records an error for the field at `path`.
     fn invalid(&mut self, path: &str, value: &Value, why: &str) {
         let error =
             FieldError::invalid(self.field(path), value.clone(), format!("{path} in body {why}"));
@@ -61,7 +61,7 @@ impl<'a> Check<'a> {
         }
     }
 
-    /// A value in this one.
+    /// Validates a child value.
     fn below(&mut self, change: Option<Pair<'a>>, value: &Value, schema: &Value, path: &str) {
         let outside = std::mem::replace(&mut self.change, change);
         self.value(value, schema, path);
@@ -292,7 +292,7 @@ impl<'a> Check<'a> {
         for (key, value) in members {
             let own = properties.and_then(|own| own.get(key)).or(additional);
             if let Some(schema) = own {
-                // What an object is can't have been wrong before.
+                // Errors in `kind` and `apiVersion` are never ratcheted.
                 let is_kind = path.is_empty() && (key == "kind" || key == "apiVersion");
                 let change = self.change.filter(|_| !is_kind).and_then(|pair| pair.field(key));
                 self.below(change, value, schema, &below(key));
@@ -314,7 +314,7 @@ fn type_of(value: &Value) -> &'static str {
     }
 }
 
-/// Equal, whole numbers of either form being the same.
+/// Equality that compares integers and floats by value.
 fn same_value(left: &Value, right: &Value) -> bool {
     left == right
         || matches!((left.as_f64(), right.as_f64()), (Some(left), Some(right)) if left == right)
@@ -325,7 +325,7 @@ fn shown_number(value: &Value) -> String {
     mainstay_machinery::patch::go_value(value)
 }
 
-/// Whether a text has a format; one that is not known has any text.
+/// Whether a string has a format. Unknown formats accept every string.
 fn has_format(text: &str, format: &str) -> bool {
     match format {
         "date-time" => [Precision::Seconds, Precision::Micros]
@@ -359,7 +359,7 @@ fn has_format(text: &str, format: &str) -> bool {
     }
 }
 
-/// Elements that stand twice in a set, or whose keys stand twice in a map list.
+/// Finds duplicate items in sets and duplicate keys in map lists.
 pub fn lists(value: &Value, schema: &Value) -> Vec<FieldError> {
     let mut errors = Vec::new();
     repeated(value, schema, "", &mut errors);

@@ -1,4 +1,4 @@
-//! A finished document: its bytes and the tag that lets clients keep a copy.
+//! A serialized document and its ETag.
 
 use std::fmt::Write;
 use std::io::Write as _;
@@ -34,7 +34,7 @@ impl Document {
         Document { bytes, etag, compressed: OnceLock::new() }
     }
 
-    /// The bytes through gzip, made at the first use and kept.
+    /// The gzipped bytes, computed on first use.
     pub fn compressed(&self) -> &Bytes {
         self.compressed.get_or_init(|| {
             let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
@@ -57,7 +57,7 @@ fn sha512_hex(bytes: &[u8]) -> String {
     text
 }
 
-/// Tells clients which kind is stored, without telling it: the start of the SHA-256 of its name.
+/// The `storageVersionHash` of a kind: a prefix of the SHA-256 of its name.
 pub(super) fn storage_version_hash(kind: &GroupVersionKind) -> String {
     const HASHED_BYTES: usize = 8;
     let name = format!("{}/{}/{}", kind.group, kind.version, kind.kind);

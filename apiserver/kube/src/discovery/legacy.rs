@@ -59,7 +59,7 @@ pub(super) fn api_resource_list(group: &Group<'_>, version: &Version<'_>) -> Val
         "groupVersion": version.group_version(group.name),
         "resources": resources,
     });
-    // The core group's document has never told its own version.
+    // Upstream omits `apiVersion` for the core group.
     if !group.name.is_empty() {
         document["apiVersion"] = "v1".into();
     }

@@ -1,7 +1,7 @@
-//! What the server serves, told to clients: the discovery documents and `/version`.
+//! The discovery documents and `/version`.
 //!
-//! Everything is a pure function of the table's resources; [`Discovery`] holds the finished bytes.
-//! The OpenAPI documents are in `openapi`.
+//! They are pure functions of the served resources; [`Discovery`] caches their bytes. The OpenAPI
+//! documents are in `openapi`.
 
 mod aggregated;
 mod document;
@@ -26,14 +26,14 @@ pub use version::KUBERNETES_VERSION;
 
 use self::part::Part;
 
-/// The content type of the aggregated documents, as asked for and as answered.
+/// The media type of aggregated discovery, in requests and responses.
 pub const AGGREGATED_CONTENT_TYPE: &str =
     "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
 
-/// The discovery documents of a set of resources. Each is made at its first use.
+/// The discovery documents of a set of resources, each built on first use.
 ///
-/// Custom resources come and go, and then there is another set: what is said of the groups that are as before
-/// is taken over ([`after`](Self::after)).
+/// When custom resources change, [`after`](Self::after) builds a new set that reuses the documents
+/// of unchanged groups.
 #[derive(Debug)]
 pub struct Discovery {
     server_address: String,
@@ -45,13 +45,13 @@ pub struct Discovery {
 }
 
 impl Discovery {
-    /// The documents of all served resources, in their order. `server_address` is told to clients
-    /// as the address to reach this server at, such as `192.0.2.10:6443`.
+    /// The documents of all served resources. `server_address` is advertised to clients, such as
+    /// `192.0.2.10:6443`.
     pub fn new(resources: &[Arc<Resource>], server_address: &str) -> Discovery {
         Discovery::of(Part::all(resources, &[]), server_address)
     }
 
-    /// The documents of other resources, many of which are the same.
+    /// The documents of a new set of resources, reusing those of unchanged groups.
     pub fn after(&self, resources: &[Arc<Resource>]) -> Discovery {
         Discovery::of(Part::all(resources, &self.parts), &self.server_address)
     }
@@ -111,7 +111,7 @@ impl Discovery {
     }
 }
 
-/// A document whose one list, which is empty, gets these elements.
+/// Fills the only (empty) list of a document with these serialized elements.
 fn listing<'a>(empty: &Value, elements: impl Iterator<Item = &'a str>) -> Document {
     let text = empty.to_string();
     let (head, tail) = text.split_once("[]").expect("it has an empty list");

@@ -1,4 +1,4 @@
-//! What discovery says of one group.
+//! The discovery documents of one group.
 
 use std::cell::OnceCell;
 use std::collections::HashMap;
@@ -9,7 +9,7 @@ use mainstay_machinery::schema::Resource;
 
 use super::{Document, Group, aggregated, groups, legacy};
 
-/// One group; each text is made when it is first asked for.
+/// One group. Each text is built on first use.
 #[derive(Debug)]
 pub(super) struct Part {
     pub name: String,
@@ -22,7 +22,7 @@ pub(super) struct Part {
 }
 
 impl Part {
-    /// The groups of these resources. Those that are as before are taken over.
+    /// The groups of these resources, reusing unchanged ones from `before`.
     pub(super) fn all(resources: &[Arc<Resource>], before: &[Rc<Part>]) -> Vec<Rc<Part>> {
         let mut places: HashMap<&str, usize> = HashMap::new();
         let mut all: Vec<Vec<Arc<Resource>>> = Vec::new();

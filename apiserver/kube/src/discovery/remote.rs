@@ -1,4 +1,4 @@
-//! Groups that other API servers serve, among those of this one.
+//! Adds the groups of aggregated API servers to discovery.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -12,7 +12,8 @@ use crate::aggregation::{Remote, group_priority};
 use crate::crd::definition::by_preference;
 
 impl Discovery {
-    /// The same documents with those groups in them. Their own documents are the other servers'.
+    /// Adds the remote groups to the group lists. Their resource lists are served by the remote
+    /// servers.
     pub fn with_remotes(self, remotes: &[Arc<Remote>]) -> Discovery {
         for group in sorted(remotes) {
             let name = group[0].group.as_str();
@@ -32,7 +33,7 @@ impl Discovery {
         self
     }
 
-    /// In the legacy documents.
+    /// Adds a group to the legacy documents.
     fn add_group(&self, name: &str, group: &[&Remote]) {
         let version = |remote: &&Remote| {
             let group_version = format!("{name}/{}", remote.version);
@@ -76,7 +77,7 @@ fn priority(group: &[&Remote]) -> i64 {
     group.iter().map(|remote| remote.group_priority).max().unwrap_or(0)
 }
 
-/// A document whose list has one more group, in its place: or its versions, when it is there.
+/// Inserts a group by priority, or adds its versions if the group exists.
 fn inserted(
     document: &Document,
     list: &str,
@@ -109,7 +110,7 @@ fn inserted(
     Document::json(&whole)
 }
 
-/// A version in aggregated discovery, made of what its server says.
+/// A version in aggregated discovery, built from its server's resource list.
 fn version(remote: &Remote) -> Value {
     let freshness = if remote.is_available { "Current" } else { "Stale" };
     let mut version = json!({"version": remote.version, "freshness": freshness});

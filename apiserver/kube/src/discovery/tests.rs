@@ -1,4 +1,4 @@
-//! The documents against those that a kube-apiserver gave.
+//! Compares the documents with those recorded from kube-apiserver.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ fn json(document: &Document) -> Value {
     serde_json::from_slice(&document.bytes).unwrap()
 }
 
-/// As if everything that is on by default had working behaviour.
+/// The documents with every resource that is on by default served.
 fn everything() -> Discovery {
     let resources = Schema::builtin().resources().iter().filter(|row| !row.on_request);
     let rows: Vec<Arc<Resource>> = resources

@@ -5,7 +5,8 @@ use mainstay_json::{Value, json};
 /// The Kubernetes version whose API is served; clients decide by it what they may use.
 pub const KUBERNETES_VERSION: &str = "v1.36.2";
 
-/// What clients parse is of Kubernetes; what only people read is of this server.
+/// Version fields are those of Kubernetes, because clients parse them. Build fields describe this
+/// server.
 pub(super) fn version() -> Value {
     json!({
         "major": "1",

@@ -1,5 +1,5 @@
-//! The flow schemas and priority levels that a cluster has from the start: two of each that there always
-//! are, and those that are suggested, which operators may change.
+//! The default flow schemas and priority levels: two mandatory ones of each, and suggested ones
+//! that operators may change.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -28,7 +28,7 @@ use crate::registry::context::WriteContext;
 use crate::registry::{Registry, Target};
 
 const MANAGER: &str = "api-priority-and-fairness-config-producer-v1";
-/// Says of an object whether this server keeps it up to date.
+/// The annotation that says whether the server keeps an object's spec up to date.
 const AUTO_UPDATE: &str = "apf.kubernetes.io/autoupdate-spec";
 const INTERVAL: Duration = Duration::from_secs(60);
 
@@ -48,13 +48,13 @@ fn missing<T: serde::de::DeserializeOwned>(
 pub(super) fn with_mandatory_levels(
     mut known: Vec<Configured<LevelSpec>>,
 ) -> Vec<Configured<LevelSpec>> {
-    // One that changes sides can't be taken at its word.
+    // Only the level named `exempt` may be exempt, and it must be.
     known.retain(|level| level.spec.is_exempt() == (level.name == EXEMPT));
     known.extend(missing(&known, levels()));
     known
 }
 
-/// Those whose level is there, and the mandatory ones.
+/// The schemas whose level exists, plus the mandatory ones.
 pub(super) fn with_mandatory_schemas(
     mut known: Vec<Configured<FlowSchemaSpec>>,
     levels: &BTreeMap<String, Rc<Level>>,
@@ -77,7 +77,7 @@ pub async fn ensure(registry: &Registry) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Looks after them until shutdown.
+/// Maintains the default objects until shutdown.
 pub async fn keep(registry: &Registry, shutdown: &Shutdown) {
     while timer::timeout(INTERVAL, shutdown.requested()).await.is_none() {
         let kept = match ensure(registry).await {
@@ -87,7 +87,7 @@ pub async fn keep(registry: &Registry, shutdown: &Shutdown) {
         if let Err(error) = kept {
             log::write(
                 LogLevel::Warn,
-                format_args!("the system's flow schemas can't be kept up to date: {error}"),
+                format_args!("cannot maintain the default flow control objects: {error}"),
             );
         }
     }
@@ -131,7 +131,7 @@ async fn ensure_one(
     };
     let Some(revised) = revise(&current, &spec, is_mandatory(name)) else { return Ok(()) };
     match registry.update(&target, revised, &context).await {
-        // Somebody else was faster: the next look is soon.
+        // The next round resolves a conflict.
         Err(error) if error.code() == http::StatusCode::CONFLICT => Ok(()),
         result => result.map(drop),
     }
@@ -145,8 +145,8 @@ fn auto_update(object: &Object) -> Option<bool> {
     }
 }
 
-/// The object as it should be; nothing when it is. Operators who changed a suggested one keep it, and the
-/// annotation says so from then on.
+/// The corrected object, or `None` if it is current. A suggested object that an operator changed is
+/// kept and annotated accordingly.
 fn revise(current: &Object, spec: &Value, mandatory: bool) -> Option<Object> {
     let said = auto_update(current);
     let untouched =
@@ -165,7 +165,7 @@ fn revise(current: &Object, spec: &Value, mandatory: bool) -> Option<Object> {
     Some(revised)
 }
 
-/// Whether two specs say the same; what is absent is as good as zero.
+/// Compares two specs, treating absent and zero as equal.
 fn covers(current: &Value, wanted: &Value) -> bool {
     match (current, wanted) {
         (Value::Object(current), Value::Object(wanted)) => {

@@ -1,4 +1,4 @@
-//! What became of the requests of one flow schema on one core, counted.
+//! Per-core request counters of one flow schema.
 
 use mainstay_fairness::queues::Refusal;
 
@@ -9,7 +9,7 @@ pub const SEATS: [f64; 8] = [1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 100.0];
 pub const LENGTHS: [f64; 8] = [0.0, 10.0, 25.0, 50.0, 100.0, 250.0, 500.0, 1000.0];
 pub const WATCHERS: [f64; 6] = [0.0, 1.0, 10.0, 100.0, 1000.0, 10_000.0];
 
-/// Numbers by size.
+/// A histogram with fixed buckets.
 #[derive(Debug, Clone)]
 pub struct Histogram<const N: usize> {
     pub buckets: [u64; N],
@@ -43,11 +43,11 @@ pub struct FlowCounts {
     pub seats: Histogram<8>,
     pub queue_length: Histogram<8>,
     pub watchers: Histogram<6>,
-    /// Of those that ran, and of those that did not.
+    /// Wait times of dispatched and of rejected requests.
     pub waited: [Histogram<13>; 2],
-    /// Of watches until they have begun, and of others.
+    /// Execution times of watch initialization and of other requests.
     pub executed: [Histogram<13>; 2],
-    // What is under way now; filled in for reports.
+    // Current gauges, filled in for reports.
     pub waiting: u64,
     pub waiting_seats: u64,
     pub executing: u64,

@@ -1,4 +1,4 @@
-//! `/debug/api_priority_and_fairness/`: tables of levels, queues and requests, for people.
+//! `/debug/api_priority_and_fairness/`: tables of levels, queues and requests.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -12,16 +12,16 @@ use super::counts::FlowCounts;
 use super::level::{Detail, Level, Schema};
 use super::report::{LevelReport, QueueReport, Report, RequestReport};
 
-/// Queues and requests of one level that one core tells of.
+/// The most queues and requests reported per level and core.
 const ROWS: usize = 4096;
 
-/// What this core has.
+/// This core's report.
 pub(super) fn report(levels: &BTreeMap<String, Rc<Level>>, schemas: &[Rc<Schema>]) -> Report {
     let clock = Clock::now();
     Report(levels.values().map(|level| level_report(level, schemas, clock)).collect())
 }
 
-/// Turns moments of the monotonic clock into times of day.
+/// Converts monotonic time to wall-clock time.
 #[derive(Clone, Copy)]
 struct Clock {
     now: OffsetDateTime,
@@ -126,7 +126,7 @@ fn request_report(request: &Request<Detail>, place: Option<usize>, clock: Clock)
     report
 }
 
-/// The page of this name below the folder, of what all cores reported.
+/// Renders the named dump from all cores' reports.
 pub fn page(name: &str, reports: &[Report], with_details: bool) -> Option<String> {
     match name {
         "dump_priority_levels" => Some(levels_page(reports)),
@@ -184,7 +184,7 @@ fn levels_page(reports: &[Report]) -> String {
     table(&rows)
 }
 
-/// Each core has queues of its own; those of the second one are counted on from those of the first.
+/// Each core has its own queues. They are numbered consecutively across cores.
 fn queues_page(reports: &[Report]) -> String {
     let mut rows = vec![texts([
         "PriorityLevelName",
@@ -282,7 +282,7 @@ fn duration(microseconds: u64) -> String {
     }
 }
 
-/// Columns one below the other, with commas between them: people and programs can read it.
+/// Aligned, comma-separated columns.
 fn table(rows: &[Vec<String>]) -> String {
     const LEAST_WIDTH: usize = 8;
     let columns = rows.first().map_or(0, Vec::len);

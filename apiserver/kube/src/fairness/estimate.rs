@@ -1,4 +1,4 @@
-//! How many seats a request takes, by what is stored and who watches.
+//! Estimates a request's seats from object counts and watchers.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -18,12 +18,12 @@ use crate::registry::Registry;
 /// How often what is stored is counted.
 const COUNT_INTERVAL: Duration = Duration::from_secs(60);
 
-/// `/registry/pods/`: deep enough to tell resources apart. Custom resources of one group count
-/// together, and so are taken for larger than they are.
+/// Key depth that distinguishes resources, as in `/registry/pods/`. Custom resources of one group
+/// are counted together and so overestimated.
 const FOLDER_DEPTH: usize = 2;
 const FOLDERS: usize = 4096;
 
-/// What a watch sees, or a write changes. Watches of pods by node are not told apart.
+/// The scope of a watch or write. Field selectors are ignored.
 pub fn watched(info: &RequestInfo) -> Watched<'_> {
     Watched {
         group: &info.group,
@@ -44,7 +44,7 @@ pub fn seats(
     match info.verb {
         "list" => list(shared, registry, call, widest),
         "watch" if begins_with_state(call) => list(shared, registry, call, widest),
-        // Nobody is told of a new token.
+        // A token request causes no watch event.
         "create" if info.subresource == "token" => Seats::ONE,
         "create" | "update" | "patch" | "delete" if info.is_resource => {
             let watchers = shared.watchers.interested(&watched(info));
@@ -55,7 +55,7 @@ pub fn seats(
     }
 }
 
-/// Whether a watch is sent what there is before what changes.
+/// Whether a watch starts with initial events.
 fn begins_with_state(call: &Call) -> bool {
     matches!(call.query.text("resourceVersion"), "" | "0")
         || call.query.boolean("sendInitialEvents") == Some(true)
@@ -83,7 +83,7 @@ fn folder(directory: &str) -> &str {
     ends.nth(FOLDER_DEPTH).map_or(directory, |end| &directory[..end])
 }
 
-/// Counts what is stored, now and then until shutdown.
+/// Periodically counts the stored objects until shutdown.
 pub async fn keep_counting(store: &Store, shared: &Shared, shutdown: &Shutdown) {
     loop {
         if let Ok(usage) = store.usage_by_prefix(FOLDER_DEPTH, FOLDERS).await {

@@ -1,5 +1,5 @@
-//! Flow schemas and priority levels as they change: every core keeps what they say, and one of them
-//! tells in a schema's status whether its level is there.
+//! Watches flow schemas and priority levels. Every core applies them, and one maintains each
+//! schema's `Dangling` condition.
 
 use std::pin::pin;
 use std::rc::Rc;
@@ -31,14 +31,14 @@ pub const LEVELS: &str = "prioritylevelconfigurations";
 const MANAGER: &str = "api-priority-and-fairness-config-consumer-v1";
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// Follows both kinds until shutdown. The one with `tells` writes statuses.
+/// Watches both kinds until shutdown, and updates statuses if `updates_status` is set.
 pub async fn run(registry: &Rc<Registry>, fairness: &Fairness, shutdown: &Shutdown, tells: bool) {
     let entry = |plural| registry.catalog.entry(GROUP, "v1", plural).cloned();
     let (Some(schemas), Some(levels)) = (entry(SCHEMAS), entry(LEVELS)) else { return };
     while !shutdown.is_requested() {
         let followed = follow(registry, fairness, [&levels, &schemas], shutdown, tells).await;
         if let Err(error) = followed {
-            log::write(LogLevel::Warn, format_args!("flow schemas are read anew: {error}"));
+            log::write(LogLevel::Warn, format_args!("relisting flow control objects after an error: {error}"));
         }
         if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
             return;
@@ -53,7 +53,7 @@ async fn follow(
     shutdown: &Shutdown,
     tells: bool,
 ) -> Result<(), ApiError> {
-    // Watched from before they are read: what changes meanwhile is read once more.
+    // The watches start before the list, so a concurrent change triggers another read.
     let storage = registry.storage.clone();
     let (level_folder, schema_folder) = (levels.directory(""), schemas.directory(""));
     let revision = storage.revision(level_folder.as_bytes()) + 1;
@@ -77,7 +77,7 @@ async fn follow(
     }
 }
 
-/// What objects configure. One that can't be understood configures nothing.
+/// Parses the objects' specs, skipping invalid ones with a warning.
 fn configured<T: DeserializeOwned>(objects: &[Object]) -> Vec<Configured<T>> {
     let read = |object: &Object| {
         let name = object::name(object).to_owned();

@@ -1,4 +1,4 @@
-//! What there is without priorities: a limit for reads, and one for writes.
+//! The max-in-flight limits for reads and writes, used when priority and fairness is disabled.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -15,7 +15,7 @@ pub struct InFlight {
 }
 
 impl InFlight {
-    /// `None` when there are too many. Administrators always get an answer.
+    /// Returns `None` if the limit is reached. `system:masters` is exempt.
     pub fn begin(shared: &Arc<Shared>, info: &RequestInfo, user: &User) -> Option<InFlight> {
         let reads = matches!(info.verb, "get" | "list" | "watch");
         let settings = &shared.settings;

@@ -1,4 +1,4 @@
-//! One priority level on this core: its queues, and how their requests wait and go on.
+//! One priority level on this core: its queues, and the waiting and dispatching of its requests.
 
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
@@ -19,7 +19,7 @@ use super::counts::{FlowCounts, LENGTHS, SEATS, SECONDS};
 use super::shared::{CorePart, Shared, SharedLevel};
 use crate::chain::Call;
 
-/// Which requests are a flow of which level.
+/// A flow schema and its level.
 pub struct Schema {
     pub name: String,
     pub uid: HeaderValue,
@@ -28,11 +28,11 @@ pub struct Schema {
     pub counts: Rc<RefCell<FlowCounts>>,
 }
 
-/// What is kept with a request while it runs or waits.
+/// The data attached to a queued or running request.
 pub struct Detail {
     pub schema: Rc<Schema>,
     pub user: String,
-    /// Weak, since the request itself keeps its seats.
+    /// Weak, because the request owns its seats.
     pub call: Weak<Call>,
     waker: Option<Waker>,
 }
@@ -47,7 +47,7 @@ pub struct Level {
     pub retry: RefCell<RetryAfter>,
     pub shared: Arc<SharedLevel>,
     part: Arc<CorePart>,
-    /// Seats that this core uses without looking at the others.
+    /// The seats that this core may use without consulting the others.
     even_part: Cell<u32>,
 }
 
@@ -69,7 +69,7 @@ impl Level {
         })
     }
 
-    /// Takes over what is configured now.
+    /// Applies a new configuration.
     pub fn configure(&self, spec: LevelSpec, uid: HeaderValue) {
         self.queues.borrow_mut().set_discipline(Discipline::of(&spec));
         *self.spec.borrow_mut() = spec;
@@ -77,7 +77,7 @@ impl Level {
         self.quiescing.set(false);
     }
 
-    /// Looks at what this core may use, lets others begin whom there is room for, and tells them.
+    /// Recomputes this core's limit and dispatches the requests that fit.
     pub fn look(&self, cores: usize, now_us: u64) {
         let mut queues = self.queues.borrow_mut();
         self.even_part.set(self.shared.limit() / cores as u32);
@@ -86,7 +86,7 @@ impl Level {
         self.tell(&mut queues);
     }
 
-    /// Tells other cores what this one asks for, and requests that they may begin.
+    /// Publishes this core's demand and wakes the dispatched requests.
     fn tell(&self, queues: &mut Queues<Detail>) {
         self.part.publish(queues.part());
         for id in queues.take_begun() {
@@ -97,7 +97,7 @@ impl Level {
         }
     }
 
-    /// Hands what was asked for since the last time to who lends seats.
+    /// Publishes the demand since the last call, for seat borrowing.
     pub fn publish_demand(&self, now_us: u64) {
         self.part.observe(self.queues.borrow_mut().take_demand(now_us));
     }
@@ -119,7 +119,7 @@ impl Level {
     }
 }
 
-/// A request's seats, from its arrival on. They are given back when this is dropped, be it in the queue.
+/// A request's seats or queue position, released on drop.
 pub struct Pass {
     schema: Rc<Schema>,
     id: Id,
@@ -128,7 +128,7 @@ pub struct Pass {
 }
 
 impl Pass {
-    /// Asks for seats. The pass may have to [`wait`](Self::wait).
+    /// Requests seats. The pass may have to [`wait`](Self::wait).
     pub fn ask(
         schema: &Rc<Schema>,
         user: &str,
@@ -169,7 +169,7 @@ impl Pass {
         self.begun_us.get().is_none()
     }
 
-    /// Waits in the queue, but not for ever.
+    /// Waits in the queue for at most `limit`.
     pub async fn wait(&self, limit: Duration) -> Result<(), Refusal> {
         let arrived_us = timer::monotonic_us();
         let begun = poll_fn(|context| {

@@ -1,4 +1,4 @@
-//! This subsystem's part of the metrics page, in kube-apiserver's words.
+//! Flow control metrics, under kube-apiserver's names.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -45,7 +45,7 @@ impl Page {
     }
 }
 
-/// What a flow schema's counters are called.
+/// A flow schema metric: name, type, help text and value.
 type OfFlow = (&'static str, &'static str, &'static str, fn(&FlowCounts) -> u64);
 
 const FLOWS: [OfFlow; 5] = [
@@ -65,21 +65,21 @@ const LEVELS: [OfLevel; 10] = [
     ("lower_limit_seats", "Seats that are never lent.", |one| one.bounds.lower.into()),
     ("upper_limit_seats", "Seats with all that may be borrowed.", |one| one.bounds.upper.into()),
     ("current_limit_seats", "Seats now.", |one| one.limit.into()),
-    ("demand_seats_high_watermark", "The most seats that were asked for lately.", |one| {
+    ("demand_seats_high_watermark", "Peak seat demand in the last period.", |one| {
         one.loan.demand.observed.highest.into()
     }),
-    ("demand_seats_average", "Seats that were asked for lately, on average.", |one| {
+    ("demand_seats_average", "Average seat demand in the last period.", |one| {
         one.loan.demand.observed.average
     }),
-    ("demand_seats_stdev", "The standard deviation of that.", |one| {
+    ("demand_seats_stdev", "Standard deviation of seat demand in the last period.", |one| {
         one.loan.demand.observed.deviation
     }),
-    ("demand_seats_smoothed", "Seats that are taken to be needed.", |one| one.loan.demand.smoothed),
-    ("target_seats", "Seats that there should be.", |one| one.loan.target),
-    ("seat_fair_frac", "The part of that which there is for all.", |one| one.loan.fair_part),
+    ("demand_seats_smoothed", "Smoothed seat demand.", |one| one.loan.demand.smoothed),
+    ("target_seats", "Seat target before borrowing limits.", |one| one.loan.target),
+    ("seat_fair_frac", "Fraction of its target that each level gets.", |one| one.loan.fair_part),
 ];
 
-/// What all cores reported, added up.
+/// Renders the sum of all cores' reports.
 pub fn render(reports: &[Report]) -> String {
     let mut levels: BTreeMap<&str, &LevelReport> = BTreeMap::new();
     let mut flows: BTreeMap<(&str, &str), FlowCounts> = BTreeMap::new();
@@ -142,12 +142,12 @@ fn histograms(
             page.histogram(name, &labels, &SECONDS, executed);
         }
     }
-    page.head("work_estimated_seats", "histogram", "Seats that requests were taken to need.");
+    page.head("work_estimated_seats", "histogram", "Estimated seats per request.");
     for ((level, schema), counts) in flows {
         page.histogram("work_estimated_seats", &labels(level, schema), &SEATS, &counts.seats);
     }
     let name = "request_queue_length_after_enqueue";
-    page.head(name, "histogram", "Requests that waited on the core when one more came.");
+    page.head(name, "histogram", "Queued requests on the core after an enqueue.");
     for ((level, schema), counts) in flows {
         page.histogram(name, &labels(level, schema), &LENGTHS, &counts.queue_length);
     }

@@ -1,7 +1,7 @@
-//! API priority and fairness: which requests run now, which wait and which are refused.
+//! API Priority and Fairness: which requests run, wait or are rejected.
 //!
-//! The decisions are made in the crate `mainstay-fairness`. Here are the requests that wait, the objects
-//! that configure it, and what cores know of each other ([`shared`]).
+//! The algorithms are in the `mainstay-fairness` crate. This module holds the waiting requests, the
+//! configuration objects and the state that cores share ([`shared`]).
 
 pub mod bootstrap;
 pub mod counts;
@@ -42,44 +42,44 @@ use super::registry::Registry;
 const SCHEMA_UID: HeaderName = HeaderName::from_static("x-kubernetes-pf-flowschema-uid");
 const LEVEL_UID: HeaderName = HeaderName::from_static("x-kubernetes-pf-prioritylevel-uid");
 
-/// How often this core looks for room for requests that wait: other cores may leave some.
+/// How often a core with waiting requests checks for seats that other cores have released.
 const LOOK_INTERVAL: Duration = Duration::from_millis(2);
 
-/// The longest time that a request waits in a queue; mostly it is a quarter of its deadline.
+/// The maximum queue wait. The usual limit is a quarter of the request's timeout.
 const LONGEST_WAIT: Duration = Duration::from_secs(60);
 
-/// An object that configures something.
+/// A configuration object's name, UID and spec.
 pub struct Configured<T> {
     pub name: String,
     pub uid: String,
     pub spec: T,
 }
 
-/// The requests of this core.
+/// The flow control of one core.
 pub struct Fairness {
     pub shared: Arc<Shared>,
     core: usize,
     plan: RefCell<Rc<Plan>>,
-    /// Somebody looks for room for those who wait.
+    /// Whether the polling task is running.
     looking: Cell<bool>,
 }
 
-/// What is configured.
+/// The current configuration.
 #[derive(Default)]
 struct Plan {
-    /// In the order in which they are asked.
+    /// In matching order.
     schemas: Vec<Rc<Schema>>,
     levels: BTreeMap<String, Rc<Level>>,
 }
 
-/// What a request has of all this; kept with it.
+/// A request's flow control state.
 #[derive(Default)]
 pub struct Turn {
     flow: OnceCell<[HeaderValue; 2]>,
     seats: RefCell<Option<Held>>,
 }
 
-/// Seats, or a place among those whose number is limited; given back when dropped.
+/// Seats or a max-in-flight slot, released on drop.
 pub struct Held {
     _seats: Option<Pass>,
     _in_flight: Option<InFlight>,
@@ -88,19 +88,19 @@ pub struct Held {
 }
 
 impl Held {
-    /// The watch has begun: it takes no seats any more, but events have to go there.
+    /// Releases an initialized watch's seats and returns the guard that counts it as a watcher.
     pub fn begun(self) -> Option<Counted> {
         self.watch
     }
 }
 
 impl Turn {
-    /// Takes over the seats, to keep them for longer or less long than the request is worked on.
+    /// Takes the seats, so that the caller controls when they are released.
     pub fn take(&self) -> Option<Held> {
         self.seats.take()
     }
 
-    /// Tells the client which flow its request was taken for, by identities that give no names away.
+    /// Adds the UIDs of the flow schema and priority level, which reveal no names.
     pub fn add_headers(&self, headers: &mut HeaderMap) {
         if let Some([schema, level]) = self.flow.get() {
             headers.insert(SCHEMA_UID, schema.clone());
@@ -109,7 +109,7 @@ impl Turn {
     }
 }
 
-/// Whether a request may go on for as long as it likes.
+/// Whether a request is exempt from the request timeout.
 pub fn is_long_running(info: &RequestInfo) -> bool {
     const CONNECTIONS: [&str; 5] = ["attach", "exec", "proxy", "log", "portforward"];
     info.verb == "watch" || (info.is_resource && CONNECTIONS.contains(&info.subresource.as_str()))
@@ -132,12 +132,12 @@ impl Fairness {
         let core = shared.join();
         let fairness =
             Fairness { shared, core, plan: RefCell::default(), looking: Cell::new(false) };
-        // Until the objects are read there are those that there always are.
+        // The mandatory objects apply until the configuration is read.
         fairness.configure(Vec::new(), Vec::new());
         Rc::new(fairness)
     }
 
-    /// Waits for the request's turn; refuses it with the answer that the client gets.
+    /// Waits until the request may run, or returns the 429 response.
     pub async fn admit(
         self: &Rc<Self>,
         registry: &Registry,
@@ -177,7 +177,7 @@ impl Fairness {
         Ok(())
     }
 
-    /// Without priorities only the number of requests counts: false when there are too many.
+    /// Applies the max-in-flight limits. Returns false if the request exceeds them.
     fn count(&self, call: &Call, user: &User) -> bool {
         if call.info.verb == "watch" {
             return true;
@@ -200,7 +200,7 @@ impl Fairness {
         matching.or_else(fallback).expect("there is always a schema for the rest").clone()
     }
 
-    /// Looks again and again while somebody waits.
+    /// Polls for free seats while requests are waiting.
     fn look_for_room(self: &Rc<Self>) {
         if self.looking.replace(true) {
             return;
@@ -217,7 +217,7 @@ impl Fairness {
         });
     }
 
-    /// Gives whether somebody still waits.
+    /// Refreshes the limits and returns whether requests are still waiting.
     fn look(&self) -> bool {
         let (plan, now_us) = (self.plan.borrow().clone(), timer::monotonic_us());
         let mut waiting = false;
@@ -230,7 +230,7 @@ impl Fairness {
         waiting
     }
 
-    /// Takes over what is configured now. What was not configured and is busy stays until it is not.
+    /// Applies a configuration. A removed level remains until it is idle.
     pub fn configure(
         &self,
         levels: Vec<Configured<LevelSpec>>,
@@ -296,7 +296,7 @@ impl Fairness {
         self.shared.lend(&levels);
     }
 
-    /// Lends seats between levels now and then, until shutdown.
+    /// Periodically rebalances seats between levels until shutdown.
     pub async fn keep_up(&self, shutdown: &Shutdown) {
         let period = Duration::from_micros(BORROWING_PERIOD_US);
         while timer::timeout(period, shutdown.requested()).await.is_none() {
@@ -317,17 +317,17 @@ impl Fairness {
         }
     }
 
-    /// What all cores have.
+    /// The reports of all cores.
     pub async fn reports(&self) -> Vec<Report> {
         self.shared.reports.gather(self.shared.cores()).await
     }
 
-    /// Counts what is stored, for all cores, until shutdown.
+    /// Counts the stored objects for all cores until shutdown.
     pub async fn keep_counting(&self, store: &Store, shutdown: &Shutdown) {
         estimate::keep_counting(store, &self.shared, shutdown).await;
     }
 
-    /// Tells other cores what this one has, whenever it is asked, until shutdown.
+    /// Publishes this core's report on request.
     pub async fn answer_questions(&self) {
         loop {
             let question = self.shared.reports.asked(self.core).await;

@@ -1,4 +1,4 @@
-//! What all cores see, for people who look at it: each core is asked, and says what it has.
+//! Gathers flow control reports from all cores, for metrics and debug dumps.
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
@@ -12,7 +12,7 @@ use mainstay_fairness::levels::Bounds;
 use super::counts::FlowCounts;
 use super::shared::{Loan, locked};
 
-/// How often it is looked whether all have answered, and for how long.
+/// How often, and how many times, to check whether all cores have reported.
 const LOOK_INTERVAL: Duration = Duration::from_millis(1);
 const LOOKS: usize = 500;
 
@@ -23,7 +23,7 @@ pub struct Report(pub Vec<LevelReport>);
 #[derive(Debug, Clone, Default)]
 pub struct LevelReport {
     pub name: String,
-    /// It is not configured any more, and not yet empty.
+    /// The level was removed but is not yet empty.
     pub quiescing: bool,
     pub idle: bool,
     pub waiting: u64,
@@ -64,20 +64,20 @@ pub struct RequestReport {
     pub details: [String; 8],
 }
 
-/// The newest report of each core, and who waits to be asked.
+/// Each core's latest report, and the cores that wait for a request.
 #[derive(Debug, Default)]
 pub struct Reports(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
     question: u64,
-    /// By core: the question that was answered last, and the answer.
+    /// By core: the sequence number of its latest report, and the report.
     answers: BTreeMap<usize, (u64, Report)>,
     waiting: BTreeMap<usize, Waker>,
 }
 
 impl Reports {
-    /// Asks all cores. Of one that is too busy to answer the last answer counts.
+    /// Requests a report from every core. A core that is too busy contributes its previous one.
     pub async fn gather(&self, cores: usize) -> Vec<Report> {
         let (question, wakers) = {
             let mut state = locked(&self.0);
@@ -99,7 +99,7 @@ impl Reports {
         state.answers.values().filter(|(answered, _)| *answered >= question).count()
     }
 
-    /// Waits until this core is asked something that it has not answered yet.
+    /// Waits for a report request that this core has not served.
     pub async fn asked(&self, core: usize) -> u64 {
         poll_fn(|context| {
             let mut state = locked(&self.0);

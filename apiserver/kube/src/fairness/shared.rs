@@ -1,12 +1,11 @@
-//! What the cores of this process know of each other's requests.
+//! Flow control state shared by the cores of this process.
 //!
-//! The limits are of the whole server, and each core has queues of its own: a connection never leaves
-//! its core, so its requests can't be served elsewhere. A core may use its even part of a level's
-//! seats without asking anybody, so that an uncontended request reads and writes nothing that other
-//! cores write. When it wants more, it looks at what the others ask for, numbers that they keep up
-//! to date, and takes its fair part of what is left ([`part_of_core`]). No message is sent and nobody
-//! is in charge. The price: when several cores become busy at the same moment, they may for the time
-//! of a request be above the limit together, at most by half of it for each core that joins.
+//! Limits apply to the whole server, but each core has its own queues because a connection never
+//! leaves its core. A core may use its even share of a level's seats without coordination, so an
+//! uncontended request touches no memory that other cores write. To use more, it reads the demand
+//! that the others publish and takes its fair share of the rest ([`part_of_core`]). There are no
+//! messages and no coordinator. As a result, cores that become busy at the same moment may briefly
+//! exceed the limit together, by at most half of it for each core that joins.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicI32, AtomicU32, AtomicU64, AtomicUsize, Ordering};
@@ -30,15 +29,15 @@ pub struct Shared {
     pub watchers: Watchers,
     sizes: Mutex<BTreeMap<String, Stored>>,
     pub reports: Reports,
-    /// Requests under way where only their number is limited.
+    /// Requests in flight under the max-in-flight limits.
     pub reading: AtomicU32,
     pub writing: AtomicU32,
 }
 
-/// How much is done at once.
+/// The concurrency limits.
 #[derive(Debug, Clone, Copy)]
 pub struct Settings {
-    /// Otherwise the two numbers are separate limits.
+    /// Whether priority and fairness is enabled. If not, `reads` and `writes` are separate limits.
     pub priorities: bool,
     pub reads: u32,
     pub writes: u32,
@@ -66,7 +65,7 @@ impl Shared {
         Arc::new(Shared { settings, ..Shared::default() })
     }
 
-    /// One more core takes part; gives its number.
+    /// Registers a core and returns its number.
     pub fn join(&self) -> usize {
         self.cores.fetch_add(1, Ordering::Relaxed)
     }
@@ -87,7 +86,7 @@ impl Shared {
         level
     }
 
-    /// What is stored below a folder of keys, as far as it was counted.
+    /// The last counted size of a key prefix.
     pub fn size(&self, folder: &str) -> Option<Stored> {
         locked(&self.sizes).get(folder).copied()
     }
@@ -96,7 +95,7 @@ impl Shared {
         *locked(&self.sizes) = sizes;
     }
 
-    /// Lends seats between levels by what all cores asked for lately.
+    /// Rebalances seats between levels by the recent demand of all cores.
     pub fn lend(&self, levels: &[(&str, bool, Bounds)]) {
         let shared: Vec<Arc<SharedLevel>> =
             levels.iter().map(|(name, ..)| self.level(name)).collect();
@@ -122,7 +121,7 @@ pub struct SharedLevel {
     loan: Mutex<Loan>,
 }
 
-/// What a level's seats were decided by.
+/// The inputs of a level's last rebalancing.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Loan {
     pub demand: Demand,
@@ -130,7 +129,8 @@ pub struct Loan {
     pub fair_part: f64,
 }
 
-/// What one core asks of a level. Alone on its cache line: its core writes it with every request.
+/// One core's demand on a level. It has its own cache line, because the core writes it for every
+/// request.
 #[derive(Debug, Default)]
 #[repr(align(128))]
 pub struct CorePart {
@@ -168,7 +168,7 @@ impl SharedLevel {
         self.limit.load(Ordering::Relaxed)
     }
 
-    /// Sets what nobody has decided yet.
+    /// Sets the initial limit, unless one is set.
     pub fn begin_with(&self, seats: u32) {
         let _decided = self.limit.compare_exchange(0, seats, Ordering::Relaxed, Ordering::Relaxed);
     }
@@ -195,8 +195,8 @@ impl SharedLevel {
     }
 }
 
-/// How many watch what, counted by hash: as many watches as there may be take this much memory.
-/// Watches that share a counter are taken for more than they are, which costs a write a few seats.
+/// Counts watches in a fixed table of hashed counters. A collision overestimates the watchers,
+/// which costs a write a few seats.
 #[derive(Debug)]
 pub struct Watchers(Box<[AtomicI32]>);
 
@@ -208,7 +208,7 @@ impl Default for Watchers {
     }
 }
 
-/// What a watch sees, or a write changes.
+/// The scope of a watch or write.
 #[derive(Debug, Clone, Copy)]
 pub struct Watched<'a> {
     pub group: &'a str,
@@ -231,7 +231,7 @@ impl Drop for Counted {
     }
 }
 
-/// The counters of those who watch the whole resource, the namespace, and the name in it.
+/// The counters for watches of the whole resource, of the namespace and of the name.
 fn places(watched: &Watched<'_>) -> [usize; 3] {
     let Watched { group, resource, namespace, name } = watched;
     let narrower = |number, part: &str| match part {
@@ -240,7 +240,7 @@ fn places(watched: &Watched<'_>) -> [usize; 3] {
     };
     let all = fingerprint::of([group, resource]);
     let in_namespace = narrower(all, namespace);
-    // Or a name in no namespace would be taken for a namespace.
+    // Inverted, so that a cluster-scoped name does not collide with a namespace.
     let named = if name.is_empty() { in_namespace } else { narrower(!in_namespace, name) };
     [all, in_namespace, named].map(|number| (number % WATCH_COUNTERS as u64) as usize)
 }
@@ -252,7 +252,7 @@ impl Watchers {
         Counted { shared: shared.clone(), place }
     }
 
-    /// Those who see a change of one object.
+    /// The number of watches that see a change of one object.
     pub fn interested(&self, changed: &Watched<'_>) -> u32 {
         let [all, in_namespace, named] = places(changed);
         let mut count = self.read(all);

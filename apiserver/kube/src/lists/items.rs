@@ -1,4 +1,4 @@
-//! The bytes of one item of a list, and those that stand around all of them.
+//! Encodes list items and the envelope around them.
 
 use std::rc::Rc;
 
@@ -57,7 +57,7 @@ impl Items {
         self.protobuf.is_some()
     }
 
-    /// Whether an object is the same each time that it is read. What a webhook converts need not be.
+    /// Whether reading an object twice gives the same bytes. A conversion webhook may not.
     pub(super) fn are_repeatable(&self) -> bool {
         self.entry.conversion().is_none()
     }
@@ -82,7 +82,7 @@ impl Items {
             out.put_u8(b',');
             out.put_slice(if pretty { NEW_LINE } else { b"" });
         }
-        // Custom objects say what they are in lists, too.
+        // Custom objects keep `kind` and `apiVersion` in lists.
         let typed = self.entry.custom.is_some();
         if self.is_plain_json()
             && let Some(splice) = &self.entry.splice
@@ -104,8 +104,8 @@ impl Items {
         Ok(())
     }
 
-    /// The text of `managedFields`, if it is for a row that carries it as it is. Its tree is dear,
-    /// and only the columns of a custom resource could look at it.
+    /// The text of `managedFields`, if the row can embed it unchanged. It is expensive to decode,
+    /// and only custom columns could read it.
     fn managed_fields_of_row<'a>(&self, stored: &'a Stored) -> Option<&'a [u8]> {
         let Representation { shape, pretty, .. } = self.style.representation;
         let is_carried = matches!(shape, Shape::Table(_))
@@ -117,14 +117,15 @@ impl Items {
         text.filter(|text| text.starts_with(b"["))
     }
 
-    /// Makes the row without `managed`, which is a part of what is stored, and puts that in unread.
+    /// Builds the row without `managed`, a slice of the stored value, and splices that in
+    /// undecoded.
     fn write_row(
         &self,
         stored: &Stored,
         managed: &[u8],
         out: &mut BytesMut,
     ) -> Result<(), ApiError> {
-        /// Of the metadata, the object and the row: each is the last member of the next.
+        /// Closes the metadata, the object and the row, each the last member of the next.
         const ENDS: &[u8] = b"}}}";
         let Stored { key, value, revision, .. } = stored;
         let start = managed.as_ptr().addr() - value.as_ptr().addr();
@@ -167,7 +168,8 @@ impl Items {
         context(&self.entry, self.style.include, self.style.now)
     }
 
-    /// What comes before and behind items of so many bytes. Of JSON it only matters whether there are any.
+    /// The envelope before and after items of this total length. For JSON it only matters whether
+    /// that is zero.
     pub(super) fn around(&self, metadata: Value, bytes: usize) -> [Bytes; 2] {
         if let Some(encoder) = &self.protobuf {
             return encoder.around(&metadata, bytes).map(Bytes::from);
@@ -177,7 +179,7 @@ impl Items {
         if bytes == 0 {
             return [encode_value(&list, encoding, pretty), Bytes::new()];
         }
-        // The items go where two lists of one digit differ.
+        // The items go where two encodings with different placeholder items differ.
         let name = if matches!(shape, Shape::Table(_)) { "rows" } else { "items" };
         let [one, other] = [0, 1].map(|digit| {
             list[name] = json!([digit]);
@@ -188,7 +190,7 @@ impl Items {
     }
 }
 
-/// No text in JSON has a line break in it.
+/// Splitting at line breaks is safe, because JSON strings contain none.
 fn put_indented(json: &[u8], out: &mut BytesMut) {
     for (number, line) in json.trim_ascii_end().split(|byte| *byte == b'\n').enumerate() {
         out.put_slice(if number > 0 { NEW_LINE } else { b"" });

@@ -1,4 +1,4 @@
-//! Lists that are written item by item, held against those that are made of trees.
+//! Compares streamed lists with lists built in memory.
 
 use http_body_util::BodyExt as _;
 use mainstay_machinery::limits::{LIST_AHEAD_BYTES, LIST_CHUNK_RECORDS};
@@ -49,7 +49,7 @@ fn map(number: usize, bytes: usize) -> Bytes {
     if number % 700 == 699 { map.to_string().into() } else { value::encode(&into_object(map)) }
 }
 
-/// What is written ahead ends within the second chunk.
+/// The write-ahead buffer fills within the second chunk.
 fn filled() -> World {
     let world = World::new();
     let bytes = LIST_AHEAD_BYTES / (LIST_CHUNK_RECORDS + 200);
@@ -71,7 +71,7 @@ fn begin(world: &World, query: &str, style: Style) -> Result<Answer, ApiError> {
     done(list(world.0.clone(), target, options, style))
 }
 
-/// `None` when it is broken off.
+/// `None` if the body is aborted.
 fn body(answer: Answer) -> Option<Bytes> {
     Some(done(answer.into_body().collect()).ok()?.to_bytes())
 }

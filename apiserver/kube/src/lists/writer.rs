@@ -1,8 +1,8 @@
-//! Writes a list as fast as its client takes it, and holds only its beginning or a chunk meanwhile.
+//! Streams a list at the client's pace, holding only its beginning or one chunk.
 //!
-//! The beginning is written ahead of the answer, which can still be a `Status` should an object there turn out
-//! to be none; later all that is left is to break it off. Protobuf tells its length first: what lies behind the
-//! beginning is read twice at the same revision, to be counted and to be written.
+//! The beginning is encoded before the response starts, so an undecodable object there still gives
+//! a `Status`. A later failure aborts the body. Protobuf starts with its length, so the rest is
+//! read twice at the same revision: to measure it and to write it.
 
 use std::collections::VecDeque;
 use std::vec;
@@ -27,7 +27,7 @@ use crate::registry::Registry;
 use crate::registry::list::ListReader;
 use crate::storage::Stored;
 
-/// Bytes that an object mostly takes in a list beside those that are stored.
+/// A typical item's overhead beyond its stored bytes.
 const ITEM_BYTES: usize = 64;
 
 /// Turns what a reader gives into parts of about [`LIST_CHUNK_BYTES`].
@@ -68,7 +68,7 @@ impl ListWriter {
         Ok(with_body(BoxedBody::stream(parts), style))
     }
 
-    /// All items, if they are less than [`GZIP_MIN_BYTES`].
+    /// Encodes the beginning: all items, if they are shorter than [`GZIP_MIN_BYTES`].
     async fn beginning(&mut self) -> Result<VecDeque<Bytes>, ApiError> {
         self.has_more().await?;
         let wanted_bytes = if self.items.has_length() && !self.items.are_repeatable() {
@@ -112,7 +112,7 @@ impl ListWriter {
         let room = |stored: &Stored| stored.value.len() + ITEM_BYTES;
         let wanted: usize = self.rest.as_slice().iter().map(room).sum();
         let mut out = BytesMut::with_capacity(wanted.min(LIST_CHUNK_BYTES));
-        // Not a byte more than there is room for: what grows is copied, and cleared by the kernel.
+        // Stay within the capacity: growing would copy the buffer and fault in new pages.
         let is_full = |out: &BytesMut, rest: &[Stored]| {
             rest.first().is_none_or(|next| out.len() + room(next) > LIST_CHUNK_BYTES)
         };
@@ -131,18 +131,19 @@ impl ListWriter {
     }
 }
 
-/// Only its length is counted, and the row of a large object is far shorter than the room made for it.
+/// Shrinks a mostly empty buffer. Only its length is accounted, and a table row is far shorter than
+/// its object.
 fn trimmed(part: BytesMut) -> Bytes {
     if part.len() < part.capacity() / 2 { Bytes::copy_from_slice(&part) } else { part.freeze() }
 }
 
-/// A list whose answer has begun.
+/// A list whose response has started.
 struct Sending {
     writer: ListWriter,
     ahead: VecDeque<Bytes>,
-    /// For what is `ahead`.
+    /// Accounts for the memory of `ahead`.
     held: Held,
-    /// Of all items, if the client was told.
+    /// The total item length announced to the client, if any.
     length: Option<usize>,
     tail: Option<Bytes>,
     gzip: Option<GzipStream>,
@@ -169,7 +170,7 @@ impl Sending {
         if self.writer.has_more().await? {
             return self.writer.next_part().await.map(Some);
         }
-        // A store elsewhere may have been put back to a backup, and count its revisions once more.
+        // An external etcd that was restored from a backup reuses revisions.
         if self.length.is_some_and(|length| length != self.writer.written_bytes) {
             self.writer.items.registry.kept.lengths.clear();
             return Err(ApiError::internal("the list has another length than was counted"));
@@ -178,7 +179,7 @@ impl Sending {
     }
 }
 
-/// Answers with a list that is complete.
+/// Responds with a fully encoded list.
 pub(super) async fn whole(registry: &Registry, list: Bytes, style: Style) -> Answer {
     if !style.gzip || list.len() < GZIP_MIN_BYTES {
         return with_body(BoxedBody::full(list), Style { gzip: false, ..style });

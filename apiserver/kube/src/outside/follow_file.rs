@@ -1,4 +1,4 @@
-//! Configuration files that take effect when they change, without a restart.
+//! Reloads configuration files when they change.
 
 use std::path::Path;
 use std::time::Duration;
@@ -8,11 +8,11 @@ use mainstay_engine::runtime::timer;
 use mainstay_net::log;
 use mainstay_net::log::LogLevel;
 
-/// How often a file is looked at: it is small, and in the system's memory.
+/// How often a file is reread. It is small and in the page cache.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Hands the content of a file to `apply` whenever it is another one. What can't be used is told, and
-/// what was used before stays. Every core follows by itself; `tells` on the one that speaks of it.
+/// Calls `apply` whenever the file's content changes. If it fails, the previous configuration stays
+/// in use. Every core runs its own copy; only the one with `logs` reports the outcome.
 pub async fn run(
     path: &Path,
     shutdown: &Shutdown,
@@ -21,7 +21,7 @@ pub async fn run(
 ) {
     let mut known = std::fs::read(path).ok();
     while timer::timeout(LOOK_INTERVAL, shutdown.requested()).await.is_none() {
-        // A file that is being replaced may not be there for a moment.
+        // A file that is being replaced may be missing briefly.
         let Ok(content) = std::fs::read(path) else { continue };
         if known.as_ref() == Some(&content) {
             continue;
@@ -33,11 +33,11 @@ pub async fn run(
         }
         match applied {
             Ok(()) => {
-                log::write(LogLevel::Info, format_args!("{}: taken anew", path.display()));
+                log::write(LogLevel::Info, format_args!("{}: configuration reloaded", path.display()));
             }
             Err(why) => log::write(
                 LogLevel::Error,
-                format_args!("{}: what was there before stays: {why}", path.display()),
+                format_args!("{}: configuration reload failed, keeping the previous one: {why}", path.display()),
             ),
         }
     }

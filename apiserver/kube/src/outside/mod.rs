@@ -1,5 +1,4 @@
-//! What decides about requests and is not in the store: configuration files, and the answers of other
-//! servers.
+//! External inputs to authentication and authorization: configuration files and review webhooks.
 
 pub mod follow_file;
 mod remembered;

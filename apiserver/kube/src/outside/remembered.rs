@@ -1,19 +1,19 @@
-//! Answers that need not be asked for again. Keys may be secrets: their hashes are kept.
+//! A cache of review results. Keys may be secrets, so only their hashes are stored.
 
 use std::collections::HashMap;
 
 use aws_lc_rs::digest;
 
-/// Bounded: those that were not used for long go first.
+/// A bounded cache that evicts the least recently used generation.
 pub struct Remembered<V> {
     limit: usize,
     recent: HashMap<Vec<u8>, V>,
-    /// Those before; used once more, they become recent.
+    /// The previous generation; a hit moves an entry to `recent`.
     earlier: HashMap<Vec<u8>, V>,
 }
 
 impl<V: Clone> Remembered<V> {
-    /// Holds `limit` answers, and up to twice as many.
+    /// Holds between `limit` and twice as many entries.
     pub fn new(limit: usize) -> Remembered<V> {
         Remembered { limit, recent: HashMap::new(), earlier: HashMap::new() }
     }

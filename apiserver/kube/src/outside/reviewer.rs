@@ -1,4 +1,4 @@
-//! Reviews that another server answers: may somebody do something, and whose token is this?
+//! The client for TokenReview and SubjectAccessReview webhooks.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,16 +14,16 @@ use mainstay_net::client::{Bounds, Client, Failure, Route, TlsOptions};
 use mainstay_net::log;
 use mainstay_net::log::LogLevel;
 
-/// How often one that fails is asked, and how long is waited at first: kube-apiserver's numbers.
+/// The attempts and the initial backoff, as in kube-apiserver.
 const TRIES: usize = 5;
 const FIRST_DELAY: Duration = Duration::from_millis(500);
 const DELAY_GROWTH: f64 = 1.5;
-/// Far above any answer: a list of groups.
+/// Far above any real response, which is at most a list of groups.
 const ANSWER_BYTES: usize = 1 << 20;
-/// Bytes of an answer that is none which are told.
+/// Bytes of an error response that are quoted.
 const SHOWN_BYTES: usize = 200;
 
-/// The server that is asked.
+/// A review webhook.
 #[derive(Debug, Clone)]
 pub struct Reviewer {
     url: String,
@@ -31,11 +31,11 @@ pub struct Reviewer {
     authorization: Option<HeaderValue>,
     timeout: Duration,
     first_delay: Duration,
-    /// It did not answer last time: said once, and not for every request.
+    /// The last call failed. Only transitions are logged.
     is_failing: Arc<AtomicBool>,
 }
 
-/// Why there is no answer, and whether there may be one soon.
+/// Why a call failed, and whether a retry may help.
 struct Unanswered {
     why: String,
     is_passing: bool,
@@ -71,12 +71,12 @@ impl Reviewer {
         })
     }
 
-    /// The same, but another time is waited before it is asked again.
+    /// Sets the initial backoff.
     pub fn with_first_delay(self, first_delay: Duration) -> Reviewer {
         Reviewer { first_delay, ..self }
     }
 
-    /// The review with its status.
+    /// Sends a review and returns it with its status.
     pub async fn ask(&self, client: &Client, review: &Value) -> Result<Value, String> {
         let answer = self.ask_often(client, review).await;
         let was_failing = self.is_failing.swap(answer.is_err(), Ordering::Relaxed);
@@ -116,7 +116,7 @@ impl Reviewer {
         })
     }
 
-    /// Sends something once, to a server whose answer says nothing but that it was taken.
+    /// Sends a body once and ignores the response's content.
     pub async fn tell(&self, client: &Client, body: &Bytes) -> Result<(), String> {
         self.post(client, body).await.map(|_| ()).map_err(|error| error.why)
     }

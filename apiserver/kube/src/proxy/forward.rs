@@ -1,5 +1,5 @@
-//! Takes a request to another server, and its answer back: plain ones, and those that change the
-//! protocol, whose connection is then only passed on.
+//! Forwards a request to a backend and returns its response. After a protocol upgrade, the
+//! connection is proxied as raw bytes.
 
 use std::time::Duration;
 
@@ -15,11 +15,11 @@ use crate::answer::{Answer, not_to_be_kept};
 use crate::chain::Call;
 use crate::server::Kube;
 
-/// How long the head of an answer may take: a log that is followed has none before its first line. The
-/// kubelet ends what is idle for so long.
+/// The timeout for response headers. A followed log sends none before its first line, and the
+/// kubelet closes streams that are idle for this long.
 pub const PATIENCE: Duration = Duration::from_secs(4 * 3600);
 
-/// Where a request goes.
+/// The backend of a request.
 #[derive(Debug, Clone)]
 pub struct Upstream {
     /// `http` or `https`
@@ -29,14 +29,13 @@ pub struct Upstream {
     pub route: Route,
     pub path: String,
     pub query: Option<String>,
-    /// The path that leads here from outside, for links to be put below; `None` leaves answers as they
-    /// are.
+    /// The external path prefix for rewriting links; `None` leaves responses unchanged.
     pub prefix: Option<String>,
-    /// Only a change of the protocol makes sense.
+    /// The request must be a protocol upgrade.
     pub must_upgrade: bool,
-    /// Who asks, for another API server, which is asked by its own name and not by this one's.
+    /// The user's identity headers, for an aggregated API server. Also drops the client's `Host`.
     pub identity: Option<HeaderMap>,
-    /// How long the head of the answer may take.
+    /// The timeout for response headers.
     pub patience: Duration,
 }
 
@@ -65,7 +64,7 @@ impl Upstream {
     }
 }
 
-/// Takes a request there. The client's credentials stay here.
+/// Forwards a request, without the client's credentials.
 pub async fn forward(
     kube: &Kube,
     call: &Call,
@@ -113,7 +112,7 @@ pub async fn forward(
     })
 }
 
-/// A page's links are read from its folder: `.../proxy` is asked for as `.../proxy/`.
+/// Redirects `.../proxy` to `.../proxy/`, so that relative links resolve.
 fn to_the_root(asked: &Uri) -> Answer {
     let query = asked.query().map(|query| format!("?{query}")).unwrap_or_default();
     let mut answer = Response::new(BoxedBody::empty());
@@ -125,7 +124,7 @@ fn to_the_root(asked: &Uri) -> Answer {
     answer
 }
 
-/// An answer as it may go on to the client.
+/// Prepares a backend's response for the client.
 fn returned(answer: Response<AnswerBody>) -> Answer {
     let mut answer = answer.map(BoxedBody::new);
     remove_of_connection(answer.headers_mut());

@@ -1,9 +1,9 @@
-//! Which headers go on with a request, and which come back with its answer.
+//! Filters the headers of proxied requests and responses.
 
 use http::header::{self, HeaderMap, HeaderName, HeaderValue};
 use mainstay_net::ConnectionInfo;
 
-/// Headers that speak of one connection and not of the message (RFC 9110, 7.6.1).
+/// Hop-by-hop headers (RFC 9110, section 7.6.1).
 const OF_CONNECTION: [HeaderName; 8] = [
     header::CONNECTION,
     HeaderName::from_static("proxy-connection"),
@@ -17,10 +17,10 @@ const OF_CONNECTION: [HeaderName; 8] = [
 
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
-/// A WebSocket protocol of browsers that is the user's token.
+/// The WebSocket subprotocol prefix in which browsers send a bearer token.
 const BEARER_PROTOCOL: &str = "base64url.bearer.authorization.k8s.io.";
 
-/// Takes away what speaks of one connection.
+/// Removes hop-by-hop headers.
 pub(super) fn remove_of_connection(headers: &mut HeaderMap) {
     let named: Vec<HeaderName> = headers
         .get_all(header::CONNECTION)
@@ -34,7 +34,7 @@ pub(super) fn remove_of_connection(headers: &mut HeaderMap) {
     }
 }
 
-/// What a client told this server and nobody else: who it is, and whom it wants to be.
+/// Removes the headers meant only for this server: credentials and impersonation.
 pub(super) fn remove_credentials(headers: &mut HeaderMap) {
     headers.remove(header::AUTHORIZATION);
     let is_ours = |name: &HeaderName| {
@@ -55,7 +55,7 @@ pub(super) fn remove_credentials(headers: &mut HeaderMap) {
     }
 }
 
-/// Adds the client's address for whoever asks where a request came from.
+/// Appends the client's address to `X-Forwarded-For`.
 pub(super) fn add_forwarded_for(headers: &mut HeaderMap, connection: &ConnectionInfo) {
     let Some(client) = connection.peer_address else { return };
     let client = client.ip().to_canonical().to_string();
@@ -65,7 +65,7 @@ pub(super) fn add_forwarded_for(headers: &mut HeaderMap, connection: &Connection
     headers.insert(FORWARDED_FOR, all);
 }
 
-/// Whether a request wants to change the protocol.
+/// Whether the request asks for a protocol upgrade.
 pub(super) fn wants_upgrade(headers: &HeaderMap) -> bool {
     let connection = headers.get_all(header::CONNECTION).iter();
     connection

@@ -1,11 +1,11 @@
-//! Finds the links of an HTML page while it passes, and changes them.
+//! Rewrites the links of a streamed HTML page.
 //!
-//! Everything but links comes out as it went in: this knows where tags, comments and scripts begin and
-//! end, and no more of HTML.
+//! Everything else passes unchanged. The scanner recognizes only the boundaries of tags, comments
+//! and raw text elements.
 
 use bytes::Bytes;
 
-/// Which attributes of which elements are links.
+/// The attributes of each element that hold links.
 const LINKS: [(&str, &[&str]); 25] = [
     ("a", &["href"]),
     ("applet", &["codebase"]),
@@ -34,19 +34,19 @@ const LINKS: [(&str, &[&str]); 25] = [
     ("video", &["poster", "src"]),
 ];
 
-/// Elements whose content is no markup.
+/// Elements whose content is raw text.
 const RAW: [&str; 8] =
     ["script", "style", "textarea", "title", "iframe", "noembed", "noframes", "xmp"];
 
-/// A tag that is longer is no tag; its bytes go on unchanged.
+/// A longer tag is passed through unchanged.
 pub const TAG_BYTES: usize = 16 << 10;
 
-/// A page that comes in pieces.
+/// A streaming link rewriter.
 pub struct HtmlLinks<F> {
     change: F,
-    /// What may be the beginning of something.
+    /// Buffered input that may start incomplete markup.
     kept: Vec<u8>,
-    /// Inside this raw element.
+    /// The enclosing raw text element.
     raw: Option<&'static str>,
 }
 
@@ -55,7 +55,7 @@ impl<F: Fn(&str) -> String> HtmlLinks<F> {
         HtmlLinks { change, kept: Vec::new(), raw: None }
     }
 
-    /// What can be sent on after this piece.
+    /// Feeds a piece, and returns the output that is ready.
     pub fn push(&mut self, piece: &[u8]) -> Bytes {
         let mut input = std::mem::take(&mut self.kept);
         input.extend_from_slice(piece);
@@ -83,15 +83,15 @@ impl<F: Fn(&str) -> String> HtmlLinks<F> {
         output.into()
     }
 
-    /// What was kept back until now.
+    /// Returns the remaining buffered input.
     pub fn finish(self) -> Bytes {
         self.kept.into()
     }
 
-    /// The length of what begins with this `<`; `None` when its end has not come yet.
+    /// The length of the markup that starts at this `<`; `None` if it is incomplete.
     fn markup(&self, text: &[u8]) -> Option<usize> {
         if let Some(element) = self.raw {
-            // Only its own end counts.
+            // Only the element's own end tag counts.
             let end = format!("</{element}");
             let seen = &text[..text.len().min(end.len())];
             return match end.as_bytes()[..seen.len()].eq_ignore_ascii_case(seen) {
@@ -130,7 +130,7 @@ impl<F: Fn(&str) -> String> HtmlLinks<F> {
         }
     }
 
-    /// A tag with its links changed; its attributes begin at `start`.
+    /// Rewrites the links of a tag whose attributes begin at `start`.
     fn change_tag(&self, tag: &str, start: usize, links: &[&str]) -> String {
         let mut changed = tag[..start].to_owned();
         let mut rest = &tag[start..];
@@ -173,7 +173,7 @@ impl<F: Fn(&str) -> String> HtmlLinks<F> {
     }
 }
 
-/// Where a value begins and ends, without its quotes.
+/// The range of an attribute value, without its quotes.
 fn extent(value: &str) -> (usize, usize) {
     match value.chars().next() {
         Some(quote @ ('"' | '\'')) => {
@@ -187,7 +187,7 @@ fn position(text: &[u8], wanted: &[u8]) -> Option<usize> {
     text.windows(wanted.len()).position(|window| window == wanted)
 }
 
-/// The length of a tag: up to a `>` that is in no quotes.
+/// The length of a tag, up to the first unquoted `>`.
 fn end_of_tag(text: &[u8]) -> Option<usize> {
     let mut quote = None;
     for (index, byte) in text.iter().enumerate() {

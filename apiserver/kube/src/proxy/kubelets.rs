@@ -1,4 +1,4 @@
-//! How nodes' kubelets are reached.
+//! The addresses and TLS settings for reaching kubelets.
 
 use std::fmt::Write as _;
 use std::net::IpAddr;
@@ -8,25 +8,25 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::client::{Route, TlsFiles, TlsPaths};
 
-/// What the flags say.
+/// The kubelet client flags.
 #[derive(Debug, Clone, Default)]
 pub struct KubeletOptions {
-    /// Who vouches for kubelets, and what they are shown.
+    /// The kubelet CA and the client certificate.
     pub tls: TlsPaths,
-    /// `InternalIP` and its like, the best one first.
+    /// Node address types such as `InternalIP`, in order of preference.
     pub address_types: Vec<String>,
-    /// For nodes that do not say theirs.
+    /// The port for nodes that do not report one.
     pub port: u16,
 }
 
-/// The kubelets as one core sees them.
+/// One core's kubelet client settings.
 #[derive(Debug)]
 pub struct Kubelets {
     options: KubeletOptions,
     files: TlsFiles,
 }
 
-/// Where a kubelet listens.
+/// A kubelet's host and port.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Kubelet {
     pub(super) host: String,
@@ -56,7 +56,7 @@ impl Kubelets {
         Route { address: None, tls: self.files.options() }
     }
 
-    /// The best address of a node, and its kubelet's port.
+    /// A node's preferred address and its kubelet's port.
     pub(super) fn of_node(&self, node: &Object) -> Result<Kubelet, ApiError> {
         let addresses = object::list_at(node, &["status", "addresses"]);
         let of_type = |wanted: &String| addresses.iter().find(|one| one["type"] == **wanted);

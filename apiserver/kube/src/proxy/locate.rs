@@ -1,4 +1,4 @@
-//! Where the `proxy` subresources of nodes, pods and services lead.
+//! Resolves the backends of the `proxy` subresources of nodes, pods and services.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -14,14 +14,14 @@ use mainstay_net::client::{Route, TlsOptions};
 use super::{Asked, unavailable};
 use crate::registry::{Registry, Target};
 
-/// A server behind this one.
+/// A proxy backend.
 pub(super) struct Place {
     pub(super) scheme: &'static str,
     pub(super) authority: String,
     pub(super) route: Route,
 }
 
-/// A name as `proxy` paths have it: `NAME`, `NAME:PORT`, or `SCHEME:NAME:PORT`.
+/// The name in a `proxy` path: `NAME`, `NAME:PORT` or `SCHEME:NAME:PORT`.
 #[derive(Debug, PartialEq, Eq)]
 struct Wanted<'a> {
     scheme: &'static str,
@@ -50,8 +50,8 @@ impl Wanted<'_> {
     }
 }
 
-/// Nobody may reach through this server what only it can reach: itself, its machine, and the address
-/// where clouds hand out credentials.
+/// Refuses addresses that only this server can reach: loopback, and link-local ones such as cloud
+/// metadata services.
 fn is_allowed(address: IpAddr) -> bool {
     let address = address.to_canonical();
     let is_special = address.is_loopback() || address.is_unspecified() || address.is_multicast();
@@ -66,7 +66,7 @@ fn not_allowed() -> ApiError {
     ApiError::bad_request("address not allowed")
 }
 
-/// Pods and services are reached by address: no certificate could be for one.
+/// Pods and services are reached by IP address, so their certificates are not verified.
 fn unverified(address: SocketAddr) -> Route {
     let tls = TlsOptions { unverified: true, ..TlsOptions::default() };
     Route { address: Some(address), tls: Arc::new(tls) }
@@ -85,7 +85,7 @@ fn parse_port(port: &str) -> Result<u16, ApiError> {
     port.parse().map_err(|_| ApiError::bad_request(format!("invalid port \"{port}\"")))
 }
 
-/// The object of the same namespace with another name, or of another resource.
+/// Loads a core v1 object.
 pub(super) async fn load(
     registry: &Registry,
     plural: &str,
@@ -102,7 +102,7 @@ pub(super) async fn load(
     Ok(registry.load(&target).await?.0)
 }
 
-/// A node's kubelet, or another port of the node.
+/// A node's kubelet, or another of its ports.
 pub(super) async fn node(asked: &Asked<'_>) -> Result<Place, ApiError> {
     let named = Wanted::parse(&asked.target.name, "node")?;
     let node = load(&asked.kube.registry, "nodes", "", named.name).await?;
@@ -117,7 +117,7 @@ pub(super) async fn node(asked: &Asked<'_>) -> Result<Place, ApiError> {
         return Err(not_allowed());
     }
     if named.port.is_empty() || named.port == kubelet.port.to_string() {
-        // What was looked at is what is connected to: a name may mean something else soon.
+        // Connect to the address that was checked, in case the name resolves differently later.
         let route = Route { address: Some(*first), ..asked.kube.kubelets.route() };
         return Ok(Place { scheme: "https", authority: kubelet.authority(), route });
     }
@@ -126,7 +126,7 @@ pub(super) async fn node(asked: &Asked<'_>) -> Result<Place, ApiError> {
     Ok(Place { scheme: named.scheme, authority, route: unverified(address) })
 }
 
-/// A pod's port: the one given, or the first that it names.
+/// A pod's given port, or its first declared one.
 pub(super) async fn pod(asked: &Asked<'_>) -> Result<Place, ApiError> {
     let named = Wanted::parse(&asked.target.name, "pod")?;
     let pod = load(&asked.kube.registry, "pods", &asked.target.namespace, named.name).await?;
@@ -154,7 +154,7 @@ pub(super) async fn service(asked: &Asked<'_>) -> Result<Place, ApiError> {
     let service = load(registry, "services", namespace, named.name).await?;
     let port = port_name(&service, &named)?;
     let endpoints = load(registry, "endpoints", namespace, named.name).await;
-    // A service without any is told like one that there is not.
+    // Missing Endpoints are reported as a missing Service.
     let endpoints = endpoints.map_err(|error| match error.code() {
         StatusCode::NOT_FOUND => {
             ApiError::not_found(Named { group: "", kind: "services" }, named.name)
@@ -180,7 +180,7 @@ fn no_endpoints(name: &str) -> ApiError {
     unavailable(format!("no endpoints available for service \"{name}\""))
 }
 
-/// Ports of services have a number outside and a name inside.
+/// Maps a service port number to its name, which Endpoints use.
 fn port_name<'a>(service: &'a Object, named: &'a Wanted<'_>) -> Result<&'a str, ApiError> {
     let Ok(number) = named.port.parse::<i64>() else { return Ok(named.port) };
     let mut ports = object::list_at(service, &["spec", "ports"]).iter();
@@ -193,7 +193,7 @@ fn port_name<'a>(service: &'a Object, named: &'a Wanted<'_>) -> Result<&'a str, 
     }
 }
 
-/// The addresses that serve a port, beginning anywhere: requests spread over them.
+/// The addresses that serve a port, rotated randomly to spread requests.
 fn candidates<'a>(subsets: &'a [Value], port: &str, random: u64) -> Vec<(&'a Value, u16)> {
     let mut all = Vec::new();
     for subset in subsets {
@@ -210,8 +210,8 @@ fn candidates<'a>(subsets: &'a [Value], port: &str, random: u64) -> Vec<(&'a Val
     all
 }
 
-/// The address, if it is that of a pod in the same namespace: whoever may write endpoints could
-/// otherwise have this server connect to anything.
+/// The address, if it belongs to a pod in the same namespace. Otherwise anyone who can write
+/// Endpoints could make this server connect anywhere.
 async fn address_of_pod(registry: &Registry, namespace: &str, address: &Value) -> Option<IpAddr> {
     let (ip, pod) = (address["ip"].as_str()?, &address["targetRef"]);
     if pod["namespace"].as_str() != Some(namespace) {

@@ -1,4 +1,4 @@
-//! `kubectl logs`: what a container said, as the kubelet has it.
+//! `kubectl logs`: streams a container's log from the kubelet.
 
 use http::{Request, StatusCode};
 use mainstay_json::{Map, json};
@@ -15,7 +15,7 @@ use super::{Asked, PATIENCE};
 use crate::answer;
 use crate::answer::Answer;
 
-/// Bytes of an error's text that are read: kube-apiserver's number.
+/// Bytes read of a kubelet's error body, as in kube-apiserver.
 const ERROR_BYTES: usize = 50_000;
 
 pub(super) async fn serve(asked: &Asked<'_>) -> Result<Answer, ApiError> {
@@ -52,13 +52,13 @@ pub(super) async fn serve(asked: &Asked<'_>) -> Result<Answer, ApiError> {
     Ok(answer::streamed("text/plain", BoxedBody::new(answered.into_body())))
 }
 
-/// The same way to the same server, whoever it is.
+/// The same route without certificate verification.
 fn without_check(route: &Route) -> Route {
     let tls = TlsOptions { unverified: true, authorities: None, ..(*route.tls).clone() };
     Route { tls: tls.into(), ..route.clone() }
 }
 
-/// What the kubelet is asked, in the order of the names.
+/// The kubelet's query parameters, sorted by name.
 fn parameters(query: &Query, pod: &str) -> Result<Vec<(&'static str, String)>, ApiError> {
     let bytes = query.integer("limitBytes")?;
     let since_seconds = query.integer("sinceSeconds")?;
@@ -105,7 +105,7 @@ fn parameters(query: &Query, pod: &str) -> Result<Vec<(&'static str, String)>, A
     Ok(all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect())
 }
 
-/// The kubelet's refusal as a `Status`.
+/// Converts a kubelet's error to a `Status`.
 fn refusal(code: StatusCode, text: &str, pod: &str) -> ApiError {
     let (reason, message) = match code.as_u16() {
         500 => {

@@ -1,9 +1,8 @@
-//! Requests that go on to a node, a pod or a service: `kubectl exec`, `attach`, `port-forward`, `logs`,
-//! and the `proxy` subresources.
+//! Requests proxied to a node, pod or service: `exec`, `attach`, `portforward`, `log` and `proxy`.
 //!
-//! [`serve`] is the way in. `locate` finds out where a request goes, `kubelets` how nodes are reached,
-//! `forward` takes it there and brings the answer back, `rewrite` changes links that would lead past
-//! this server, `log` and `streams` are what the kubelet does for a pod.
+//! [`serve`] is the entry point. `locate` and `kubelets` resolve the backend, `forward` relays the
+//! request, and `rewrite` adjusts links in the response. `log` and `streams` implement the
+//! kubelet's pod subresources.
 
 mod forward;
 mod headers;
@@ -30,7 +29,7 @@ use super::chain::Call;
 use super::registry::Target;
 use super::server::Kube;
 
-/// One request that goes on elsewhere.
+/// A request to be proxied.
 pub struct Asked<'a> {
     pub kube: &'a Rc<Kube>,
     pub call: &'a Call,
@@ -38,7 +37,7 @@ pub struct Asked<'a> {
     pub target: Target,
 }
 
-/// Whether a request goes on elsewhere. Such a one takes as long as it takes, and its body streams.
+/// Whether the request is proxied. Such requests have no deadline, and their bodies stream.
 pub fn is_connection(info: &RequestInfo) -> bool {
     let of_pod = ["attach", "exec", "log", "portforward", "proxy"];
     info.is_resource
@@ -50,15 +49,14 @@ pub fn is_connection(info: &RequestInfo) -> bool {
         }
 }
 
-/// Commands in a pod take the right to `create`, whatever the method: browsers and kubectl begin a
-/// WebSocket with GET, which is `get`.
+/// Pod streams require the `create` verb whatever the method, because a WebSocket starts with GET.
 pub fn needs_create(info: &RequestInfo) -> bool {
     is_connection(info)
         && ["attach", "exec", "portforward"].contains(&info.subresource.as_str())
         && info.verb != "create"
 }
 
-/// Takes a request to where it leads.
+/// Proxies a request to its backend.
 pub async fn serve(
     kube: &Rc<Kube>,
     call: &Call,
@@ -125,17 +123,17 @@ async fn proxy(asked: &Asked<'_>, body: BoxedBody) -> Result<Answer, ApiError> {
     forward(asked.kube, asked.call, asked.connection, upstream, body).await
 }
 
-/// Where a path goes on behind `.../NAME/proxy`.
+/// Splits a path after `.../NAME/proxy`.
 fn split_path(path: &str) -> (&str, &str) {
     const WORD: &str = "/proxy";
-    // Behind the version, the resource and its name: a namespace or a pod may have the same name.
+    // Skip the version, resource and name, because a namespace or pod may itself be called `proxy`.
     let skipped = if path.starts_with("/api/v1/namespaces/") { 6 } else { 4 };
     let mut slashes = path.match_indices('/').map(|(index, _)| index).skip(skipped);
     let start = slashes.next().unwrap_or(path.len());
     path.split_at((start + WORD.len()).min(path.len()))
 }
 
-/// A refusal because what a request needs is not there now.
+/// A 503 error.
 fn unavailable(message: impl Into<String>) -> ApiError {
     ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "ServiceUnavailable", message)
 }

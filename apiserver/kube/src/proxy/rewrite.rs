@@ -1,4 +1,4 @@
-//! Links in answers: those to the server behind lead here, below the path that it was reached by.
+//! Rewrites a backend's links so that they lead through the proxy path.
 
 use futures_util::StreamExt as _;
 use http::header::{self, HeaderMap, HeaderName, HeaderValue};
@@ -8,14 +8,14 @@ use mainstay_net::BoxedBody;
 use super::html::HtmlLinks;
 use crate::answer::Answer;
 
-/// What links of one answer are seen from.
+/// The context for rewriting one response's links.
 #[derive(Debug, Clone)]
 pub(super) struct Links {
-    /// The path that leads to the server behind.
+    /// The proxy path of the backend.
     prefix: String,
-    /// The server behind, as it was asked.
+    /// The backend's authority.
     behind: String,
-    /// This server, as the client named it.
+    /// This server's authority, as the client named it.
     here: String,
 }
 
@@ -24,14 +24,14 @@ impl Links {
         Links { prefix: prefix.to_owned(), behind: behind.to_owned(), here: here.to_owned() }
     }
 
-    /// Lets the server behind know what path it is reached by.
+    /// Sends the external path to the backend in `X-Forwarded-Uri`.
     pub(super) fn tell(&self, path: &str, headers: &mut HeaderMap) {
         if let Ok(uri) = HeaderValue::from_str(&format!("{}{path}", self.prefix)) {
             headers.insert(HeaderName::from_static("x-forwarded-uri"), uri);
         }
     }
 
-    /// Where a link leads from outside. Relative ones and those to elsewhere stay as they are.
+    /// Rewrites one link. Relative links and links to other hosts are unchanged.
     pub(super) fn link(&self, link: &str) -> String {
         let (host, path) = match link.split_once("://") {
             Some((scheme, rest)) if scheme.bytes().all(|byte| byte.is_ascii_alphanumeric()) => {
@@ -47,7 +47,7 @@ impl Links {
         if is_elsewhere || !path.starts_with('/') {
             return link.to_owned();
         }
-        // One that names this server goes on doing so.
+        // A link that names this server keeps its scheme and host.
         let start = if !host.is_empty() && host == self.here {
             &link[..link.len() - path.len()]
         } else {
@@ -59,7 +59,7 @@ impl Links {
         }
     }
 
-    /// Changes the links of an answer: its `Location`, or those in a page that is not compressed.
+    /// Rewrites a response's `Location`, or the links of an uncompressed HTML body.
     pub(super) fn rewrite(self, mut answer: Answer) -> Answer {
         let headers = answer.headers_mut();
         let text = |name: HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
@@ -78,7 +78,7 @@ impl Links {
         answer.map(|body| self.page(body))
     }
 
-    /// A page, changed while it passes.
+    /// Rewrites a streamed page.
     fn page(self, body: BoxedBody) -> BoxedBody {
         let mut page = Some(HtmlLinks::new(move |link: &str| self.link(link)));
         let chunks = body.into_data_stream().map(Some).chain(futures_util::stream::iter([None]));

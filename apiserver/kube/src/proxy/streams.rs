@@ -1,5 +1,5 @@
-//! `exec`, `attach` and `port-forward`: the client's connection is passed on to the kubelet, which
-//! speaks with it, by SPDY or WebSocket.
+//! `exec`, `attach` and `portforward`: proxies the client's SPDY or WebSocket connection to the
+//! kubelet.
 
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -42,7 +42,7 @@ pub(super) async fn serve(asked: &Asked<'_>, body: BoxedBody) -> Result<Answer, 
     forward(asked.kube, asked.call, asked.connection, upstream, body).await
 }
 
-/// The container that is meant: the one named, or the only one.
+/// The named container, or the pod's only one.
 pub(super) fn container<'a>(pod: &'a Object, wanted: &'a str) -> Result<&'a str, ApiError> {
     let names = |field: &str| -> Vec<&str> {
         let containers = object::list_at(pod, &["spec", field]).iter();
@@ -68,7 +68,7 @@ pub(super) fn container<'a>(pod: &'a Object, wanted: &'a str) -> Result<&'a str,
 
 type Parameters = Vec<(&'static str, String)>;
 
-/// What the kubelet calls the streams that a client wants, in the order of their names.
+/// The kubelet's parameters for the requested streams, sorted by name.
 fn streams(query: &Query, has_command: bool) -> Parameters {
     let mut parameters = Parameters::new();
     if has_command {
@@ -84,7 +84,7 @@ fn streams(query: &Query, has_command: bool) -> Parameters {
     parameters
 }
 
-/// Ports are told by WebSocket clients here, and by others in the streams that they open.
+/// WebSocket clients list ports in the query; SPDY clients name them in each stream.
 fn ports(query: &Query) -> Result<Parameters, ApiError> {
     let mut ports = Vec::new();
     for port in query.all("ports").flat_map(|ports| ports.split(',')) {
@@ -96,7 +96,7 @@ fn ports(query: &Query) -> Result<Parameters, ApiError> {
     Ok(if ports.is_empty() { Vec::new() } else { vec![("port", ports.join(","))] })
 }
 
-/// A query as HTML forms write it.
+/// Form-encodes a query.
 pub(super) fn encode(parameters: &[(&str, String)]) -> String {
     let pairs = parameters.iter().map(|(name, value)| format!("{name}={}", escape(value)));
     pairs.collect::<Vec<_>>().join("&")

@@ -1,5 +1,4 @@
-//! Access of administrators to devices that others use: only in namespaces that are marked for it
-//! (KEP-5018).
+//! Admin access to devices is allowed only in namespaces that are labelled for it (KEP-5018).
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -11,7 +10,8 @@ use super::super::storage::keys;
 
 const LABEL: &str = "resource.kubernetes.io/admin-access";
 
-/// What is wrong with the wish of a new claim, or of a template for claims.
+/// Returns an error if a new ResourceClaim or ResourceClaimTemplate requests admin access that its
+/// namespace does not allow.
 pub async fn check(
     registry: &Registry,
     plural: &str,

@@ -14,7 +14,7 @@ use crate::storage::Stored;
 const BINDINGS: Named<'_> = Named { group: "", kind: "pods/binding" };
 
 impl Registry {
-    /// Gives a pod its node. `pod` names the pod of the path; the name in the binding counts.
+    /// Assigns a pod to a node. The binding must name the same pod as `pod`.
     pub async fn bind(
         &self,
         pod: &Target,
@@ -47,7 +47,7 @@ impl Registry {
     }
 }
 
-/// The rules of a binding; kube-apiserver answers a broken one as its own fault.
+/// Validates a binding. kube-apiserver reports an invalid one as a 500.
 fn check(binding: &Object) -> Result<(), ApiError> {
     let kind = object::text_at(binding, &["target", "kind"]);
     let mut errors = Vec::new();
@@ -66,7 +66,7 @@ fn check(binding: &Object) -> Result<(), ApiError> {
     }
 }
 
-/// The pod must be the one that the binding means, if it says which.
+/// Checks the binding's UID and resourceVersion preconditions, if it has any.
 fn check_identity(target: &Target, binding: &Object, pod: &Object) -> Result<(), String> {
     for (name, field) in [("UID", "uid"), ("ResourceVersion", "resourceVersion")] {
         let (wanted, own) = (object::meta_text(binding, field), object::meta_text(pod, field));
@@ -80,7 +80,7 @@ fn check_identity(target: &Target, binding: &Object, pod: &Object) -> Result<(),
     Ok(())
 }
 
-/// The pod with its node, or why it can't have one.
+/// Returns the bound pod, or the reason why it cannot be bound.
 fn bound(name: &str, old: &Object, binding: &Object, now: Now) -> Result<Object, String> {
     if object::is_being_deleted(old) {
         return Err(format!("pod {name} is being deleted, cannot be assigned to a host"));

@@ -1,8 +1,8 @@
-//! The pods of each node. Every kubelet begins by listing its own, and may read what they use: without this
-//! all pods would be read for each.
+//! An index of pods by node. Each kubelet lists its own pods and may read what they reference.
+//! Without the index, each such request would scan all pods.
 //!
-//! An index is one task of a core: the first such list starts it, it follows the store's changes, and it ends
-//! when nobody asks. It is only ever a shorter way: where it has no answer, the list reads the store.
+//! An index is a task on one core. The first lookup starts it, it watches the store, and it ends
+//! when idle. It is only an optimization: when it returns nothing, the list scans the store.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
@@ -26,10 +26,10 @@ use super::seen::Seen;
 use super::{Registry, storage_error};
 use crate::storage::{Change, ChangeStream, Changes, Page, StorageError, Stored};
 
-/// The field that is indexed, of whichever built-in resource can be selected by it.
+/// The indexed field, for any built-in resource that is selectable by it.
 pub(super) const FIELD: &str = "spec.nodeName";
 
-/// The indexes of one core, by their directories.
+/// The indexes of one core, by key prefix.
 pub struct ByNode {
     registry: Weak<Registry>,
     indexes: RefCell<HashMap<String, mpsc::Sender<Question>>>,
@@ -38,24 +38,25 @@ pub struct ByNode {
 
 struct Question {
     node: String,
-    /// The answer is not older.
+    /// The minimum revision of the result.
     revision: i64,
     answer: oneshot::Sender<Page>,
 }
 
 impl ByNode {
-    /// As a part of `registry`.
+    /// Creates the indexes of `registry`.
     pub fn new(registry: Weak<Registry>, shutdown: Shutdown) -> ByNode {
         ByNode { registry, indexes: RefCell::default(), shutdown }
     }
 
-    /// All objects of a node, as new as a read of the store would give them; no more than a chunk.
+    /// A node's objects, as fresh as a linearizable read. Returns `None` if they exceed one chunk
+    /// or the index cannot serve them.
     pub async fn list(&self, entry: &Rc<Entry>, node: &str) -> Result<Option<Page>, StorageError> {
         let Some(registry) = self.registry.upgrade() else { return Ok(None) };
         if node.is_empty() || entry.custom.is_some() || entry.splice.is_none() {
             return Ok(None);
         }
-        // Finds nothing, but is linearizable as each list is, and so tells how new the answer has to be.
+        // An empty linearizable read gives the revision that the index must reach.
         let nothing = entry.key("", "/").into_bytes();
         let revision = registry.storage.range(&nothing, &nothing, 1, 0).await?.revision;
         let (answer, answered) = oneshot::channel();
@@ -71,7 +72,7 @@ impl ByNode {
             let (registry, entry, shutdown) =
                 (registry.clone(), entry.clone(), self.shutdown.clone());
             spawn_local(async move {
-                // Should it fail, those who asked meet the reason in the store themselves.
+                // If the index fails, its callers scan the store and get the error there.
                 let serving =
                     pin!(async { Index::read(registry, entry).await?.serve(questions).await });
                 select(serving, pin!(shutdown.requested())).await;
@@ -82,14 +83,14 @@ impl ByNode {
     }
 }
 
-/// By key: the stored bytes, which are the store's own unless they are encrypted, and their revision.
+/// Stored bytes and revision by key. The bytes are shared with the store unless they are encrypted.
 type Objects = BTreeMap<Box<[u8]>, (Bytes, i64)>;
 
 struct Index {
     registry: Rc<Registry>,
     entry: Rc<Entry>,
     nodes: HashMap<String, Objects>,
-    /// It is the state of this revision.
+    /// The revision that the index reflects.
     revision: i64,
 }
 
@@ -140,13 +141,14 @@ impl Index {
         }
     }
 
-    /// Whether it has come as far as `revision` in time.
+    /// Waits for the index to reach `revision`. Returns false on timeout.
     async fn reach(
         &mut self,
         revision: i64,
         changes: &mut dyn ChangeStream,
     ) -> Result<bool, ApiError> {
-        /// Commits are on their way to this core, and those of other keys wake nobody here.
+        /// Commits may still be on their way to this core, and changes of other keys do not wake
+        /// the watch.
         const LOOK_AGAIN: Duration = Duration::from_millis(1);
         let until_ms = timer::monotonic_ms() + BY_NODE_PATIENCE_MS;
         loop {
@@ -173,7 +175,7 @@ impl Index {
         Ok(())
     }
 
-    /// Whether its node had it before.
+    /// Indexes an object and returns whether it was already on that node.
     fn put(&mut self, key: &Bytes, value: Bytes, revision: i64) -> Result<bool, ApiError> {
         let node = self.node_of(key, value.clone())?;
         Ok(!node.is_empty()
@@ -205,7 +207,7 @@ impl Index {
         if objects.is_some_and(|objects| objects.len() > LIST_CHUNK_RECORDS) {
             return None;
         }
-        // `stale` and `first` are for writers, who read the object again.
+        // `stale` and `first` matter only to writers, which read the object again.
         let items = objects.into_iter().flatten().map(|(key, (value, revision))| Stored {
             key: Bytes::copy_from_slice(key),
             value: value.clone(),

@@ -1,5 +1,5 @@
-//! Every served resource with what belongs to it: its row in the table, its strategy, its keys.
-//! Built-in ones are there from the start, custom ones come and go with their definitions.
+//! The catalog of served resources, each with its schema row, strategy and storage keys. Built-in
+//! resources are fixed. Custom resources follow their definitions.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -34,13 +34,13 @@ pub struct Entry {
     /// `apps/v1`
     pub api_version: String,
     stored_api_version: String,
-    /// How its stored bytes begin, when they are those that clients of this version get.
+    /// The prefix of stored values that can be served in this version without decoding.
     pub splice: Option<Splice>,
-    /// How the time is found that its heartbeats renew, if it has any.
+    /// Where heartbeats carry their timestamp, if the resource has heartbeats.
     pub pulse: Option<Box<Pulse>>,
-    /// Of a resource with heartbeats, whose objects look alike.
+    /// Protobuf encoding templates for a resource with heartbeats, whose objects are alike.
     pub stencils: Option<Box<RefCell<Stencils>>>,
-    /// What its definition says; none for built-in resources.
+    /// The custom resource's definition. `None` for built-in resources.
     pub custom: Option<CustomType>,
 }
 
@@ -86,12 +86,12 @@ impl Entry {
         entry
     }
 
-    /// Whether these stored bytes are the JSON that clients of this version get, but for the resourceVersion.
+    /// Whether the stored bytes are this version's JSON apart from the resourceVersion.
     pub fn serves_as_stored(&self, value: &[u8]) -> bool {
         self.splice.as_ref().is_some_and(|splice| splice.rest(value).is_some())
     }
 
-    /// The webhook that brings its objects into other versions, if it takes one.
+    /// The conversion webhook, if there is one.
     pub fn conversion(&self) -> Option<&Conversion> {
         self.custom.as_ref()?.conversion.as_ref()
     }
@@ -108,7 +108,7 @@ impl Entry {
         }
     }
 
-    /// Reads a body that should be an object of this resource.
+    /// Decodes a request body as an object of this resource.
     pub fn decode_body(&self, format: Format, body: &[u8]) -> Result<Decoded, ApiError> {
         match &self.custom {
             Some(custom) => crd::decode(custom, &self.gvk(), format, body),
@@ -120,7 +120,7 @@ impl Entry {
         }
     }
 
-    /// Like [`decode_body`](Self::decode_body) for what a patch leads to; the error is the bare
+    /// Like [`decode_body`](Self::decode_body), for the result of a patch. The error is the bare
     /// reason.
     pub fn decode_tree(&self, tree: &Value) -> Result<Decoded, String> {
         if !nests_at_most(tree, codec::limits::DEPTH, &mut 0) {
@@ -145,7 +145,7 @@ impl Entry {
         }
     }
 
-    /// Brings an object into the form in which it is stored and shown.
+    /// Normalizes an object to the form in which it is stored and served.
     pub fn canonicalize(&self, object: &mut Object) {
         match &self.custom {
             Some(custom) => custom.complete(object),
@@ -169,7 +169,7 @@ impl Entry {
         if self.resource.namespaced { namespace } else { "" }
     }
 
-    /// The object with what a client may leave out.
+    /// Applies defaults and normalizes the object.
     pub fn completed(&self, mut object: Object) -> Object {
         (self.strategy.defaults)(&mut object);
         self.canonicalize(&mut object);
@@ -194,7 +194,7 @@ impl Entry {
 
     /// The group and kind, as "invalid" names them.
     pub fn named_kind(&self) -> Named<'_> {
-        // Events of both groups are checked as those of the core group.
+        // Events of both groups are validated as core events.
         let group = match self.resource.group.as_str() {
             "events.k8s.io" => "",
             group => group,
@@ -202,7 +202,7 @@ impl Entry {
         Named { group, kind: &self.resource.kind }
     }
 
-    /// Like [`named_kind`](Self::named_kind) for an object that may say that it is of another kind.
+    /// Like [`named_kind`](Self::named_kind), using a custom object's own `kind`.
     pub fn named_kind_of<'a>(&'a self, object: &'a Object) -> Named<'a> {
         let named = self.named_kind();
         match self.custom {
@@ -220,7 +220,7 @@ impl Entry {
         self.resource.subresources.iter().any(|subresource| subresource.name == name)
     }
 
-    /// From the version that is stored to the one that is served.
+    /// Converts from the storage version to the served version.
     pub fn from_stored(&self, mut object: Object) -> Object {
         if let Some(custom) = &self.custom {
             let mut value = Value::Object(object);
@@ -236,7 +236,7 @@ impl Entry {
         object
     }
 
-    /// From the version that is served to the one that is stored.
+    /// Converts from the served version to the storage version.
     pub fn to_stored(&self, mut object: Object) -> Object {
         if self.custom.is_some() {
             object.insert("apiVersion", self.stored_api_version.as_str().into());
@@ -264,7 +264,7 @@ pub struct Catalog {
     generation: Cell<u64>,
 }
 
-/// The rows of definitions.
+/// The custom resources.
 #[derive(Default)]
 struct Custom {
     /// By the definition's name.
@@ -272,7 +272,7 @@ struct Custom {
     entries: ByPlural,
 }
 
-/// Resources to be found without making a key of group, version and plural: few share a plural.
+/// Finds resources without allocating a key. Hashed by plural alone, which few resources share.
 #[derive(Default)]
 struct ByPlural(HashTable<Rc<Entry>>);
 
@@ -300,7 +300,7 @@ impl ByPlural {
 }
 
 struct Definition {
-    /// The resourceVersion that the entries were made of.
+    /// The resourceVersion of the definition that the entries were built from.
     version: String,
     entries: Vec<Rc<Entry>>,
 }
@@ -327,7 +327,7 @@ impl Catalog {
         builtin.or_else(|| self.custom.borrow().entries.find(group, version, plural).cloned())
     }
 
-    /// The other versions of a resource: whatever has the same objects.
+    /// The other versions and groups that serve the same stored objects.
     pub fn equivalents(&self, entry: &Entry) -> Vec<Rc<Entry>> {
         let row = &entry.resource;
         let is_other = |other: &&Rc<Entry>| {
@@ -371,7 +371,7 @@ impl Catalog {
             || custom.definitions.values().any(|definition| definition.entries.iter().any(is_it))
     }
 
-    /// Serves what this definition says from now on. One that is as before keeps its entries.
+    /// Serves a definition's resources. An unchanged definition keeps its entries.
     pub fn set_definition(&self, definition: &Object) {
         let name = object::name(definition);
         let version = object::meta_text(definition, "resourceVersion");
@@ -389,7 +389,7 @@ impl Catalog {
         self.generation.set(self.generation.get() + 1);
     }
 
-    /// Serves nothing more of the definition with this name.
+    /// Stops serving the named definition.
     pub fn remove_definition(&self, name: &str) {
         let mut custom = self.custom.borrow_mut();
         let Some(known) = custom.definitions.remove(name) else { return };
@@ -407,7 +407,7 @@ impl Catalog {
         self.custom.borrow().definitions.get(definition)?.entries.first().cloned()
     }
 
-    /// Changes with every change of custom resources.
+    /// Increases whenever the custom resources change.
     pub fn generation(&self) -> u64 {
         self.generation.get()
     }

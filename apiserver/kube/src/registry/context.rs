@@ -9,21 +9,20 @@ use mainstay_machinery::request::options::WriteOptions;
 
 use crate::authn::User;
 
-/// Facts about one request that writes.
+/// The context of one write request.
 #[derive(Debug)]
 pub struct WriteContext {
     pub options: WriteOptions,
-    /// Who is written into `managedFields`.
+    /// The manager recorded in `managedFields`.
     pub field_manager: String,
     pub now: Now,
     /// Texts for `Warning` headers.
     pub warnings: Warnings,
-    /// Who asked for it.
+    /// The authenticated user.
     pub user: Rc<User>,
 }
 
-/// What is told besides the answer, gathered while a request is worked on: warnings for the client,
-/// and annotations for the audit log.
+/// Warnings for the client and annotations for the audit log, collected during a request.
 #[derive(Debug, Default)]
 pub struct Warnings {
     texts: RefCell<Vec<String>>,
@@ -34,7 +33,7 @@ pub struct Warnings {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Annotation {
     pub value: String,
-    /// Only for policies that log whole requests: it may hold what is secret.
+    /// Logged only at the Request level or above, because it may contain secrets.
     pub of_request: bool,
 }
 
@@ -51,12 +50,12 @@ impl Warnings {
         self.texts.take()
     }
 
-    /// Adds an annotation to the audit event. The first one of a key counts.
+    /// Adds an annotation to the audit event. The first value of a key wins.
     pub fn annotate(&self, key: impl Into<String>, value: impl Into<String>) {
         self.insert(key.into(), Annotation { value: value.into(), of_request: false });
     }
 
-    /// Like [`annotate`](Self::annotate), for what only logs of whole requests may show.
+    /// Like [`annotate`](Self::annotate), for the Request level and above.
     pub fn annotate_request(&self, key: impl Into<String>, value: impl Into<String>) {
         self.insert(key.into(), Annotation { value: value.into(), of_request: true });
     }
@@ -69,7 +68,7 @@ impl Warnings {
         self.annotations.take()
     }
 
-    /// Takes over everything that another one has gathered.
+    /// Moves all warnings and annotations of `other` here.
     pub fn absorb(&self, other: &Warnings) {
         other.take().into_iter().for_each(|text| self.add(text));
         let annotations = other.take_annotations();

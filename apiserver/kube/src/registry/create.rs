@@ -39,12 +39,12 @@ impl Registry {
         mut object: Object,
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
-        // Who is asked about a new object is told the name that the client gave it, if any.
+        // Admission sees the name that the client gave, if any.
         let target = &Target { name: object::name(&object).into(), ..target.clone() };
         admission::create(self, target, &mut object, context).await?;
         check_namespace(target, &mut object)?;
         dedup_owners_after_admission(&mut object, context);
-        // Only a name that is made up takes another try, and a copy for it.
+        // Only a generated name is retried, which needs a copy of the object.
         if object::meta_text(&object, "generateName").is_empty() {
             return self.create_named(target, object, context).await;
         }
@@ -86,7 +86,7 @@ impl Registry {
             let warnings = resources::app_armor::annotations_to_fields(&mut object);
             warnings.into_iter().for_each(|warning| context.warnings.add(warning));
         }
-        // What is read back after a write has its defaults set once more.
+        // kube-apiserver applies defaults again when it decodes what it stored.
         (entry.strategy.defaults)(&mut object);
         entry.canonicalize_to_store(&mut object);
         crate::allocator::prepare(self, entry, &mut object, None).await?;
@@ -102,7 +102,7 @@ impl Registry {
         }
         let name = object::name(&object).to_owned();
         if errors.is_empty() {
-            // For kinds whose own rules say nothing of it.
+            // The generic rules, for kinds whose own rules do not cover metadata.
             errors = metadata::validate(&object, entry.resource.namespaced, names::path_segment);
         }
         if !errors.is_empty() {
@@ -128,7 +128,7 @@ impl Registry {
         Ok(Saved { object, created: true, stored })
     }
 
-    /// Stores a new object; gives what is stored, nothing in a dry run.
+    /// Stores a new object and returns the stored record, or `None` in a dry run.
     async fn insert(
         &self,
         target: &Target,
@@ -165,7 +165,7 @@ impl Registry {
     }
 }
 
-/// A new object has no version yet. What is no number is none.
+/// Rejects a resourceVersion on create. A non-numeric value counts as unset.
 fn refuse_version(version: Option<&Value>) -> Result<(), ApiError> {
     let version = version.and_then(Value::as_str).and_then(parse_version).unwrap_or(0);
     if version == 0 {
@@ -174,7 +174,7 @@ fn refuse_version(version: Option<&Value>) -> Result<(), ApiError> {
     Err(ApiError::internal("resourceVersion should not be set on objects to be created"))
 }
 
-/// What is asked of a new custom object besides its schema.
+/// Rejects creation while the custom resource's definition is terminating.
 fn check_custom(target: &Target, object: &Object) -> Result<(), ApiError> {
     let Some(custom) = &target.entry.custom else { return Ok(()) };
     if custom.is_terminating {
@@ -189,7 +189,7 @@ fn already_exists(target: &Target, name: &str, found: &Object) -> ApiError {
     if object::is_being_deleted(found) { error.prefixed("object is being deleted") } else { error }
 }
 
-/// The object's namespace is that of the path.
+/// Defaults the object's namespace to the path's and rejects a mismatch.
 pub fn check_namespace(target: &Target, object: &mut Object) -> Result<(), ApiError> {
     let metadata = object::metadata_mut(object);
     let namespaced = target.entry.resource.namespaced;
@@ -210,7 +210,7 @@ pub fn check_namespace(target: &Target, object: &mut Object) -> Result<(), ApiEr
     Ok(())
 }
 
-/// Webhooks may repeat owners, too.
+/// Mutating webhooks can also introduce duplicate owners.
 pub(super) fn dedup_owners_after_admission(object: &mut Object, context: &WriteContext) {
     let repeated = metadata::dedup_owner_references(object);
     if !repeated.is_empty() {

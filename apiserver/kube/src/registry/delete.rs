@@ -15,25 +15,25 @@ use crate::admission::Deletion;
 use crate::storage::{Stored, Write, Written};
 use crate::{admission, crd};
 
-/// What a deletion led to.
+/// The result of a deletion.
 #[derive(Debug)]
 pub enum Deleted {
     /// The object is gone.
     Gone(Object),
-    /// The object is marked, and goes when its grace period or its finalizers are over.
+    /// The object has a deletionTimestamp and waits for its grace period or finalizers.
     Marked(Object),
 }
 
-/// What has to be done to an object that shall go.
+/// The write that a deletion needs.
 enum Plan {
     Remove(Object),
     Store(Object),
-    /// It is on its way already.
+    /// The object is already being deleted.
     Nothing,
 }
 
 impl Registry {
-    /// Deletes an object without asking anybody.
+    /// Deletes an object without admission.
     pub async fn delete(
         &self,
         target: &Target,
@@ -43,7 +43,7 @@ impl Registry {
         self.delete_asking(target, options, now, None).await
     }
 
-    /// Deletes an object; webhooks and policies are asked about `deletion`.
+    /// Deletes an object. With a `deletion`, webhooks and policies are called.
     pub async fn delete_asking(
         &self,
         target: &Target,
@@ -101,7 +101,7 @@ impl Registry {
         Ok(Some(Deleted::Gone(object)))
     }
 
-    /// Writes over the version that was read; `None` when there is another one by now.
+    /// Replaces or deletes the revision that was read. Returns `None` on a conflict.
     pub async fn write_over(
         &self,
         target: &Target,
@@ -174,7 +174,7 @@ fn plan(target: &Target, options: &DeleteOptions, old: &Object, now: Now) -> Pla
 }
 
 enum Graceful {
-    /// It is marked already, with a grace period no longer than this.
+    /// Already marked with an equal or shorter grace period.
     Pending,
     Marked,
 }
@@ -214,7 +214,7 @@ fn mark(object: &mut Object, grace_seconds: i64, time: &str) {
     }
 }
 
-/// The finalizers by which the garbage collector learns what to do with dependents.
+/// Sets the finalizer that selects the garbage collector's propagation policy.
 fn set_finalizers(object: &mut Object, propagation: Option<Propagation>) {
     let wanted = match propagation {
         None => return,
@@ -233,7 +233,8 @@ fn set_finalizers(object: &mut Object, propagation: Option<Propagation>) {
     }
 }
 
-/// A namespace goes when its contents are gone: whoever empties it removes `spec.finalizers`.
+/// A namespace is removed after the namespace controller has emptied it and cleared
+/// `spec.finalizers`.
 fn plan_namespace(old: &Object, now: Now) -> Plan {
     let held = !object::list_at(old, &["spec", "finalizers"]).is_empty()
         || !object::finalizers(old).is_empty();
@@ -248,7 +249,7 @@ fn plan_namespace(old: &Object, now: Now) -> Plan {
     if held { Plan::Store(new) } else { Plan::Remove(new) }
 }
 
-/// The answer to a deletion of an object that is gone, unless the resource answers with it.
+/// The `Status` returned for a removed object, unless the resource returns the object.
 pub fn success_status(target: &Target, object: &Object) -> Object {
     let mut details = json!({
         "name": target.name,

@@ -1,4 +1,4 @@
-//! Deleting all objects that selectors select.
+//! Deleting all objects that match selectors.
 
 use std::rc::Rc;
 
@@ -14,8 +14,8 @@ use crate::admission;
 use crate::admission::Deletion;
 
 impl Registry {
-    /// Deletes what `list` selects and hands each object, as it was, to `deleted`, which may keep it
-    /// or not: a collection can be larger than memory. Gives the list's revision.
+    /// Deletes the objects that `list` selects and passes each one's last state to `deleted`, since
+    /// a collection may not fit in memory. Returns the list's revision.
     pub async fn delete_collection(
         self: &Rc<Self>,
         target: &Target,

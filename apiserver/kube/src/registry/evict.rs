@@ -1,4 +1,4 @@
-//! Eviction: the deletion of a pod that asks the disruption budgets first.
+//! Eviction: a pod deletion that respects disruption budgets.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::clock::Now;
@@ -18,7 +18,7 @@ const VIOLATED: &str = "Cannot evict pod as it would violate the pod's disruptio
 const PROCESSING_RETRY_SECONDS: u32 = 10;
 
 impl Registry {
-    /// Deletes a pod if its disruption budget, if any, has room for that.
+    /// Deletes a pod if its disruption budget, if any, allows it.
     pub async fn evict(
         &self,
         pod: &Target,
@@ -103,13 +103,13 @@ impl Registry {
     }
 }
 
-/// A pod that does not run, or is on its way already, disrupts nothing.
+/// Evicting a pod that is not running or is already terminating is not a disruption.
 fn is_free_to_go(pod: &Object) -> bool {
     let phase = object::text_at(pod, &["status", "phase"]);
     object::is_being_deleted(pod) || matches!(phase, "Succeeded" | "Failed" | "Pending")
 }
 
-/// A pod that is not ready may go when the policy says so, or when the healthy ones suffice.
+/// An unready pod may be evicted if the policy allows it or enough pods are healthy.
 fn may_go_unhealthy(pod: &Object, budget: &Object) -> bool {
     let conditions = object::list_at(pod, &["status", "conditions"]);
     let ready = conditions.iter().any(|one| one["type"] == "Ready" && one["status"] == "True");

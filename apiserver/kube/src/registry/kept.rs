@@ -1,4 +1,4 @@
-//! What was made of versions of objects, kept for those who want the same again.
+//! Per-core caches of decoded objects and protobuf encodings, keyed by storage key and revision.
 
 use std::cell::RefCell;
 use std::hash::{BuildHasher, RandomState};
@@ -18,16 +18,17 @@ use super::lengths::Lengths;
 use crate::encoding;
 use crate::storage::Stored;
 
-/// What one core keeps.
+/// The caches of one core.
 pub struct Kept {
-    /// Of those who read in protobuf: after a fault of the network or a new version of a controller many
-    /// clients want everything, all at once.
+    /// Protobuf messages. After a network fault or a controller rollout, many clients relist at
+    /// once.
     messages: RefCell<Newest<Bytes>>,
-    /// Of what each write has to look at: its namespace, accounts, quotas, classes.
+    /// Objects that admission reads on every write: namespaces, service accounts, quotas and
+    /// classes.
     objects: RefCell<Newest<Rc<Object>>>,
-    /// Of what was written last: a pod that was created is given a node, reported and deleted soon.
+    /// Recently written objects. A new pod is soon bound, updated and deleted.
     written: RefCell<Newest<Written>>,
-    /// Of those who list more in protobuf than is written ahead.
+    /// Item lengths for protobuf lists that exceed the write-ahead buffer.
     pub lengths: Lengths,
 }
 
@@ -49,22 +50,23 @@ impl Default for Kept {
 }
 
 impl Registry {
-    /// An object's message in protobuf; `None` when only its tree can be written.
+    /// An object's protobuf message, or `None` if the object must be decoded first.
     pub fn message(&self, entry: &Entry, stored: &Stored) -> Option<Bytes> {
-        // Only one version of the API has messages here.
+        // Only the storage version's messages are cached.
         entry.splice.as_ref()?;
         if let Some(message) = self.kept.messages.borrow().get(stored) {
             return Some(message);
         }
         let message = encoding::stored_message(entry, &stored.value, stored.revision)?;
-        // A copy: it was put together in several times the room that it is counted with.
+        // Copied, because the buffer's capacity is several times the length that the cache accounts
+        // for.
         let message = Bytes::copy_from_slice(&message);
         self.kept.messages.borrow_mut().put(stored, message.clone(), message.len());
         Some(message)
     }
 
-    /// Like [`decode`](Registry::decode), for an object that is looked at again and again; always by the same
-    /// entry.
+    /// A cached [`decode`](Registry::decode) for frequently read objects. A key must always be read
+    /// through the same entry.
     pub fn look_at(&self, entry: &Entry, stored: &Stored) -> Result<Rc<Object>, ApiError> {
         if let Some(object) = self.kept.objects.borrow().get(stored) {
             return Ok(object);
@@ -74,9 +76,9 @@ impl Registry {
         Ok(object)
     }
 
-    /// Keeps an object as it was just written, for who changes it next.
+    /// Caches an object that was just written, for its next update.
     pub fn remember(&self, entry: &Entry, stored: &Stored, object: Object) {
-        // Events are many, and few are changed: they would take the place of pods.
+        // Events are numerous and rarely updated, and would evict pods.
         if entry.splice.is_some() && !entry.strategy.expires {
             debug_assert_eq!(self.decode(entry, stored).as_ref().ok(), Some(&object));
             let written = Written { object, value: stored.value.clone() };
@@ -84,13 +86,13 @@ impl Registry {
         }
     }
 
-    /// The same as [`decode`](Registry::decode), for who is going to change the object.
+    /// Like [`decode`](Registry::decode), taking the object out of the write cache if it is there.
     pub fn recall(&self, entry: &Entry, stored: &Stored) -> Result<Object, ApiError> {
         let written = match entry.splice {
             Some(_) => self.kept.written.borrow_mut().take(stored),
             None => None,
         };
-        // A store elsewhere may have been put back to a backup, and count its revisions once more.
+        // An external etcd that was restored from a backup reuses revisions.
         match written.filter(|written| written.value == stored.value) {
             Some(written) => Ok(written.object),
             None => self.decode(entry, stored),
@@ -98,29 +100,29 @@ impl Registry {
     }
 }
 
-/// Something that was made of an object.
+/// A value derived from one revision of an object.
 struct Made<V> {
     key: Box<[u8]>,
-    /// The object's.
+    /// The object's revision.
     revision: i64,
     value: V,
-    /// Bytes, with the key.
+    /// Bytes, including the key.
     weight: usize,
 }
 
-/// One thing for each key, made of its newest version that was asked for. Bounded: when there is no room, any of
-/// them goes, because lists ask for all in turn, again and again. Were it the one that nobody asked for in the
-/// longest time, it would be the one that is asked for next, and a little too much would be as bad as nothing kept.
+/// A bounded cache with one value per key, for the revision requested last. Eviction is random:
+/// lists scan all keys repeatedly, so LRU would always evict the next key needed and never hit once
+/// the data exceeds the capacity.
 struct Newest<V> {
-    /// What they may weigh together.
+    /// The maximum total weight.
     limit: usize,
     weight: usize,
     all: Vec<Made<V>>,
-    /// Their places, by the hashes of their keys.
+    /// Indexes into `all`, by key hash.
     places: HashTable<usize>,
-    /// Another one in each process.
+    /// Random per process.
     seed: u64,
-    /// Who goes next is chance enough when nobody can tell.
+    /// The state of the generator that picks victims.
     chance: u64,
 }
 
@@ -144,7 +146,7 @@ impl<V> Newest<V> {
         (made.revision == stored.revision).then(|| made.value.clone())
     }
 
-    /// Like [`get`](Newest::get), for the last time.
+    /// Like [`get`](RevisionCache::get), and removes the entry.
     fn take(&mut self, stored: &Stored) -> Option<V> {
         let made = self.forget(self.place(&stored.key)?);
         (made.revision == stored.revision).then_some(made.value)
@@ -159,7 +161,7 @@ impl<V> Newest<V> {
             return;
         }
         while self.weight + weight > self.limit {
-            // Knuth's generator; its upper bits are the good ones.
+            // Knuth's linear congruential generator. Its upper bits are the random ones.
             self.chance = self.chance.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
             self.forget((self.chance >> 33) as usize % self.all.len());
         }
@@ -171,7 +173,7 @@ impl<V> Newest<V> {
         self.weight += weight;
     }
 
-    /// Takes one out, and the last one into its place.
+    /// Removes an entry by swapping in the last one.
     fn forget(&mut self, place: usize) -> Made<V> {
         let last = self.all.len() - 1;
         self.hashed(place).remove();
@@ -219,7 +221,7 @@ mod tests {
         assert_eq!(made, [false, true, false, true]);
     }
 
-    /// What is remembered is what would have been decoded, and goes to whoever asks first.
+    /// A cached object equals the decoded one and is returned only once.
     #[test]
     fn what_was_written_is_remembered_once() {
         let world = World::new();
@@ -239,7 +241,7 @@ mod tests {
             assert_eq!(registry.recall(&target.entry, stored).unwrap(), expected);
             assert!(registry.kept.written.borrow().all.is_empty());
         }
-        // The same revision of a store that was put back to a backup.
+        // The same revision after a restore from backup.
         registry.remember(&target.entry, &stored, decoded);
         let restored =
             Bytes::from(String::from_utf8_lossy(&stored.value).replace(r#""1""#, r#""2""#));
@@ -275,7 +277,7 @@ mod tests {
         assert_eq!(kept.all.len(), 11);
     }
 
-    /// Each in its turn, when there is room for ten out of eleven.
+    /// A cyclic scan of eleven keys with room for ten.
     #[test]
     fn a_little_too_much_is_mostly_kept() {
         let mut kept = Newest::new(100);

@@ -1,5 +1,5 @@
-//! How long versions of objects are in protobuf. A long list is counted before it is written; without these,
-//! all that has no room among the kept messages would be encoded twice for each reader.
+//! A cache of protobuf item lengths. A long list is measured before it is written. Without this
+//! cache, items that miss the message cache would be encoded twice per reader.
 
 use std::cell::RefCell;
 use std::hash::{BuildHasher, Hash, RandomState};
@@ -10,7 +10,7 @@ use mainstay_machinery::status::ApiError;
 
 use crate::storage::Stored;
 
-/// Lengths by hashes of 64 bits. Who relies on their sum holds it against what is really written.
+/// Lengths by 64-bit hash. Callers must check their sum against the bytes actually written.
 #[derive(Default)]
 pub struct Lengths {
     known: RefCell<HashTable<(u64, usize)>>,
@@ -18,7 +18,7 @@ pub struct Lengths {
 }
 
 impl Lengths {
-    /// The bytes of this version in this `form`; `measure` is asked unless they are known.
+    /// The length of this revision in this `form`. Calls `measure` on a miss.
     pub fn get_or(
         &self,
         stored: &Stored,
@@ -30,7 +30,7 @@ impl Lengths {
             return Ok(*bytes);
         }
         let bytes = measure()?;
-        // That is also how versions go that are no more.
+        // Clearing also drops obsolete revisions.
         if self.known.borrow().len() >= KEPT_LENGTHS {
             self.clear();
         }
@@ -38,7 +38,7 @@ impl Lengths {
         Ok(bytes)
     }
 
-    /// Forgets all of them.
+    /// Empties the cache.
     pub fn clear(&self) {
         self.known.take();
     }

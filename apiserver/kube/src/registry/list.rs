@@ -13,7 +13,7 @@ use crate::slices::Slice;
 use crate::storage::continue_token::ContinueToken;
 use crate::storage::{StorageError, Stored};
 
-/// What a list says about itself.
+/// A list's metadata.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListHead {
     pub revision: i64,
@@ -21,13 +21,13 @@ pub struct ListHead {
     pub remaining: Option<usize>,
 }
 
-/// A list that is being read. A clone goes on from the same place, at the same revision.
+/// Reads a list in chunks. A clone continues from the same key at the same revision.
 #[derive(Clone)]
 pub struct ListReader {
     registry: Rc<Registry>,
     selection: Selection,
     directory: String,
-    /// All keys begin with it: the directory, or the key of the one object that is wanted.
+    /// The key prefix: the resource's directory, or the key of the one requested object.
     prefix: String,
     next_key: Vec<u8>,
     /// The revision that all chunks are read at.
@@ -37,7 +37,7 @@ pub struct ListReader {
     first: Option<Chunk>,
     /// A page of at most a chunk, which [`head`](ListReader::head) has selected.
     page: Vec<Stored>,
-    /// Objects that may still be given.
+    /// How many more objects may be returned.
     left: usize,
     finished: bool,
 }
@@ -45,12 +45,12 @@ pub struct ListReader {
 #[derive(Clone)]
 struct Chunk {
     items: Vec<Stored>,
-    /// Keys behind the chunk.
+    /// The number of keys after the chunk.
     remaining: usize,
 }
 
 impl ListReader {
-    /// Reads the first chunk, so that refusals come before the answer begins.
+    /// Reads the first chunk, so that errors occur before the response starts.
     pub async fn open(
         registry: Rc<Registry>,
         target: Target,
@@ -95,7 +95,7 @@ impl ListReader {
         Ok(reader)
     }
 
-    /// Whether the index has given all that there is to read.
+    /// Reads the list from the node index. Returns false if the index cannot serve it.
     async fn read_by_node(&mut self, node: &str) -> Result<bool, StorageError> {
         let Some(by_node) = &self.registry.by_node else { return Ok(false) };
         let page = by_node.list(&self.selection.entry, node).await?;
@@ -114,8 +114,8 @@ impl ListReader {
         self.revision
     }
 
-    /// What the list says before its items; from now on it ends at its limit. To be asked before any of them.
-    /// A page of more than a chunk is read twice, since where it ends is told first.
+    /// Returns the list's metadata and applies the limit. Call it before reading items. A page
+    /// larger than a chunk is read twice, because its continue token precedes the items.
     pub async fn head(&mut self) -> Result<ListHead, ApiError> {
         if self.limit == 0 {
             return Ok(ListHead { revision: self.revision, continue_token: None, remaining: None });
@@ -128,7 +128,7 @@ impl ListReader {
         Ok(head)
     }
 
-    /// Reads up to the limit. Of what is selected it keeps a chunk, and one to show that there are more.
+    /// Scans up to the limit, keeping one chunk of matches plus one that signals more.
     async fn find_end(&mut self) -> Result<ListHead, ApiError> {
         let mut head = ListHead { revision: self.revision, continue_token: None, remaining: None };
         let mut count = 0;
@@ -199,7 +199,7 @@ impl ListReader {
         Ok(Some(chunk))
     }
 
-    /// A chunk in the version that is listed.
+    /// Converts a chunk to the requested version.
     async fn in_version(&self, mut chunk: Chunk) -> Result<Chunk, ApiError> {
         let entry = &self.selection.entry;
         if entry.conversion().is_some() {
@@ -229,7 +229,7 @@ impl ListReader {
         ContinueToken { revision: self.revision, start_key }.encode(&self.directory)
     }
 
-    /// The 410 of a token whose revision is compacted, with a token that goes on regardless.
+    /// The 410 for a compacted continue token, with a token that resumes at the latest revision.
     fn continue_expired(&self) -> ApiError {
         let start_key = String::from_utf8_lossy(&self.next_key).into_owned();
         let token = ContinueToken { revision: -1, start_key }.encode(&self.directory);
@@ -240,7 +240,7 @@ impl ListReader {
     }
 }
 
-/// Selecting among many is long work, too, even if nothing is found.
+/// Filtering a large chunk takes a time slice even if nothing matches.
 async fn turn_to_select<'a>(
     registry: &'a Registry,
     selection: &Selection,
@@ -279,7 +279,7 @@ impl Start {
         let exact = match options.version_match {
             Some(VersionMatch::Exact) => true,
             Some(VersionMatch::NotOlderThan) => false,
-            // Clients of before resourceVersionMatch that page mean the version exactly.
+            // A paginated request without resourceVersionMatch means the exact version.
             None => options.limit > 0 && version > 0,
         };
         if exact {

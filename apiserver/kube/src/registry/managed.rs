@@ -1,4 +1,4 @@
-//! `metadata.managedFields`: who set which field, by way of the patch module's bookkeeping.
+//! Maintains `metadata.managedFields` through the patch module.
 
 use std::sync::LazyLock;
 
@@ -17,7 +17,7 @@ use mainstay_resources::certificates;
 use super::Target;
 use super::context::WriteContext;
 
-// Made once: every write needs one.
+// Built once, since every write needs one.
 static EVERYTHING: FieldFilter = FieldFilter::All;
 static NO_SPEC: Filter = LazyLock::new(|| FieldFilter::except_fields(&[&["spec"]]));
 static NO_STATUS: Filter = LazyLock::new(|| FieldFilter::except_fields(&[&["status"]]));
@@ -28,7 +28,7 @@ static NO_SPEC_NOR_LABELS: Filter =
 
 type Filter = LazyLock<FieldFilter>;
 
-/// Calls `work` with the request as the bookkeeping wants it.
+/// Calls `work` with the field manager's view of the request.
 fn with_request<T>(
     schema: &Schema,
     target: &Target,
@@ -38,7 +38,7 @@ fn with_request<T>(
     let entry = &target.entry;
     let row = &entry.resource;
     let filter: &FieldFilter = match target.subresource.as_str() {
-        // Requests for certificates are the server's and the signer's, not the client's.
+        // A certificate request's spec and status belong to the server and the signer.
         "" if certificates::are_of(row) => &NO_SPEC_NOR_STATUS,
         "status" if row.group == "apps" && row.plural == "deployments" => &NO_SPEC_NOR_LABELS,
         "approval" | "status" => &NO_SPEC,
@@ -57,7 +57,7 @@ fn with_request<T>(
     })
 }
 
-/// Records that the manager of `context` made `new` of `old` by a create, an update or a patch.
+/// Records the fields that a create, update or patch changed from `old` to `new`.
 pub fn track_update(
     schema: &Schema,
     target: &Target,
@@ -68,7 +68,7 @@ pub fn track_update(
     with_request(schema, target, context, |request| update_managed_fields(request, old, new));
 }
 
-/// Records who made an object of a subresource's own kind, which is not stored.
+/// Records the manager of a subresource's request object, which is not stored.
 pub fn track_request(
     schema: &Schema,
     type_id: TypeId,
@@ -90,7 +90,7 @@ pub fn track_request(
     update_managed_fields(&request, None, object);
 }
 
-/// What an apply makes of the live object; its managed fields are up to date.
+/// Applies a configuration to the live object and updates its managed fields.
 pub fn apply(
     schema: &Schema,
     target: &Target,

@@ -1,5 +1,5 @@
-//! What every resource does alike: create, get, list, update, patch and delete of objects that the
-//! schema table describes. What a table can't say is a [`Strategy`](mainstay_resources::Strategy).
+//! The verbs common to all resources: create, get, list, update, patch and delete. Behaviour
+//! specific to a kind is in its [`Strategy`](super::resources::Strategy).
 
 pub mod admin_access;
 mod bind;
@@ -56,33 +56,33 @@ pub struct Registry {
     pub storage: Rc<dyn Storage>,
     pub catalog: Catalog,
     pub random: Random,
-    /// Where services get their addresses from.
+    /// The ranges of Service cluster IPs.
     pub service_addresses: ServiceRanges,
     pub choices: Choices,
-    /// What roles and bindings allow.
+    /// The RBAC rules.
     pub policy: Policy,
-    /// Which admission plugins run, and what they are told.
+    /// The enabled admission plugins and their settings.
     pub admission: Arc<admission::Settings>,
-    /// The webhooks and policies that people added to them.
+    /// Admission webhooks and policies.
     pub extensions: Extensions,
-    /// Asks other servers: webhooks, kubelets, aggregated API servers.
+    /// The HTTP client for webhooks, kubelets and aggregated API servers.
     pub client: Client,
-    /// Who is asked whether somebody may do something.
+    /// The authorizer chain.
     pub authorizers: Authorizers,
-    /// Objects that may be renewed without much ado.
+    /// Revisions that qualify for the heartbeat fast path.
     pub vouched: Vouched,
-    /// What need not be made again.
+    /// Decoded and encoded objects.
     pub kept: Kept,
-    /// What watches of this core share.
+    /// The change feeds that this core's watches share.
     pub feeds: Feeds,
-    /// Only with the store in this process: a watch of one elsewhere is slow to tell that nothing has happened.
+    /// Only with the embedded store: an external etcd is too slow to report a watch's progress.
     pub by_node: Option<by_node::ByNode>,
-    /// Whose turn it is to do what takes long.
+    /// Time slicing for long work.
     pub slices: Slices,
 }
 
 impl Registry {
-    /// How long an object of this resource is kept, seconds; 0 for ever.
+    /// The TTL of this resource's objects in seconds, or 0 for none.
     fn seconds_to_live(&self, entry: &Entry) -> i64 {
         if entry.strategy.expires { self.choices.event_seconds } else { 0 }
     }
@@ -133,7 +133,7 @@ impl Registry {
         }
     }
 
-    /// The object in stored bytes, in the version that `entry` serves.
+    /// Decodes stored bytes into the version that `entry` serves.
     pub fn decode(&self, entry: &Entry, stored: &Stored) -> Result<Object, ApiError> {
         self.decode_value(entry, &stored.key, &stored.value, stored.revision)
     }
@@ -158,7 +158,7 @@ impl Registry {
     }
 }
 
-/// A refusal of the storage in the words of the API.
+/// Converts a storage error to an API error.
 pub fn storage_error(error: StorageError) -> ApiError {
     match error {
         StorageError::Compacted { .. } => ApiError::expired(error.to_string()),

@@ -11,7 +11,7 @@ use crate::random::Random;
 /// Names that are generated end in five random characters, within this many bytes.
 const GENERATED_NAME_BASE_BYTES: usize = 58;
 
-/// Takes out of a new object what only the server sets.
+/// Removes the server-set fields from a new object.
 pub fn wipe_new(object: &mut Object) {
     let metadata = object::metadata_mut(object);
     for name in SET_BY_SERVER {
@@ -19,7 +19,7 @@ pub fn wipe_new(object: &mut Object) {
     }
 }
 
-/// Gives a new object its identity.
+/// Sets a new object's UID and creation time.
 pub fn fill_new(object: &mut Object, now: Now, random: &Random) {
     wipe_new(object);
     let metadata = object::metadata_mut(object);
@@ -40,7 +40,7 @@ pub fn generated_name(object: &Object, random: &Random) -> Option<String> {
     Some(format!("{}{}", &prefix[..end], random.name_suffix()))
 }
 
-/// The rules of a new object's metadata that its kind has.
+/// Validates a new object's metadata by its kind's rules.
 pub fn validate_new(object: &Object, entry: &Entry) -> Vec<FieldError> {
     let strategy = &entry.strategy;
     if strategy.metadata_rules == MetadataRules::None {

@@ -59,7 +59,7 @@ impl Registry {
         Err(ApiError::modified(target.resource(), &target.name))
     }
 
-    /// Server-side apply: creates the object or changes it into what the manager says.
+    /// Server-side apply: creates the object or merges the manager's configuration into it.
     pub async fn apply(
         &self,
         target: &Target,
@@ -93,7 +93,7 @@ impl Registry {
         Err(ApiError::modified(target.resource(), &target.name))
     }
 
-    /// What an apply leads to, as an object of the resource, checked as if it had been sent.
+    /// Decodes and checks the result of an apply as if it were a request body.
     fn read_applied(
         &self,
         target: &Target,
@@ -115,7 +115,7 @@ impl Registry {
         Ok(self.completed(target, into_object(decoded.value)))
     }
 
-    /// The object with what a client may leave out.
+    /// Applies defaults and normalizes the object.
     pub(super) fn completed(&self, target: &Target, object: Object) -> Object {
         target.entry.completed(object)
     }

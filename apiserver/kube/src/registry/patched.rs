@@ -1,4 +1,4 @@
-//! What a patch leads to, as an object; and how it is told when it is none.
+//! Applies a patch and decodes the result, with kube-apiserver's errors.
 
 use http::StatusCode;
 use mainstay_json::Value;
@@ -15,11 +15,11 @@ use super::context::WriteContext;
 use super::patch::PatchKind;
 use super::{Registry, Target};
 
-/// A patch that could be read.
+/// A parsed patch.
 pub(super) struct Patch {
     kind: PatchKind,
     value: Value,
-    /// Fields that it names twice.
+    /// Messages about duplicate fields.
     problems: Vec<String>,
 }
 
@@ -39,7 +39,7 @@ impl Patch {
 }
 
 impl Registry {
-    /// The object that the patch makes of the old one, checked as if it had been sent.
+    /// Patches the old object and checks the result as if it were a request body.
     pub(super) fn patched(
         &self,
         target: &Target,
@@ -76,14 +76,14 @@ impl Registry {
     }
 }
 
-/// The answer to a patch that leads to no object of the kind.
+/// The error for a patch whose result does not decode.
 fn no_object(shown: &str, problem: &str) -> ApiError {
     let nothing = Named { group: "", kind: "" };
     ApiError::invalid(nothing, "", &[FieldError::invalid("patch", shown, problem)])
 }
 
-/// The patched document as kube-apiserver tells it: objects that the patch went into have their
-/// keys in alphabetical order, all others are as they were written.
+/// Formats the patched document as kube-apiserver does: objects that the patch touched have sorted
+/// keys, and the others keep their order.
 fn touched_text(schema: &Schema, type_id: TypeId, patched: &Value, old: &Object) -> String {
     let mut text = String::new();
     let old = Value::Object(old.clone());
@@ -166,7 +166,7 @@ pub(super) fn apply_patch(
                 StrategicError::Internal(text) => ApiError::internal(text),
             },
         ),
-        PatchKind::Apply => unreachable!("server-side apply takes its own road"),
+        PatchKind::Apply => unreachable!("server-side apply is handled separately"),
     }
 }
 

@@ -21,7 +21,7 @@ impl Registry {
         self.in_version(&target.entry, stored).await
     }
 
-    /// Waits until the store of a directory has reached a revision, not for ever.
+    /// Waits up to [`FRESHNESS_WAIT`] for the store of a directory to reach a revision.
     pub async fn wait_for(&self, directory: &str, revision: i64) -> Result<(), ApiError> {
         wait_for(&*self.storage, directory.as_bytes(), revision).await
     }

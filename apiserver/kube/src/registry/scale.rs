@@ -1,4 +1,4 @@
-//! The `scale` subresource: the number of replicas, of whatever has replicas.
+//! The `scale` subresource.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::limits::UPDATE_TRIES;
@@ -92,12 +92,12 @@ impl Registry {
     }
 }
 
-/// Where an object of this resource has its replicas.
+/// The replica paths of a custom resource.
 fn paths(entry: &Entry) -> Option<&ScalePaths> {
     entry.custom.as_ref().and_then(|custom| custom.scale.as_ref())
 }
 
-/// Sets the number of wanted replicas.
+/// Sets the desired replicas.
 pub fn set_replicas(entry: &Entry, object: &mut Object, replicas: i64) {
     let custom = paths(entry).and_then(|paths| paths.replicas.fields());
     let path = custom.unwrap_or_else(|| vec!["spec", "replicas"]);
@@ -106,7 +106,7 @@ pub fn set_replicas(entry: &Entry, object: &mut Object, replicas: i64) {
     parent.insert((*last).to_owned(), replicas.into());
 }
 
-/// The number of wanted replicas, that of those there are, and what selects their pods.
+/// The desired replicas, the current replicas and the pod selector.
 fn replicas_of(entry: &Entry, object: &Object) -> (i64, i64, String) {
     let Some(paths) = paths(entry) else {
         let selector = object::at(object, &["spec", "selector"]).unwrap_or(&Value::Null);

@@ -1,5 +1,5 @@
-//! What selectors need to know of a stored object. Where it can be, that is read in its text: a tree
-//! costs several times as much.
+//! The labels and fields that selectors match on. They are read from the stored text where
+//! possible, because decoding costs several times as much.
 
 use std::cell::{OnceCell, RefCell};
 
@@ -16,20 +16,21 @@ use super::Registry;
 use super::catalog::Entry;
 use crate::storage::Stored;
 
-/// A stored object that many look at, all by the same [`Entry`]. What is read of it is read once.
+/// A stored object whose labels and fields are read lazily and cached. All readers must use the
+/// same [`Entry`].
 #[derive(Debug)]
 pub struct Seen {
     key: Bytes,
     pub value: Bytes,
     revision: i64,
     labels: OnceCell<Value>,
-    /// By their names; a resource has few that can be selected.
+    /// By name. A resource has few selectable fields.
     fields: RefCell<Vec<(Text, String)>>,
     object: OnceCell<Object>,
 }
 
 impl Seen {
-    /// `revision` is the one that the object is shown with.
+    /// `revision` becomes the object's resourceVersion.
     pub fn new(key: Bytes, value: Bytes, revision: i64) -> Seen {
         let (labels, fields, object) = Default::default();
         Seen { key, value, revision, labels, fields, object }
@@ -73,7 +74,7 @@ impl Seen {
         Ok(text)
     }
 
-    /// Whether that [`field`](Seen::field) is `wanted`.
+    /// Whether the [`field`](SelectableFields::field) equals `expected`.
     pub fn has(
         &self,
         registry: &Registry,
@@ -110,7 +111,7 @@ impl Seen {
         Ok(self.object.get_or_init(|| object))
     }
 
-    /// As much of the object as `shape` is made of, for the caller alone.
+    /// Decodes as much of the object as `shape` needs, without caching it.
     pub fn for_shape(
         &self,
         registry: &Registry,

@@ -16,7 +16,7 @@ use super::seen::Seen;
 use super::{Registry, Target};
 use crate::storage::Stored;
 
-/// Which objects of a resource a client wants to see.
+/// The name, label and field selectors of a request.
 #[derive(Clone)]
 pub struct Selection {
     pub(super) entry: Rc<Entry>,
@@ -72,7 +72,7 @@ impl Selection {
 
     /// Whether a stored object is selected.
     pub fn matches_stored(&self, registry: &Registry, stored: &Stored) -> Result<bool, ApiError> {
-        // Most of a list fail here, for which nothing has to be allocated.
+        // Most objects of a list fail here, without any allocation.
         if let Some((key, wanted)) = self.exact_label()
             && let Some(label) = glance(&stored.value, ["metadata", "labels", key])
             && label != wanted
@@ -82,7 +82,7 @@ impl Selection {
         Ok(self.selects_all() || self.matches(registry, &Seen::of(stored))?)
     }
 
-    /// The same for one that others look at, too. Only as much of it is read as is needed.
+    /// Whether a shared object is selected. Reads only as much of it as needed.
     pub fn matches(&self, registry: &Registry, seen: &Seen) -> Result<bool, ApiError> {
         let entry = &self.entry;
         if !self.labels.is_empty() && !self.labels.matches_value(seen.labels(registry, entry)?) {
@@ -96,14 +96,14 @@ impl Selection {
         Ok(self.name.is_empty() || seen.has(registry, entry, "metadata.name", &self.name)?)
     }
 
-    /// A field beside the name that must have one value, if there is one: by it watches are found.
+    /// A non-metadata field that must equal one value. Watches are indexed by it.
     pub fn exact_field(&self) -> Option<(&str, &str)> {
         let is_exact = |one: &&FieldRequirement| one.equal && !one.field.starts_with("metadata.");
         let exact = self.fields.requirements().iter().find(is_exact)?;
         Some((&exact.field, &exact.value))
     }
 
-    /// The same for labels.
+    /// A label that must equal one value.
     pub fn exact_label(&self) -> Option<(&str, &str)> {
         self.labels.exact()
     }

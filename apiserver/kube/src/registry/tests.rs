@@ -1,4 +1,4 @@
-//! What all resources do alike, on storage in memory.
+//! Tests of the generic verbs on in-memory storage.
 
 use std::future::Future;
 use std::rc::Rc;
@@ -35,12 +35,12 @@ pub(crate) fn later(seconds: u64) -> Now {
     Now::new(SystemTime::UNIX_EPOCH + Duration::from_secs(1_700_000_000 + seconds))
 }
 
-/// Storage in memory never lets one wait.
+/// Runs a future that never waits, as with in-memory storage.
 pub(crate) fn done<T>(future: impl Future<Output = T>) -> T {
     future.now_or_never().expect("nothing to wait for")
 }
 
-/// Names, where to go on, how many are left.
+/// Names, continue token and remaining count.
 type ListedPage = (Vec<String>, Option<String>, Option<usize>);
 
 pub(crate) struct World(pub(crate) Rc<Registry>);
@@ -96,7 +96,7 @@ impl World {
         done(self.0.create(&target, into_object(object), &self.context())).map(|saved| saved.object)
     }
 
-    /// A new ConfigMap, stored as one of a client is: so that it can be served without a tree.
+    /// Creates a ConfigMap that can be served without decoding, like a client's.
     pub(crate) fn stored_map(&self, name: &str) -> (Target, crate::storage::Stored) {
         let metadata = json!({"name": name, "annotations": {name: "1"}});
         let map = json!({"kind": "ConfigMap", "apiVersion": "v1", "metadata": metadata, "data": {"k": "<v>"}});
@@ -213,7 +213,7 @@ fn metadata_of_a_new_object() {
         message(world.create("", "configmaps", named)),
         "configmaps \"g\" already exists, the server was not able to generate a unique name for the object"
     );
-    // Some kinds have no rules for their metadata but those of all.
+    // Some kinds have only the generic metadata rules.
     let event = json!({"metadata": {"name": "A_b", "finalizers": ["a"]}, "involvedObject": {"namespace": "ns"}});
     assert!(world.create("", "events", event).is_ok());
     let odd = json!({"metadata": {"name": "x", "finalizers": ["a.example"]}});
@@ -221,7 +221,7 @@ fn metadata_of_a_new_object() {
     assert!(refused.contains("metadata.finalizers[0]"), "{refused}");
     let refused = message(world.create("", "pods", pod(json!({"preemptionPolicy": "Never"}))));
     assert!(refused.contains("the string value of PreemptionPolicy (Never)"), "{refused}");
-    // The class of pods that name none.
+    // The default priority class.
     let class = json!({"metadata": {"name": "usual"}, "value": 7, "globalDefault": true, "preemptionPolicy": "Never"});
     world.create("scheduling.k8s.io", "priorityclasses", class).unwrap();
     let created = world.create("", "pods", pod(json!({}))).unwrap();

@@ -1,4 +1,4 @@
-//! Replacing an object, or a part of it, with retries when others write too.
+//! Updating an object or one of its subresources, with retries on conflicts.
 
 use bytes::Bytes;
 use mainstay_machinery::limits::UPDATE_TRIES;
@@ -21,7 +21,7 @@ use crate::storage::{Stored, Write, Written};
 pub struct Saved {
     pub object: Object,
     pub created: bool,
-    /// The object as it was written, if it was.
+    /// The stored record, if anything was written.
     pub stored: Option<Stored>,
 }
 
@@ -31,11 +31,11 @@ impl Saved {
     }
 }
 
-/// What a write makes of the object that is there.
+/// The new state of an update.
 pub(super) enum Change {
-    /// This, its managed fields not yet brought up to date.
+    /// The managed fields still need to be updated.
     Untracked(Object),
-    /// This, with managed fields.
+    /// The managed fields are up to date.
     Tracked(Object),
 }
 
@@ -81,7 +81,7 @@ impl Registry {
         self.create(target, object, context).await
     }
 
-    /// The preconditions that an update carries in its object.
+    /// Checks the UID and resourceVersion preconditions in the object.
     fn check_versions(&self, target: &Target, new: &Object, old: &Object) -> Result<(), ApiError> {
         let uid = object::uid(new);
         if !uid.is_empty() && uid != object::uid(old) {
@@ -104,7 +104,7 @@ impl Registry {
         check_version(target, version, old)
     }
 
-    /// One try to write. `None`: somebody else was faster, read again.
+    /// Makes one attempt to write. `None` means a conflict: read the object again.
     pub(super) async fn try_save(
         &self,
         target: &Target,
@@ -116,7 +116,7 @@ impl Registry {
         let entry = &target.entry;
         let mut new = self.prepare(target, change, old, context)?;
         if admission::update(self, target, &mut new, old, context).await? {
-            // What a client can't change, its webhooks can't change either.
+            // Webhooks are subject to the same restrictions as the client.
             check_namespace(target, &mut new)?;
             dedup_owners_after_admission(&mut new, context);
             new = self.prepare(target, Change::Tracked(new), old, context)?;
@@ -176,7 +176,7 @@ impl Registry {
         }
     }
 
-    /// What will be stored: the client's object with all that the client can't change.
+    /// Builds the object to store, restoring the fields that the client cannot change.
     fn prepare(
         &self,
         target: &Target,
@@ -224,7 +224,7 @@ impl Registry {
         context: &WriteContext,
     ) -> Result<(), ApiError> {
         let entry = &target.entry;
-        // Once as every object, and once by the rules of its kind, which begin with the same.
+        // kube-apiserver validates metadata twice: generically, and in the kind's own rules.
         let namespaced = entry.resource.namespaced;
         let mut errors = metadata::validate(new, namespaced, names::path_segment);
         let of_change = metadata::validate_update(new, old);
@@ -268,7 +268,7 @@ impl Registry {
         Err(ApiError::invalid(entry.named_kind_of(new), object::name(new), &errors))
     }
 
-    /// The last finalizer is gone from an object that was to be deleted: now it is.
+    /// Removes a terminating object whose last finalizer is gone.
     async fn remove_finished(
         &self,
         target: &Target,
@@ -292,7 +292,7 @@ impl Registry {
     }
 }
 
-/// The resourceVersion that the client's object carries; none for "whatever is there".
+/// The object's resourceVersion, or `None` for an unconditional update.
 pub(super) fn requested_version(object: &Object) -> Result<Option<i64>, ApiError> {
     match object::meta_text(object, "resourceVersion") {
         "" | "0" => Ok(None),
@@ -335,7 +335,7 @@ pub(super) fn check_name(target: &Target, object: &mut Object) -> Result<(), Api
     }
 }
 
-/// A write of the object leaves its status alone, a write of the status everything else.
+/// A write to the main resource keeps the old status. A write to the status keeps everything else.
 fn separate_status(target: &Target, new: &mut Object, old: &Object) {
     match target.subresource.as_str() {
         "status" | "approval" => {
@@ -363,7 +363,7 @@ fn separate_status(target: &Target, new: &mut Object, old: &Object) {
     }
 }
 
-/// Generation counts the changes of what the object's owner wants.
+/// Increments the generation when the desired state changes.
 fn set_generation(target: &Target, new: &mut Object, old: &Object) {
     let empty = Object::new();
     let before = object::metadata(old).unwrap_or(&empty);
@@ -376,7 +376,7 @@ fn set_generation(target: &Target, new: &mut Object, old: &Object) {
         && counted
             .map(|field| ["metadata", *field])
             .any(|path| !object::same(object::at(new, &path), object::at(old, &path)));
-    // A status is of the owner's making where nobody else can write it.
+    // Without a status subresource, status counts as desired state.
     let custom = target.entry.custom.as_ref();
     let counts_status = custom.is_some_and(|custom| !custom.has_status);
     let is_wanted = |name: &str| is_wanted(name) || (counts_status && name == "status");
@@ -400,7 +400,7 @@ fn is_wanted(field: &str) -> bool {
     !matches!(field, "kind" | "apiVersion" | "metadata" | "status")
 }
 
-/// An object that was to be deleted and that nobody holds back any more.
+/// Whether a terminating object has no grace period or finalizers left.
 fn is_finished(object: &Object) -> bool {
     let grace = object::at(object, &["metadata", "deletionGracePeriodSeconds"]);
     let grace_is_over = grace.and_then(mainstay_json::Value::as_i64).unwrap_or(0) == 0;

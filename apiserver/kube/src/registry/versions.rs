@@ -1,5 +1,5 @@
-//! Objects in the version that somebody wants: custom ones may need a webhook for it. Everything else
-//! goes on as if they had been stored like that.
+//! Converts stored objects to the requested version, through a webhook where a custom resource has
+//! one. Later steps treat the result as the stored bytes.
 
 use bytes::Bytes;
 use mainstay_machinery::limits::CONVERSION_BYTES;
@@ -13,7 +13,7 @@ use crate::crd::conversion::Conversion;
 use crate::storage::Stored;
 
 impl Registry {
-    /// Brings stored objects into the version of `entry`. Costs nothing where no webhook is needed.
+    /// Converts stored values to the version of `entry`. Does nothing without a webhook.
     pub async fn bring_to_version(
         &self,
         entry: &Entry,
@@ -36,7 +36,7 @@ impl Registry {
             if object::text(&object, "apiVersion") == entry.api_version {
                 continue;
             }
-            // No question is larger than an answer to it may be.
+            // Batches are bounded so that the webhook's response stays within its limit.
             if bytes + stored.len() > CONVERSION_BYTES {
                 let full = std::mem::take(&mut waiting);
                 convert_stored(self, conversion, entry, full).await?;
@@ -48,7 +48,7 @@ impl Registry {
         convert_stored(self, conversion, entry, waiting).await
     }
 
-    /// The same for what was just read.
+    /// Converts one stored record.
     pub(super) async fn in_version(
         &self,
         entry: &Entry,
@@ -74,7 +74,7 @@ impl Registry {
         Ok(value::encode(&object))
     }
 
-    /// An object from one version of its resource to another.
+    /// Converts an object between two versions of its resource.
     pub async fn convert(
         &self,
         from: &Entry,
@@ -97,7 +97,7 @@ async fn convert_one(
     object: Object,
     api_version: &str,
 ) -> Result<Object, ApiError> {
-    // Boxed: a question holds a lot while it waits.
+    // Boxed, because the webhook call is a large future.
     let converted = Box::pin(conversion.convert(registry, vec![object], api_version)).await?;
     converted.into_iter().next().ok_or_else(|| ApiError::internal("no objects returned"))
 }

@@ -18,17 +18,17 @@ struct Wire {
     start: String,
 }
 
-/// Where a list goes on.
+/// The position at which a list continues.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ContinueToken {
-    /// The revision of the pages before; negative for "the newest there is".
+    /// The revision of the earlier pages, or negative for the latest.
     pub revision: i64,
     /// The first key of the page.
     pub start_key: String,
 }
 
 impl ContinueToken {
-    /// `directory` is the list's: the token holds what follows it.
+    /// Encodes the token with its key relative to the list's `directory`.
     pub fn encode(&self, directory: &str) -> String {
         let start = self.start_key.strip_prefix(directory).unwrap_or(&self.start_key).to_owned();
         let wire = Wire { version: VERSION.to_owned(), revision: self.revision, start };

@@ -1,4 +1,4 @@
-//! The store in this process as storage.
+//! [`Storage`] on the embedded store.
 
 use std::cell::RefCell;
 
@@ -37,7 +37,7 @@ impl Embedded {
         Ok((record.as_ref().map(stored), revision))
     }
 
-    /// The lease that an object of so many seconds is attached to; a new one at most once a minute.
+    /// The shared lease for an object with this TTL. A new one is granted about once a minute.
     async fn lease_for(&self, ttl_seconds: i64) -> Result<i64, StoreError> {
         let now_ms = timer::monotonic_ms();
         if let Some(id) = self.shared_lease.borrow_mut().attach(ttl_seconds, now_ms) {
@@ -52,7 +52,7 @@ impl Embedded {
         let ttl_seconds = write.ttl_seconds;
         let lease = self.lease_for(ttl_seconds).await?;
         match self.store.transact(transaction(write.clone(), lease)).await {
-            // A client of the etcd door revoked it.
+            // An etcd client revoked the lease.
             Err(StoreError::LeaseNotFound(_)) => {
                 self.shared_lease.borrow_mut().forget(lease);
                 let lease = self.lease_for(ttl_seconds).await?;
@@ -63,7 +63,7 @@ impl Embedded {
     }
 }
 
-/// A deletion leaves nothing that could end by itself.
+/// A deletion needs no lease.
 fn wanted_ttl_seconds(write: &Write) -> i64 {
     if write.value.is_some() { write.ttl_seconds } else { 0 }
 }
@@ -148,7 +148,7 @@ impl Storage for Embedded {
     }
 }
 
-/// Write if the key still has the expected revision, else read what is there.
+/// A compare-and-swap that reads the current value on failure.
 fn transaction(write: Write, lease: i64) -> Transaction {
     let range = KeyRange::Single(write.key.clone());
     let operation = match write.value {
@@ -212,9 +212,8 @@ impl ChangeStream for EmbeddedChanges {
     }
 }
 
-/// A change is nothing without what was there before: whether it matches a selection is a question
-/// of both. What was there may be compacted by the time that a slow watcher is told; it must then
-/// begin anew, as if the change itself were compacted.
+/// Selectors need both the old and the new value. If the old one was compacted before a slow
+/// watcher read it, the watch fails as compacted.
 fn change(event: &Event) -> Result<Change, StorageError> {
     let record = &event.record;
     let had_previous = record.is_tombstone() || record.version() > 1;
@@ -246,7 +245,7 @@ fn refusal(error: StoreError) -> StorageError {
             StorageError::Future { requested, current }
         }
         StoreError::TooManyRequests => StorageError::Busy,
-        // In the words that operators of an API server with an etcd know.
+        // The messages that operators know from etcd.
         StoreError::NoSpace => {
             StorageError::Unavailable("etcdserver: mvcc: database space exceeded".to_owned())
         }

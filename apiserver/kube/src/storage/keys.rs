@@ -1,9 +1,9 @@
 //! Keys, laid out as a kube-apiserver does: `/registry/<prefix>/[<namespace>/]<name>`.
 
-/// Below this everything of Kubernetes lies.
+/// The prefix of all Kubernetes keys.
 pub const ROOT: &str = "/registry/";
 
-/// Where kube-apiservers agree on who compacts: the key that they write every interval.
+/// The key through which API servers coordinate compaction.
 pub const COMPACT_REVISION_KEY: &str = "compact_rev_key";
 
 /// The directory of a resource, or of one of its namespaces. Ends in a slash.

@@ -1,5 +1,5 @@
-//! Leases that many short-lived objects of one core share, as kube-apiserver's lease manager does:
-//! an object with a lease of its own would cost the store as many leases as there are events.
+//! Shares one lease among many expiring objects, as kube-apiserver's lease manager does. Otherwise
+//! the store would hold one lease per Event.
 
 use mainstay_machinery::limits::{LEASE_OBJECTS, LEASE_REUSE_SECONDS};
 
@@ -10,19 +10,19 @@ pub(super) struct SharedLease(Option<Current>);
 #[derive(Debug)]
 struct Current {
     id: i64,
-    /// What the objects asked for; the lease itself lives longer.
+    /// The objects' TTL. The lease itself lives longer.
     ttl_seconds: i64,
     granted_ms: u64,
     objects: usize,
 }
 
-/// The time to grant a lease for, so that the last object that is attached still gets its own.
+/// The lease TTL that gives the last attached object its full TTL.
 pub(super) fn granted_seconds(ttl_seconds: i64) -> i64 {
     ttl_seconds.saturating_add(LEASE_REUSE_SECONDS)
 }
 
 impl SharedLease {
-    /// The lease for one more object that shall live so long; `None` when a new one is needed.
+    /// Attaches one more object with this TTL. Returns `None` if a new lease is needed.
     pub(super) fn attach(&mut self, ttl_seconds: i64, now_ms: u64) -> Option<i64> {
         let current = self.0.as_mut()?;
         let age_ms = now_ms.saturating_sub(current.granted_ms);
@@ -36,12 +36,12 @@ impl SharedLease {
         Some(current.id)
     }
 
-    /// Takes a lease that was granted for an object at `now_ms` as the one to share.
+    /// Starts sharing a lease that was granted for one object at `now_ms`.
     pub(super) fn granted(&mut self, id: i64, ttl_seconds: i64, now_ms: u64) {
         self.0 = Some(Current { id, ttl_seconds, granted_ms: now_ms, objects: 1 });
     }
 
-    /// Somebody revoked a lease.
+    /// Stops sharing a revoked lease.
     pub(super) fn forget(&mut self, id: i64) {
         if self.0.as_ref().is_some_and(|current| current.id == id) {
             self.0 = None;

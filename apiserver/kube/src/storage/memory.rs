@@ -1,4 +1,4 @@
-//! Storage in a map, for tests and measurements: every future is ready at once.
+//! In-memory storage for tests and benchmarks. Every future is ready at once.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -10,7 +10,7 @@ use super::{ChangeStream, LocalFuture, Page, Storage, StorageError, Stored, Writ
 /// The versions of a key, oldest first; no value is a deletion.
 type Versions = Vec<(i64, Option<Bytes>)>;
 
-/// Every version of every key, for ever.
+/// Keeps every version of every key.
 #[derive(Default)]
 pub struct Memory(RefCell<State>);
 

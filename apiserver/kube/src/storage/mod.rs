@@ -1,6 +1,6 @@
-//! Where objects are kept: a small trait (get, range, transact, watch) with two implementations, the
-//! store in this process (`embedded`) and an etcd elsewhere (`remote`), or several of those (`parted`);
-//! the layout of keys, and objects as stored bytes.
+//! Object storage: a small trait (get, range, write, watch), the key layout and the value encoding.
+//! It is implemented by the embedded store (`embedded`), an external etcd (`remote`) and a router
+//! over several of those (`prefix_router`).
 
 pub mod continue_token;
 pub mod embedded;
@@ -16,7 +16,7 @@ use std::pin::Pin;
 
 use bytes::Bytes;
 
-/// A future of this core.
+/// A boxed future that stays on one core.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 
 /// One stored version of one key.
@@ -26,9 +26,10 @@ pub struct Stored {
     pub value: Bytes,
     /// The resourceVersion.
     pub revision: i64,
-    /// It is stored in a way that is not wanted any more: the next update writes it in any case.
+    /// The value uses an outdated encryption key or provider, so the next update writes it even if
+    /// unchanged.
     pub stale: bool,
-    /// Nobody has updated it since it was created.
+    /// The key has not been updated since its creation.
     pub first: bool,
 }
 
@@ -42,7 +43,7 @@ pub struct Page {
     pub remaining: usize,
 }
 
-/// A write that happens only if nothing happened to the key before.
+/// A compare-and-swap on one key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Write {
     pub key: Bytes,
@@ -50,16 +51,16 @@ pub struct Write {
     pub expected_revision: i64,
     /// `None` deletes.
     pub value: Option<Bytes>,
-    /// Seconds until the store may delete the key by itself, which it does soon after; 0 for never.
+    /// The TTL in seconds, or 0 for none. The key expires shortly after it.
     pub ttl_seconds: i64,
 }
 
-/// What became of a [`Write`].
+/// The result of a [`Write`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Written {
     /// The revision of the write.
     Done(i64),
-    /// Somebody was faster: this is there now.
+    /// The comparison failed. Holds the current value.
     Lost(Option<Stored>),
 }
 
@@ -77,12 +78,12 @@ pub struct Change {
 /// Changes in order of their revisions.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Changes {
-    /// Everything up to this revision has been handed out.
+    /// All changes up to this revision have been delivered.
     pub revision: i64,
     pub changes: Vec<Change>,
 }
 
-/// Why the storage refused.
+/// A storage failure.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum StorageError {
     /// The revision is older than the history that is kept.
@@ -98,25 +99,25 @@ pub enum StorageError {
 
 /// A cursor over changes.
 pub trait ChangeStream {
-    /// The next changes; waits while there are none. Safe to drop and call again.
+    /// Waits for the next changes. Safe to cancel.
     fn next(&mut self) -> LocalFuture<'_, Result<Changes, StorageError>>;
 
-    /// The revision up to which everything was handed out, when nothing more waits.
+    /// The revision up to which everything was delivered, if nothing is pending.
     fn synced_revision(&self) -> Option<i64>;
 
-    /// Changes of keys with these prefixes are of no interest: they may be left out.
+    /// Allows the stream to omit keys with these prefixes.
     fn pass_over(&mut self, _prefixes: &'static [&'static str]) {}
 }
 
-/// Where objects are kept.
+/// A versioned key-value store for objects.
 pub trait Storage {
     fn get<'a>(
         &'a self,
         key: &'a [u8],
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>>;
 
-    /// Like [`get`](Storage::get), but perhaps not the newest version: for who goes on with a [`Write`] that
-    /// expects it. A member of a cluster need not ask the others for that.
+    /// Like [`get`](Storage::get), but possibly stale, for callers that follow with a [`Write`] on
+    /// that revision. A cluster member serves it locally.
     fn get_recent<'a>(
         &'a self,
         key: &'a [u8],
@@ -145,15 +146,14 @@ pub trait Storage {
         start_revision: i64,
     ) -> LocalFuture<'a, Result<Box<dyn ChangeStream>, StorageError>>;
 
-    /// The newest revision that is known here of the store that has keys like this one.
+    /// The latest locally known revision of the store that holds `key`.
     fn revision(&self, key: &[u8]) -> i64;
 
-    /// The newest revision of that store that there is anywhere.
+    /// The latest committed revision of the store that holds `key`.
     fn newest_revision<'a>(&'a self, key: &'a [u8]) -> LocalFuture<'a, Result<i64, StorageError>> {
         Box::pin(std::future::ready(Ok(self.revision(key))))
     }
 
-    /// Forgets history up to and including `revision`; where several stores are one, that of the
-    /// store without resources of its own.
+    /// Compacts history up to `revision`. A router compacts only its default store.
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>>;
 }

@@ -1,15 +1,13 @@
-//! Several stores behind one: the objects of some resources are kept apart from all others, as events of a
-//! large cluster are.
+//! Routes some resources to stores of their own, as large clusters do with Events.
 //!
-//! Each store has revisions of its own. That is no difference for clients, who compare the versions of
-//! objects of one resource only; what looks at all resources at once sees those that have no store of
-//! their own.
+//! Each store has its own revisions. Clients are unaffected, since they compare versions only
+//! within a resource. A read across all resources sees only the default store.
 
 use std::rc::Rc;
 
 use super::{ChangeStream, LocalFuture, Page, Storage, StorageError, Stored, Write, Written};
 
-/// A store for what no part has, and the parts by the directories of their keys.
+/// A default store, and other stores by key prefix.
 pub struct Parted {
     rest: Rc<dyn Storage>,
     parts: Vec<(String, Rc<dyn Storage>)>,
@@ -80,7 +78,7 @@ mod tests {
     use crate::storage::memory::Memory;
 
     fn done<T>(future: LocalFuture<'_, T>) -> T {
-        future.now_or_never().expect("memory answers at once")
+        future.now_or_never().expect("in-memory storage never waits")
     }
 
     #[test]

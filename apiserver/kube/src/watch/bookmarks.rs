@@ -1,17 +1,17 @@
-//! When a watch is sent a bookmark, and of which revision.
+//! Schedules a watch's bookmarks.
 
 use mainstay_machinery::limits::BOOKMARK_INTERVAL;
 
 const INTERVAL_MS: u64 = BOOKMARK_INTERVAL.as_millis() as u64;
 
-/// What a watch has to know for its bookmarks. A bookmark never runs ahead of an event that is still
-/// to be sent, and is due after its time however busy the store is: a client whose selection matches
-/// nothing learns of the revision by bookmarks alone.
+/// A watch's bookmark state. A bookmark never passes an unsent event, and is due on time however
+/// busy the store is: a client whose selectors match nothing learns the revision only from
+/// bookmarks.
 pub(super) struct Bookmarks {
     wanted: bool,
     next_ms: u64,
-    /// When they are due within the interval: the same for all watches of a connection, so that a node's
-    /// watches wake once and are written at once.
+    /// The offset within the interval. It is equal for all watches of a connection, so that they
+    /// wake and write together.
     phase_ms: u64,
     /// Everything up to here was written for the client.
     delivered_revision: i64,
@@ -25,17 +25,18 @@ impl Bookmarks {
         Bookmarks { wanted, next_ms, phase_ms, delivered_revision }
     }
 
-    /// All changes up to `revision` were written, or were none of this watch.
+    /// Records that all changes up to `revision` were sent or filtered out.
     pub(super) fn delivered(&mut self, revision: i64) {
         self.delivered_revision = self.delivered_revision.max(revision);
     }
 
-    /// When the next one is due, if that is before `deadline_ms`.
+    /// The time of the next bookmark, or `deadline_ms` if that is earlier.
     pub(super) fn wake_ms(&self, deadline_ms: u64) -> u64 {
         if self.wanted { deadline_ms.min(self.next_ms) } else { deadline_ms }
     }
 
-    /// The revision of the bookmark to write now. `synced_revision`: no change up to there waits.
+    /// The revision of the bookmark that is due, if any. No change up to `synced_revision` is
+    /// pending.
     pub(super) fn due(&mut self, now_ms: u64, synced_revision: Option<i64>) -> Option<i64> {
         if !self.wanted || now_ms < self.next_ms {
             return None;
@@ -46,7 +47,7 @@ impl Bookmarks {
     }
 }
 
-/// The first moment after now that lies so far behind a multiple of the interval.
+/// The first time after now at this offset within the interval.
 fn next_ms(now_ms: u64, phase_ms: u64) -> u64 {
     now_ms + INTERVAL_MS - (now_ms + INTERVAL_MS - phase_ms) % INTERVAL_MS
 }
@@ -74,10 +75,10 @@ mod tests {
         let mut bookmarks = Bookmarks::new(true, 0, 0, 10);
         for (now_ms, delivered, synced, expected) in [
             (INTERVAL_MS - 1, 11, Some(11), None),
-            // Never level with the store.
+            // The watch never catches up with the store.
             (INTERVAL_MS, 20, None, Some(20)),
             (INTERVAL_MS + 1, 21, None, None),
-            // Nothing happened that the watch asks for.
+            // No matching change happened.
             (2 * INTERVAL_MS, 21, Some(30), Some(30)),
             (3 * INTERVAL_MS, 29, None, Some(30)),
         ] {

@@ -1,5 +1,4 @@
-//! A change as watches look at it. What has to be read and written for it is read and written once, for
-//! all watches of a [`Feed`](super::feed::Feed).
+//! A change, decoded and encoded once for all watches of a [`Feed`](super::feed::Feed).
 
 use std::cell::RefCell;
 
@@ -23,7 +22,7 @@ pub(super) struct Event {
     written: RefCell<Vec<Written>>,
 }
 
-/// An event as it is sent to clients that want whole objects, or their metadata.
+/// A cached encoding of the event.
 #[derive(Debug)]
 struct Written {
     kind: &'static str,
@@ -39,8 +38,8 @@ impl Event {
         Event { key, revision, before, after, written: RefCell::default() }
     }
 
-    /// What it is to a selection, and the object that it shows; nothing if neither the old nor the new
-    /// object is selected.
+    /// The event type and object for a selection, or `None` if neither the old nor the new object
+    /// matches.
     pub(super) fn seen_by(
         &self,
         selection: &Selection,
@@ -61,7 +60,7 @@ impl Event {
         Ok(seen.as_ref().map(|seen| (kind, seen)))
     }
 
-    /// Its bytes, written by the first who wants them like that.
+    /// The event's encoding in one form. The first caller's `write` produces it.
     pub(super) fn written(
         &self,
         kind: &'static str,
@@ -77,7 +76,7 @@ impl Event {
         Ok(bytes)
     }
 
-    /// What a field has in the old and in the new object.
+    /// The distinct values of a field in the old and the new object.
     pub(super) fn values_of(
         &self,
         field: &str,

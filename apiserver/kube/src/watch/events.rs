@@ -1,4 +1,4 @@
-//! A change as a client sees it: which event it is for a selection, and its bytes.
+//! Encodes changes as watch events.
 
 use bytes::{BufMut, BytesMut};
 use mainstay_json::{Value, json};
@@ -29,20 +29,20 @@ pub(super) struct EventWriter<'a> {
     pub entry: &'a Entry,
     pub selection: &'a Selection,
     pub representation: Representation,
-    /// The first event as a Table carries the columns, later ones do not.
+    /// Only the first Table event carries column definitions.
     pub columns_sent: &'a mut bool,
     pub now_unix_seconds: i64,
     pub include: IncludeObject,
 }
 
 impl EventWriter<'_> {
-    /// Writes what a change is to this watch, if anything.
+    /// Writes the event for a change, if it matches this watch.
     pub(super) fn event(&mut self, event: &Event, out: &mut BytesMut) -> Result<(), ApiError> {
         let Some((kind, seen)) = event.seen_by(self.selection, self.registry)? else {
             return Ok(());
         };
         let Representation { encoding, shape, .. } = self.representation;
-        // Its ages and columns are not the same for all.
+        // Table rows are not shared, because ages and columns differ between watches.
         if matches!(shape, Shape::Table(_)) {
             let object = seen.object(self.registry, self.entry)?;
             self.tree(kind, object.clone(), out);
@@ -61,7 +61,7 @@ impl EventWriter<'_> {
         Ok(())
     }
 
-    /// Writes an object of the state that the watch starts from.
+    /// Writes an initial event.
     pub(super) fn initial(&mut self, stored: &Stored, out: &mut BytesMut) -> Result<(), ApiError> {
         const KIND: &str = "ADDED";
         let Representation { encoding, shape, .. } = self.representation;
@@ -75,7 +75,7 @@ impl EventWriter<'_> {
         Ok(())
     }
 
-    /// Writes an event without reading the object, where its bytes are what the client wants.
+    /// Writes an event from the stored bytes without decoding, if the representation allows it.
     fn splice(&self, kind: &str, bytes: &[u8], revision: i64, out: &mut BytesMut) -> bool {
         let Some(splice) = &self.entry.splice else { return false };
         let mut framed = |object: Vec<u8>| put_frame(&encode_watch_event(kind, &object), out);
@@ -137,7 +137,7 @@ impl EventWriter<'_> {
     }
 }
 
-/// Writes the event by which a watch ends with a failure.
+/// Writes the ERROR event that ends a watch.
 pub(super) fn write_error(error: &ApiError, encoding: Encoding, out: &mut BytesMut) {
     write_event("ERROR", into_object(error.to_value()), encoding, out);
 }
@@ -158,7 +158,7 @@ fn write_event(kind: &str, object: Object, encoding: Encoding, out: &mut BytesMu
     out.put_slice(b"}\n");
 }
 
-/// In a stream of protobuf, every event stands behind its length.
+/// Protobuf events are prefixed with their length.
 fn put_frame(event: &[u8], out: &mut BytesMut) {
     let length = u32::try_from(event.len()).expect("an object is far smaller than 4 GiB");
     out.put_u32(length);

@@ -1,8 +1,8 @@
-//! A feed: what happens to the objects of one resource, taken from the store once for all watches of this
-//! core. It knows who looks for what, so that a change touches only those whom it concerns.
+//! A feed reads one resource's changes from the store once for all watches of a core. It indexes
+//! the watches, so that a change wakes only those that it may match.
 //!
-//! A watch has no queue here but a [`Place`]: the first change that it has not sent yet. Recent changes lie
-//! in a ring. Who is so slow that his are gone from there goes on with a cursor of his own (`stream`).
+//! A watch has no queue, only a [`Subscription`] that points at its first unsent change in a ring
+//! of recent changes. A watch that falls behind the ring continues with its own cursor (`stream`).
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -28,58 +28,58 @@ pub struct Feed {
 
 #[derive(Default)]
 struct State {
-    /// Oldest first; changes are numbered from the first on.
+    /// Oldest first. `first` is the sequence number of the oldest.
     recent: VecDeque<Event>,
     first: u64,
     bytes: usize,
-    /// Of changes up to here some are not in the ring.
+    /// Changes up to this revision may have left the ring.
     forgotten: i64,
     /// All changes up to here were taken from the store.
     revision: i64,
-    /// Nothing more will come.
+    /// The feed has ended.
     is_over: bool,
     places: Slab<Looker>,
     index: Index,
 }
 
-/// What a watch looks for.
+/// The objects that a watch selects.
 #[derive(Clone)]
 pub struct Interest {
     pub selection: Rc<Selection>,
-    /// All keys begin with it.
+    /// The key prefix.
     pub directory: String,
-    /// It is the directory of all namespaces.
+    /// The prefix covers all namespaces.
     pub everywhere: bool,
 }
 
 struct Looker {
     interest: Interest,
-    /// Its place in the bucket of the index.
+    /// Its position in its index bucket.
     at: usize,
-    /// It has seen everything up to here elsewhere.
+    /// Changes up to this revision were delivered before it subscribed.
     after: i64,
     /// The number and the revision of the first change that it has not sent.
     waiting: Option<(u64, i64)>,
     waker: Option<Waker>,
 }
 
-/// What became of a watch's wish to go on.
+/// The result of delivering pending changes.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Step {
-    /// It was shown everything up to this revision, or as much as it wanted.
+    /// Everything up to this revision was delivered.
     Shown(i64),
-    /// It must go on elsewhere, from this revision on.
+    /// The watch must continue with its own cursor from this revision.
     Gone { from_revision: i64 },
 }
 
 impl Feed {
-    /// One that has seen everything up to `revision` and nothing of it.
+    /// Creates an empty feed that starts after `revision`.
     pub fn new(entry: Rc<Entry>, revision: i64) -> Feed {
         let state = State { forgotten: revision, revision, ..State::default() };
         Feed { entry, state: RefCell::new(state) }
     }
 
-    /// Takes changes of whole revisions in, and wakes those whom they concern.
+    /// Appends the changes of whole revisions and wakes the matching watches.
     pub fn add(&self, changes: impl Iterator<Item = Change>, registry: &Registry) {
         let mut woken = Vec::new();
         let mut state = self.state.borrow_mut();
@@ -112,7 +112,7 @@ impl Feed {
         state.revision = state.revision.max(revision);
     }
 
-    /// Nothing has happened for a while: recent changes need no room any more.
+    /// Frees the ring of an idle feed.
     pub(super) fn rest(&self) {
         let mut state = self.state.borrow_mut();
         state.first += state.recent.len() as u64;
@@ -125,7 +125,7 @@ impl Feed {
         self.state.borrow().is_over
     }
 
-    /// Sends everybody away.
+    /// Ends the feed and wakes all watches.
     pub(super) fn end(&self) {
         let mut state = self.state.borrow_mut();
         state.is_over = true;
@@ -135,7 +135,8 @@ impl Feed {
         woken.into_iter().for_each(Waker::wake);
     }
 
-    /// A place for a watch that has seen everything up to `after`; `None` when changes behind that are gone.
+    /// Subscribes a watch that has everything up to `after`. Returns `None` if later changes have
+    /// left the ring.
     pub fn join(
         self: &Rc<Self>,
         interest: Interest,
@@ -160,7 +161,7 @@ impl Feed {
 }
 
 impl Looker {
-    /// Whether it has to be told of a change; also when that can't be found out.
+    /// Whether a change matches, or matching fails with an error.
     fn wants(&self, event: &Event, registry: &Registry) -> bool {
         event.revision > self.after
             && event.key.starts_with(self.interest.directory.as_bytes())
@@ -168,14 +169,14 @@ impl Looker {
     }
 }
 
-/// A watch's place in a feed, until it is dropped.
+/// A watch's subscription to a feed, until it is dropped.
 pub struct Place {
     feed: Rc<Feed>,
     number: usize,
 }
 
 impl Place {
-    /// Ready when there is something to be shown.
+    /// Ready when changes are pending or the feed has ended.
     pub(super) fn poll_ready(&self, context: &mut Context<'_>) -> Poll<()> {
         let mut state = self.feed.state.borrow_mut();
         let is_over = state.is_over;
@@ -187,8 +188,8 @@ impl Place {
         Poll::Pending
     }
 
-    /// Shows all changes that wait, in their order, until `show` says that it has enough; then the rest of
-    /// their revision, too.
+    /// Delivers pending changes in order until the callback returns true, then completes the
+    /// current revision.
     pub(super) fn show(
         &self,
         registry: &Registry,
@@ -221,7 +222,7 @@ impl Place {
         Ok(Step::Shown(state.revision.max(shown)))
     }
 
-    /// Up to where there is nothing that this watch was not shown.
+    /// The revision up to which everything was delivered, if nothing is pending.
     pub(super) fn synced_revision(&self) -> Option<i64> {
         let state = self.feed.state.borrow();
         let looker = &state.places[self.number];
@@ -234,7 +235,8 @@ impl Drop for Place {
         let mut state = self.feed.state.borrow_mut();
         let state = &mut *state;
         let looker = state.places.remove(self.number);
-        // Not looked for: when a hundred thousand go at once, each would look through all the others.
+        // The position is stored, because searching would be quadratic when many watches end at
+        // once.
         if let Some(moved) = state.index.remove(looker.at, &looker.interest) {
             state.places[moved].at = looker.at;
         }

@@ -1,5 +1,5 @@
-//! Feeds against a naive model: every watch is shown what its selection selects, in order, or is told to go
-//! on elsewhere from where it was.
+//! Checks feeds against a naive model: every watch gets its matching events in order, or is told
+//! where to resume with its own cursor.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -51,12 +51,12 @@ const QUERIES: [&str; 8] = [
 struct Watch {
     interest: Interest,
     place: Option<Place>,
-    /// It goes on from here when it has no place.
+    /// Where it resumes without a subscription.
     from_revision: i64,
     seen: RefCell<Vec<(i64, String)>>,
 }
 
-/// What a watch sees of an event: its revision, and what it is.
+/// The revision and description of an event, if the watch selects it.
 fn sight(world: &World, interest: &Interest, event: &Event) -> Option<(i64, String)> {
     let in_directory = event.key.starts_with(interest.directory.as_bytes());
     let (kind, seen) = event.seen_by(&interest.selection, &world.0).unwrap()?;
@@ -77,7 +77,7 @@ impl Watch {
         Watch { interest, place: None, from_revision: 1, seen: RefCell::default() }
     }
 
-    /// Takes what there is, by way of the feed if that is possible, else of all `history`.
+    /// Takes pending events from the feed, or from `history` if the watch is not subscribed.
     fn go_on(&mut self, world: &World, feed: &Rc<Feed>, history: &[Change], at_most: usize) {
         let Some(place) = &self.place else {
             let missed = history.iter().filter(|change| change.revision >= self.from_revision);
@@ -158,7 +158,7 @@ proptest! {
             }
         }
         for watch in &mut watches {
-            // Once to take the rest, once more when the feed had it no longer.
+            // Repeated, to resume from history if the feed has evicted the rest.
             for _ in 0..3 {
                 watch.go_on(&world, &feed, &history, usize::MAX);
             }
@@ -213,7 +213,7 @@ fn a_change_wakes_those_whom_it_concerns() {
     let moved = change(1, (0, 0, 1, 0), Some((0, 0, 0, 0)), Some((0, 0, 1, 0)));
     feed.add([moved].into_iter(), &world.0);
     assert_eq!(places.each_ref().map(is_ready), [true, false, true, false]);
-    // The slow one has to go on by himself, who looked for nothing of it has missed nothing.
+    // The slow watch must resume on its own. The one that matches nothing has missed nothing.
     let other = |revision| change(revision, (0, 1, 1, 0), None, Some((0, 1, 1, 0)));
     feed.add((2..FEED_CHANGES as i64 + 3).map(other), &world.0);
     feed.reached(FEED_CHANGES as i64 + 2);

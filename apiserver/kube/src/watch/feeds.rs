@@ -1,4 +1,4 @@
-//! The feeds of one core: each begins with the first watch of its resource and ends after the last.
+//! The feeds of one core. Each starts with its resource's first watch and ends after the last.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -20,7 +20,7 @@ use crate::storage::{Change, Changes};
 pub struct Feeds(RefCell<HashMap<String, Weak<Feed>>>);
 
 impl Feeds {
-    /// The feed of a resource. A new one knows what happens from now on.
+    /// The feed of a resource. A new feed starts at the current revision.
     pub(super) fn of(
         &self,
         registry: &Rc<Registry>,
@@ -50,7 +50,7 @@ impl Feeds {
     }
 }
 
-/// Takes changes from the store for as long as somebody wants them.
+/// Reads changes from the store while the feed has subscribers.
 async fn run(feed: &Weak<Feed>, registry: &Registry, start_revision: i64) {
     let Some(directory) = feed.upgrade().map(|feed| feed.entry.directory("")) else { return };
     let watched = registry.storage.watch(directory.as_bytes(), false, start_revision).await;
@@ -60,7 +60,7 @@ async fn run(feed: &Weak<Feed>, registry: &Registry, start_revision: i64) {
         let Some(feed) = feed.upgrade() else { return };
         match happened {
             Some(Ok(batch)) => take(&feed, registry, batch).await,
-            // The watches go on by themselves, and are told why it can't be done.
+            // The watches fall back to their own cursors and get the error there.
             Some(Err(_)) => return,
             None => {
                 if let Some(revision) = changes.synced_revision() {
@@ -72,7 +72,7 @@ async fn run(feed: &Weak<Feed>, registry: &Registry, start_revision: i64) {
     }
 }
 
-/// Hands changes over, not so many at once that they are gone before the watches had their turn.
+/// Adds changes in slices, so that watches run before the ring evicts them.
 async fn take(feed: &Feed, registry: &Registry, batch: Changes) {
     let mut changes = batch.changes.into_iter().peekable();
     while changes.peek().is_some() {

@@ -1,5 +1,5 @@
-//! Who looks for what in a feed: each watch lies in one bucket, and a change names the few buckets that it may
-//! concern. Whether it does is for each watch's selection to say.
+//! Indexes a feed's watches. Each is in one bucket, and a change maps to the few buckets that it
+//! may match. Each watch's selectors make the final decision.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -8,7 +8,7 @@ use super::feed::Interest;
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
 
-/// Places of watches, by a value that objects must have.
+/// Subscriber slots by required value.
 type Buckets = HashMap<String, Vec<usize>>;
 
 #[derive(Default)]
@@ -21,7 +21,7 @@ pub(super) struct Index {
 }
 
 impl Index {
-    /// Where a watch belongs: a table, and the two keys of its bucket.
+    /// A watch's table and the two keys of its bucket.
     fn address<'a>(
         &mut self,
         interest: &'a Interest,
@@ -39,7 +39,7 @@ impl Index {
         table.entry(name.to_owned()).or_default().entry(value).or_default()
     }
 
-    /// Takes the one at this place of its bucket out; gives who stands there now, if anybody does.
+    /// Removes the watch at this position of its bucket and returns the one moved into it, if any.
     pub(super) fn remove(&mut self, at: usize, interest: &Interest) -> Option<usize> {
         let (table, name, value) = self.address(interest);
         let buckets = table.get_mut(name)?;
@@ -55,7 +55,7 @@ impl Index {
         moved
     }
 
-    /// Those who may want to see a change.
+    /// The watches that may match a change.
     pub(super) fn concerned(
         &self,
         event: &Event,
@@ -68,7 +68,7 @@ impl Index {
         for buckets in ["", directory].into_iter().filter_map(|name| self.directories.get(name)) {
             let unlabelled = buckets.get("");
             found.extend(unlabelled.into_iter().flatten());
-            // The object is not read for their sake.
+            // Labels are read only if some watch selects by label.
             if buckets.len() > usize::from(unlabelled.is_some()) {
                 look_up(buckets, event.labels(entry, registry).ok(), &mut found);
             }
@@ -85,7 +85,7 @@ fn look_up(buckets: &Buckets, values: Option<Vec<String>>, found: &mut Vec<usize
         Some(values) => {
             found.extend(values.iter().filter_map(|value| buckets.get(value)).flatten())
         }
-        // They will find out themselves what is the matter with it.
+        // On a decoding error, wake all watches so that each reports it.
         None => found.extend(buckets.values().flatten()),
     }
 }

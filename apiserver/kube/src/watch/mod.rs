@@ -1,6 +1,6 @@
-//! Watches: changes of a resource as a stream of events. `stream` is the order of what a client is
-//! sent, `events` how a change looks to it, `bookmarks` when it is told of the revision without one.
-//! `feed` is what watches of one resource share, `event` one change in it, `feeds` keeps them.
+//! Watches: a resource's changes as a stream of events. `stream` drives one watch, `events` encodes
+//! its events and `bookmarks` schedules its bookmarks. A `feed` shares each `event` among a
+//! resource's watches, and `feeds` owns the feeds.
 
 mod bookmarks;
 mod event;

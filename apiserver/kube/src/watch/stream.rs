@@ -1,6 +1,5 @@
-//! What a watch sends, in order: the state it starts from, then every change, bookmarks in quiet
-//! times, and the reason when it must end. The stream is polled only while the client has room:
-//! a slow client costs its cursor and nothing more.
+//! One watch's stream: initial events, changes, bookmarks and a final error. It is polled only
+//! while the client can receive, so a slow client costs only its cursor.
 
 use std::future::poll_fn;
 use std::rc::Rc;
@@ -32,17 +31,17 @@ use crate::registry::{Registry, Target, storage_error};
 use crate::shape::IncludeObject;
 use crate::storage::{ChangeStream, Changes, StorageError, Stored};
 
-/// A watch that a client asks for.
+/// A watch request.
 pub struct WatchRequest {
     pub target: Target,
     pub options: ListOptions,
     pub representation: Representation,
     pub include: IncludeObject,
-    /// How long it lasts when the client does not say.
+    /// The timeout if the client sets none.
     pub seconds: u64,
     /// A number that all watches of a connection have in common.
     pub phase: u64,
-    /// Seats that it takes until it has begun.
+    /// The flow control seats that it holds during initialization.
     pub held: Option<Held>,
 }
 
@@ -53,21 +52,22 @@ struct Watch {
     /// The state that the watch starts from, while it is being sent.
     initial: Option<Initial>,
     source: Source,
-    /// The first revision that changes are wanted of.
+    /// The first revision to watch.
     start_revision: i64,
     columns_sent: bool,
     deadline_ms: u64,
-    /// When it wakes the watch, and the waiting for that.
+    /// The timer's deadline and future.
     alarm: Option<(u64, LocalBoxFuture<'static, ()>)>,
     bookmarks: Bookmarks,
-    /// Ready when the server stops: the stream ends then, rather than be cut off after a grace.
+    /// Ready at shutdown, so that the stream ends cleanly instead of being cut off.
     stopping: LocalBoxFuture<'static, ()>,
-    /// Whom the alarm and a stop wake: as long as that is right they need not be told again.
+    /// The waker registered with the timer and the shutdown signal. They are polled again only if
+    /// it changes.
     woken: Option<Waker>,
     shutdown: Shutdown,
-    /// What is left of a chunk of initial objects, the next one last.
+    /// The unsent initial objects of the current chunk, in reverse order.
     waiting: Vec<Stored>,
-    /// It is counted while it lasts: writes have to be told to it.
+    /// Counts the watch in flow control's estimate of the cost of writes.
     counted: Option<Counted>,
     ended: bool,
 }
@@ -75,13 +75,13 @@ struct Watch {
 /// Where changes come from.
 enum Source {
     Nothing,
-    /// A cursor of its own: for one object, and for whoever is not level with the store.
+    /// Its own cursor, for a single object or while catching up.
     Own(Box<dyn ChangeStream>),
-    /// What all watches of the resource share.
+    /// The resource's shared feed.
     Shared(Place),
 }
 
-/// What a watch waited for.
+/// Why a watch woke.
 enum Happened {
     Changes(Result<Changes, StorageError>),
     SharedChanges,
@@ -91,11 +91,11 @@ enum Happened {
 
 struct Initial {
     reader: ListReader,
-    /// A bookmark tells when all of it was sent.
+    /// Whether a bookmark marks the end of the initial events.
     bookmark: bool,
 }
 
-/// Begins a watch. Refusals that can be told with a status code are errors; later ones are events.
+/// Starts a watch. Failures before the response starts are errors. Later ones are ERROR events.
 pub async fn open(
     registry: Rc<Registry>,
     request: WatchRequest,
@@ -123,7 +123,7 @@ pub async fn open(
     let seconds = seconds.unwrap_or(request.seconds);
     let bookmarks =
         Bookmarks::new(request.options.allow_bookmarks, now_ms, request.phase, start_revision - 1);
-    // Boxed, as it is handed on with every event.
+    // Boxed, because it is moved with every event.
     let mut watch = Box::new(Watch {
         registry,
         request,
@@ -177,7 +177,7 @@ impl Watch {
             && (!target.namespace.is_empty() || !target.entry.resource.namespaced)
     }
 
-    /// Opens a cursor; gives the error to tell the client as an event.
+    /// Opens a cursor. Returns the error to send as an event, if any.
     async fn connect(&mut self) -> Option<ApiError> {
         let (target, single) = (&self.request.target, self.is_single());
         let range = if single {
@@ -205,7 +205,7 @@ impl Watch {
         }
     }
 
-    /// Gives the seats back once the state that the watch starts from was sent.
+    /// Releases the seats once the initial events are sent.
     fn note_beginning(&mut self) {
         if self.initial.is_none()
             && let Some(held) = self.request.held.take()
@@ -238,7 +238,7 @@ impl Watch {
             }
             self.write_bookmark_if_due(&mut out);
             if out.is_empty() {
-                // Many changes in a row may be none of this watch: the others on this core go on.
+                // Yield, since a long run of changes may all be filtered out.
                 yield_now().await;
             }
         }
@@ -249,7 +249,7 @@ impl Watch {
     async fn wait(&mut self, now_ms: u64) -> Happened {
         self.share();
         let until_ms = self.bookmarks.wake_ms(self.deadline_ms);
-        // A timer is dear: it is kept while changes come and go.
+        // Timers are expensive, so one is kept across changes.
         if self.alarm.as_ref().is_none_or(|(due_ms, _)| *due_ms != until_ms) {
             let wait = Duration::from_millis(until_ms.saturating_sub(now_ms).max(1));
             self.alarm = Some((until_ms, Box::pin(timer::sleep(wait))));
@@ -289,7 +289,7 @@ impl Watch {
         .await
     }
 
-    /// Goes over to what all watches of the resource share, as soon as this one is level with the store.
+    /// Switches to the shared feed once this watch has caught up with the store.
     fn share(&mut self) {
         let Source::Own(changes) = &self.source else { return };
         let entry = &self.request.target.entry;
@@ -304,14 +304,14 @@ impl Watch {
             everywhere: namespace.is_empty() || !entry.resource.namespaced,
         };
         let feed = self.registry.feeds.of(&self.registry, entry, &self.shutdown);
-        // What the client says that it has seen may be still to come.
+        // The client's resourceVersion may be ahead of this member.
         let after = revision.max(self.start_revision - 1);
         if let Some(place) = feed.join(interest, after, &self.registry) {
             self.source = Source::Shared(place);
         }
     }
 
-    /// Changes in the version that is watched, where a webhook is needed for that.
+    /// Converts changes to the watched version if that needs a webhook.
     async fn bring_to_version(&self, batch: &mut Changes) -> Result<(), ApiError> {
         let entry = &self.request.target.entry;
         if entry.conversion().is_none() {
@@ -319,7 +319,7 @@ impl Watch {
         }
         let mut values = Vec::new();
         for change in &mut batch.changes {
-            // What was there before is looked at only to select, or when it is all there is.
+            // The previous value is needed only for selectors and deletions.
             if change.value.is_none() || !self.selection.selects_all() {
                 values.extend(change.previous.as_mut());
             }
@@ -372,7 +372,7 @@ impl Watch {
         }
     }
 
-    /// Writes some of the state that the watch starts from.
+    /// Writes some initial events.
     async fn write_initial(&mut self, out: &mut BytesMut) -> Result<(), ApiError> {
         if self.waiting.is_empty() {
             let Some(initial) = &mut self.initial else { return Ok(()) };
@@ -383,7 +383,7 @@ impl Watch {
                 }
                 None => {
                     let bookmark = initial.bookmark;
-                    // Or the watch would keep room for a chunk as long as it lasts.
+                    // Free the chunk's buffer, which would otherwise last as long as the watch.
                     (self.initial, self.waiting) = (None, Vec::new());
                     if bookmark {
                         let revision = self.start_revision - 1;

@@ -1,6 +1,6 @@
-//! CBOR as kube-apiserver has it (KEP-4222, RFC 8949): texts are byte strings, fields of bytes are told
-//! by a tag, and every document begins with the tag that says that it is CBOR. Keys are written in their
-//! deterministic order.
+//! CBOR as kube-apiserver uses it (KEP-4222, RFC 8949): strings are byte strings, `[]byte` fields
+//! are tagged, every document starts with the self-described CBOR tag, and keys are sorted
+//! deterministically.
 
 use std::borrow::Cow;
 use std::collections::HashSet;
@@ -21,17 +21,17 @@ use crate::schema::{FieldKind, Schema, TypeId};
 
 /// How every document begins: tag 55799.
 pub const PREFIX: [u8; 3] = [0xd9, 0xd9, 0xf7];
-/// A moment, in seconds since 1970.
+/// The tag of a Unix time in seconds.
 const TIME: u64 = 1;
 const LARGE_NUMBERS: [u64; 2] = [2, 3];
-/// Bytes that are to become text, when somebody wants text: in which form.
+/// Tags that give the text encoding expected of a byte string.
 const TO_BASE64_URL: u64 = 21;
 const TO_BASE64: u64 = 22;
 const TO_HEXADECIMAL: u64 = 23;
 
 type Written = Result<(), EncodeError<Infallible>>;
 
-/// A document; its type, if it has one, tells which texts are bytes.
+/// Encodes a document. Its type, if known, identifies the `[]byte` fields.
 pub fn encode(schema: &Schema, type_id: Option<TypeId>, document: &Value) -> Vec<u8> {
     let mut out = Encoder::new(PREFIX.to_vec());
     let kind = type_id.map(FieldKind::Struct);
@@ -39,7 +39,7 @@ pub fn encode(schema: &Schema, type_id: Option<TypeId>, document: &Value) -> Vec
     out.into_writer()
 }
 
-/// An event of a watch, with an object that is encoded already.
+/// Encodes a watch event around an already encoded object.
 pub fn encode_watch_event(kind: &str, object: &[u8]) -> Vec<u8> {
     let mut out = Encoder::new(PREFIX.to_vec());
     let mut head = || -> Written {
@@ -77,7 +77,7 @@ fn write(
         }
         Value::Object(members) => {
             out.map(members.len() as u64)?;
-            // By their encoded bytes: those of short keys are smaller.
+            // Keys sort by their encoded bytes, so shorter keys come first.
             let mut sorted: Vec<(&Text, &Value)> = members.iter().collect();
             sorted.sort_unstable_by_key(|(key, _)| (key.len(), *key));
             sorted.into_iter().try_for_each(|(key, value)| {
@@ -122,13 +122,13 @@ fn fits_half(value: f32) -> bool {
     match exponent {
         -127 => value == 0.0,
         -14..=15 => fraction.trailing_zeros() >= LOST_BITS,
-        // Small ones lose a bit with every power.
+        // Subnormal numbers lose one bit of precision per power of two.
         -24..=-15 => fraction.trailing_zeros() >= LOST_BITS + (-14 - exponent) as u32,
         _ => false,
     }
 }
 
-/// Reads a document. Bytes that are to become text are text, so that it is as JSON would have it.
+/// Parses a document. Tagged byte strings become the text that JSON would have.
 pub fn parse(bytes: &[u8]) -> Result<Node<'_>, DecodeError> {
     let mut decoder = Decoder::new(bytes);
     let node = read(&mut decoder, 0)?;
@@ -179,7 +179,7 @@ fn read<'b>(decoder: &mut Decoder<'b>, depth: usize) -> Result<Node<'b>, DecodeE
     })
 }
 
-/// Whether another element follows; a list without a length ends with a sign of its own.
+/// Whether another element follows. Indefinite-length containers end with a break marker.
 fn goes_on(decoder: &mut Decoder<'_>, left: &mut Option<u64>) -> Result<bool, DecodeError> {
     match left {
         Some(0) => Ok(false),
@@ -225,7 +225,7 @@ fn float<'b>(decoder: &mut Decoder<'b>) -> Result<Node<'b>, DecodeError> {
     Ok(Node::Number(Cow::Owned(number.to_string())))
 }
 
-/// Text of either kind; bytes that are none are replaced where they break it.
+/// Reads a text or byte string, replacing invalid UTF-8.
 fn text<'b>(decoder: &mut Decoder<'b>, kind: Type) -> Result<Cow<'b, str>, DecodeError> {
     Ok(match kind {
         Type::String => Cow::Borrowed(decoder.str().map_err(wrong)?),
@@ -286,7 +286,7 @@ mod tests {
         });
         let bytes = encode(schema, secret, &document);
         assert!(bytes.starts_with(&PREFIX));
-        // The bytes themselves, behind the tag for base64.
+        // The raw bytes follow the base64 tag.
         assert!(bytes.windows(5).any(|part| part == [0xd6, 0x43, 1, 2, 3]));
         assert_eq!(parse(&bytes).unwrap().into_value(), document);
     }

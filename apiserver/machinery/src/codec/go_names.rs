@@ -1,5 +1,4 @@
-//! What Go calls the place and the type of a field: its JSON decoder names them when a value is of
-//! another type.
+//! The Go paths and type names of fields, which Go's JSON decoder prints in type errors.
 
 use std::collections::HashMap;
 use std::sync::OnceLock;
@@ -8,10 +7,10 @@ use crate::schema::{FieldKind, Schema, TypeId};
 
 const NAMES: &str = include_str!("go_names.txt");
 
-/// By type and field: the embedded structures on the way, and the type's own name.
+/// Maps a type and field to the embedded structs on the way and the field's Go type name.
 type Names = HashMap<(&'static str, &'static str), (&'static str, &'static str)>;
 
-/// Read when the first value of a wrong type comes.
+/// Parsed at the first type error.
 fn names() -> &'static Names {
     static READ: OnceLock<Names> = OnceLock::new();
     READ.get_or_init(|| {
@@ -28,18 +27,18 @@ fn names() -> &'static Names {
     })
 }
 
-/// A field as Go tells it.
+/// A field as Go's errors describe it.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Told {
     /// `spec.volumes.VolumeSource.emptyDir`
     pub(super) path: String,
     /// `[]v1.ResourceQuotaScope`; empty where the type has no name of its own.
     pub(super) go_type: &'static str,
-    /// What the table knows of the field.
+    /// The field's kind in the schema table.
     pub(super) kind: Option<FieldKind>,
 }
 
-/// Goes down from the structure `root` by these field names, which points separate.
+/// Resolves a dot-separated path of field names below `root`.
 pub(super) fn tell(schema: &Schema, root: TypeId, fields: &str) -> Told {
     let mut told = Told { path: String::new(), go_type: "", kind: None };
     let mut owner = Some(root);
@@ -63,7 +62,7 @@ pub(super) fn tell(schema: &Schema, root: TypeId, fields: &str) -> Told {
     told
 }
 
-/// The structures that a field holds, alone or many of them.
+/// The struct type that a field holds, directly or in a list or map.
 fn structure(kind: &FieldKind) -> Option<TypeId> {
     match kind {
         FieldKind::Struct(id) => Some(*id),
@@ -73,7 +72,7 @@ fn structure(kind: &FieldKind) -> Option<TypeId> {
     }
 }
 
-/// The name of what a list or a map holds, of the name of the whole.
+/// The element type name of a Go slice or map type.
 pub(super) fn element(go_type: &str) -> &str {
     match go_type.strip_prefix("[]") {
         Some(element) => element,

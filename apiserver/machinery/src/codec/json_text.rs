@@ -1,6 +1,6 @@
-//! Writes an object as Go's encoder does: `kind` and `apiVersion` first, then the fields in the
-//! order of the Go structure, which is mostly that of the protobuf numbers; maps by key; `<`, `>` and `&`
-//! escaped. Messages that show an object show it like this.
+//! Writes an object as Go's encoder does, for messages that quote one: `kind` and `apiVersion`
+//! first, then fields in Go's declaration order (mostly that of the protobuf numbers), maps sorted
+//! by key, and `<`, `>` and `&` escaped.
 
 use std::collections::HashMap;
 use std::sync::OnceLock;
@@ -9,7 +9,8 @@ use mainstay_json::{Map, Text, Value};
 
 use crate::schema::{Field, FieldKind, Schema, TypeDef};
 
-/// A type and its fields a line, where Go declares them in another order than their numbers say.
+/// One line per type whose Go field order differs from its protobuf numbers: the type, then its
+/// fields.
 const ORDERS: &str = include_str!("field_order.txt");
 
 /// The fields of a type in Go's order, if that is not the order of their numbers.
@@ -44,7 +45,7 @@ pub fn write(schema: &Schema, kind: &FieldKind, value: &Value, out: &mut String)
     }
 }
 
-/// Appends a value of which nothing is known: keys in their order.
+/// Appends an untyped value, with sorted keys.
 pub fn write_any(value: &Value, out: &mut String) {
     match value {
         Value::Object(members) => {
@@ -67,7 +68,7 @@ fn write_struct(schema: &Schema, type_def: &TypeDef, members: &Map, out: &mut St
     });
 }
 
-/// Where a member stands: the two that say what an object is, fields by number, then all others.
+/// The sort key of a member: `kind` and `apiVersion`, then fields by number, then unknown members.
 fn place(type_def: &TypeDef, field: Option<&Field>, key: &str) -> (u8, Vec<u32>) {
     match (key, field) {
         ("kind", _) if type_def.gvk.is_some() => (0, Vec::new()),
@@ -185,7 +186,7 @@ mod tests {
                     continue;
                 };
                 let value = body.clone().into_value();
-                // Loosened expectations, and discovery, which is not written by this.
+                // Skip partial expectations, and discovery documents, which another encoder writes.
                 let is_loose = value.to_string().contains("\"$contains\"");
                 if is_loose || value["kind"].as_str().is_some_and(|kind| kind.starts_with("API")) {
                     continue;

@@ -1,22 +1,23 @@
-//! The bounds of decoding, together, with their reasons.
+//! Limits on decoding and encoding.
 
 pub use mainstay_json::parser::DEPTH;
 
-/// Unknown and duplicate fields that are reported of one document: enough for a person.
+/// The number of unknown and duplicate fields reported for one document.
 pub const STRICT_ERRORS: usize = 100;
 
 /// Values that YAML aliases may add to a document, so that few bytes can't become gigabytes.
 pub const YAML_NODES: usize = 1_000_000;
 
-/// Bytes that the anchors and aliases of one document may copy: a long text with an alias to it in
-/// each of a million places would be a terabyte. What people write with anchors is a few KiB.
+/// The bytes that the anchors and aliases of one document may copy. A million aliases of a long
+/// string would take a terabyte; real documents copy a few KiB.
 pub const YAML_COPIED_BYTES: usize = 8 << 20;
 
 /// Bytes of one body that a message shows in hexadecimal.
 pub const SHOWN_BYTES: usize = 30;
 
-/// Stencils that a core keeps of a type: names of sixteen lengths, with times of two.
+/// The encoding templates that a core keeps per type: sixteen name lengths times two timestamp
+/// lengths.
 pub const STENCILS: usize = 32;
 
-/// The largest object that becomes a stencil: twice a node's Lease.
+/// The largest object that becomes an encoding template: twice the size of a node's Lease.
 pub const STENCIL_BYTES: usize = 2 << 10;

@@ -1,7 +1,7 @@
-//! Bytes to objects and back, driven by the schema table: JSON, YAML, protobuf and CBOR.
+//! Encodes and decodes JSON, YAML, protobuf and CBOR, driven by the schema table.
 //!
-//! A document first becomes a [`node::Node`]; `typed` then holds it against the table, which reports
-//! what does not belong and leaves an object as a kube-apiserver would have it.
+//! A document is first parsed into a [`node::Node`]. `typed` then decodes it against a type,
+//! reports unknown fields, and yields the object that kube-apiserver would have.
 
 pub mod cbor;
 mod go_names;

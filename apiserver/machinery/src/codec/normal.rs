@@ -14,8 +14,8 @@ pub fn normalize(schema: &Schema, type_id: TypeId, object: &mut Value) {
     }
 }
 
-/// Forgets lists and maps without elements, in an object in its normal form: protobuf, in which
-/// objects are stored, does not tell them from none.
+/// Replaces empty lists and maps with null in a normalized object, because protobuf storage does
+/// not distinguish them.
 pub fn forget_empty(schema: &Schema, type_id: TypeId, object: &mut Value) {
     forget_empty_below(schema, &FieldKind::Struct(type_id), object);
 }
@@ -104,7 +104,7 @@ fn is_left_out(field: &Field, value: &Value) -> bool {
     }
 }
 
-/// Structures and what Go makes of one: `omitempty` does nothing to them.
+/// Kinds that are structs in Go, on which `omitempty` has no effect.
 fn is_struct_like(kind: &FieldKind) -> bool {
     matches!(
         kind,
@@ -124,7 +124,7 @@ fn is_written_when_absent(field: &Field) -> bool {
 
 fn written_when_absent(schema: &Schema, field: &Field) -> Value {
     match &field.kind {
-        // What must be there but is held by a pointer.
+        // A required field held by a pointer.
         FieldKind::Struct(_)
         | FieldKind::String
         | FieldKind::Boolean
@@ -163,15 +163,15 @@ pub(super) fn zero(schema: &Schema, kind: &FieldKind) -> Value {
     }
 }
 
-/// Brings an object into the form that it has after a kube-apiserver has read it: fields that are
-/// always there are there, fields that are zero and may be left out are left out.
+/// Normalizes an object as a round trip through kube-apiserver's Go types would: mandatory fields
+/// are present and zero `omitempty` fields are dropped.
 pub fn canonicalize(schema: &Schema, type_id: TypeId, object: &mut Object) {
     let mut value = Value::Object(std::mem::take(object));
     normalize(schema, type_id, &mut value);
     *object = into_object(value);
 }
 
-/// Like [`canonicalize`], for an object that is about to be stored: as it is when it is read again.
+/// Like [`canonicalize`], and also drops the empty values that do not survive storage.
 pub fn canonicalize_to_store(schema: &Schema, type_id: TypeId, object: &mut Object) {
     let mut value = Value::Object(std::mem::take(object));
     normalize(schema, type_id, &mut value);

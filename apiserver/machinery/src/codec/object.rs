@@ -1,5 +1,5 @@
-//! A request body as an object: its kind, the words around a decoding error, and what the checks
-//! for unknown fields found.
+//! Decodes a request body as an object of an expected kind, with upstream's error texts and
+//! strict-decoding results.
 
 use std::fmt::Write;
 
@@ -12,7 +12,7 @@ use super::typed::{Decoded, decode_node};
 use super::{cbor, protobuf, yaml};
 use crate::schema::{GroupVersionKind, Schema, TypeId};
 
-/// How a body is written.
+/// The encoding of a body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Format {
     Json,
@@ -21,14 +21,14 @@ pub enum Format {
     Cbor,
 }
 
-/// What a document says of itself; empty where it says nothing.
+/// The `apiVersion` and `kind` of a document; empty if absent.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TypeMeta {
     pub api_version: String,
     pub kind: String,
 }
 
-/// Why a body is not the object that the path asks for. Each is a 400 with reason BadRequest.
+/// Why a body is not the object that the path requires. Maps to 400 BadRequest.
 #[derive(Debug, Error, Clone, PartialEq, Eq)]
 pub enum ObjectError {
     /// The bytes can't be read at all.
@@ -65,7 +65,7 @@ impl ObjectError {
     }
 }
 
-/// What a document says of itself.
+/// Reads `apiVersion` and `kind`.
 pub fn type_meta(node: &Node<'_>) -> Result<TypeMeta, DecodeError> {
     const TARGET: &str = "struct { APIVersion string \"json:\\\"apiVersion,omitempty\\\"\"; \
                           Kind string \"json:\\\"kind,omitempty\\\"\" }";
@@ -106,7 +106,7 @@ pub fn decode_object(
     decode_document(schema, type_id, expected, document)
 }
 
-/// Like [`decode_object`] for a document that was made here, and is no deeper than one that can be read.
+/// Like [`decode_object`], for a value built by the server and within the depth limit.
 pub fn decode_tree(
     schema: &Schema,
     type_id: TypeId,
@@ -147,11 +147,11 @@ fn about_json(error: DecodeError) -> String {
     format!("couldn't get version/kind; json parse error: {error}")
 }
 
-/// A body that could be read, before it is held against a type.
+/// A parsed body that has not been decoded against a type yet.
 struct Document<'a> {
     meta: TypeMeta,
     content: Content<'a>,
-    /// Keys that come twice, which only YAML's reader knows.
+    /// Duplicate keys found by the YAML reader.
     strict_error: Option<String>,
 }
 

@@ -1,6 +1,5 @@
-//! A document held against a type of the table, as Go's decoder does it into structures: unknown
-//! fields are reported and dropped, a value of the wrong type is an error, and quantities and
-//! timestamps get their one form.
+//! Decodes a document against a type as Go's decoder does: unknown fields are reported and dropped,
+//! type mismatches are errors, and quantities and timestamps are canonicalized.
 
 use std::borrow::Cow;
 use std::fmt::Write;
@@ -26,7 +25,7 @@ pub struct Decoded {
     pub strict_errors: Vec<String>,
 }
 
-/// Holds a document against a type. Afterwards it is in the normal form, see [`normalize`].
+/// Decodes a document against a type. The result is normalized; see [`normalize`].
 pub fn decode_node(
     schema: &Schema,
     type_id: TypeId,
@@ -54,9 +53,9 @@ pub fn decode_node(
 /// Where the decoder is, for messages.
 #[derive(Debug, Default)]
 struct Path<'s> {
-    /// With list places: `spec.containers[0].ports`
+    /// With list indexes: `spec.containers[0].ports`.
     full: String,
-    /// Field names only, as Go tells them: `spec.containers.ports`
+    /// Field names only, as in Go's errors: `spec.containers.ports`.
     fields: String,
     /// The structure that has the current field.
     owner: &'s str,
@@ -64,7 +63,7 @@ struct Path<'s> {
 
 struct Decoder<'s> {
     schema: &'s Schema,
-    /// What the document is.
+    /// The type of the document.
     root: TypeId,
     path: Path<'s>,
     strict_errors: Vec<String>,
@@ -75,8 +74,8 @@ struct Decoder<'s> {
 }
 
 impl<'s> Decoder<'s> {
-    /// The value, or `Null` where Go would leave the field as it was. Only what goes deeper stands
-    /// here: the less stack a level needs, the better.
+    /// Decodes a value; `Null` where Go would leave the field unchanged. Only the recursive cases
+    /// are here, to keep the stack frame small.
     fn value(&mut self, kind: &FieldKind, node: Node<'_>) -> Result<Value, DecodeError> {
         match (kind, node) {
             (FieldKind::SchemaOr(or, id), node) => self.schema_or(*or, *id, node),
@@ -190,7 +189,7 @@ impl<'s> Decoder<'s> {
         }
     }
 
-    /// The place of a schema in a custom resource's schema. Go decodes it on its own, not strictly.
+    /// Decodes a JSONSchemaPropsOr* union. Go decodes these separately and not strictly.
     fn schema_or(
         &mut self,
         or: SchemaOr,
@@ -308,7 +307,7 @@ fn timestamp(text: &str, precision: Precision) -> Result<Value, DecodeError> {
     Ok(Value::String(time.format(precision).into()))
 }
 
-/// Base64, in its one form; line breaks are allowed as in Go.
+/// Canonicalizes base64. Line breaks are allowed, as in Go.
 fn bytes(text: &str) -> Result<Value, DecodeError> {
     let joined: Cow<'_, str> = match text.contains(['\r', '\n']) {
         true => Cow::Owned(text.replace(['\r', '\n'], "")),

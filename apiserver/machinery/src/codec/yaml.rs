@@ -12,7 +12,7 @@ use memchr::memmem;
 use super::limits::{DEPTH, YAML_COPIED_BYTES, YAML_NODES};
 use super::yaml_scalar::plain;
 
-/// A document and what a strict reader says of it.
+/// A document and its strict-decoding errors.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Document {
     pub node: Node<'static>,
@@ -21,7 +21,7 @@ pub struct Document {
 }
 
 impl Document {
-    /// The duplicates as one message, as go-yaml tells them.
+    /// The duplicate keys as one message, worded as by go-yaml.
     pub fn strict_error(&self) -> Option<String> {
         match self.duplicates.is_empty() {
             true => None,
@@ -46,8 +46,8 @@ pub fn parse_untyped(bytes: &[u8]) -> Result<Value, DecodeError> {
     }
 }
 
-/// A document in JSON that means the same as YAML, which takes many times as long to read: client-go sends
-/// all that it applies so. The two differ in characters beyond ASCII, surrogates, and numbers out of range.
+/// Fast path for JSON that means the same as YAML, which is what client-go sends for apply. The two
+/// differ in non-ASCII characters, surrogates and out-of-range numbers.
 fn as_json(bytes: &[u8]) -> Option<Node<'_>> {
     fn has_whole_numbers(node: &Node<'_>) -> bool {
         match node {
@@ -86,7 +86,7 @@ struct Reader<'t> {
     anchors: HashMap<usize, Anchored>,
     duplicates: Vec<String>,
     nodes: usize,
-    /// What the nodes read so far take, roughly.
+    /// The approximate memory of the nodes read so far.
     bytes: usize,
     /// Of these, what was copied for anchors and by aliases.
     copied_bytes: usize,
@@ -94,7 +94,7 @@ struct Reader<'t> {
     is_untyped: bool,
 }
 
-/// What an anchor names, and how much of a document that is.
+/// The node of an anchor, and its size.
 struct Anchored {
     node: Node<'static>,
     nodes: usize,
@@ -169,7 +169,7 @@ impl<'t> Reader<'t> {
         }
     }
 
-    /// Before each copy of what was read: so many bytes.
+    /// Accounts for a copy of this many bytes.
     fn copy(&mut self, bytes: usize) -> Result<(), DecodeError> {
         self.copied_bytes += bytes;
         match self.copied_bytes > YAML_COPIED_BYTES {
@@ -323,8 +323,8 @@ fn scalar(
     })
 }
 
-/// A problem as go-yaml tells it: without the context, and with lines counted from zero by its
-/// parser, from one by its scanner.
+/// Words a syntax error as go-yaml does: without context, and with lines counted from zero by its
+/// parser and from one by its scanner.
 fn told(error: &ScanError, text: &str) -> DecodeError {
     if let ErrorKind::UnclosedFlowCollection { open } = error.kind() {
         return unclosed(*open, text);

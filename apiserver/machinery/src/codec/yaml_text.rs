@@ -162,7 +162,7 @@ fn write_double_quoted(out: &mut String, text: &str) {
     out.push('"');
 }
 
-/// In which ways a text may be written.
+/// The scalar styles that can represent a string.
 struct Traits {
     plain_allowed: bool,
     single_quoted_allowed: bool,
@@ -185,7 +185,7 @@ impl Traits {
     }
 }
 
-/// Whether a reader could take something in a plain text for YAML's own signs.
+/// Whether a plain scalar would contain YAML indicator characters.
 fn has_indicators(text: &str) -> bool {
     let mut before = ' ';
     let mut characters = text.chars().peekable();
@@ -312,14 +312,14 @@ mod tests {
             if accept != "application/yaml" {
                 continue;
             }
-            // Placeholders that were quoted stand for what must be.
+            // Replace quoted placeholders with values that also need quotes.
             let text = text.replace("${time}", "2026-01-02T03:04:05Z").replace("\"${rv:", "\"{");
             let text = text.replace("\"{", "\"1").replace("}\"\n", "\"\n");
             let document = yaml::parse(text.as_bytes()).unwrap().node.into_value();
             assert_eq!(write(&document), text, "{}", exchange.id);
             compared += 1;
         }
-        recordings::say("recorded YAML answers", compared, 30);
+        recordings::say("recorded YAML responses", compared, 30);
     }
 
     proptest::proptest! {

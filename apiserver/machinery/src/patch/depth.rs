@@ -1,9 +1,9 @@
-//! How deeply a value nests.
+//! Bounds the nesting depth of a value.
 
 use mainstay_json::Value;
 
-/// True when no more than `levels` objects and lists are within each other. Adds the number of values
-/// it has looked at.
+/// Whether a value nests at most `levels` objects and lists. Adds the number of values visited to
+/// `visited`.
 pub fn nests_at_most(value: &Value, levels: usize, looked_at: &mut usize) -> bool {
     *looked_at += 1;
     let Some(below) = levels.checked_sub(1) else {

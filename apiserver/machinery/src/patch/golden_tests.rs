@@ -1,6 +1,5 @@
-//! Compares with recorded answers of a kube-apiserver: the objects and errors that patches give,
-//! and the managedFields after every write. The recordings lie outside of the project; without
-//! them these tests say that they compared nothing.
+//! Compares patch results, errors and managedFields with recorded kube-apiserver responses. The
+//! recordings are outside the project; without them these tests are skipped.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -19,8 +18,8 @@ use crate::schema::{Resource, Schema};
 /// Recorded times are placeholders; entries that change get this one.
 const NOW: &str = "${time}";
 
-/// Writes after which the server itself changes what the patch has made, so that the answer does
-/// not show it: the scenario, the step (all when empty), and what happens.
+/// Writes whose response does not show the patch result because the server changes it afterwards:
+/// scenario, step (all if empty) and reason.
 const CHANGED_AFTERWARDS: [(&str, &str, &str); 9] = [
     ("delete/ownerreferences", "PATCH /configmaps/child", "equal owner references become one"),
     ("mergepatch/basic", "status is ignored", "the status is reset"),
@@ -49,7 +48,7 @@ struct Step<'a> {
 }
 
 impl<'a> Step<'a> {
-    /// A request to a built-in resource whose body and answer are known.
+    /// Parses a request to a built-in resource with a known body and response.
     fn read(scenario: &str, step: &'a Value) -> Option<Step<'a>> {
         let method = step["method"].as_str()?;
         let (path, query) = match step["path"].as_str()?.split_once('?') {
@@ -86,7 +85,7 @@ impl<'a> Step<'a> {
         })
     }
 
-    /// Where the object is kept between steps.
+    /// The key under which the object is tracked between steps.
     fn key(&self) -> String {
         let path = self.path.strip_suffix(self.subresource).unwrap_or(self.path);
         let path = path.trim_end_matches('/');
@@ -115,7 +114,7 @@ impl<'a> Step<'a> {
         }
     }
 
-    /// The answer, when it is the whole object.
+    /// The response body, if it is the whole object.
     fn object(&self) -> Option<&Value> {
         let is_kind = self.answer["kind"] == json!(self.resource.kind)
             && self.answer["apiVersion"] == json!(self.api_version());
@@ -166,7 +165,7 @@ fn recorded_writes() {
             });
             let refused = step.status >= 400;
             let live = objects.get(&key).or_else(|| {
-                // For a refusal, the object as it is a little later will do.
+                // For a refused write, a later state of the object is good enough.
                 let mut later = steps[index..].iter().filter(|later| later.key() == key);
                 later.find_map(Step::object).filter(|_| refused)
             });
@@ -178,7 +177,7 @@ fn recorded_writes() {
             }
             match step.object() {
                 Some(object) => drop(objects.insert(key, object.clone())),
-                // What the object has become is not known.
+                // The new state of the object is unknown.
                 None if step.method != "GET" && step.status < 300 => drop(objects.remove(&key)),
                 None => {}
             }
@@ -340,8 +339,8 @@ fn entries_differ(mine: &Value, theirs: &Value) -> Option<String> {
     (mine != theirs).then(|| first_difference(&theirs, &mine, "managedFields"))
 }
 
-/// Where the answer lacks something of the object or has something else. More may be in it:
-/// defaults and what the server sets.
+/// The first path at which the response lacks or changes something of the object. The response may
+/// have more: defaults and server-set fields.
 fn not_covered(mine: &Value, theirs: &Value, path: &str) -> Option<String> {
     match (mine, theirs) {
         (Value::Object(mine), Value::Object(theirs)) => mine.iter().find_map(|(name, value)| {
@@ -352,7 +351,7 @@ fn not_covered(mine: &Value, theirs: &Value, path: &str) -> Option<String> {
             let path = format!("{path}.{name}");
             match theirs.get(name) {
                 Some(theirs) => not_covered(value, theirs, &path),
-                None => Some(format!("{path}: {value} is not in the answer")),
+                None => Some(format!("{path}: {value} is not in the response")),
             }
         }),
         (Value::Array(mine), Value::Array(theirs)) if mine.len() == theirs.len() => {
@@ -360,7 +359,7 @@ fn not_covered(mine: &Value, theirs: &Value, path: &str) -> Option<String> {
             pairs.find_map(|(mine, theirs)| not_covered(mine, theirs, &format!("{path}[]")))
         }
         (mine, theirs) if mine == theirs => None,
-        // Not set by the patch, so that a default took its place.
+        // Not set by the patch, so it was defaulted.
         (mine, _) if mine.is_null() || *mine == json!(0) => None,
         (mine, theirs) => Some(format!("{path}: {mine} instead of {theirs}")),
     }

@@ -13,21 +13,21 @@ use super::limits::{
 /// Why a JSON patch was refused. The document is not changed then.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum JsonPatchError {
-    /// The patch is not a list of objects. kube-apiserver answers 400 with this text.
+    /// The patch is not a list of objects. Maps to 400 with this text.
     #[error("{0}")]
     Decode(String),
-    /// Answered with 413.
+    /// Maps to 413.
     #[error(
         "Request entity too large: The allowed maximum operations in a JSON patch is {MAX_JSON_PATCH_OPERATIONS}, got {0}"
     )]
     TooManyOperations(usize),
-    /// An operation does not apply. kube-apiserver answers 422 with [`UNPROCESSABLE_MESSAGE`]
-    /// and keeps this text to itself, unless the patch is a webhook's or a policy's.
+    /// An operation does not apply. Maps to 422 with [`UNPROCESSABLE_MESSAGE`]; the text is only
+    /// reported for patches of webhooks and policies.
     #[error("{0}")]
     DoesNotApply(String),
 }
 
-/// The message of a 422 answer whose cause is not told.
+/// The generic message of a 422 response.
 pub const UNPROCESSABLE_MESSAGE: &str =
     "the server rejected our request due to an error in our request";
 
@@ -35,7 +35,7 @@ pub const UNPROCESSABLE_MESSAGE: &str =
 const TEST_FAILED: &str = "test failed";
 
 impl JsonPatchError {
-    /// Whether a `test` was not fulfilled.
+    /// Whether a `test` operation failed.
     pub fn is_failed_test(&self) -> bool {
         matches!(self, JsonPatchError::DoesNotApply(text) if text.ends_with(TEST_FAILED))
     }
@@ -72,7 +72,8 @@ fn cannot_unmarshal(prefix: &str, value: &Value, go_type: &str) -> JsonPatchErro
     ))
 }
 
-/// One operation: its fields are looked at only when needed, as wrong ones may go unnoticed.
+/// One operation. Fields are read lazily, because upstream ignores invalid fields that it does not
+/// need.
 struct Operation<'a> {
     fields: &'a Map,
 }
@@ -100,7 +101,7 @@ impl Operation<'_> {
 struct Run {
     document: Value,
     copied_bytes: usize,
-    /// Values looked at or shifted so far.
+    /// The number of values visited or shifted so far.
     work: usize,
 }
 
@@ -259,7 +260,7 @@ impl Run {
         }
     }
 
-    /// What holds the last part of the pointer, and that part.
+    /// The parent of a pointer's target, and the last token of the pointer.
     fn parent_mut(&mut self, path: &str) -> Option<(&mut Value, String)> {
         let (above, key) = split(path)?;
         let mut parent = &mut self.document;
@@ -270,14 +271,14 @@ impl Run {
     }
 }
 
-/// Whether an operation takes from a path or puts something there.
+/// Whether a path is the source or the destination of an operation.
 #[derive(Clone, Copy)]
 enum Way {
     From,
     To,
 }
 
-/// There is nothing at a path, in the words of Go's library.
+/// The error for a missing path, worded as in Go's library.
 fn missing(kind: &str, way: Way, path: &str) -> String {
     let what = match (kind, way) {
         ("add" | "remove", _) => format!("doc is missing path: \"{path}\""),

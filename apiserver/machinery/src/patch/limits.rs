@@ -1,4 +1,4 @@
-//! The bounds of patches, with reasons.
+//! Limits on patches.
 
 /// Operations in one JSON patch. The limit of kube-apiserver: each operation may walk the whole
 /// document, so their number bounds the work of one request.
@@ -8,28 +8,27 @@ pub const MAX_JSON_PATCH_OPERATIONS: usize = 10_000;
 /// kube-apiserver: copies of copies would otherwise grow a document exponentially.
 pub const MAX_JSON_PATCH_COPY_BYTES: usize = 3 * 1024 * 1024;
 
-/// Objects and lists within each other that a JSON patch may leave behind. As much as bodies may
-/// have: operations that put a value into itself would otherwise nest without end, and everything
-/// that walks an object uses the stack.
+/// The nesting depth that a JSON patch may produce, equal to that of request bodies. Copying a
+/// value into itself would otherwise nest without bound, and objects are walked recursively.
 pub const MAX_JSON_PATCH_DEPTH: usize = crate::codec::limits::DEPTH;
 
-/// Objects and lists within each other in a merge patch or strategic merge patch. Nothing real comes
-/// near, and merging walks patch and object together on the stack.
+/// The nesting depth of a merge patch or strategic merge patch. Far above real use; merging
+/// recurses.
 pub const MAX_PATCH_DEPTH: usize = 200;
 
-/// Values that the operations of one JSON patch may look at or shift in lists, about a second's
-/// work. Thousands of operations on lists of thousands stay far below.
+/// The number of values that one JSON patch may visit or shift, about one second of work. Thousands
+/// of operations on lists of thousands stay far below it.
 pub const MAX_JSON_PATCH_WORK: usize = 200_000_000;
 
-/// Levels of an object that have owners of their own; what is deeper belongs to the field around
-/// it. Nothing real comes near, and it keeps the recursion of merging well below a thread's stack.
+/// The depth to which ownership is tracked; deeper values belong to the enclosing field. Far above
+/// real use, and keeps merging well within a thread's stack.
 pub const MAX_OWNED_DEPTH: usize = 128;
 
-/// Problems of an applied configuration that are told: enough for a person.
+/// The number of errors reported for an applied configuration.
 pub const MAX_APPLY_PROBLEMS: usize = 100;
 
-/// Entries of updaters in managedFields; the oldest are merged beyond that. The limit of
-/// kube-apiserver: objects touched by ever new clients would otherwise grow without end.
+/// The number of Update entries in managedFields, beyond which the oldest are merged. This is
+/// kube-apiserver's limit; it bounds the growth of objects written by many clients.
 pub const MAX_UPDATE_MANAGERS: usize = 10;
 
 /// Bytes of a field manager's name, as the API validates it.

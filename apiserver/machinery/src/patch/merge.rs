@@ -7,7 +7,7 @@ use super::depth::nests_at_most;
 use super::go_format::json_kind;
 use super::limits::MAX_PATCH_DEPTH;
 
-/// The patch is not a JSON object that can be used. kube-apiserver answers 400 with this text.
+/// The patch is not a usable JSON object. Maps to 400 with this text.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum MergePatchError {
     /// The patch is a list, a string, a number or a boolean.

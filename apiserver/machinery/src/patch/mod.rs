@@ -1,6 +1,5 @@
-//! The four ways to change an object: JSON patch, JSON merge patch, strategic merge patch and
-//! server-side apply, with the bookkeeping of who set which field. All of it is plain data in,
-//! plain data out, over JSON values and the schema table.
+//! The four patch types (JSON patch, JSON merge patch, strategic merge patch and server-side apply)
+//! and field ownership, as pure functions of JSON values and the schema table.
 
 pub mod apply;
 pub mod depth;

@@ -1,8 +1,8 @@
-//! Fields that a document has twice.
+//! Finds duplicate fields in a document.
 
 use mainstay_json::node::Node;
 
-/// Adds a problem for every field that stands twice in its object.
+/// Appends a message for every duplicate field.
 pub fn repeated_keys(node: &Node<'_>, path: &str, problems: &mut Vec<String>) {
     match node {
         Node::Object(members) => {

@@ -15,7 +15,7 @@ pub struct FieldRequirement {
 }
 
 impl FieldSelector {
-    /// Reads a selector, whether or not its fields are known.
+    /// Parses a selector without checking that its fields exist.
     pub fn parse(text: &str) -> Result<FieldSelector, ApiError> {
         if text.len() > SELECTOR_BYTES {
             return Err(ApiError::bad_request(format!(
@@ -46,7 +46,7 @@ impl FieldSelector {
         &self.0
     }
 
-    /// The one value that `field` must have, when the selector says so.
+    /// The value that the selector requires `field` to equal, if any.
     pub fn exact(&self, field: &str) -> Option<&str> {
         self.0
             .iter()
@@ -54,7 +54,7 @@ impl FieldSelector {
             .map(|requirement| requirement.value.as_str())
     }
 
-    /// Whether the fields that `value_of` gives fulfil the selector.
+    /// Whether the field values from `value_of` match the selector.
     pub fn matches(&self, value_of: impl Fn(&str) -> String) -> bool {
         self.0.iter().all(|requirement| {
             (value_of(&requirement.field) == requirement.value) == requirement.equal

@@ -27,7 +27,7 @@ enum Operator {
 }
 
 impl LabelSelector {
-    /// Reads a selector; the error text is complete.
+    /// Parses a selector.
     pub fn parse(text: &str) -> Result<LabelSelector, ApiError> {
         if text.len() > SELECTOR_BYTES {
             return Err(ApiError::bad_request(format!(
@@ -42,7 +42,7 @@ impl LabelSelector {
         self.0.is_empty()
     }
 
-    /// A label that must have one value, if there is one.
+    /// A label that the selector requires to equal one value, if any.
     pub fn exact(&self) -> Option<(&str, &str)> {
         self.0.iter().find_map(|Requirement { key, operator }| match operator {
             Operator::In(values) if values.len() == 1 => Some((key.as_str(), values[0].as_str())),
@@ -50,7 +50,7 @@ impl LabelSelector {
         })
     }
 
-    /// Whether the labels of an object fulfil it.
+    /// Whether the labels match the selector.
     pub fn matches_value(&self, labels: Option<&Map>) -> bool {
         self.0.iter().all(|requirement| {
             let value = labels.and_then(|labels| labels.get(&requirement.key));
@@ -60,7 +60,8 @@ impl LabelSelector {
 }
 
 impl LabelSelector {
-    /// The requirements as objects of the API have them; those that compare numbers have no such form.
+    /// The requirements as `LabelSelectorRequirement`s. Numeric comparisons have no such form and
+    /// are omitted.
     pub fn to_requirements(&self) -> Vec<Value> {
         let one = |requirement: &Requirement| {
             let (operator, values) = match &requirement.operator {

@@ -1,6 +1,5 @@
-//! From bytes to what is asked: the path's meaning, the query's parameters and options,
-//! selectors, and the representation that the client wants back.
-//! Plain data in, plain data out; every refusal has the text clients know.
+//! Request parsing: paths, query parameters, options, selectors and content negotiation. These are
+//! pure functions, and their errors have kube-apiserver's texts.
 
 pub mod field_selector;
 pub mod label_selector;

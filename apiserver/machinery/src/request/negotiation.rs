@@ -1,10 +1,10 @@
-//! Which representation the client wants: `Accept`, with kube-apiserver's parameters.
+//! Content negotiation: the `Accept` header, with kube-apiserver's parameters.
 
 use crate::gates;
 use crate::gates::Gate;
 use crate::status::ApiError;
 
-/// What an object is turned into before it is encoded.
+/// What an object is converted to before it is encoded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Shape {
     #[default]
@@ -58,25 +58,25 @@ impl Encoding {
     }
 }
 
-/// The representation of an answer.
+/// The representation of a response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Representation {
     pub encoding: Encoding,
     pub shape: Shape,
-    /// Indented JSON, for people.
+    /// Indented JSON.
     pub pretty: bool,
 }
 
-/// What can be offered.
+/// The kind of endpoint, which determines the available representations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Offer {
     /// Objects and lists.
     Resource,
-    /// The same of a custom resource, which has no protobuf form.
+    /// Custom objects and lists, which have no protobuf form.
     Custom,
     /// A stream of watch events.
     Watch,
-    /// Discovery documents and the like, without shapes.
+    /// Discovery and similar documents, which cannot be converted.
     Document,
 }
 
@@ -90,16 +90,16 @@ const WATCH: [&str; 5] = [
     "application/vnd.kubernetes.protobuf;stream=watch",
 ];
 
-/// One document, and several in a row (RFC 8742).
+/// CBOR, and a CBOR sequence (RFC 8742).
 pub const CBOR: &str = "application/cbor";
 const CBOR_SEQUENCE: &str = "application/cbor-seq";
 
-/// Media types whose bodies are read.
+/// The media types accepted in request bodies.
 pub fn bodies() -> Vec<&'static str> {
     offered(Offer::Resource)
 }
 
-/// The media types of what can be offered, in the order in which messages name them.
+/// The available media types, in the order in which errors list them.
 fn offered(offer: Offer) -> Vec<&'static str> {
     let mut types = match offer {
         Offer::Watch => WATCH.to_vec(),
@@ -136,9 +136,9 @@ impl MediaRange<'_> {
     }
 }
 
-/// Picks the first representation of `accept` that can be given.
+/// Picks the first available representation in `accept`.
 pub fn negotiate(accept: &str, offer: Offer) -> Result<Representation, ApiError> {
-    // What client-go sends is not taken apart again and again.
+    // Fast path for the headers that client-go sends.
     match accept {
         "application/json" | "application/json, */*" => Ok(Representation::default()),
         "application/vnd.kubernetes.protobuf"
@@ -184,7 +184,7 @@ fn choose<'a>(
             Some(Shape::Table(_)) if matches!(encoding, Encoding::Protobuf | Encoding::Cbor) => {
                 refused_shape = true;
             }
-            // Neither have custom objects themselves.
+            // Custom objects have no protobuf form.
             Some(Shape::Object) if encoding == Encoding::Protobuf && offer == Offer::Custom => {
                 refused_shape = true;
             }
@@ -200,7 +200,7 @@ fn choose<'a>(
     Err(ApiError::not_acceptable(&offered(offer)))
 }
 
-/// The shape that a range's parameters ask for; `None` when there is no such shape.
+/// The conversion that a media range requests; `None` if it is unknown.
 fn shape(range: &MediaRange<'_>, offer: Offer) -> Option<Shape> {
     let parameter = |name| range.parameters.iter().find(|(n, _)| *n == name).map(|(_, v)| *v);
     let Some(name) = parameter("as") else { return Some(Shape::Object) };

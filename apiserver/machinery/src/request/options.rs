@@ -1,4 +1,5 @@
-//! The options of requests (`CreateOptions`, `ListOptions`, `DeleteOptions` ...), read and checked.
+//! Parses and validates request options: `CreateOptions`, `ListOptions`, `DeleteOptions` and
+//! others.
 
 use http::HeaderMap;
 use mainstay_json::Value;
@@ -8,7 +9,7 @@ use super::label_selector::LabelSelector;
 use super::query::Query;
 use crate::status::{ApiError, FieldError, Named, quoted};
 
-/// The longest field manager, bytes.
+/// The maximum length of a field manager, in bytes.
 const FIELD_MANAGER_BYTES: usize = 128;
 
 fn meta_kind(kind: &str) -> Named<'_> {
@@ -19,7 +20,7 @@ fn check(kind: &str, errors: &[FieldError]) -> Result<(), ApiError> {
     if errors.is_empty() { Ok(()) } else { Err(ApiError::invalid(meta_kind(kind), "", errors)) }
 }
 
-/// What to do about fields that the schema does not know, and fields given twice.
+/// How unknown and duplicate fields are treated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum FieldValidation {
     Ignore,
@@ -82,7 +83,7 @@ impl WriteOptions {
         (WriteOptions { dry_run, field_manager, field_validation, force: false }, errors)
     }
 
-    /// The field manager, or the client program's name when it gave none.
+    /// The field manager, defaulting to the program name in `User-Agent`.
     pub fn field_manager_or_agent(&self, headers: &HeaderMap) -> String {
         if !self.field_manager.is_empty() {
             return self.field_manager.clone();
@@ -130,7 +131,7 @@ fn check_field_manager(manager: &str, errors: &mut Vec<FieldError>) {
     }
 }
 
-/// How a list's `resourceVersion` is meant.
+/// The `resourceVersionMatch` of a list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum VersionMatch {
     Exact,
@@ -154,7 +155,7 @@ pub struct ListOptions {
 }
 
 impl ListOptions {
-    /// Reads the options; `watch` when they are a watch's.
+    /// Parses the options of a list, or of a watch if `watch` is set.
     pub fn read(query: &Query, watch: bool) -> Result<ListOptions, ApiError> {
         let limit = query.integer("limit")?.unwrap_or(0);
         let timeout_seconds = query.integer("timeoutSeconds")?;
@@ -253,7 +254,7 @@ pub fn read_resource_version(text: &str) -> Result<Option<i64>, ApiError> {
     }
 }
 
-/// A resource version is digits alone.
+/// Parses a resource version, which consists only of digits.
 pub fn parse_version(text: &str) -> Option<i64> {
     if text.is_empty() || !text.bytes().all(|byte| byte.is_ascii_digit()) {
         return None;
@@ -261,7 +262,7 @@ pub fn parse_version(text: &str) -> Option<i64> {
     text.parse().ok()
 }
 
-/// What becomes of an object's dependents.
+/// The deletion propagation policy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Propagation {
     Orphan,
@@ -282,7 +283,7 @@ pub struct DeleteOptions {
 const PROPAGATION: &str = "propagationPolicy";
 
 impl DeleteOptions {
-    /// Reads the options from the query: the road taken when the body is empty.
+    /// Parses the options from the query, which applies when the body is empty.
     pub fn from_query(query: &Query) -> Result<DeleteOptions, ApiError> {
         let mut errors = Vec::new();
         let propagation = query.get(PROPAGATION);

@@ -1,4 +1,4 @@
-//! What a path and a method ask for.
+//! Derives the verb and resource of a request from its method and path.
 
 use std::borrow::Cow;
 
@@ -23,7 +23,7 @@ pub struct RequestInfo {
     pub name: Text,
     /// The path as sent.
     pub path: String,
-    /// Segments behind the subresource: nothing that is served here has any.
+    /// There are segments after the subresource.
     pub surplus: bool,
     /// The path has an empty segment in its middle.
     pub malformed: bool,
@@ -54,8 +54,8 @@ impl RequestInfo {
 /// `apis/GROUP/VERSION/namespaces/NAMESPACE/RESOURCE/NAME/SUBRESOURCE`
 const USUAL_PARTS: usize = 8;
 
-/// Reads a path. `watch` and `name_selector` come from the query: `watch=1` turns a list into a
-/// watch, and a field selector on `metadata.name` names the one object that a list or watch is for.
+/// Parses a path. `watch` and `name_selector` come from the query: `watch=1` turns a list into a
+/// watch, and a field selector on `metadata.name` sets the name of a list or watch.
 pub fn parse(method: &Method, path: &str, watch: bool, name_selector: Option<&str>) -> RequestInfo {
     let mut info =
         RequestInfo { verb: plain_verb(method), path: path.to_owned(), ..RequestInfo::default() };
@@ -88,7 +88,7 @@ pub fn parse(method: &Method, path: &str, watch: bool, name_selector: Option<&st
     info
 }
 
-/// What lies between slashes, without its escapes.
+/// The percent-decoded segments of a path.
 fn parts(path: &str) -> Vec<Cow<'_, str>> {
     let mut parts = Vec::with_capacity(USUAL_PARTS);
     let has_escapes = path.contains('%');
@@ -152,7 +152,7 @@ fn resource_verb(method: &Method, info: &RequestInfo, watch: bool) -> &'static s
     }
 }
 
-/// Undoes `%41`; what is no such escape stays as it is.
+/// Decodes percent escapes, leaving invalid ones unchanged.
 pub fn percent_decode(text: &str) -> String {
     decoded(text).into_owned()
 }

@@ -27,7 +27,7 @@ impl Query {
         self.0.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
-    /// Like [`get`](Self::get), absent and empty being the same.
+    /// Like [`get`](Self::get), but an absent parameter is empty.
     pub fn text(&self, name: &str) -> &str {
         self.get(name).unwrap_or("")
     }
@@ -36,7 +36,7 @@ impl Query {
         self.0.iter().filter(move |(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
-    /// A whole number; absent and empty are `None`.
+    /// An integer parameter; `None` if absent or empty.
     pub fn integer(&self, name: &str) -> Result<Option<i64>, ApiError> {
         let text = self.text(name);
         if text.is_empty() {
@@ -47,8 +47,8 @@ impl Query {
         })
     }
 
-    /// As kube-apiserver reads booleans: absent is `None`, `false` and `0` are false, anything
-    /// else, the empty string too, is true.
+    /// A boolean as kube-apiserver reads it: `false` and `0` are false, and anything else, even
+    /// empty, is true.
     pub fn boolean(&self, name: &str) -> Option<bool> {
         self.get(name).map(|text| !(text == "0" || text.eq_ignore_ascii_case("false")))
     }

@@ -1,20 +1,20 @@
-//! `--runtime-config`: which versions and resources are served, where that is not as usual.
+//! `--runtime-config`: overrides of which API versions and resources are served.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{Resource, Schema};
 
-/// All versions, and those of one maturity.
+/// The keys that select all versions, or all of one maturity.
 const WIDE: [&str; 4] = ["api/all", "api/ga", "api/beta", "api/alpha"];
 
-/// What a client may ask for beyond the usual, and what not.
+/// The parsed `--runtime-config` entries.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Choice(BTreeMap<String, bool>);
 
 impl Choice {
-    /// The flag's entries: `apps/v1=false`, `networking.k8s.io/v1beta1`,
-    /// `batch/v1/cronjobs=false`, `api/beta=true`.
+    /// Parses entries such as `apps/v1=false`, `networking.k8s.io/v1beta1`,
+    /// `batch/v1/cronjobs=false` and `api/beta=true`.
     pub fn parse(entries: &[String]) -> Result<Choice, String> {
         let mut choice = BTreeMap::new();
         for entry in entries.iter().filter(|entry| !entry.is_empty()) {
@@ -22,11 +22,11 @@ impl Choice {
             let is_on = match value {
                 "true" | "" => true,
                 "false" => false,
-                _ => return Err(format!("{entry:?} says neither true nor false")),
+                _ => return Err(format!("{entry:?} must have the value true or false")),
             };
             if !WIDE.contains(&key) && !(1..=2).contains(&key.matches('/').count()) && key != "v1" {
                 return Err(format!(
-                    "{key:?} is none of GROUP/VERSION, GROUP/VERSION/RESOURCE, {}",
+                    "{key:?} must be one of GROUP/VERSION, GROUP/VERSION/RESOURCE, {}",
                     WIDE.join(", ")
                 ));
             }
@@ -35,7 +35,7 @@ impl Choice {
         Ok(Choice(choice))
     }
 
-    /// Whether a resource is served; the narrowest word about it counts.
+    /// Whether a resource is served. The most specific entry wins.
     fn serves(&self, row: &Resource, usually: bool) -> bool {
         let version = match row.group.as_str() {
             "" => row.version.clone(),
@@ -51,7 +51,7 @@ impl Choice {
         keys.iter().find_map(|key| self.0.get(*key).copied()).unwrap_or(usually)
     }
 
-    /// The table with the resources that are served by this choice.
+    /// Applies the overrides to a schema.
     pub(super) fn apply(&self, schema: Schema) -> Schema {
         let rows = schema.resources.iter().map(|row| {
             let is_known = row.served || row.on_request;

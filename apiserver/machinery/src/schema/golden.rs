@@ -9,13 +9,13 @@ use super::{Resource, Schema};
 use crate::codec::Format;
 
 pub(crate) trait BuiltinExchange {
-    /// The built-in resource and the bytes sent to create or replace an object of it.
+    /// The built-in resource, format and body of a create or update request.
     fn created_object(&self) -> Option<(Arc<Resource>, Format, Vec<u8>)>;
     fn resource(&self) -> Option<Arc<Resource>>;
-    /// The message of an answer that refuses the bytes themselves.
+    /// The message of a response that reports a decoding error.
     fn decoding_error(&self) -> Option<String>;
     fn field_warnings(&self) -> Vec<String>;
-    /// Whole objects of built-in kinds in the answer.
+    /// The complete built-in objects in the response.
     fn answered_objects(&self) -> Vec<(Arc<Resource>, Value)>;
 }
 
@@ -37,7 +37,7 @@ impl BuiltinExchange for Exchange {
             (None, Some(value)) => serde_json::to_vec(value).unwrap(),
             (None, None) => return None,
         };
-        // Placeholders that stand for other than text would be a wrong type here.
+        // A placeholder for a non-string value would have the wrong type here.
         let generated = body.windows(2).any(|pair| pair == b"\"$");
         let resource = self.resource()?;
         (!generated && matches!(self.status, 201 | 400)).then_some((resource, format, body))
@@ -92,8 +92,7 @@ impl BuiltinExchange for Exchange {
     }
 }
 
-/// Placeholders of the recordings become values of their type; a value that stays a placeholder of
-/// an unknown type keeps its `$`.
+/// Replaces placeholders with values of their type. A placeholder of unknown type keeps its `$`.
 fn with_values_for_placeholders(value: &Value) -> Value {
     match value {
         Value::Array(list) => list.iter().map(with_values_for_placeholders).collect(),

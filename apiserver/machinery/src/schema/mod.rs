@@ -1,7 +1,7 @@
 //! The schema table: every served type and resource, as data.
 //!
-//! Decoding, defaulting, pruning, patches, OpenAPI, discovery and tables are driven by it. Custom
-//! resources add rows to a table of their own at run time and take the same road.
+//! It drives decoding, defaulting, pruning, patches, OpenAPI, discovery and tables. Each custom
+//! resource gets a table of its own at run time and uses the same code.
 
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
@@ -30,7 +30,7 @@ pub struct Schema {
     by_kind: HashMap<GroupVersionKind, TypeId>,
 }
 
-/// Names one [`TypeDef`] of the same [`Schema`].
+/// The index of a [`TypeDef`] in its [`Schema`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct TypeId(pub u32);
 
@@ -53,7 +53,7 @@ pub struct TypeDef {
     pub gvk: Option<GroupVersionKind>,
     /// Server-side apply treats the structure as one value (`x-kubernetes-map-type: atomic`).
     pub atomic: bool,
-    /// Fields that are not among these are kept (`x-kubernetes-preserve-unknown-fields`).
+    /// Unknown fields are preserved (`x-kubernetes-preserve-unknown-fields`).
     pub open: bool,
     pub names: Names,
 }
@@ -64,7 +64,7 @@ impl TypeDef {
         self.place(json_name).map(|place| &self.fields[place])
     }
 
-    /// The place of the field with this JSON name among all.
+    /// The index in `fields` of the field with this JSON name.
     pub fn place(&self, json_name: &str) -> Option<usize> {
         self.names.find(&self.fields, json_name)
     }
@@ -77,18 +77,18 @@ pub struct Field {
     pub kind: FieldKind,
     /// `required` in OpenAPI: it is written even when it is zero.
     pub required: bool,
-    /// The value is held directly, not by a pointer that may be absent. A structure, time, quantity
-    /// or int-or-string is then written even when nobody set it (`status: {}`), a zero number,
-    /// boolean or string is left out (unless `required`).
+    /// The Go field is a value, not a pointer. A structure, time, quantity or int-or-string is then
+    /// written even when unset (`status: {}`); a zero number, boolean or string is omitted unless
+    /// `required`.
     pub by_value: bool,
-    /// Written even when it is zero or absent although it is optional.
+    /// Optional, but written even when zero or absent.
     pub always_written: bool,
-    /// Left out when it is zero or absent although it is required.
+    /// Required, but omitted when zero or absent.
     pub omitted: bool,
     /// The number in the type's protobuf message; 0 when the field has none.
     pub protobuf: u32,
-    /// Numbers of the messages around it, outermost first: JSON has the fields of some messages
-    /// directly in their owner (`volumes[].hostPath` is number 1 in message 2 of a volume).
+    /// The numbers of the enclosing protobuf messages, outermost first, for fields that JSON
+    /// inlines (`volumes[].hostPath` is field 1 of message 2 of a volume).
     pub protobuf_outer: Vec<u32>,
     /// `x-kubernetes-patch-merge-key`: how strategic merge patch matches the elements of a list.
     pub patch_merge_key: Option<String>,
@@ -141,7 +141,7 @@ pub enum FieldKind {
     IntOrString,
     /// Any object or value: RawExtension, JSON, FieldsV1.
     Any,
-    /// In a custom resource's schema: another schema (of this type), or the alternative.
+    /// In a CRD schema: a nested schema of this type, or the alternative.
     SchemaOr(SchemaOr, TypeId),
     /// A structure.
     Struct(TypeId),
@@ -154,7 +154,7 @@ pub enum FieldKind {
     },
 }
 
-/// What may stand in the place of a schema.
+/// The alternative to a nested schema.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SchemaOr {
     /// `items`: a list of schemas.
@@ -170,7 +170,7 @@ pub enum SchemaOr {
 pub enum ListKind {
     Atomic,
     Set,
-    /// Elements are structures, told apart by these keys.
+    /// Elements are structures identified by these keys.
     Map(Vec<String>),
 }
 
@@ -190,17 +190,17 @@ pub struct Resource {
     /// In discovery's order (alphabetical).
     pub verbs: Vec<String>,
     pub subresources: Vec<Subresource>,
-    /// The directory of its objects below `/registry/`, such as `minions` for nodes.
+    /// The key prefix of its objects below `/registry/`, such as `minions` for nodes.
     pub storage_prefix: String,
-    /// Objects are stored under their namespace, then name, below that.
+    /// The type of its objects.
     pub type_id: TypeId,
-    /// The kind and version that storage holds; another one for a resource of several versions.
+    /// The kind and version in storage, which may differ for a resource with several versions.
     pub stored_as: GroupVersionKind,
-    /// Objects of it are stored; not so for reviews, bindings and component statuses.
+    /// False for reviews, bindings and component statuses, which are not stored.
     pub stored: bool,
-    /// It has working behaviour: it is in discovery and its paths are served.
+    /// Whether it appears in discovery and its paths are served.
     pub served: bool,
-    /// It is served only when somebody asks for it, see [`Choice`].
+    /// It is served only if `--runtime-config` enables it.
     pub on_request: bool,
     /// Field selectors beyond `metadata.name` and `metadata.namespace`.
     pub field_selectors: Vec<String>,
@@ -212,7 +212,7 @@ pub struct Subresource {
     pub name: String,
     pub kind: GroupVersionKind,
     pub verbs: Vec<String>,
-    /// It has working behaviour, see [`Resource::served`].
+    /// See [`Resource::served`].
     pub served: bool,
 }
 
@@ -234,11 +234,11 @@ impl Resource {
 const TYPES: &str = include_str!("table.txt");
 const EXTRA_TYPES: &str = include_str!("extra.txt");
 const RESOURCES: &str = include_str!("resources.txt");
-/// Of the flags of this process; set at its start.
+/// This process's `--runtime-config`, set at startup.
 static CHOICE: OnceLock<Choice> = OnceLock::new();
 
 impl Schema {
-    /// The table of the built-in types, read at the first call (a few milliseconds).
+    /// The table of the built-in types, parsed on first use (a few milliseconds).
     pub fn builtin() -> &'static Schema {
         static BUILTIN: OnceLock<Schema> = OnceLock::new();
         BUILTIN.get_or_init(|| {
@@ -251,20 +251,21 @@ impl Schema {
         })
     }
 
-    /// Says what the process serves, before anybody reads the table; later words change nothing.
+    /// Sets this process's `--runtime-config`. Only a call before the first use of the table has an
+    /// effect.
     pub fn choose(choice: Choice) {
         let _set_already = CHOICE.set(choice);
     }
 
-    /// Reads a table's text; `text.rs` and `resources.txt` describe it. The first line of each text
-    /// is its title.
+    /// Parses a table. `text.rs` and `resources.txt` describe the syntax. The first line of each
+    /// text is a title.
     pub fn parse(types: &[&str], resources: &str) -> Result<Schema, TableError> {
         let types = text::parse_types(types)?;
         let resources = resources::parse_resources(resources, &types)?;
         Ok(Schema::new(types, resources))
     }
 
-    /// A table of these rows. Types are named by their place.
+    /// Builds a table. A type's id is its index.
     pub fn new(types: Vec<Arc<TypeDef>>, resources: Vec<Arc<Resource>>) -> Schema {
         let ids = || types.iter().enumerate().map(|(index, row)| (row, TypeId(index as u32)));
         let by_name = ids().map(|(row, id)| (row.name.clone(), id)).collect();
@@ -282,7 +283,7 @@ impl Schema {
         self.by_kind.get(kind).copied()
     }
 
-    /// The type of this name. Panics on an id of another table.
+    /// The type with this id. Panics on an id from another table.
     pub fn type_def(&self, id: TypeId) -> &Arc<TypeDef> {
         &self.types[id.0 as usize]
     }
@@ -292,7 +293,7 @@ impl Schema {
         &self.types
     }
 
-    /// All resources, in discovery's order, also those that are not served (yet).
+    /// All resources in discovery order, including those that are not served.
     pub fn resources(&self) -> &[Arc<Resource>] {
         &self.resources
     }

@@ -1,23 +1,22 @@
-//! Fields by name, for reading: a name is looked up for every member of every object.
+//! A hash index of a type's fields by name. Decoding does one lookup per member of every object.
 
 use std::sync::OnceLock;
 
 use super::Field;
 
-/// Nobody's place.
+/// An empty slot.
 const NOWHERE: u16 = u16::MAX;
 
-/// Where the fields of a type are, by [`spread`] of their names; one whose place is taken stands behind it.
-/// Made when somebody looks for the first time.
+/// An open-addressing table of field indices with linear probing, built on first use.
 #[derive(Debug, Default)]
 pub struct Names(OnceLock<Box<[u16]>>);
 
 impl Names {
-    /// The place of the field of this name among `fields`, which are always the same.
+    /// The index of the field with this name. `fields` must be the same on every call.
     pub(super) fn find(&self, fields: &[Field], name: &str) -> Option<usize> {
         let places = self.0.get_or_init(|| places(fields));
         let mut place = spread(name) & (places.len() - 1);
-        // At most a quarter is taken, so this ends.
+        // At most a quarter of the slots is used, so the probe ends.
         loop {
             let index = usize::from(places[place]);
             if fields.get(index)?.json_name == name {
@@ -41,7 +40,7 @@ fn places(fields: &[Field]) -> Box<[u16]> {
     places.into()
 }
 
-/// A number that differs for most names of a structure. It need not be good, only quick.
+/// A hash that favours speed over quality.
 fn spread(name: &str) -> usize {
     let bytes = name.as_bytes();
     let byte = |place: usize| bytes.get(place).copied().map_or(0, usize::from);

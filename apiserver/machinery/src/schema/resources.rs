@@ -1,4 +1,4 @@
-//! Reads `resources.txt`: the resources, one line each, which describes its own words.
+//! Parses `resources.txt`, which has one line per resource and documents its own syntax.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use super::{GroupVersionKind, Resource, Subresource, TypeDef, TypeId};
 const ALL_VERBS: &str = "create,delete,deletecollection,get,list,patch,update,watch";
 const SUBRESOURCE_VERBS: &str = "get,patch,update";
 
-/// The resources of the text, in its order; their kinds must be among `types`.
+/// Parses the resources, in order. Their kinds must be among `types`.
 pub(super) fn parse_resources(
     text: &str,
     types: &[Arc<TypeDef>],

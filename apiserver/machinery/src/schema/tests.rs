@@ -1,4 +1,4 @@
-//! The embedded table against itself and against Kubernetes' own discovery documents.
+//! Checks the embedded table for consistency and against Kubernetes' discovery documents.
 
 use std::collections::BTreeSet;
 use std::time::Instant;
@@ -80,7 +80,7 @@ fn fields_of_common_types() {
     }
 }
 
-/// Every resource of a default server's discovery, told as a line.
+/// One line for each resource of a discovery document.
 fn lines_of_discovery(group: &str, version: &str, document: &Value) -> BTreeSet<String> {
     let words = |value: &Value| {
         value

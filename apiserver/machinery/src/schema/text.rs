@@ -21,7 +21,7 @@ use thiserror::Error;
 
 use super::{Field, FieldKind, GroupVersionKind, ListKind, Names, SchemaOr, TypeDef, TypeId};
 
-/// The table's text is not as described.
+/// A syntax error in the schema table.
 #[derive(Debug, Error, PartialEq, Eq)]
 #[error("schema table, line {line}: {problem}")]
 pub struct TableError {
@@ -29,7 +29,7 @@ pub struct TableError {
     pub problem: String,
 }
 
-/// Types of the texts, in their order. The first line of each is a title.
+/// Parses the types of the texts, in order. The first line of each text is a title.
 pub(super) fn parse_types(texts: &[&str]) -> Result<Vec<Arc<TypeDef>>, TableError> {
     let ids = type_ids(texts);
     let mut types: Vec<TypeDef> = Vec::with_capacity(ids.len());
@@ -48,7 +48,7 @@ pub(super) fn parse_types(texts: &[&str]) -> Result<Vec<Arc<TypeDef>>, TableErro
     Ok(types.into_iter().map(Arc::new).collect())
 }
 
-/// Every line after the first with its number, from 2.
+/// The numbered lines after the title, without blank lines and comments.
 pub(super) fn numbered_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let lines = text.lines().enumerate().skip(1).map(|(index, line)| (index + 1, line));
     lines.filter(|(_, line)| !line.trim().is_empty() && !line.starts_with('#'))
@@ -174,7 +174,7 @@ fn scalar_kind(word: &str, ids: &HashMap<&str, TypeId>) -> Option<FieldKind> {
     })
 }
 
-/// The type of a custom resource's schema, which holds itself in three ways.
+/// The type of a CRD schema, which is recursive in three ways.
 const JSON_SCHEMA: &str =
     "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps";
 

@@ -29,7 +29,7 @@ pub struct Timestamp {
 }
 
 impl Timestamp {
-    /// Reads a timestamp; the message of an error is complete.
+    /// Parses a timestamp. The error is a complete message.
     pub fn parse(text: &str, precision: Precision) -> Result<Timestamp, String> {
         if let Some(timestamp) = Timestamp::parse_written(text, precision) {
             return Ok(timestamp);
@@ -38,7 +38,7 @@ impl Timestamp {
         parser.timestamp()
     }
 
-    /// Reads a timestamp that is just as [`format`](Self::format) writes it, as nearly all are.
+    /// The fast path: parses a timestamp in exactly the form that [`format`](Self::format) writes.
     pub fn parse_written(text: &str, precision: Precision) -> Option<Timestamp> {
         let (head, tail) = text.as_bytes().split_first_chunk::<19>()?;
         let micros = match (precision, tail) {
@@ -56,12 +56,12 @@ impl Timestamp {
         Some(Timestamp { seconds: moment.as_utc().unix_timestamp(), nanos: micros * 1_000 })
     }
 
-    /// The nearest one whose year has four digits.
+    /// Clamps to the years 0000 to 9999.
     pub fn writable(self) -> Timestamp {
         Timestamp { seconds: self.seconds.clamp(YEAR_0, YEAR_9999_END), ..self }
     }
 
-    /// The timestamp in UTC. A year that has no four digits is cut to the nearest that has.
+    /// Formats in UTC, clamped to the years 0000 to 9999.
     pub fn format(self, precision: Precision) -> String {
         let moment = OffsetDateTime::from_unix_timestamp(self.writable().seconds);
         let moment = moment.unwrap_or(OffsetDateTime::UNIX_EPOCH);
@@ -89,7 +89,7 @@ impl Timestamp {
     }
 }
 
-/// The value of a few digits.
+/// Parses ASCII digits.
 fn number(digits: &[u8]) -> Option<u32> {
     digits.iter().try_fold(0, |number, digit| {
         digit.is_ascii_digit().then(|| number * 10 + u32::from(digit - b'0'))

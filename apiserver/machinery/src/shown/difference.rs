@@ -1,15 +1,14 @@
-//! The lines in which two texts differ, as `diff -u` tells them and with the choices that Python's
-//! difflib makes (whose port kube-apiserver uses): the longest common block first, then what lies
-//! before and behind it.
+//! A unified diff that matches Python's difflib, whose Go port kube-apiserver uses: it finds the
+//! longest common block, then recurses on both sides.
 
 use std::collections::HashMap;
 
-/// Equal lines around a difference.
+/// Lines of context around a change.
 const CONTEXT_LINES: usize = 3;
-/// In a text of so many lines, lines that are everywhere begin no common block.
+/// From this length on, very frequent lines do not start a common block.
 const LINES_WITH_POPULAR_ONES: usize = 200;
 
-/// A run of lines in both texts.
+/// A range of lines in each text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Run {
     same: bool,
@@ -17,7 +16,7 @@ struct Run {
     new: (usize, usize),
 }
 
-/// The difference of two texts; empty when there is none.
+/// The unified diff of two texts; empty if they are equal.
 pub(super) fn unified(old: &str, new: &str) -> String {
     let (old, new): (Vec<&str>, Vec<&str>) = (old.split('\n').collect(), new.split('\n').collect());
     let mut text = String::new();
@@ -53,7 +52,7 @@ fn range(start: usize, end: usize) -> String {
     }
 }
 
-/// Differences with the lines around them; those that are near each other together.
+/// Groups runs into hunks with context, merging nearby changes.
 fn groups(runs: &[Run]) -> Vec<Vec<Run>> {
     let mut groups = Vec::new();
     let mut group: Vec<Run> = Vec::new();
@@ -89,7 +88,7 @@ fn tail(run: Run) -> Run {
     Run { same: true, old: start(run.old), new: start(run.new) }
 }
 
-/// All lines of both texts, as runs that are the same and runs that are not.
+/// Splits both texts into equal and differing runs.
 fn runs(old: &[&str], new: &[&str]) -> Vec<Run> {
     let mut runs = Vec::new();
     let (mut in_old, mut in_new) = (0, 0);
@@ -105,8 +104,7 @@ fn runs(old: &[&str], new: &[&str]) -> Vec<Run> {
     runs
 }
 
-/// Where both texts have the same lines: place in the old, place in the new, length. The last one
-/// is empty and stands at the ends.
+/// The common blocks as old start, new start and length, followed by an empty block at the ends.
 fn common_blocks(old: &[&str], new: &[&str]) -> Vec<(usize, usize, usize)> {
     let places = places(new);
     let mut blocks = Vec::new();
@@ -134,7 +132,7 @@ fn common_blocks(old: &[&str], new: &[&str]) -> Vec<(usize, usize, usize)> {
     joined
 }
 
-/// Where each line stands, but for those that are everywhere in a long text.
+/// The positions of each line, without the very frequent lines of a long text.
 fn places<'a>(lines: &[&'a str]) -> HashMap<&'a str, Vec<usize>> {
     let mut places: HashMap<&str, Vec<usize>> = HashMap::new();
     for (index, line) in lines.iter().enumerate() {
@@ -156,7 +154,8 @@ fn longest_block(
     in_new: (usize, usize),
 ) -> (usize, usize, usize) {
     let mut best = (in_old.0, in_new.0, 0);
-    // How long the block is that ends at a line of the new text and at the last line of the old.
+    // For each line of the new text, the length of the block that ends there and at the previous
+    // old line.
     let mut lengths: HashMap<usize, usize> = HashMap::new();
     for (old_index, line) in old.iter().enumerate().take(in_old.1).skip(in_old.0) {
         let mut longer = HashMap::new();

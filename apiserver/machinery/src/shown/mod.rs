@@ -1,11 +1,11 @@
-//! Structures as messages show them: kube-apiserver has names of its own for the fields inside, in
-//! an order of their own, and shows those that nobody set, too.
+//! Formats structures as kube-apiserver's errors do: with the field names and order of its internal
+//! Go types, including unset fields.
 //!
-//! `names.txt` is a table of them. A type is a line; its fields follow, indented: the shown name,
-//! the name in the object (`metadata/labels` lies deeper, `^hostPID` in the structure around), and
-//! the kind: `text`, `number`, `flag`, `quantity`, `amount` (a number or a text), `time`, `bytes`,
-//! `any`, or a type's name; `?` before it for what may be missing, `[]` for a list, `{}` for a map.
-//! Last stands `omitted` when an empty field is not shown.
+//! `names.txt` has one line per type, followed by its indented fields. A field has its Go name, its
+//! JSON path (`metadata/labels` is nested, `^hostPID` is in the enclosing structure) and its kind:
+//! `text`, `number`, `flag`, `quantity`, `amount` (int or string), `time`, `bytes`, `any` or a type
+//! name, prefixed by `?` for a pointer, `[]` for a list or `{}` for a map. A final `omitted` hides
+//! the field when it is empty.
 
 mod difference;
 
@@ -20,7 +20,7 @@ const NAMES: &str = include_str!("names.txt");
 
 #[derive(Debug)]
 enum Kind {
-    /// A scalar, and what is shown when nobody set it.
+    /// A scalar, with the text of its zero value.
     Scalar(&'static str),
     Struct(&'static str),
     Optional(Box<Kind>),
@@ -32,7 +32,7 @@ enum Kind {
 struct Field {
     name: &'static str,
     path: Vec<&'static str>,
-    /// The path begins in the structure around this one.
+    /// The path starts in the enclosing structure.
     outside: bool,
     kind: Kind,
     omitted: bool,
@@ -89,7 +89,7 @@ fn parse_kind(word: &'static str) -> Kind {
     }
 }
 
-/// A document whose members have an order.
+/// A JSON document with ordered members.
 enum Tree {
     Scalar(String),
     List(Vec<Tree>),
@@ -173,7 +173,7 @@ impl Tree {
         }
     }
 
-    /// One member or element a line, indented by one space a level.
+    /// Writes one member or element per line, indented by one space per level.
     fn pretty(&self, depth: usize, out: &mut String) {
         let line = |depth: usize, out: &mut String| {
             out.push('\n');
@@ -207,14 +207,14 @@ impl Tree {
     }
 }
 
-/// A structure of this type (such as `core.PodSpec`, or `[]core.Taint`) on one line.
+/// Formats a value of this type (such as `core.PodSpec` or `[]core.Taint`) on one line.
 pub fn text(kind: &'static str, value: &Value) -> String {
     let mut text = String::new();
     shown(&parse_kind(kind), value, &Value::Null).compact(&mut text);
     text
 }
 
-/// What a structure of this type was before it was shown like this.
+/// The inverse of [`text`]: maps Go field names back to JSON paths.
 pub fn read(kind: &'static str, shown: &Value) -> Value {
     read_as(&parse_kind(kind), shown)
 }
@@ -240,7 +240,7 @@ fn read_as(kind: &Kind, shown: &Value) -> Value {
     }
 }
 
-/// The lines in which two structures of this type differ.
+/// The unified diff of two values of this type.
 pub fn difference(kind: &'static str, old: &Value, new: &Value) -> String {
     let kind = parse_kind(kind);
     let [old, new] = [old, new].map(|value| {

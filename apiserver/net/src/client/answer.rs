@@ -1,4 +1,4 @@
-//! The body of an answer, and the way of its connection back to the pool.
+//! The body of a client response, which returns its connection to the pool when it ends.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -12,17 +12,17 @@ use super::Failure;
 use super::pool::Lease;
 use crate::BoxError;
 
-/// The body of an answer, as the server sends it. The server is held up when nobody reads. One that
-/// is dropped before its end closes the connection.
+/// A response body, read as it arrives. The server is blocked while it is not read. Dropping it
+/// before its end closes the connection.
 pub struct AnswerBody {
     body: Incoming,
-    /// Until the body has ended; none for a connection that is not used again.
+    /// Held until the body ends; `None` for a connection that is not reused.
     lease: Option<Lease>,
 }
 
 impl std::fmt::Debug for AnswerBody {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.debug_struct("AnswerBody").finish_non_exhaustive()
+        formatter.debug_struct("ResponseBody").finish_non_exhaustive()
     }
 }
 
@@ -41,10 +41,10 @@ impl AnswerBody {
         }
     }
 
-    /// All of it, at most `limit` bytes.
+    /// Reads the whole body, at most `limit` bytes.
     ///
     /// # Errors
-    /// It is longer, or broke off.
+    /// The body is longer or ends early.
     pub async fn collect(mut self, limit: usize) -> Result<Bytes, Failure> {
         if self.body.size_hint().lower() > limit as u64 {
             return Err(Failure::TooLarge(limit));

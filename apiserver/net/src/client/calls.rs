@@ -1,5 +1,5 @@
-//! gRPC calls to servers that all have the same to say: over one HTTP/2 connection to one of them, and
-//! to the next one when it breaks.
+//! A gRPC client for a set of equivalent servers. It uses one HTTP/2 connection and fails over to
+//! the next server when that breaks.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -17,10 +17,10 @@ use super::{Failure, Route};
 use crate::grpc::{Code, Replies, Status};
 use crate::{BoxedBody, grpc};
 
-/// A connection that is being made, or was; and which server it leads to.
+/// A pending or established connection, with the index of its server.
 type Connection = Shared<LocalBoxFuture<'static, Result<(usize, SendRequest<BoxedBody>), Failure>>>;
 
-/// Calls from one core. Cheap to clone; clones share the connection.
+/// A gRPC client for one core. Clones are cheap and share the connection.
 #[derive(Clone)]
 pub struct Calls(Rc<Inner>);
 
@@ -39,11 +39,11 @@ impl std::fmt::Debug for Calls {
 }
 
 impl Calls {
-    /// Calls to the servers at `urls`; nothing is connected yet. `first` is where to begin, so that
-    /// many callers spread over them.
+    /// Creates a client for the servers at `urls`, without connecting. `first` is the index to try
+    /// first, so that clients spread over the servers.
     ///
     /// # Errors
-    /// There is no URL, or one can't be used.
+    /// `urls` is empty or contains an unusable URL.
     pub fn new(urls: &[Uri], route: &Route, first: usize) -> Result<Calls, Failure> {
         let servers: Result<Vec<_>, _> =
             urls.iter().map(|url| Destination::of(url, route)).collect();
@@ -59,11 +59,11 @@ impl Calls {
         })))
     }
 
-    /// A question and its answer, within `patience`.
+    /// Makes a unary call within `timeout`.
     ///
     /// # Errors
-    /// `Unavailable` when no server can be reached; then the question was not asked. Otherwise the
-    /// server's own refusal, or `Unknown` when the connection broke on the way.
+    /// `Unavailable` if no server is reachable, in which case the request was not sent. `Unknown`
+    /// if the connection broke during the call. Otherwise the server's status.
     pub async fn ask<A: Message + Default>(
         &self,
         path: &'static str,
@@ -74,7 +74,7 @@ impl Calls {
         let asking = Box::pin(async {
             let mut replies = self.stream(path, body).await?;
             let answer = replies.next().await?;
-            let answer = answer.ok_or_else(|| unreadable("there is no answer"))?;
+            let answer = answer.ok_or_else(|| unreadable("there is no response message"))?;
             A::decode(answer).map_err(|error| unreadable(&error.to_string()))
         });
         timer::timeout(patience, asking).await.unwrap_or_else(|| {
@@ -82,10 +82,10 @@ impl Calls {
         })
     }
 
-    /// A call whose messages go on in both directions.
+    /// Starts a bidirectional streaming call.
     ///
     /// # Errors
-    /// As [`ask`](Calls::ask), without a time limit.
+    /// As for [`unary`](Calls::unary), without a timeout.
     pub async fn stream(&self, path: &'static str, body: BoxedBody) -> Result<Replies, Status> {
         let (server, mut sender) =
             self.connected().await.map_err(|failure| unreachable(&failure))?;
@@ -102,7 +102,7 @@ impl Calls {
         Ok(Replies::new(answer.map(|body| BoxedBody::new(body.map_err(Into::into)))))
     }
 
-    /// The connection, made anew when there is none or it is closed.
+    /// Returns the connection, reconnecting if there is none or it is closed.
     async fn connected(&self) -> Result<(usize, SendRequest<BoxedBody>), Failure> {
         let known = self.0.connection.borrow().clone();
         if let Some(known) = known
@@ -111,7 +111,7 @@ impl Calls {
         {
             return Ok((server, sender));
         }
-        // Whoever comes first connects, the others wait for the same.
+        // The first caller connects and the others wait for the same attempt.
         let connecting = {
             let mut slot = self.0.connection.borrow_mut();
             match &*slot {
@@ -122,7 +122,7 @@ impl Calls {
         connecting.await
     }
 
-    /// Has the next call go to another server.
+    /// Makes the next call use another server.
     fn forget(&self, server: usize) {
         let mut slot = self.0.connection.borrow_mut();
         let is_it = |connection: &Connection| matches!(connection.peek(), Some(Ok((known, _))) if *known == server);
@@ -133,7 +133,7 @@ impl Calls {
     }
 }
 
-/// Connects to the first server that can be reached.
+/// Connects to the first reachable server.
 async fn connect(inner: Rc<Inner>) -> Result<(usize, SendRequest<BoxedBody>), Failure> {
     let mut failure = None;
     for step in 0..inner.servers.len() {
@@ -154,5 +154,5 @@ fn unreachable(failure: &Failure) -> Status {
 }
 
 fn unreadable(why: &str) -> Status {
-    Status::new(Code::Internal, format!("the answer can't be read: {why}"))
+    Status::new(Code::Internal, format!("cannot read the response: {why}"))
 }

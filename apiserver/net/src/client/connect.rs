@@ -1,4 +1,4 @@
-//! From a URL to a connection: the name, the socket, TLS, HTTP.
+//! Connects to a URL: name resolution, TCP, TLS and the HTTP handshake.
 
 use std::cell::RefCell;
 use std::net::SocketAddr;
@@ -20,7 +20,7 @@ use crate::request_line::RequestLines;
 use crate::rt::{CoreTimer, HyperStream, ReadBuffer, read_buffer};
 use crate::{BoxedBody, limits};
 
-/// What two requests have in common that can go over the same connection.
+/// The pool key: requests with equal destinations can share a connection.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Destination {
     host: String,
@@ -49,7 +49,7 @@ impl Destination {
         Ok(Destination { host, port, address: route.address, tls })
     }
 
-    /// The server's root, which a request over HTTP/2 names in full.
+    /// The scheme and authority, which an HTTP/2 request must include.
     pub(super) fn url(&self) -> String {
         let scheme = if self.tls.is_some() { "https" } else { "http" };
         match self.host.contains(':') {
@@ -59,13 +59,13 @@ impl Destination {
     }
 }
 
-/// A connection without a request yet. `connection` has to be polled.
+/// An unused connection. The caller must poll `connection`.
 pub(super) struct Fresh {
     pub(super) sender: SendRequest<BoxedBody>,
     pub(super) connection: Connection,
 }
 
-/// Makes connections on one core.
+/// Opens connections on one core.
 pub(super) struct Connector {
     timer: CoreTimer,
     buffer: ReadBuffer,
@@ -90,7 +90,7 @@ impl Connector {
         Ok(Fresh { sender, connection })
     }
 
-    /// A connection for many requests at a time, which drives itself.
+    /// Opens an HTTP/2 connection and spawns the task that drives it.
     pub(super) async fn connect_http2(
         &self,
         destination: &Destination,
@@ -107,7 +107,7 @@ impl Connector {
         let (sender, connection) =
             builder.handshake(stream).await.map_err(|error| Failure::of_hyper(&error))?;
         spawn_local(async move {
-            // Whoever waits for an answer is told.
+            // Pending requests receive the error.
             let _told = connection.await;
         });
         Ok(sender)
@@ -141,7 +141,7 @@ impl Connector {
     }
 }
 
-/// Runs what hyper wants to have run beside a connection.
+/// Runs hyper's background tasks on this core.
 #[derive(Clone, Copy)]
 struct OnThisCore;
 
@@ -153,7 +153,7 @@ impl<F: Future + 'static> hyper::rt::Executor<F> for OnThisCore {
     }
 }
 
-/// Connects to the first address that answers; tells of the first one that did not.
+/// Connects to the first address that accepts; otherwise returns the first error.
 async fn dial(destination: &Destination) -> Result<Stream, Failure> {
     let Destination { host, port, address, .. } = destination;
     let addresses = match address {

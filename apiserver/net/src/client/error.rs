@@ -1,5 +1,5 @@
-//! Why there is no answer, in the words of Go's client: kube-apiserver passes them on to people, and
-//! scripts and dashboards look for them.
+//! Client errors, worded as in Go's HTTP client: kube-apiserver passes them on to users, and
+//! scripts and dashboards match them.
 
 use std::error::Error as _;
 use std::io;
@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 use http::{Method, Uri};
 use rustls::{AlertDescription, CertificateError};
 
-/// A request without an answer. Reads like `Post "https://10.0.0.1:443/x": EOF`.
+/// A request that got no response. Displays as `Post "https://10.0.0.1:443/x": EOF`.
 #[derive(Debug, thiserror::Error)]
 #[error("{} \"{url}\": {failure}", verb(.method))]
 pub struct ClientError {
@@ -18,7 +18,7 @@ pub struct ClientError {
 }
 
 impl ClientError {
-    /// Makes errors of failures of one request.
+    /// Returns a function that wraps the failures of one request.
     pub(super) fn about(method: &Method, url: &Uri) -> impl Fn(Failure) -> ClientError + use<> {
         let (method, url) = (method.clone(), url.clone());
         move |failure| ClientError { method: method.clone(), url: url.clone(), failure }
@@ -31,30 +31,30 @@ fn verb(method: &Method) -> String {
     format!("{first}{}", rest.to_lowercase())
 }
 
-/// What went wrong.
+/// The cause of a failed request.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Failure {
-    /// The URL can't be asked.
+    /// The URL is unusable.
     #[error("{0}")]
     Url(String),
     #[error("dial tcp: lookup {0}: no such host")]
     NoSuchHost(String),
-    /// Nobody could be connected to.
+    /// No address accepted the connection.
     #[error("dial tcp {address}: {reason}")]
     Dial { address: SocketAddr, reason: String },
-    /// No handshake, or a certificate that is not good.
+    /// The handshake failed or the certificate is invalid.
     #[error("{0}")]
     Tls(String),
-    /// The time was over.
+    /// The timeout expired.
     #[error("context deadline exceeded")]
     Deadline,
-    /// The server closed the connection instead of answering.
+    /// The server closed the connection without responding.
     #[error("EOF")]
     Closed,
-    /// The connection broke, or what came was no HTTP.
+    /// The connection broke or the response is not HTTP.
     #[error("{0}")]
     Broken(String),
-    #[error("the answer is larger than {0} bytes")]
+    #[error("the response is larger than {0} bytes")]
     TooLarge(usize),
     #[error("stopped after {0} redirects")]
     Redirects(usize),
@@ -93,7 +93,7 @@ impl Failure {
         Failure::Broken(error.to_string())
     }
 
-    /// Of an answer whose head came.
+    /// For an error after the response head was received.
     pub(super) fn of_body(error: &hyper::Error) -> Failure {
         match Failure::of_hyper(error) {
             Failure::Closed => Failure::Broken("unexpected EOF".to_owned()),
@@ -102,12 +102,12 @@ impl Failure {
     }
 }
 
-/// What the connection below said, if that was the reason.
+/// The underlying I/O error, if that is the cause.
 fn of_stream(error: &hyper::Error) -> Option<Failure> {
     let mut source = error.source();
     while let Some(cause) = source {
         if let Some(error) = cause.downcast_ref::<io::Error>() {
-            // TLS 1.3 tells only now that it wanted another certificate.
+            // TLS 1.3 reports a rejected client certificate only after the handshake.
             return Some(match error.kind() {
                 io::ErrorKind::UnexpectedEof => Failure::Closed,
                 _ => Failure::of_handshake(error),
@@ -118,7 +118,7 @@ fn of_stream(error: &hyper::Error) -> Option<Failure> {
     None
 }
 
-/// The system's own words, as Go writes them.
+/// The operating system's error text, formatted as Go does.
 fn system_text(error: &io::Error) -> String {
     let text = error.to_string();
     let text = text.split(" (os error").next().unwrap_or_default();

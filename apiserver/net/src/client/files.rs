@@ -1,4 +1,4 @@
-//! TLS options from files that may change while the server runs.
+//! Client TLS options from files that may change while the server runs.
 
 use std::cell::RefCell;
 use std::path::{Path, PathBuf};
@@ -11,12 +11,12 @@ use mainstay_engine::runtime::timer;
 use super::TlsOptions;
 use crate::limits;
 
-/// Which files, all PEM.
+/// Paths of PEM files.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TlsPaths {
-    /// Who vouches for servers; without it any certificate is taken.
+    /// The CA bundle for verifying servers; without it, any certificate is accepted.
     pub authorities: Option<PathBuf>,
-    /// What servers are shown; both or none.
+    /// The client certificate; set together with `key`.
     pub certificate: Option<PathBuf>,
     pub key: Option<PathBuf>,
 }
@@ -29,10 +29,10 @@ impl TlsPaths {
             .map(PathBuf::as_path)
     }
 
-    /// What the files hold now.
+    /// Reads the files.
     ///
     /// # Errors
-    /// One of them can't be read; says which.
+    /// A file is unreadable; the error names it.
     pub fn read(&self) -> io::Result<TlsOptions> {
         let read = |path: &Option<PathBuf>| match path {
             None => Ok(Vec::new()),
@@ -61,7 +61,7 @@ impl TlsPaths {
     }
 }
 
-/// Options that follow their files, on one core.
+/// TLS options that are reloaded when their files change. One per core.
 #[derive(Debug)]
 pub struct TlsFiles {
     paths: TlsPaths,
@@ -76,7 +76,7 @@ struct State {
 }
 
 impl TlsFiles {
-    /// Reads them for the first time; what can't be read is absent until it can.
+    /// Reads the files; if one is unreadable, the options stay empty until a reload succeeds.
     pub fn new(paths: TlsPaths) -> TlsFiles {
         let state = State {
             stamps: paths.stamps(),
@@ -86,8 +86,8 @@ impl TlsFiles {
         TlsFiles { paths, state: RefCell::new(state) }
     }
 
-    /// What the files hold, as of a second ago at most. Files that are being replaced, and can't be read
-    /// at this moment, are as they were.
+    /// The current options, at most a second old. While a file is unreadable, for example during
+    /// replacement, the previous options stay in use.
     pub fn options(&self) -> Arc<TlsOptions> {
         let now_ms = timer::monotonic_ms();
         let mut state = self.state.borrow_mut();

@@ -1,31 +1,10 @@
-//! Requests that this server sends: to webhooks, aggregated API servers, kubelets, identity
-//! providers.
+//! The HTTP client for webhooks, aggregated API servers, kubelets and identity providers.
 //!
-//! One [`Client`] serves a core. It speaks HTTP/1.1, keeps idle connections for the next request,
-//! and its errors read as those of Go's client, because kube-apiserver shows them to people.
+//! Each core has one [`Client`]. It speaks HTTP/1.1, pools idle connections, and words its errors
+//! as Go's client does, because kube-apiserver shows them to users.
 //!
-//! ```no_run
-//! # use std::{sync::Arc, time::Duration};
-//! # use crate::client::{Bounds, Client, ClientError, Route, TlsOptions};
-//! # async fn ask(client: &Client, bundle: Vec<u8>, review: bytes::Bytes) -> Result<(), ClientError> {
-//! let request = http::Request::post("https://checker.default.svc:443/validate?timeout=10s")
-//!     .header("content-type", "application/json")
-//!     .body(review)
-//!     .expect("a good request");
-//! let route = Route {
-//!     // The service's address: no name is looked up. The certificate is checked for the URL's host.
-//!     address: Some("10.96.0.7:443".parse().expect("an address")),
-//!     tls: Arc::new(TlsOptions { authorities: Some(bundle), ..Default::default() }),
-//! };
-//! let bounds = Bounds { timeout: Duration::from_secs(10), ..Bounds::default() };
-//! let answer = client.fetch(request, &route, bounds).await?;
-//! println!("{} {:?}", answer.status(), answer.body());
-//! # Ok(())
-//! # }
-//! ```
-//!
-//! [`Client::fetch`] is for answers that are wanted whole, [`Client::send`] for bodies that stream,
-//! [`Client::upgrade`] for connections that become something else than HTTP. [`Calls`] are gRPC.
+//! [`Client::fetch`] buffers the response, [`Client::send`] streams both bodies, and
+//! [`Client::upgrade`] switches protocols. [`Calls`] is the gRPC client.
 
 mod answer;
 mod calls;
@@ -63,22 +42,22 @@ pub use tls::TlsOptions;
 use super::raw::RawStream;
 use super::{BoxedBody, limits};
 
-/// How to get to a server, beyond what the URL says.
+/// Connection settings that the URL does not carry.
 #[derive(Debug, Clone, Default)]
 pub struct Route {
-    /// Connect to this address and not to the URL's host.
+    /// Connect to this address instead of resolving the URL's host.
     pub address: Option<SocketAddr>,
-    /// Who vouches for the server, and what it is shown. For `https` only.
+    /// The CA bundle and client certificate, for `https` only.
     pub tls: Arc<TlsOptions>,
 }
 
-/// How much of an answer is waited for.
+/// The limits of one [`Client::fetch`].
 #[derive(Debug, Clone, Copy)]
 pub struct Bounds {
-    /// For everything, from looking the name up to the answer's last byte.
+    /// Covers everything from name resolution to the last byte of the response.
     pub timeout: Duration,
     pub answer_bytes: usize,
-    /// How many redirects are followed.
+    /// The number of redirects to follow.
     pub redirects: usize,
 }
 
@@ -88,15 +67,15 @@ impl Default for Bounds {
     }
 }
 
-/// What became of a request to change the protocol.
+/// The result of an upgrade request.
 pub enum Upgrade {
-    /// The server agreed: its answer's head, and the connection from the first byte after it.
+    /// The server switched protocols: its response head, and the stream that follows it.
     Switched(Response<()>, RawStream),
-    /// It answered something else.
+    /// The server sent another response.
     Answered(Response<AnswerBody>),
 }
 
-/// Sends requests from one core. Cheap to clone; clones share their connections.
+/// An HTTP client for one core. Clones are cheap and share the pool.
 #[derive(Clone)]
 pub struct Client(Rc<Inner>);
 
@@ -118,15 +97,15 @@ impl Default for Client {
 }
 
 impl Client {
-    /// One is enough for a core.
+    /// Creates a client with an empty pool.
     pub fn new() -> Client {
         Client(Rc::new(Inner { connector: Connector::new(), pool: Rc::default() }))
     }
 
-    /// Sends a request and waits for the whole answer.
+    /// Sends a request and reads the whole response.
     ///
     /// # Errors
-    /// There is no answer within the bounds. Any status is an answer.
+    /// No response arrived within the bounds. An error status is not an error here.
     pub async fn fetch(
         &self,
         request: Request<Bytes>,
@@ -161,7 +140,7 @@ impl Client {
                     return Err(told(Failure::Redirects(followed)));
                 }
                 followed += 1;
-                // Another host is found, and proves itself, by its own name.
+                // Another host is resolved and verified by its own name.
                 if next.uri().authority() != head.uri.authority() {
                     route.address = None;
                 }
@@ -173,11 +152,11 @@ impl Client {
         }
     }
 
-    /// Sends a request and waits, at most `patience`, for the head of its answer. Both bodies may
-    /// stream for as long as they like. Redirects are answers like others.
+    /// Sends a request and waits at most `timeout` for the response head. Both bodies may stream
+    /// indefinitely. Redirects are not followed.
     ///
     /// # Errors
-    /// There is no answer.
+    /// No response arrived.
     pub async fn send(
         &self,
         request: Request<BoxedBody>,
@@ -209,8 +188,8 @@ impl Client {
             let again = repeatable(&request);
             match sender.try_send_request(request).await {
                 Ok(answer) => return Ok(self.received(answer, destination, sender)),
-                // The server may close what was idle, at any moment. What it has not seen, and
-                // what changes nothing, is sent once more.
+                // The server may close an idle connection at any time. Retry a request that was not
+                // sent or is idempotent.
                 Err(mut error) => match error.take_message().or(again) {
                     Some(unsent) => request = unsent,
                     None => return Err(Failure::of_hyper(&error.into_error())),
@@ -219,7 +198,7 @@ impl Client {
         }
         let Fresh { mut sender, connection } = self.0.connector.connect(&destination).await?;
         spawn_local(async move {
-            // Whoever waits for the answer, or reads its body, is told.
+            // The error reaches the caller through the response or its body.
             let _told = connection.await;
         });
         let answer = sender.send_request(request).await;
@@ -237,11 +216,11 @@ impl Client {
         answer.map(|body| AnswerBody::new(body, Some(lease)))
     }
 
-    /// Asks a server to go on in another protocol (`Connection: Upgrade`), on a connection of its
-    /// own. `patience` is for the answer's head.
+    /// Sends a `Connection: Upgrade` request on a dedicated connection. `timeout` covers the
+    /// response head.
     ///
     /// # Errors
-    /// There is no answer.
+    /// No response arrived.
     pub async fn upgrade(
         &self,
         request: Request<BoxedBody>,
@@ -262,7 +241,7 @@ impl Client {
         let running = poll_fn(|context| connection.poll_without_shutdown(context));
         let (answer, has_ended) = match select(answered, running).await {
             Either::Left((answer, _)) => (answer, false),
-            // It ends by itself when the protocol changes. The answer is there by then.
+            // The connection future ends when the protocol switches; the response is ready by then.
             Either::Right((ended, answered)) => {
                 ended.map_err(|error| Failure::of_hyper(&error))?;
                 (answered.await, true)
@@ -287,7 +266,7 @@ impl Client {
     }
 }
 
-/// A request as a server gets it: its path instead of the whole URL, which `Host` speaks of.
+/// Rewrites the URI to origin form and moves the authority to `Host`.
 fn for_the_wire(mut request: Request<BoxedBody>) -> Result<Request<BoxedBody>, Failure> {
     let uri = std::mem::take(request.uri_mut());
     if !request.headers().contains_key(header::HOST) {
@@ -302,7 +281,7 @@ fn for_the_wire(mut request: Request<BoxedBody>) -> Result<Request<BoxedBody>, F
     Ok(request)
 }
 
-/// The same request once more, if it may be sent twice: as in Go, what only reads and has no body.
+/// Copies a request that is safe to send twice: as in Go, a GET, HEAD or OPTIONS without a body.
 fn repeatable(request: &Request<BoxedBody>) -> Option<Request<BoxedBody>> {
     let reads = [Method::GET, Method::HEAD, Method::OPTIONS].contains(request.method());
     if !reads || !http_body::Body::is_end_stream(request.body()) {
@@ -315,6 +294,6 @@ fn repeatable(request: &Request<BoxedBody>) -> Option<Request<BoxedBody>> {
     Some(again)
 }
 
-/// What drives a connection and gives its stream back in the end.
+/// The future that drives a connection and finally returns its stream.
 type Connection =
     hyper::client::conn::http1::Connection<super::rt::HyperStream<RawStream>, BoxedBody>;

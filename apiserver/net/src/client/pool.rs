@@ -1,4 +1,4 @@
-//! Connections that wait for the next request to the same server.
+//! The pool of idle client connections.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -17,7 +17,7 @@ struct Idle {
     since_ms: u64,
 }
 
-/// The idle connections of one core, the newest of each server last.
+/// The idle connections of one core by destination, newest last.
 #[derive(Default)]
 pub(super) struct Pool {
     idle: RefCell<HashMap<Destination, Vec<Idle>>>,
@@ -25,11 +25,11 @@ pub(super) struct Pool {
 }
 
 impl Pool {
-    /// One that is open and ready, as far as can be known.
+    /// Takes a connection that appears open and ready.
     pub(super) async fn take(&self, destination: &Destination) -> Option<Sender> {
         loop {
             let mut sender = self.newest(destination)?.sender;
-            // The end of the last answer may not have reached its task yet.
+            // Its task may not have processed the end of the last response yet.
             let ready = timer::timeout(limits::POOLED_READY_TIMEOUT, sender.ready()).await;
             if matches!(ready, Some(Ok(()))) {
                 return Some(sender);
@@ -58,7 +58,7 @@ impl Pool {
         }
     }
 
-    /// Closes what is old. `false` when nothing is left.
+    /// Closes expired connections. Returns `false` if the pool is then empty.
     fn close_old(&self, now_ms: u64) -> bool {
         let patience_ms = limits::IDLE_TIMEOUT.as_millis() as u64;
         let mut all = self.idle.borrow_mut();
@@ -81,7 +81,7 @@ async fn sweep(pool: Weak<Pool>) {
     }
 }
 
-/// A connection that is in use and belongs to a pool.
+/// A pooled connection that is in use.
 pub(super) struct Lease {
     pool: Rc<Pool>,
     destination: Destination,
@@ -93,7 +93,7 @@ impl Lease {
         Lease { pool, destination, sender }
     }
 
-    /// Its answer has been read to the end.
+    /// Returns the connection to the pool after its response was read completely.
     pub(super) fn give_back(self) {
         self.pool.put(self.destination, self.sender);
     }

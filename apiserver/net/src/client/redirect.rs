@@ -1,10 +1,10 @@
-//! What a redirect asks for next, as Go's client understands it.
+//! Redirect handling, as in Go's HTTP client.
 
 use bytes::Bytes;
 use http::request::Parts;
 use http::{Method, Request, StatusCode, Uri, header};
 
-/// The request that a redirect asks for; `None` when the answer is none.
+/// The request that follows a redirect; `None` if the response is not a redirect.
 pub(super) fn next(
     head: &Parts,
     body: &Bytes,
@@ -21,7 +21,7 @@ pub(super) fn next(
     *next.headers_mut() = head.headers.clone();
     next.headers_mut().remove(header::HOST);
     if uri.authority() != head.uri.authority() || uri.scheme() != head.uri.scheme() {
-        // Secrets are for the server that they were meant for.
+        // Do not send credentials to another origin.
         for name in [header::AUTHORIZATION, header::COOKIE] {
             next.headers_mut().remove(name);
         }
@@ -37,7 +37,7 @@ pub(super) fn next(
     Some(next)
 }
 
-/// A location, seen from the URL that answered it.
+/// Resolves a `Location` against the request URL.
 fn resolve(base: &Uri, location: &str) -> Option<Uri> {
     let scheme = base.scheme_str()?;
     let authority = base.authority()?;

@@ -1,4 +1,4 @@
-//! Requests over real sockets and real TLS, to servers that only these tests need.
+//! Client tests against local mock servers, over real sockets and TLS.
 
 use std::future::Future;
 use std::io::{Read, Write};
@@ -14,10 +14,11 @@ use rustls::{ServerConfig, ServerConnection, StreamOwned};
 
 use super::*;
 
-/// What a server says to the request with this number on this connection; `None` to close it.
+/// The mock's response to a request, by connection and request number; `None` closes the
+/// connection.
 type Script = fn(connection: usize, request: usize, head: &str) -> Option<String>;
 
-/// Listens until the tests end; one thread for each connection.
+/// Starts a mock server with one thread per connection.
 fn server(tls: Option<Arc<ServerConfig>>, script: Script) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let address = listener.local_addr().expect("bound");
@@ -66,7 +67,7 @@ fn get(url: impl std::fmt::Display) -> Request<Bytes> {
     Request::get(url.to_string()).body(Bytes::new()).expect("a good URL")
 }
 
-/// Runs a test on an executor of its own.
+/// Runs a test on its own executor.
 fn run<T: Send + 'static, F: Future<Output = T> + 'static>(
     test: impl FnOnce(Client) -> F + Send + 'static,
 ) -> T {
@@ -78,7 +79,7 @@ fn connections_are_used_again_as_long_as_they_live() {
     let script: Script = |connection, request, head| {
         let path = head.split(' ').nth(1).unwrap_or_default();
         match (connection, request, path) {
-            // Closed where the client thinks that it is idle.
+            // Close a connection that the client considers idle.
             (0, 2, _) => None,
             (_, _, "/long") => answer(&"x".repeat(100_000)),
             _ => answer(&format!("{connection} {request} {path}")),
@@ -213,7 +214,7 @@ fn server_config(chain: &rcgen::Certificate, key: &KeyPair) -> Made {
     Made { pem: chain.pem().into_bytes(), config: Arc::new(config) }
 }
 
-/// A certificate for these names, by an authority; or one that vouches for itself.
+/// A certificate for `names`, signed by `authority` or self-signed.
 fn made(names: &[&str], authority: Option<&CertifiedIssuer<'static, KeyPair>>, years: i32) -> Made {
     let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
     let mut parameters = CertificateParams::new(names).expect("good names");
@@ -224,7 +225,7 @@ fn made(names: &[&str], authority: Option<&CertifiedIssuer<'static, KeyPair>>, y
     let certificate = match authority {
         Some(authority) => parameters.signed_by(&key, authority),
         None => {
-            // As many webhooks make themselves one.
+            // Many webhooks use a self-signed CA certificate as their leaf.
             parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
             parameters.self_signed(&key)
         }

@@ -1,4 +1,4 @@
-//! Who is trusted, and what is shown: from PEM texts to configurations, made once for each.
+//! Builds and caches rustls client configurations from PEM data.
 
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
@@ -13,23 +13,23 @@ use super::verify::Verifier;
 use crate::limits;
 use crate::tls::{AnyCertificate, TlsPolicy, certificates};
 
-/// How a server proves who it is, and how this one does. Plain data: equal ones share connections.
+/// The TLS settings of a client. Requests with equal options share connections.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct TlsOptions {
-    /// Certificates that vouch for the server, PEM. Those of the system when `None`.
+    /// The CA bundle in PEM; `None` uses the system's.
     pub authorities: Option<Vec<u8>>,
-    /// What to show to a server that asks who we are, PEM; empty for nothing.
+    /// The client certificate in PEM; empty for none.
     pub certificate: Vec<u8>,
     pub key: Vec<u8>,
-    /// The name that the certificate has to be for, when it is not the URL's host.
+    /// The name to verify, if it differs from the URL's host.
     pub server_name: Option<String>,
-    /// Take any certificate. Only where Kubernetes lets somebody ask for it.
+    /// Skip certificate verification. Only for settings where Kubernetes allows it.
     pub unverified: bool,
-    /// Speak HTTP/2, as gRPC does.
+    /// Negotiate HTTP/2, for gRPC.
     pub http2: bool,
 }
 
-/// Configurations that are in use.
+/// A cache of client configurations.
 #[derive(Default)]
 pub(super) struct Configurations(HashMap<Arc<TlsOptions>, Arc<ClientConfig>>);
 
@@ -85,7 +85,7 @@ fn configuration(options: &TlsOptions) -> Result<ClientConfig, String> {
     Ok(config)
 }
 
-/// Where systems keep the authorities that they trust; the first one that is there counts, as in Go.
+/// The usual paths of the system CA bundle. As in Go, the first that exists is used.
 const SYSTEM_BUNDLES: [&str; 5] = [
     "/etc/ssl/certs/ca-certificates.crt",
     "/etc/pki/tls/certs/ca-bundle.crt",
@@ -94,7 +94,7 @@ const SYSTEM_BUNDLES: [&str; 5] = [
     "/etc/ssl/cert.pem",
 ];
 
-/// Read once: a megabyte at most, and it changes with the system's packages.
+/// Read once: the bundle is at most a megabyte and changes only with system packages.
 fn system_roots() -> Result<Arc<RootCertStore>, String> {
     static ROOTS: OnceLock<Arc<RootCertStore>> = OnceLock::new();
     let roots = ROOTS.get_or_init(|| {

@@ -1,4 +1,4 @@
-//! Whether a server's certificate is good, as far as Go would say so, and in its words.
+//! Server certificate verification with Go's rules and error texts.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -14,16 +14,16 @@ use time::format_description::well_known::Rfc3339;
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-/// Asks webpki, and lets pass what Go takes and webpki does not: a certificate that may vouch for others
-/// and is the server's own. Many webhooks make themselves such a one.
+/// Verifies with webpki, and also accepts a leaf marked as a CA, as Go does. Many webhooks use such
+/// a certificate.
 #[derive(Debug)]
 pub(super) struct Verifier {
     pub(super) inner: Arc<WebPkiServerVerifier>,
-    /// The certificates of the bundle.
+    /// The certificates of the CA bundle.
     pub(super) given: Vec<CertificateDer<'static>>,
 }
 
-/// Go's words for a refusal.
+/// A verification error with Go's text.
 #[derive(Debug)]
 struct Refusal(String);
 
@@ -62,7 +62,7 @@ impl ServerCertVerifier for Verifier {
         if let Some(text) = wrong_time(&parsed, now) {
             return Err(refused(text));
         }
-        // Go looks at the name before it looks for who vouches.
+        // Go checks the name before the chain.
         if verify_server_name(&ParsedCertificate::try_from(certificate)?, server_name).is_err() {
             return Err(refused(wrong_name(&parsed, server_name)));
         }
@@ -105,7 +105,7 @@ impl ServerCertVerifier for Verifier {
 }
 
 impl Verifier {
-    /// Whether a certificate is one of the bundle, or signed by one.
+    /// Whether the certificate is in the bundle or signed by a CA in it.
     fn vouch_for(&self, certificate: &CertificateDer<'_>, parsed: &X509Certificate<'_>) -> bool {
         self.given.iter().any(|given| {
             given.as_ref() == certificate.as_ref()

@@ -1,6 +1,4 @@
-//! A client of gRPC services on Unix sockets: one question, one answer, one connection.
-//!
-//! Blocks: for a thread that may.
+//! A blocking client for unary gRPC calls over a Unix socket, with one connection per call.
 
 use std::io::{Read, Write};
 use std::os::unix::net::UnixStream;
@@ -12,13 +10,13 @@ use bytes::BytesMut;
 use super::frame;
 use crate::http2::client;
 
-/// The largest answer.
+/// The maximum response size.
 const ANSWER_BYTES: usize = 1 << 20;
 
-/// Asks `method`, as in `/v2.KeyManagementService/Status`; gives the answer's message.
+/// Calls `method`, such as `/v2.KeyManagementService/Status`, and returns the response message.
 ///
 /// # Errors
-/// What went wrong, in words for people: the service's own when it has some.
+/// A readable description of the failure, with the service's own message if it sent one.
 pub fn ask_unix(
     path: &Path,
     method: &str,
@@ -28,7 +26,7 @@ pub fn ask_unix(
     let shown = path.display();
     let failed = |error: std::io::Error| match error.kind() {
         std::io::ErrorKind::WouldBlock | std::io::ErrorKind::TimedOut => {
-            format!("unix://{shown}: no answer within {timeout:?}")
+            format!("unix://{shown}: no response within {timeout:?}")
         }
         _ => format!("unix://{shown}: {error}"),
     };
@@ -47,12 +45,12 @@ pub fn ask_unix(
         }
         let left = deadline.saturating_duration_since(Instant::now());
         if left.is_zero() {
-            return Err(format!("unix://{shown}: no answer within {timeout:?}"));
+            return Err(format!("unix://{shown}: no response within {timeout:?}"));
         }
         stream.set_read_timeout(Some(left)).map_err(failed)?;
         let length = stream.read(&mut buffer).map_err(failed)?;
         if length == 0 {
-            return Err(format!("unix://{shown}: closed without an answer"));
+            return Err(format!("unix://{shown}: closed without a response"));
         }
         call.receive(&buffer[..length], &mut output)
             .map_err(|why| format!("unix://{shown}: {why}"))?;

@@ -1,4 +1,4 @@
-//! One call: its headers, its one or many messages, its answer.
+//! The server side of a gRPC call: headers, request messages and the response.
 
 use std::future::Future;
 use std::pin::pin;
@@ -20,30 +20,30 @@ use crate::{BoxError, BoxedBody, held, limits};
 
 const GRPC: &str = "application/grpc";
 
-/// Whether a request means to be a gRPC call.
+/// Whether the content type is gRPC.
 pub fn is_grpc(headers: &HeaderMap) -> bool {
     headers.get(CONTENT_TYPE).is_some_and(|value| value.as_bytes().starts_with(GRPC.as_bytes()))
 }
 
-/// The first field of a name in lower case. A call has few: to go through them is faster than to check
-/// and hash the name, as [`HeaderMap::get`] does.
+/// The first header with the lowercase `name`. A call has few headers, so a scan is faster than
+/// validating and hashing the name as [`HeaderMap::get`] does.
 pub fn field<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a HeaderValue> {
     headers.get(headers.keys().find(|own| own.as_str() == name)?)
 }
 
-/// What the headers of a call say.
+/// The parsed headers of a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Head<'a> {
-    /// As in `etcdserverpb.KV`.
+    /// For example `etcdserverpb.KV`.
     pub service: &'a str,
-    /// As in `Range`.
+    /// For example `Range`.
     pub method: &'a str,
-    /// How long the client is going to wait.
+    /// The client's `grpc-timeout`.
     pub timeout: Option<Duration>,
 }
 
 impl<'a> Head<'a> {
-    /// Checks the headers of a call; `Err` is the answer to give when they are wrong.
+    /// Validates the headers of a call. `Err` holds the response to send if they are invalid.
     pub fn of<B>(request: &'a Request<B>) -> Result<Head<'a>, Box<Response<BoxedBody>>> {
         let headers = request.headers();
         let type_is_known = headers.get(CONTENT_TYPE).is_some_and(|value| {
@@ -93,7 +93,7 @@ impl<'a> Head<'a> {
     }
 }
 
-/// At most eight digits and a unit, as in `20S` or `100m`.
+/// Parses a `grpc-timeout`: at most eight digits and a unit, as in `20S` or `100m`.
 pub fn parse_timeout(text: &[u8]) -> Option<Duration> {
     let (unit, digits) = text.split_last()?;
     if digits.is_empty() || digits.len() > 8 || !digits.iter().all(u8::is_ascii_digit) {
@@ -111,10 +111,10 @@ pub fn parse_timeout(text: &[u8]) -> Option<Duration> {
     })
 }
 
-/// Answers a call of one message in, one message out.
+/// Serves a unary call.
 ///
-/// `limit` is the largest request message in bytes; `handle` also gets the message's size. The
-/// client's deadline ends the wait (not what the store has begun).
+/// `limit` is the maximum request size in bytes; `handle` also receives the actual size. The
+/// client's deadline ends the wait, but does not cancel work that the store has started.
 pub async fn unary<B, Q, A, H, F>(
     body: B,
     timeout: Option<Duration>,
@@ -133,7 +133,7 @@ where
         let size = bytes.len();
         handle(decode(bytes)?, size).await
     };
-    // It stays where it is: handed on, it would need room once more.
+    // Pinned in place: moving the future would double the space that it takes.
     let call = pin!(call);
     match timeout {
         None => call.await,
@@ -143,7 +143,7 @@ where
     }
 }
 
-/// The one message of a call that is answered with a stream, of at most `limit` bytes.
+/// Reads the single request, of at most `limit` bytes, of a server-streaming call.
 pub async fn request<B, Q>(body: B, limit: usize) -> Result<Q, Status>
 where
     B: Body<Data = Bytes> + Unpin,
@@ -153,7 +153,7 @@ where
     decode(single(body, limit).await?)
 }
 
-/// The one message of a request.
+/// Reads exactly one message.
 async fn single<B>(body: B, limit: usize) -> Result<Bytes, Status>
 where
     B: Body<Data = Bytes> + Unpin,
@@ -176,13 +176,13 @@ pub fn decode<Q: Message + Default>(bytes: Bytes) -> Result<Q, Status> {
     })
 }
 
-/// The response of a unary call that changes nothing: it may be told to come again.
+/// The response to a read-only unary call. Under memory pressure the client is asked to retry.
 pub fn answer<A: Message>(result: Result<A, Status>) -> Response<BoxedBody> {
     whole(result, held::pressure(), too_busy)
 }
 
-/// The response of a unary call that may have changed something. Where there is no room for it, it must
-/// not sound as if nothing had happened: see [`BoxedBody::effective`].
+/// The response to a unary call that may have changed state. Under memory pressure the outcome is
+/// reported as unknown, not as failed: see [`BoxedBody::with_side_effects`].
 pub fn answer_change<A: Message>(result: Result<A, Status>) -> Response<BoxedBody> {
     whole(result, held::pressure(), unknown_outcome).map(BoxedBody::effective)
 }
@@ -206,7 +206,7 @@ fn whole<A: Message>(
     }
 }
 
-/// Whether a message of so many bytes can be an answer. In grpc-go's words.
+/// Checks the size of a response message, with grpc-go's error text.
 fn check_sent(bytes: usize) -> Result<(), Status> {
     let most = limits::SENT_MESSAGE_BYTES;
     if bytes <= most {
@@ -216,8 +216,8 @@ fn check_sent(bytes: usize) -> Result<(), Status> {
     Err(Status::new(Code::ResourceExhausted, text))
 }
 
-/// A response of many messages, already encoded with [`encode`]. The stream's end is success, an
-/// error ends the call with that status. Polled only while the client takes what it is sent.
+/// A streaming response of messages encoded with [`encode`]. The end of the stream means success,
+/// and an error ends the call with that status. The stream is polled only while the client reads.
 pub fn stream<S>(messages: S) -> Response<BoxedBody>
 where
     S: Stream<Item = Result<Bytes, Status>> + 'static,
@@ -240,7 +240,7 @@ where
     respond(BoxedBody::new(http_body_util::StreamBody::new(frames)))
 }
 
-/// The response of a call that failed before it sent anything: headers alone.
+/// A trailers-only response, for a call that failed before it sent anything.
 pub fn refuse(status: &Status) -> Response<BoxedBody> {
     let mut response = respond(BoxedBody::empty());
     status.write_to(response.headers_mut());
@@ -253,7 +253,7 @@ fn respond(body: BoxedBody) -> Response<BoxedBody> {
     response
 }
 
-/// 405, with the method that would have been right.
+/// A 405 response that names the allowed method.
 pub fn method_not_allowed(allowed: &'static str) -> Response<BoxedBody> {
     let mut response = text(StatusCode::METHOD_NOT_ALLOWED, "Method Not Allowed\n");
     response.headers_mut().insert(ALLOW, HeaderValue::from_static(allowed));

@@ -1,4 +1,4 @@
-//! Messages on the wire: a flag byte, four bytes of length, the message.
+//! gRPC message framing: a flag byte, a four-byte length, then the message.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -15,47 +15,47 @@ use crate::limits::{HELD_BYTES_ALWAYS, RECEIVED_BYTES_PER_CORE};
 use crate::pace::Pace;
 use crate::{BoxError, held};
 
-/// Bytes before each message.
+/// The length of the prefix before each message.
 pub const PREFIX_BYTES: usize = 5;
 
-/// A message with its prefix, ready to send.
+/// Encodes a message with its prefix.
 pub fn encode(message: &impl Message) -> Bytes {
     encode_with(message, &[])
 }
 
-/// As [`encode`], with further fields that are bytes already.
+/// Like [`encode`], and appends already encoded fields.
 pub fn encode_with(message: &impl Message, fields: &[u8]) -> Bytes {
     let length = message.encoded_len() + fields.len();
     let mut buffer = Vec::with_capacity(PREFIX_BYTES + length);
     buffer.put_u8(0);
-    // Single answers are checked before, and messages of streams are made to a size.
+    // Unary responses are size-checked earlier, and streamed messages are built to a bounded size.
     buffer.put_u32(u32::try_from(length).expect("a message is smaller than 4 GiB"));
     message.encode_raw(&mut buffer);
     buffer.put_slice(fields);
     buffer.into()
 }
 
-/// As [`encode`], for a message that is bytes already.
+/// Adds the prefix to an already encoded message.
 pub fn frame(message: &[u8]) -> Bytes {
     encode_with(&(), message)
 }
 
-/// The messages that a client sends, one after the other.
+/// Reads the messages of a body in order.
 ///
-/// Holds at most one message of at most the limit, and what came with it in one frame.
+/// Buffers at most one message of up to the limit, plus the rest of the frame that it arrived in.
 pub struct Messages<B> {
     body: B,
-    /// Received and not yet handed out. A message that lies in one frame is not copied.
+    /// Received but not yet returned. A message within one frame is not copied.
     chunk: Bytes,
-    /// The beginning of a message that spans several frames.
+    /// The start of a message that spans several frames.
     partial: BytesMut,
     limit: usize,
-    /// While a message is incomplete.
+    /// Accounts for an incomplete message.
     held: Held,
-    /// How fast they must come; at their leisure without.
+    /// The minimum transfer rate, if any.
     pace: Option<Pace>,
     ended: bool,
-    /// What came behind the last message.
+    /// The trailers that followed the last message.
     trailers: Option<HeaderMap>,
 }
 
@@ -79,19 +79,20 @@ where
         }
     }
 
-    /// The same for who waits for all of them before doing anything: they must keep coming.
+    /// Like [`new`](Messages::new), and enforces a minimum transfer rate. For callers that read all
+    /// messages before they act.
     pub fn paced(body: B, limit: usize) -> Messages<B> {
         Messages { pace: Some(Pace::default()), ..Messages::new(body, limit) }
     }
 
-    /// The next message; `None` when the client has sent all it wanted to.
+    /// The next message; `None` at the end of the body.
     ///
-    /// Safe to drop and call again.
+    /// Cancel safe.
     pub async fn next(&mut self) -> Result<Option<Bytes>, Status> {
         poll_fn(|context| self.poll_next(context)).await
     }
 
-    /// As [`next`](Messages::next).
+    /// The polling form of [`next`](Messages::next).
     pub fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<Result<Option<Bytes>, Status>> {
         loop {
             if let Some(message) = self.take()? {
@@ -131,12 +132,12 @@ where
         }
     }
 
-    /// The trailers, once they have come.
+    /// The trailers, once received.
     pub(super) fn trailers(&self) -> Option<&HeaderMap> {
         self.trailers.as_ref()
     }
 
-    /// Whether nothing more can come.
+    /// Whether the body has ended and nothing is buffered.
     pub fn is_done(&self) -> bool {
         self.partial.is_empty()
             && self.chunk.is_empty()
@@ -153,7 +154,7 @@ where
         self.partial.extend_from_slice(&data);
     }
 
-    /// The next message, if all of it is here.
+    /// Takes the next message if it is complete.
     fn take(&mut self) -> Result<Option<Bytes>, Status> {
         let here: &[u8] = if self.partial.is_empty() { &self.chunk } else { &self.partial };
         let Some(length) = message_length(here, self.limit)? else { return Ok(None) };
@@ -172,7 +173,7 @@ where
     }
 }
 
-/// What a body's error means: a body made here may say it itself.
+/// Converts a body error. A body built in this process may carry a [`Status`] itself.
 fn broken_by(error: BoxError) -> Status {
     match error.downcast::<Status>() {
         Ok(status) => *status,
@@ -180,13 +181,14 @@ fn broken_by(error: BoxError) -> Status {
     }
 }
 
-/// There is no room for what a client sends, or wants to be sent. etcd's words, which clients know.
+/// The memory budget does not allow this request or its response. Uses etcd's text, which clients
+/// recognize.
 pub fn too_busy() -> Status {
     Status::new(Code::ResourceExhausted, "etcdserver: too many requests")
 }
 
-/// There is no room for the answer, and what it tells of may have happened. etcd's words for a write
-/// that it does not know the end of: clients must not take it for one that failed.
+/// The response cannot be buffered, but the write may have been applied. Uses etcd's text for an
+/// unknown outcome, so that clients do not treat it as a failure.
 pub fn unknown_outcome() -> Status {
     Status::new(Code::Unavailable, "etcdserver: request timed out")
 }
@@ -199,7 +201,7 @@ fn broken_off() -> Status {
     Status::new(Code::Internal, "unexpected EOF: the last message is incomplete")
 }
 
-/// The length that a prefix announces; `None` while the prefix is not complete.
+/// The length in a message prefix; `None` while the prefix is incomplete.
 fn message_length(bytes: &[u8], limit: usize) -> Result<Option<usize>, Status> {
     let Some((prefix, _)) = bytes.split_first_chunk::<PREFIX_BYTES>() else { return Ok(None) };
     let [flag, length @ ..] = *prefix;
@@ -274,7 +276,7 @@ mod tests {
         let whole = Bytes::from(framed(b"abc"));
         let mut others = Held::received();
         others.set(RECEIVED_BYTES_PER_CORE - 1);
-        // What is complete is not held.
+        // A complete message does not count against the budget.
         assert_eq!(messages(vec![whole.clone()], 10).expect("it is complete"), ["abc"]);
         let parts = || vec![whole.slice(..6), whole.slice(6..)];
         let error = messages(parts(), 10).expect_err("too much");

@@ -1,7 +1,8 @@
 //! gRPC over HTTP: message framing, statuses, deadlines, unary and streaming calls.
 //!
-//! [`Head::of`] checks a request's headers, [`unary`] and [`Messages`] read what the client sends,
-//! [`answer`], [`stream`] and [`refuse`] make responses, [`Replies`] reads one. Knows nothing of any service.
+//! [`Head::of`] validates request headers, and [`unary`] and [`Messages`] read requests.
+//! [`read_response`], [`stream`] and [`refuse`] build responses, and [`Replies`] reads one. This
+//! module knows no specific service.
 
 mod ask;
 mod call;

@@ -1,4 +1,4 @@
-//! A gRPC response, read where it was made.
+//! Reads a gRPC response.
 
 use http::{HeaderMap, Response};
 
@@ -6,22 +6,21 @@ use super::frame::Messages;
 use super::status::{Code, Status};
 use crate::BoxedBody;
 
-/// The messages of a response, and how the call ended.
+/// The messages and final status of a response.
 pub struct Replies {
     head: HeaderMap,
     messages: Messages<BoxedBody>,
 }
 
 impl Replies {
-    /// Reads `response`, which a service of this process made: its messages have no size limit but
-    /// that of the wire.
+    /// Reads `response`. Its messages are limited only by the four-byte length field.
     pub fn new(response: Response<BoxedBody>) -> Replies {
         let (head, body) = response.into_parts();
         Replies { head: head.headers, messages: Messages::new(body, u32::MAX as usize) }
     }
 
-    /// The next message; `None` at the end of a call that went well, and its status at the end of
-    /// one that did not.
+    /// The next message. At the end, returns `None` if the call succeeded and its status if it
+    /// failed.
     pub async fn next(&mut self) -> Result<Option<bytes::Bytes>, Status> {
         if let Some(message) = self.messages.next().await? {
             return Ok(Some(message));

@@ -1,11 +1,11 @@
-//! How a call ended: a code and a text, in trailers.
+//! The gRPC status: a code and a message, sent in trailers.
 
 use std::fmt::Write as _;
 use std::sync::LazyLock;
 
 use http::{HeaderMap, HeaderValue};
 
-/// gRPC's status codes, with the numbers of the wire.
+/// gRPC status codes, with their wire values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[repr(u8)]
 pub enum Code {
@@ -29,7 +29,7 @@ pub enum Code {
 }
 
 impl Code {
-    /// All of them, at their own number.
+    /// All codes, indexed by wire value.
     pub const ALL: [Code; 17] = [
         Code::Ok,
         Code::Canceled,
@@ -59,7 +59,7 @@ impl Code {
     }
 }
 
-/// Why a call failed.
+/// The status of a failed call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct Status {
@@ -72,7 +72,7 @@ impl Status {
         Status { code, message: message.into() }
     }
 
-    /// What ends a call that went well.
+    /// The trailers of a successful call.
     pub(super) fn ok_trailers() -> &'static HeaderMap {
         static TRAILERS: LazyLock<HeaderMap> = LazyLock::new(|| {
             let mut headers = HeaderMap::with_capacity(1);
@@ -82,7 +82,7 @@ impl Status {
         &TRAILERS
     }
 
-    /// `grpc-status` and `grpc-message`.
+    /// Writes `grpc-status` and `grpc-message`.
     pub(super) fn write_to(&self, headers: &mut HeaderMap) {
         headers.insert("grpc-status", HeaderValue::from_static(self.code.digits()));
         if let Ok(message) = HeaderValue::from_str(&percent_encode(&self.message)) {
@@ -90,7 +90,7 @@ impl Status {
         }
     }
 
-    /// What [`write_to`](Status::write_to) wrote.
+    /// Parses what [`write_to`](Status::write_to) writes.
     pub(super) fn read_from(headers: &HeaderMap) -> Option<Status> {
         let number: usize = headers.get("grpc-status")?.to_str().ok()?.parse().ok()?;
         let message = headers.get("grpc-message").map_or(&[][..], |value| value.as_bytes());
@@ -98,7 +98,7 @@ impl Status {
     }
 }
 
-/// gRPC's encoding of texts in header fields: printable ASCII but `%` stays.
+/// Encodes a `grpc-message`: everything but printable ASCII is escaped, and so is `%`.
 fn percent_encode(text: &str) -> String {
     let mut encoded = String::with_capacity(text.len());
     for byte in text.bytes() {
@@ -112,7 +112,7 @@ fn percent_encode(text: &str) -> String {
     encoded
 }
 
-/// The text of [`percent_encode`]; what is no escape stays as it is.
+/// The inverse of [`percent_encode`]. Invalid escapes are left unchanged.
 fn percent_decode(text: &[u8]) -> String {
     let mut decoded = Vec::with_capacity(text.len());
     let mut rest = text;

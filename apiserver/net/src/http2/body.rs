@@ -1,4 +1,4 @@
-//! The body of a request, between the connection that receives it and the handler that reads it.
+//! The channel that carries a request body from the connection to the handler.
 
 use std::cell::{Cell, RefCell, RefMut};
 use std::collections::VecDeque;
@@ -18,7 +18,7 @@ use super::stream::StreamKey;
 use crate::limits;
 use crate::ready::Ready;
 
-/// The client reset the stream, or the connection is gone.
+/// The client reset the stream, or the connection closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum BodyError {
     #[error("the stream was reset: {0}")]
@@ -27,7 +27,7 @@ pub enum BodyError {
     Closed,
 }
 
-/// What was read of bodies of one connection, for the connection's windows.
+/// The body bytes that handlers have read, to be credited to the flow-control windows.
 #[derive(Debug)]
 pub(super) struct Consumed {
     list: RefCell<Vec<(StreamKey, u32)>>,
@@ -36,7 +36,7 @@ pub(super) struct Consumed {
 }
 
 impl Consumed {
-    /// Less is told when there is something else to do.
+    /// Smaller amounts are credited when the connection task next runs anyway.
     const WAKE_BYTES: u32 = 64 << 10;
 
     pub(super) fn new(ready: Arc<Ready>) -> Rc<Consumed> {
@@ -47,7 +47,7 @@ impl Consumed {
         if bytes == 0 {
             return;
         }
-        // Never more than a window, which is below 2^31.
+        // At most one window, which is below 2^31.
         let bytes = bytes as u32;
         let mut list = self.list.borrow_mut();
         match list.last_mut() {
@@ -60,7 +60,7 @@ impl Consumed {
         }
     }
 
-    /// Moves what was read to `list`, which is empty.
+    /// Moves the consumed amounts to the empty `list`.
     pub(super) fn take(&self, list: &mut Vec<(StreamKey, u32)>) {
         if self.bytes.replace(0) > 0 {
             mem::swap(&mut *self.list.borrow_mut(), list);
@@ -70,10 +70,10 @@ impl Consumed {
 
 #[derive(Debug, Default)]
 struct State {
-    /// The next frame; more are rare.
+    /// The next frame; more than one is rare.
     next: Option<Bytes>,
     later: VecDeque<Bytes>,
-    /// What comes behind these: short frames, put together.
+    /// Small frames that follow `later`, concatenated.
     tail: BytesMut,
     trailers: Option<HeaderMap>,
     ended: bool,
@@ -108,17 +108,17 @@ impl State {
     }
 }
 
-/// The connection's end of a body.
+/// The connection's end of the channel.
 #[derive(Debug)]
 pub(super) struct Sender(Rc<RefCell<State>>);
 
-/// The handler's end: what the client sends, as it comes. Holds at most a window.
+/// The handler's end of the channel. Buffers at most one window.
 #[derive(Debug)]
 pub struct ReceivedBody {
     state: Rc<RefCell<State>>,
     consumed: Rc<Consumed>,
     stream: StreamKey,
-    /// Bytes that are still to be read, if the client said so.
+    /// The remaining bytes, if the client sent a content-length.
     left: Option<u64>,
 }
 
@@ -138,7 +138,7 @@ pub(super) fn channel(
 }
 
 impl Sender {
-    /// Hands data over; `false` when nobody is there to read it.
+    /// Queues data. Returns `false` if the body was dropped.
     pub(super) fn data(&self, data: Bytes, end: bool) -> bool {
         if Rc::strong_count(&self.0) == 1 {
             return false;
@@ -159,7 +159,7 @@ impl Sender {
         wake(state);
     }
 
-    /// Nothing more comes, though it should have.
+    /// Ends the body early with an error.
     pub(super) fn fail(&self, error: BodyError) {
         let mut state = self.0.borrow_mut();
         if !state.ended {
@@ -169,7 +169,7 @@ impl Sender {
     }
 }
 
-/// Wakes the reader, when nothing is borrowed any more: a waker may be all that a reader has left.
+/// Wakes the reader after releasing the borrow, because dropping the waker may drop the reader.
 fn wake(mut state: RefMut<'_, State>) {
     let reader = state.reader.take();
     drop(state);
@@ -190,7 +190,7 @@ impl Body for ReceivedBody {
         let mut state = this.state.borrow_mut();
         if let Some(data) = state.pop() {
             this.consumed.add(this.stream, data.len());
-            // The connection has checked the sum.
+            // The connection has verified the total length.
             this.left = this.left.map(|left| left.saturating_sub(data.len() as u64));
             return Poll::Ready(Some(Ok(Frame::data(data))));
         }

@@ -1,6 +1,6 @@
-//! One gRPC call of a client, as a state machine: bytes in, bytes out, no I/O.
+//! A client-side gRPC call as a state machine without I/O.
 //!
-//! For services that are asked now and then. A connection carries one call.
+//! For services that are called rarely: each connection carries one call.
 
 use bytes::{Buf, BufMut, BytesMut};
 
@@ -10,20 +10,20 @@ use super::hpack::{Decoder, Field};
 
 const STREAM: u32 = 1;
 const PING_BYTES: usize = 8;
-/// Before a gRPC message: whether it is compressed, and its length.
+/// The gRPC message prefix: a compression flag and the length.
 const PREFIX_BYTES: usize = 5;
 
-/// The answer to a call.
+/// The response to a call.
 #[derive(Debug, Default)]
 pub struct Answer {
     body: Vec<u8>,
-    /// `None` when the service did not say how it went.
+    /// `None` if the service sent no status.
     status: Option<u32>,
     words: String,
 }
 
 impl Answer {
-    /// The message, or why there is none.
+    /// The message, or the error text.
     pub fn message(mut self) -> Result<Vec<u8>, String> {
         match self.status {
             Some(0) => {}
@@ -33,18 +33,18 @@ impl Answer {
         let length = self.body.get(1..PREFIX_BYTES).and_then(|length| length.try_into().ok());
         let length = length.map_or(usize::MAX, |length| u32::from_be_bytes(length) as usize);
         if self.body.first() != Some(&0) || self.body.len() - PREFIX_BYTES != length {
-            return Err("the answer is no single plain message".to_owned());
+            return Err("the response is no single plain message".to_owned());
         }
         Ok(self.body.split_off(PREFIX_BYTES))
     }
 }
 
-/// A call under way.
+/// A call in progress.
 #[derive(Debug)]
 pub struct Call {
     input: BytesMut,
     decoder: Decoder,
-    /// A header block that is not complete yet, and whether the answer ends with it.
+    /// An incomplete header block, and whether it ends the stream.
     block: Option<(Vec<u8>, bool)>,
     answer: Answer,
     ended: bool,
@@ -52,7 +52,7 @@ pub struct Call {
 }
 
 impl Call {
-    /// `limit`: bytes of the largest answer.
+    /// `limit` is the maximum response size in bytes.
     pub fn new(limit: usize) -> Call {
         Call {
             input: BytesMut::new(),
@@ -64,11 +64,11 @@ impl Call {
         }
     }
 
-    /// Writes the whole call. `message` has its prefix; it must fit into a new connection's window.
+    /// Writes the whole request. `message` includes its prefix and must fit the initial window.
     pub fn begin(&mut self, path: &str, message: &[u8], output: &mut BytesMut) {
         output.put_slice(PREFACE);
         head(0, kind::SETTINGS, 0, 0).write(output);
-        // POST and http from the static table; the rest as literals that nobody has to remember.
+        // POST and http come from the static table; the other fields are literals without indexing.
         let mut block = BytesMut::from(&[0x83, 0x86][..]);
         let mut literal = |name: &[u8], value: &str| {
             block.put_slice(name);
@@ -90,7 +90,7 @@ impl Call {
         }
     }
 
-    /// Takes what the service sent; `output` gets what it has to be told.
+    /// Processes received bytes and appends any frames to send to `output`.
     pub fn receive(&mut self, bytes: &[u8], output: &mut BytesMut) -> Result<(), String> {
         self.input.put_slice(bytes);
         while let Some(bytes) = self.input.first_chunk::<HEAD_BYTES>() {
@@ -108,7 +108,7 @@ impl Call {
         Ok(())
     }
 
-    /// The answer, once it is complete.
+    /// Takes the response once it is complete.
     pub fn take_answer(&mut self) -> Option<Answer> {
         self.ended.then(|| std::mem::take(&mut self.answer))
     }
@@ -133,7 +133,7 @@ impl Call {
             kind::DATA if head.stream == STREAM => {
                 let data = frame::unpad(head, payload).map_err(|fault| fault.reason.to_owned())?;
                 if self.answer.body.len() + data.len() > self.limit {
-                    return Err(format!("the answer is larger than {} bytes", self.limit));
+                    return Err(format!("the response is larger than {} bytes", self.limit));
                 }
                 self.answer.body.extend_from_slice(data);
                 if !payload.is_empty() {
@@ -156,7 +156,7 @@ impl Call {
                     return Err("a header block goes on that did not begin".to_owned());
                 };
                 if block.len() + payload.len() > self.limit {
-                    return Err("the answer's head is too large".to_owned());
+                    return Err("the response headers are too large".to_owned());
                 }
                 block.extend_from_slice(payload);
                 self.end_block(head)?;
@@ -201,7 +201,7 @@ mod tests {
         bytes.to_vec()
     }
 
-    /// `:status: 200` from the static table, or trailers with this status.
+    /// A header block with this `grpc-status`.
     fn trailers(status: &str) -> Vec<u8> {
         let mut block = b"\x00\x0bgrpc-status".to_vec();
         block.push(status.len() as u8);

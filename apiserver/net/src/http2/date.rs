@@ -1,4 +1,4 @@
-//! The `date` of answers, made once a second.
+//! The `date` response header, formatted once per second.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -11,7 +11,7 @@ const FORMAT: &[BorrowedFormatItem<'_>] = format_description!(
     "[weekday repr:short], [day] [month repr:short] [year] [hour]:[minute]:[second] GMT"
 );
 
-/// The last date that was made.
+/// The most recently formatted date.
 #[derive(Debug, Default)]
 pub(super) struct DateCache {
     second: u64,
@@ -19,7 +19,7 @@ pub(super) struct DateCache {
 }
 
 impl DateCache {
-    /// `None` for a time that can't be written.
+    /// `None` if the time cannot be formatted.
     pub(super) fn get(&mut self, now: SystemTime) -> Option<&HeaderValue> {
         let second = now.duration_since(UNIX_EPOCH).unwrap_or(Duration::ZERO).as_secs();
         if self.value.is_none() || self.second != second {

@@ -1,8 +1,8 @@
-//! What can go wrong on a connection or a stream, and the code that tells the client.
+//! HTTP/2 connection errors and error codes.
 
 use std::fmt;
 
-/// RFC 9113, section 7. Unknown codes of clients are kept as they are.
+/// An error code (RFC 9113, section 7). Unknown codes are preserved.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct ErrorCode(pub u32);
 
@@ -58,7 +58,7 @@ impl fmt::Debug for ErrorCode {
     }
 }
 
-/// A connection error: nothing on the connection can be trusted any more.
+/// A connection error, after which the connection must close.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{code}: {reason}")]
 pub struct Fault {

@@ -1,20 +1,19 @@
-//! What a client may make us do for nothing (CVE-2019-9511 to 9518, CVE-2023-44487).
+//! Limits on frames that cause work without progress (CVE-2019-9511 to 9518, CVE-2023-44487).
 //!
-//! Without a clock: the allowance is renewed from time to time by who has one, and work that is of
-//! use earns a little.
+//! The connection's periodic check renews the allowance, and useful work earns some of it back.
 
 use super::error::Fault;
 use crate::limits;
 
-/// The allowance of one connection.
+/// The remaining allowance of one connection.
 #[derive(Debug)]
 pub(super) struct Floods {
     control_frames: u32,
     resets: u32,
 }
 
-/// Each request and each frame of data excuses so many frames that are neither: window updates,
-/// pings to measure the bandwidth.
+/// The control frames earned by each request and DATA frame, for window updates and
+/// bandwidth-estimation pings.
 const EARNED: u32 = 4;
 
 impl Default for Floods {
@@ -28,24 +27,23 @@ impl Floods {
         *self = Floods::default();
     }
 
-    /// Nothing of the allowance is used.
+    /// Whether the allowance is unused.
     pub(super) fn is_fresh(&self) -> bool {
         let fresh = Floods::default();
         self.control_frames == fresh.control_frames && self.resets == fresh.resets
     }
 
-    /// Something useful happened.
+    /// Credits useful work.
     pub(super) fn earn(&mut self) {
         self.control_frames = (self.control_frames + EARNED).min(limits::CONTROL_FRAMES);
     }
 
-    /// A short message is complete. It is as good as a request, and pays for a frame before it that had
-    /// the rest; more of them and it was cut into too many.
+    /// Credits a complete short gRPC message with one frame, enough for a message split in two.
     pub(super) fn message(&mut self) {
         self.control_frames = (self.control_frames + 1).min(limits::CONTROL_FRAMES);
     }
 
-    /// A frame that neither asks for anything nor brings anything.
+    /// Charges a frame that carries neither a request nor data.
     pub(super) fn control_frame(&mut self) -> Result<(), Fault> {
         match self.control_frames.checked_sub(1) {
             Some(left) => {
@@ -56,7 +54,7 @@ impl Floods {
         }
     }
 
-    /// A stream ended before it was answered, by the client's wish or fault.
+    /// Charges a stream that was reset before its response, by the client or because of its error.
     pub(super) fn reset(&mut self) -> Result<(), Fault> {
         match self.resets.checked_sub(1) {
             Some(left) => {

@@ -1,18 +1,17 @@
-//! Frames as bytes: the nine-byte head, and the payloads that the server writes (RFC 9113, section 4
-//! and 6).
+//! The frame header and the payloads that the server writes (RFC 9113, sections 4 and 6).
 
 use bytes::{BufMut, BytesMut};
 
 use super::error::{ErrorCode, Fault};
 
-/// Bytes before each payload.
+/// The length of a frame header.
 pub(super) const HEAD_BYTES: usize = 9;
-/// The largest payload that everyone takes, and the largest that we take.
+/// The default maximum payload, which is also the maximum that this server accepts.
 pub(super) const FRAME_BYTES: usize = 16_384;
-/// The largest payload that any client may announce to take.
+/// The largest valid SETTINGS_MAX_FRAME_SIZE.
 pub(super) const LARGEST_FRAME_BYTES: u32 = (1 << 24) - 1;
 
-/// The types of frames.
+/// Frame types.
 pub(super) mod kind {
     pub(crate) const DATA: u8 = 0x0;
     pub(crate) const HEADERS: u8 = 0x1;
@@ -26,7 +25,7 @@ pub(super) mod kind {
     pub(crate) const CONTINUATION: u8 = 0x9;
 }
 
-/// The flags of frames; what a bit means depends on the type.
+/// Frame flags; their meaning depends on the type.
 pub(super) mod flag {
     pub(crate) const ACK: u8 = 0x1;
     pub(crate) const END_STREAM: u8 = 0x1;
@@ -35,10 +34,10 @@ pub(super) mod flag {
     pub(crate) const PRIORITY: u8 = 0x20;
 }
 
-/// What comes before a payload.
+/// A frame header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Head {
-    /// Of the payload, in bytes.
+    /// The payload length in bytes.
     pub length: usize,
     pub kind: u8,
     pub flags: u8,
@@ -87,7 +86,7 @@ pub(super) fn unpad<'a>(head: &Head, payload: &'a [u8]) -> Result<&'a [u8], Faul
     Ok(&rest[..length])
 }
 
-/// Four bytes as a number without its reserved bit.
+/// Parses a four-byte number, ignoring the reserved bit.
 pub(super) fn number(payload: &[u8]) -> Option<u32> {
     Some(u32::from_be_bytes(payload.try_into().ok()?) & 0x7fff_ffff)
 }
@@ -116,7 +115,7 @@ pub(super) fn write_goaway(output: &mut BytesMut, last_stream: u32, code: ErrorC
     output.put_slice(text.as_bytes());
 }
 
-/// A header block, in as many frames as its length takes.
+/// Writes a header block as HEADERS and any necessary CONTINUATION frames.
 pub(super) fn write_headers(
     output: &mut BytesMut,
     stream: u32,

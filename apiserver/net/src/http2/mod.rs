@@ -1,8 +1,8 @@
-//! HTTP/2 (RFC 9113) for a server: a state machine without I/O, and what drives it.
+//! An HTTP/2 server (RFC 9113): a state machine without I/O, and its driver.
 //!
-//! [`Connection`] turns bytes into events and commands into bytes; `driver` gives it a socket, the
-//! time and handlers. hyper's has its own idea of what an `:authority` is, which gRPC clients
-//! don't share, and costs several times as much.
+//! [`Connection`] turns bytes into events and commands into bytes; `driver` supplies the socket,
+//! timers and handlers. hyper's HTTP/2 rejects `:authority` values that gRPC clients send, and
+//! costs several times the CPU.
 
 mod body;
 pub mod client;
@@ -25,10 +25,10 @@ pub use connection::{Connection, Event};
 pub use error::{ErrorCode, Fault};
 pub use stream::StreamKey;
 
-/// What every connection begins with.
+/// The client connection preface.
 pub const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-/// The first and last words to a client for whom there is no room.
+/// Writes SETTINGS and GOAWAY to refuse a connection over the limit.
 pub(super) fn too_many_connections(output: &mut bytes::BytesMut) {
     settings::write_own(output, 0);
     frame::write_goaway(output, 0, ErrorCode::ENHANCE_YOUR_CALM, "too many connections");

@@ -1,33 +1,34 @@
-//! What a connection is going to send: small frames lie one behind the other, and large payloads stay where
-//! they are until the socket, or TLS, takes them.
+//! A connection's output queue. Small frames are concatenated, and large payloads are queued by
+//! reference until the socket or TLS takes them.
 
 use std::collections::VecDeque;
 use std::io::IoSlice;
 
 use bytes::{Buf, Bytes, BytesMut};
 
-/// A payload from this size on is not copied. For less, a piece of its own costs more than the copy.
+/// Payloads of at least this size are not copied. Below it, a separate piece costs more than the
+/// copy.
 const LARGE_BYTES: usize = 4 << 10;
 
-/// ... unless it is less than so much of the memory that it lies in, all of which it would keep: who takes
-/// nearly all of many large answers and then waits would make the server hold far more than is counted.
+/// A payload smaller than this fraction of its buffer is copied anyway. Otherwise a client that
+/// reads nearly all of many large responses would pin far more memory than is accounted.
 const LEAST_PART: usize = 8;
 
-/// The most room that is made for frames before they are written.
+/// The maximum capacity reserved in advance for frames.
 const EXPECTED_BYTES: usize = 32 << 10;
 
-/// Pieces that are offered to the socket at once.
+/// The maximum number of slices in one vectored write.
 pub(super) const PIECES: usize = 32;
 
 #[derive(Debug, Default)]
 pub struct Output {
-    /// What is complete, the next to be sent first.
+    /// Completed pieces, in send order.
     pieces: VecDeque<Bytes>,
-    /// Their bytes.
+    /// Their total length.
     in_pieces: usize,
-    /// What is behind them, and grows.
+    /// The growing buffer that follows them.
     tail: BytesMut,
-    /// Room that it gets when it is needed again: a little more than it held when it was sent last.
+    /// The capacity to reserve when the tail is next used: slightly more than it last held.
     expected_bytes: usize,
 }
 
@@ -40,13 +41,13 @@ impl Output {
         self.len() == 0
     }
 
-    /// Where frames are written.
+    /// The buffer to write frames to.
     pub(super) fn tail(&mut self) -> &mut BytesMut {
         self.tail.reserve(std::mem::take(&mut self.expected_bytes));
         &mut self.tail
     }
 
-    /// Appends the payload of a frame, which was cut out of `whole` bytes.
+    /// Appends a frame payload that is a slice of a buffer of `whole` bytes.
     pub(super) fn put(&mut self, payload: Bytes, whole: usize) {
         if payload.len() < LARGE_BYTES || payload.len() * LEAST_PART < whole {
             return self.tail.extend_from_slice(&payload);
@@ -57,14 +58,14 @@ impl Output {
         }
     }
 
-    /// What is to be sent next, as far as it has room in `slices`; gives how many it fills.
+    /// Fills `slices` with the next bytes to send, and returns how many it used.
     pub(super) fn fill<'a>(&'a self, slices: &mut [IoSlice<'a>; PIECES]) -> usize {
         let pieces = self.pieces.iter().map(|piece| &piece[..]).chain([&self.tail[..]]);
         let pieces = pieces.filter(|piece| !piece.is_empty());
         slices.iter_mut().zip(pieces).map(|(slice, piece)| *slice = IoSlice::new(piece)).count()
     }
 
-    /// So many bytes were sent.
+    /// Removes `bytes` that were sent.
     pub(super) fn advance(&mut self, mut bytes: usize) {
         while let Some(piece) = self.pieces.front_mut() {
             let part = bytes.min(piece.len());
@@ -77,7 +78,8 @@ impl Output {
             self.pieces.pop_front();
         }
         self.tail.advance(bytes);
-        // A node is silent for ten seconds now. Its memory is in the processor's cache, and the next one's.
+        // Free the buffer: a node's connection is now idle for ten seconds, and the next connection
+        // can reuse the memory while it is in the CPU cache.
         if self.tail.is_empty() {
             *self = Output {
                 expected_bytes: (bytes + bytes / 8).min(EXPECTED_BYTES),
@@ -86,7 +88,7 @@ impl Output {
         }
     }
 
-    /// All that is to be sent, for those who have no socket.
+    /// Takes all queued bytes, for callers without a socket.
     pub fn take(&mut self) -> Vec<u8> {
         let Output { pieces, tail, .. } = std::mem::take(self);
         let mut whole = Vec::new();
@@ -124,7 +126,7 @@ mod tests {
     }
 
     proptest! {
-        /// Payloads of all sizes, sent in parts of any length, are the same bytes.
+        /// The output equals the input for any payload sizes and write lengths.
         #[test]
         fn nothing_is_lost_or_moved(
             steps in prop::collection::vec((any::<u8>(), 0..3 * LARGE_BYTES, 0..4 * LARGE_BYTES), 0..60),

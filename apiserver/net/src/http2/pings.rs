@@ -1,18 +1,18 @@
-//! gRPC's rule for pings of clients: not too often, and not for nothing.
+//! gRPC's keepalive enforcement policy, which limits how often a client may ping.
 
 use std::time::Duration;
 
 use super::error::Fault;
 use crate::limits;
 
-/// How a client behaved. `now_ms` is of any clock that does not go back.
+/// A client's ping history. Times are milliseconds of a monotonic clock.
 #[derive(Debug, Default)]
 pub(super) struct Pings {
-    /// `None`: nobody minds.
+    /// The minimum interval; `None` disables enforcement.
     least_ms: Option<u64>,
     last_ms: Option<u64>,
     strikes: u32,
-    /// Something was sent since the last one, so that one more is no strike.
+    /// Data was sent since the last ping, so the next one is not a strike.
     excused: bool,
 }
 
@@ -22,12 +22,12 @@ impl Pings {
         Pings { least_ms, ..Pings::default() }
     }
 
-    /// Headers or data were sent.
+    /// Records that headers or data were sent.
     pub(super) fn sent(&mut self) {
         self.excused = true;
     }
 
-    /// A ping came; `busy` when a stream is open.
+    /// Records a ping; `busy` means that a stream is open.
     pub(super) fn received(&mut self, now_ms: u64, busy: bool) -> Result<(), Fault> {
         let Some(least_ms) = self.least_ms else { return Ok(()) };
         let last_ms = self.last_ms.replace(now_ms);
@@ -39,7 +39,7 @@ impl Pings {
         if last_ms.is_some_and(|last_ms| now_ms.saturating_sub(last_ms) < least_ms) {
             self.strikes += 1;
         }
-        // gRPC clients know these words, and ping less often from then on.
+        // gRPC clients recognize this text and ping less often afterwards.
         if self.strikes > limits::PING_STRIKES {
             Err(Fault::calm("too_many_pings"))
         } else {

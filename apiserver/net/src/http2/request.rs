@@ -1,4 +1,4 @@
-//! From decoded fields to a request: the rules of RFC 9113, section 8.
+//! Builds a request from decoded fields, by the rules of RFC 9113, section 8.
 
 use http::header::{self, HeaderMap, HeaderValue};
 use http::uri::PathAndQuery;
@@ -7,18 +7,18 @@ use http::{Method, Request, StatusCode, Uri, Version};
 use super::hpack::Field;
 use crate::limits;
 
-/// What a header block came to.
+/// The result of validating a header block.
 #[expect(clippy::large_enum_variant, reason = "the largest is the most frequent by far")]
 pub(super) enum Outcome {
-    /// A request, and how many bytes its body is going to have, if it says so.
+    /// A request and its content-length, if declared.
     Request(Request<()>, Option<u64>),
-    /// To be answered with this status and nothing else.
+    /// Respond with this status only.
     Refuse(StatusCode),
-    /// Not a request at all: a stream error.
+    /// A malformed request, which is a stream error.
     Malformed,
 }
 
-/// A field, or all of them, break a rule.
+/// A field or the field list violates a rule.
 pub(super) struct Malformed;
 
 /// Collects the fields of one block.
@@ -59,13 +59,13 @@ impl Collector {
                 if of_http1 {
                     return Err(Malformed);
                 }
-                // The map holds 32768 fields; the list's limit is reached long before.
+                // A `HeaderMap` holds 32768 fields; the header list limit is reached long before.
                 self.headers.append(name, value);
                 Ok(())
             }
-            // Pseudo-header fields come before all others ...
+            // Pseudo-header fields must precede all others.
             _ if !self.headers.is_empty() => Err(Malformed),
-            // ... and once.
+            // Each pseudo-header field may occur once.
             Field::Method(method) => once(self.method.replace(method).is_none()),
             Field::Path(path) => once(self.path.replace(path).is_none()),
             Field::Authority(value) => once(self.authority.replace(value).is_none()),
@@ -74,12 +74,12 @@ impl Collector {
         }
     }
 
-    /// The request that the fields make.
+    /// Builds the request.
     pub(super) fn request(mut self) -> Outcome {
         if self.is_too_large() {
             return Outcome::Refuse(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE);
         }
-        // Without a setting of ours, nobody may send a :protocol.
+        // `:protocol` is allowed only if the server enables extended CONNECT.
         let (Some(method), false, false) = (self.method, self.malformed, self.protocol) else {
             return Outcome::Malformed;
         };
@@ -111,7 +111,7 @@ impl Collector {
         Outcome::Request(request, content_length)
     }
 
-    /// The trailers that the fields make.
+    /// Builds the trailers.
     pub(super) fn trailers(self) -> Result<HeaderMap, Malformed> {
         let pseudo = self.method.is_some()
             || self.path.is_some()
@@ -129,7 +129,7 @@ fn once(first: bool) -> Result<(), Malformed> {
     if first { Ok(()) } else { Err(Malformed) }
 }
 
-/// The one content-length, if there is any; several must be equal.
+/// The content-length, if any. Repeated values must be equal.
 fn content_length(headers: &HeaderMap) -> Result<Option<u64>, ()> {
     let mut length = None;
     for value in headers.get_all(header::CONTENT_LENGTH) {

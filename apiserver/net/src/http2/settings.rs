@@ -1,4 +1,4 @@
-//! SETTINGS: what the client wants of us, and what we tell it (RFC 9113, section 6.5).
+//! The SETTINGS of the client and of the server (RFC 9113, section 6.5).
 
 use bytes::{BufMut, BytesMut};
 
@@ -13,19 +13,19 @@ const INITIAL_WINDOW_SIZE: u16 = 0x4;
 const MAX_FRAME_SIZE: u16 = 0x5;
 const MAX_HEADER_LIST_SIZE: u16 = 0x6;
 
-/// What a window begins with unless someone says otherwise.
+/// The default initial window size.
 pub(super) const DEFAULT_WINDOW: u32 = 65_535;
-/// No window may be larger.
+/// The maximum window size.
 pub(super) const LARGEST_WINDOW: u32 = 0x7fff_ffff;
 
-/// The settings of the client that matter to a server that pushes nothing.
+/// The client's settings that matter to a server without push.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct ClientSettings {
-    /// Bytes that the client spends on our header table.
+    /// The size limit of the encoder's dynamic table.
     pub header_table_size: u32,
-    /// What it takes on a new stream before it says that it takes more.
+    /// The initial send window of each stream.
     pub initial_window_size: u32,
-    /// The largest payload that it takes, in bytes.
+    /// The maximum frame payload, in bytes.
     pub max_frame_size: u32,
 }
 
@@ -40,7 +40,7 @@ impl Default for ClientSettings {
 }
 
 impl ClientSettings {
-    /// Takes over the payload of a SETTINGS frame.
+    /// Applies the payload of a SETTINGS frame.
     pub(super) fn update(&mut self, payload: &[u8]) -> Result<(), Fault> {
         let (settings, rest) = payload.as_chunks::<6>();
         if !rest.is_empty() {
@@ -64,7 +64,7 @@ impl ClientSettings {
                     return Err(Fault::protocol("SETTINGS_MAX_FRAME_SIZE is 2^14 to 2^24-1"));
                 }
                 MAX_FRAME_SIZE => self.max_frame_size = value,
-                // The others ask nothing of a server, or are unknown and to be ignored.
+                // The others do not affect a server, or are unknown and must be ignored.
                 _ => {}
             }
         }
@@ -72,7 +72,7 @@ impl ClientSettings {
     }
 }
 
-/// Our own settings, as a frame.
+/// Writes the server's SETTINGS frame.
 pub(super) fn write_own(output: &mut BytesMut, streams: u32) {
     let settings = [
         (MAX_CONCURRENT_STREAMS, streams),

@@ -1,4 +1,4 @@
-//! The streams of a connection: what is known of each, and which are there.
+//! The state of each stream, and the table of open streams.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::mem;
@@ -9,45 +9,45 @@ use http::HeaderMap;
 use super::window::{ReceiveWindow, SendWindow};
 use crate::limits;
 
-/// Names a stream of one connection.
+/// Identifies a stream of one connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct StreamKey {
-    /// Small numbers, used again once a stream has ended: an index for who keeps things per stream.
+    /// A small index for per-stream tables, reused after the stream closes.
     pub slot: u32,
-    /// The number that the client gave it.
+    /// The stream ID.
     pub id: u32,
 }
 
-/// How an answer ends once all its data is sent.
+/// How a response ends after its data.
 #[derive(Debug)]
 pub(super) enum Ending {
     Data,
     Trailers(HeaderMap),
 }
 
-/// An open stream. Removed once both sides have ended, or one has reset it.
+/// An open stream. It is removed when both sides have ended or one has reset it.
 #[derive(Debug)]
 pub(super) struct Stream {
     pub(super) id: u32,
     pub(super) receive_window: ReceiveWindow,
-    /// The client has sent all of the request.
+    /// The client has sent the whole request.
     pub(super) receive_ended: bool,
-    /// Bytes of the request's body that are still to come, if it said how many there are.
+    /// The remaining request body bytes, if the client declared a content-length.
     pub(super) content_left: Option<u64>,
-    /// Where in a message the request's body is, if it is made of messages.
+    /// The position in the request body, if it consists of gRPC messages.
     pub(super) position: Position,
     pub(super) send_window: SendWindow,
-    /// To be sent when there is room for it.
+    /// Response data that waits for window credit.
     pub(super) pending: VecDeque<Waiting>,
     pub(super) ending: Option<Ending>,
-    /// Has its place among those that send in turn.
+    /// The stream is in the round-robin send queue.
     pub(super) queued: bool,
     pub(super) room: Room,
     pub(super) progress: Progress,
 }
 
-/// A place in a body of gRPC messages: five bytes that end with a length, then so many bytes. Of other
-/// bodies it tells nothing, and costs them nothing.
+/// A position in a body of length-prefixed gRPC messages. Other bodies become `Lost` at once and
+/// then cost nothing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Position {
     Prefix {
@@ -57,7 +57,7 @@ pub(super) enum Position {
     Message {
         left: u32,
     },
-    /// Something else.
+    /// Not a body of gRPC messages.
     Lost,
 }
 
@@ -68,13 +68,13 @@ impl Default for Position {
 }
 
 impl Position {
-    /// Goes on by a frame; whether a message that has something in it is complete with it.
+    /// Advances over a frame's data. Returns whether it completes a non-empty message.
     pub(super) fn advance(&mut self, mut data: &[u8]) -> bool {
         let mut completed = false;
         while let Some((&first, rest)) = data.split_first() {
             match self {
                 Position::Lost => return completed,
-                // Nothing in it, and all of it here.
+                // A complete empty message.
                 Position::Prefix { length: 0, .. } if data.starts_with(&[0; 5]) => {
                     data = &data[5..];
                 }
@@ -107,21 +107,21 @@ impl Position {
     }
 }
 
-/// How an answer that waits gets on, between one check and the next.
+/// The send progress of a blocked response between periodic checks.
 #[derive(Debug, Default)]
 pub(super) struct Progress {
-    /// All of the answer is here: it waits in memory, not at its source.
+    /// The whole response is buffered here, as opposed to streamed from a source.
     pub(super) whole: bool,
     /// Bytes sent since the last check.
     pub(super) sent: usize,
-    /// The most that waited at a check.
+    /// The largest backlog at any check.
     pub(super) most: usize,
     /// Checks without progress.
     pub(super) stalled: u32,
 }
 
 impl Progress {
-    /// A check: so much waits now.
+    /// Records a check at which `pending` bytes are unsent.
     pub(super) fn check(&mut self, pending: usize) {
         let sent = mem::take(&mut self.sent);
         self.most = self.most.max(pending);
@@ -136,26 +136,26 @@ impl Progress {
     }
 }
 
-/// Whether somebody waits for room for more data.
+/// Whether the stream's producer waits for capacity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Room {
     NotWanted,
     Wanted,
-    /// There is room: the stream is on the list of those to tell.
+    /// It has capacity and is queued to be notified.
     Listed,
 }
 
-/// A part of an answer's body.
+/// A queued chunk of a response body.
 #[derive(Debug)]
 pub(super) struct Waiting {
-    /// What is left of it.
+    /// The unsent remainder.
     pub(super) data: Bytes,
-    /// How many bytes it had.
+    /// The original length.
     pub(super) whole: usize,
 }
 
 impl Stream {
-    /// Bytes that wait to be sent.
+    /// The unsent bytes.
     pub(super) fn pending_bytes(&self) -> usize {
         self.pending.iter().map(|waiting| waiting.data.len()).sum()
     }
@@ -192,7 +192,7 @@ impl Streams {
             Some(slot) => slot,
             None => {
                 self.slots.push(None);
-                // As many as may be open at a time.
+                // At most the limit on concurrent streams.
                 (self.slots.len() - 1) as u32
             }
         };
@@ -206,7 +206,7 @@ impl Streams {
         self.by_id.get(&id).map(|&slot| StreamKey { slot, id })
     }
 
-    /// `None` when it has ended.
+    /// `None` if the stream has closed.
     pub(super) fn get(&mut self, key: StreamKey) -> Option<&mut Stream> {
         self.slots.get_mut(key.slot as usize)?.as_mut().filter(|stream| stream.id == key.id)
     }
@@ -233,17 +233,17 @@ impl Streams {
     }
 }
 
-/// How a stream ended that may still be spoken of.
+/// How a stream closed, for handling its late frames.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Closed {
-    /// Both sides had said all they wanted to.
+    /// Both sides ended it normally.
     Finished,
     ResetByClient,
-    /// What the client sent before it heard of it is to be ignored.
+    /// Frames that the client sent before it saw the reset must be ignored.
     ResetByUs,
 }
 
-/// The streams that ended last.
+/// The most recently closed streams.
 #[derive(Debug, Default)]
 pub(super) struct RecentlyClosed(VecDeque<(u32, Closed)>);
 

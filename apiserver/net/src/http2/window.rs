@@ -1,12 +1,12 @@
-//! One direction of flow control, of a stream or of the connection (RFC 9113, section 5.2).
+//! Flow-control windows of a stream or connection (RFC 9113, section 5.2).
 
 use super::settings::LARGEST_WINDOW;
 
-/// A window grew beyond what its number may hold.
+/// A window limit was exceeded.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Overflow;
 
-/// What may still be sent. Below zero after the client has lowered its initial window.
+/// The send window. Negative after the client lowers its initial window size.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct SendWindow(i64);
 
@@ -25,7 +25,7 @@ impl SendWindow {
         self.0 -= bytes as i64;
     }
 
-    /// By a WINDOW_UPDATE, or by a change of the initial window that may be negative.
+    /// Applies a WINDOW_UPDATE, or a possibly negative change of the initial window size.
     pub(super) fn change(&mut self, bytes: i64) -> Result<(), Overflow> {
         let sum = self.0 + bytes;
         if sum > i64::from(LARGEST_WINDOW) {
@@ -36,12 +36,12 @@ impl SendWindow {
     }
 }
 
-/// What the client may still send; given back in large steps, once half of it is consumed.
+/// The receive window. Credit is returned in one step once half of it is consumed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct ReceiveWindow {
     size: u32,
     available: u32,
-    /// Received and consumed, and not yet given back.
+    /// Bytes consumed but not yet credited to the client.
     consumed: u32,
 }
 
@@ -50,18 +50,18 @@ impl ReceiveWindow {
         ReceiveWindow { size, available: size, consumed: 0 }
     }
 
-    /// Counts a received frame; it is an error when the client was not allowed to send so much.
+    /// Charges a received frame; fails if it exceeds the window.
     pub(super) fn receive(&mut self, bytes: u32) -> Result<(), Overflow> {
         self.available = self.available.checked_sub(bytes).ok_or(Overflow)?;
         Ok(())
     }
 
-    /// Received and not consumed: what somebody holds.
+    /// Bytes received but not yet consumed.
     pub(super) fn held(&self) -> usize {
         (self.size - self.available - self.consumed) as usize
     }
 
-    /// Counts what was consumed; the answer is the increment to send, if it is time for one.
+    /// Records consumed bytes, and returns the WINDOW_UPDATE increment if one is due.
     pub(super) fn consume(&mut self, bytes: u32) -> Option<u32> {
         self.consumed += bytes;
         assert!(self.available + self.consumed <= self.size, "consumed what was not received");
@@ -92,7 +92,7 @@ mod tests {
     }
 
     proptest! {
-        /// A client that sends what it may and a server that consumes it never come to a halt.
+        /// A client that uses its whole window never stalls against a server that consumes it.
         #[test]
         fn a_receive_window_is_given_back(size in 2u32..1000, steps in prop::collection::vec(1u32..300, 1..200)) {
             let mut window = ReceiveWindow::new(size);

@@ -1,4 +1,4 @@
-//! Which certificates members show each other, and which are good.
+//! The TLS configurations of peer connections.
 
 use std::sync::Arc;
 
@@ -9,13 +9,13 @@ use crate::tls::{
     AnyCertificate, Files, Material, Reloading, Rules, TlsError, client_config, server_config,
 };
 
-/// Both ends' configurations. Files are read again when they change.
+/// The server and client configurations. Files are reloaded when they change.
 pub(super) enum Encryption {
     Files {
         server: Arc<Reloading>,
         client: Arc<Reloading<ClientConfig>>,
     },
-    /// Of a certificate that is made for this process.
+    /// With a certificate generated for this process.
     Made {
         server: Arc<ServerConfig>,
         client: Arc<ClientConfig>,
@@ -23,7 +23,7 @@ pub(super) enum Encryption {
 }
 
 impl Encryption {
-    /// `None` when no flag asks for any.
+    /// `None` if no flag enables peer TLS.
     pub(super) fn of(options: &PeerTlsOptions) -> Result<Option<Encryption>, PeerNetworkError> {
         let (Some(certificate), Some(key)) = (&options.certificate, &options.key) else {
             return match options.auto_tls {
@@ -47,7 +47,7 @@ impl Encryption {
             key: options.client_key.clone().unwrap_or(key.clone()),
             ..files.clone()
         };
-        // As in etcd: who names the authority wants to see certificates of it.
+        // As in etcd, a trusted CA implies that client certificates are required.
         let rules = Rules {
             policy: options.policy.clone(),
             client_required: true,
@@ -59,7 +59,7 @@ impl Encryption {
         Ok(Some(Encryption::Files { server, client }))
     }
 
-    /// For a handshake with a member that connects now.
+    /// The current configuration for incoming connections.
     pub(super) fn server(&self) -> Arc<ServerConfig> {
         match self {
             Encryption::Files { server, .. } => server.current(),
@@ -67,7 +67,7 @@ impl Encryption {
         }
     }
 
-    /// For a handshake with a member that is connected to now.
+    /// The current configuration for outgoing connections.
     pub(super) fn client(&self) -> Arc<ClientConfig> {
         match self {
             Encryption::Files { client, .. } => client.current(),
@@ -90,7 +90,7 @@ fn made(options: &PeerTlsOptions) -> Result<Encryption, PeerNetworkError> {
         .with_protocol_versions(&options.policy.versions()?)
         .map_err(TlsError::from)?
         .dangerous()
-        // As `--peer-auto-tls` asks for: there is nobody to vouch for a certificate.
+        // With `--peer-auto-tls` there is no CA to verify against.
         .with_custom_certificate_verifier(Arc::new(AnyCertificate(provider)))
         .with_no_client_auth();
     Ok(Encryption::Made { server, client: Arc::new(client) })

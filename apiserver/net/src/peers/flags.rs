@@ -1,45 +1,44 @@
-//! Flags of TLS between members.
+//! Peer TLS flags.
 
 use std::path::PathBuf;
 
 use clap::Args;
 
-/// How members prove to each other who they are. Files are read again when they change.
+/// TLS between members. Files are reloaded when they change.
 #[derive(Debug, Clone, Args)]
 pub struct PeerTlsFlags {
-    /// Certificate for https peer URLs, PEM
+    /// PEM certificate for https peer URLs
     #[arg(long, value_name = "FILE", requires = "peer_key_file")]
     pub peer_cert_file: Option<PathBuf>,
-    /// Key of --peer-cert-file, PEM
+    /// PEM private key for --peer-cert-file
     #[arg(long, value_name = "FILE", requires = "peer_cert_file")]
     pub peer_key_file: Option<PathBuf>,
-    /// Certificate to show to other members; --peer-cert-file unless given
+    /// PEM client certificate presented to other members [default: --peer-cert-file]
     #[arg(long, value_name = "FILE", requires = "peer_client_key_file")]
     pub peer_client_cert_file: Option<PathBuf>,
-    /// Key of --peer-client-cert-file, PEM
+    /// PEM private key for --peer-client-cert-file
     #[arg(long, value_name = "FILE", requires = "peer_client_cert_file")]
     pub peer_client_key_file: Option<PathBuf>,
-    /// CA that vouches for the other members, PEM. Refuses those without a certificate, as
-    /// --peer-client-cert-auth does
+    /// PEM CA bundle for verifying other members. Implies --peer-client-cert-auth
     #[arg(long, value_name = "FILE")]
     pub peer_trusted_ca_file: Option<PathBuf>,
-    /// Refuse members without a certificate
+    /// Require a client certificate from other members
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
           default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
           value_name = "BOOL")]
     pub peer_client_cert_auth: bool,
-    /// Encrypt between members with certificates that are made by themselves and vouch for nobody
+    /// Encrypt peer traffic with generated self-signed certificates, without authentication
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
           default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
           value_name = "BOOL", conflicts_with = "peer_cert_file")]
     pub peer_auto_tls: bool,
-    /// Lists of certificates of members that are not good any more, PEM, or one as DER
+    /// Certificate revocation lists for members: PEM, or a single list in DER
     #[arg(long, value_name = "FILE")]
     pub peer_crl_file: Option<PathBuf>,
-    /// Common names of which a member's certificate must have one, comma-separated
+    /// Comma-separated common names allowed in a member's certificate
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub peer_cert_allowed_cn: Vec<String>,
-    /// DNS names and addresses of which a member's certificate must have one, comma-separated
+    /// Comma-separated DNS names and IP addresses, of which a member's certificate must contain one
     #[arg(
         long,
         value_name = "NAMES",
@@ -47,7 +46,7 @@ pub struct PeerTlsFlags {
         conflicts_with = "peer_cert_allowed_cn"
     )]
     pub peer_cert_allowed_hostname: Vec<String>,
-    /// Take a member's certificate whatever addresses it names
+    /// Do not check a member's address against the SANs of its client certificate
     #[arg(long, alias = "experimental-peer-skip-client-san-verification", num_args = 0..=1,
           require_equals = true, default_missing_value = "true", default_value_t = false,
           action = clap::ArgAction::Set, hide_default_value = true, value_name = "BOOL")]

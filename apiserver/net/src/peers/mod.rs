@@ -1,6 +1,6 @@
-//! The network between members: TCP and TLS for the engine, which knows of neither.
+//! The TCP and TLS transport between members, which the engine uses through a trait.
 //!
-//! [`network`] makes it of flags; `encryption` says which certificates there are and which are good.
+//! [`network`] builds it from the flags; `encryption` holds the TLS configurations.
 
 mod encryption;
 pub mod flags;
@@ -25,27 +25,27 @@ use super::limits;
 use super::tls::{self, AllowedNames, TlsError, TlsPolicy};
 use crate::listen_url::{ListenAddress, ListenUrl};
 
-/// How members prove to each other who they are: etcd's flags.
+/// Peer TLS settings, from etcd's flags.
 #[derive(Debug, Clone, Default)]
 pub struct PeerTlsOptions {
     pub certificate: Option<PathBuf>,
     pub key: Option<PathBuf>,
-    /// To show to other members; `certificate` unless given.
+    /// The client certificate for dialing peers; defaults to `certificate`.
     pub client_certificate: Option<PathBuf>,
     pub client_key: Option<PathBuf>,
-    /// Vouches for the others.
+    /// The CA bundle for verifying peers.
     pub trusted_ca: Option<PathBuf>,
     pub revoked: Option<PathBuf>,
     pub client_cert_auth: bool,
-    /// A certificate that is made at the start and that nobody vouches for: encrypted, and open to
-    /// whoever reaches the port.
+    /// Generate a self-signed certificate at start. Traffic is encrypted, but anyone who reaches
+    /// the port is accepted.
     pub auto_tls: bool,
     pub allowed: AllowedNames,
     pub policy: TlsPolicy,
 }
 
 impl PeerTlsOptions {
-    /// As the flags say; `policy` is that of all doors.
+    /// Builds the options from the flags; `policy` is shared by all listeners.
     pub fn of_flags(flags: &PeerTlsFlags, policy: TlsPolicy) -> PeerTlsOptions {
         PeerTlsOptions {
             certificate: flags.peer_cert_file.clone(),
@@ -65,7 +65,7 @@ impl PeerTlsOptions {
     }
 }
 
-/// Why members can't talk to each other in this way.
+/// Why the peer transport cannot be configured.
 #[derive(Debug, thiserror::Error)]
 pub enum PeerNetworkError {
     #[error("--listen-peer-urls: {0}: members connect by TCP: use http:// or https://")]
@@ -75,8 +75,8 @@ pub enum PeerNetworkError {
     )]
     NoCertificate(ListenUrl),
     #[error(
-        "--peer-cert-file and --peer-client-cert-auth need --peer-trusted-ca-file: it says who vouches \
-         for the other members"
+        "--peer-cert-file and --peer-client-cert-auth need --peer-trusted-ca-file: it is used to verify \
+         the other members"
     )]
     NoAuthority,
     #[error("peer TLS: {0}")]
@@ -85,7 +85,7 @@ pub enum PeerNetworkError {
     Make(#[from] rcgen::Error),
 }
 
-/// The network between members that listens on these URLs.
+/// Creates the peer transport that listens on these URLs.
 pub fn network(
     listen: &[ListenUrl],
     options: &PeerTlsOptions,
@@ -132,7 +132,7 @@ impl PeerNetwork for Network {
     fn listen(&self) -> io::Result<Vec<Box<dyn PeerListener>>> {
         let listen = |url: &ListenUrl| {
             let ListenAddress::Tcp(address) = url.address else {
-                unreachable!("looked at when it was made")
+                unreachable!("validated at construction")
             };
             let listener = Listener::tcp(address).map_err(|error| {
                 io::Error::new(error.kind(), format!("can't listen for peers on {url}: {error}"))

@@ -1,4 +1,4 @@
-//! Members that show each other certificates, on loopback.
+//! Peer TLS tests on loopback.
 
 use std::cell::RefCell;
 use std::fs;
@@ -52,8 +52,8 @@ fn authority() -> Authority {
     CertifiedIssuer::self_signed(parameters, key).expect("an authority")
 }
 
-/// Writes a certificate for 127.0.0.1 of this common name, its key and its authority; options that
-/// use them.
+/// Writes a certificate for 127.0.0.1 with this common name, its key and its CA, and returns
+/// options that use them.
 fn options(directory: &Directory, name: &str, authority: &Authority) -> PeerTlsOptions {
     let mut parameters =
         CertificateParams::new(vec!["127.0.0.1".to_owned()]).expect("a good address");
@@ -70,7 +70,7 @@ fn options(directory: &Directory, name: &str, authority: &Authority) -> PeerTlsO
     }
 }
 
-/// Keeps the numbers of requests.
+/// Records the numbers of received requests.
 #[derive(Default)]
 struct Told(RefCell<Vec<u64>>);
 
@@ -96,7 +96,8 @@ fn free_url(tls: bool) -> ListenUrl {
     ListenUrl { tls, address: ListenAddress::Tcp(address) }
 }
 
-/// Whether two members with these options get to talk to each other; `wait_ms` for those who won't.
+/// Whether two members with these options can exchange a message, waiting at most `wait_ms` for
+/// them to connect.
 fn talk(options: [PeerTlsOptions; 2], tls: bool, wait_ms: u64) -> bool {
     let test = move || async move {
         let urls = [free_url(tls), free_url(tls)];

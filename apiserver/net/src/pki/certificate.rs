@@ -1,4 +1,4 @@
-//! Certificates: made, and looked at again.
+//! Generates certificates and checks whether existing ones are still usable.
 
 use std::net::IpAddr;
 
@@ -10,12 +10,12 @@ use time::{Duration, OffsetDateTime};
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-/// As long as kubeadm's.
+/// The same lifetimes as kubeadm's.
 const AUTHORITY_LIFE: Duration = Duration::days(3650);
 const LIFE: Duration = Duration::days(365);
-/// A certificate that has less than this left is replaced at start.
+/// A certificate with less time left than this is replaced.
 const RENEW_BEFORE_END: Duration = Duration::days(30);
-/// For clients whose clocks are late.
+/// Certificates are backdated for clients with slow clocks.
 const CLOCK_SKEW: Duration = Duration::minutes(5);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub(super) enum Purpose {
     Client,
 }
 
-/// A certificate as it should be.
+/// The required properties of a certificate.
 #[derive(Debug, Clone)]
 pub(super) struct Wanted<'a> {
     pub(super) common_name: &'a str,
@@ -82,8 +82,8 @@ fn parameters(
     Ok(parameters)
 }
 
-/// Whether a certificate and a key belong together and to the issuer, name what is wanted, and
-/// last long enough. Anything that can't be read is not good.
+/// Whether the certificate matches the key, is signed by the issuer, has all required names and is
+/// not about to expire. Returns false for anything unparsable.
 pub(super) fn is_good(
     certificate: &str,
     key: &str,
@@ -107,7 +107,7 @@ pub(super) fn is_good(
             .is_some_and(|names| wanted.names.iter().all(|name| names.contains(name)))
 }
 
-/// The DNS names and addresses of a certificate, as text.
+/// The DNS and IP SANs of a certificate, as text.
 fn names(certificate: &X509Certificate<'_>) -> Option<Vec<String>> {
     let Some(extension) = certificate.subject_alternative_name().ok()? else {
         return Some(Vec::new());

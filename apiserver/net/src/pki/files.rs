@@ -1,4 +1,4 @@
-//! Files that are there as a whole or not at all.
+//! Atomic file writes for certificates and keys.
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Write};
@@ -16,7 +16,7 @@ pub(super) fn create_directory(path: &Path) -> Result<(), PkiError> {
     DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(|error| at(path, error))
 }
 
-/// The file's text; `None` when it is not there.
+/// The file's text, or `None` if it does not exist.
 pub(super) fn read(path: &Path) -> Result<Option<String>, PkiError> {
     match fs::read_to_string(path) {
         Ok(text) => Ok(Some(text)),
@@ -25,12 +25,13 @@ pub(super) fn read(path: &Path) -> Result<Option<String>, PkiError> {
     }
 }
 
-/// The content of a file that must be there.
+/// The content of a file that must exist.
 pub(super) fn read_bytes(path: &Path) -> Result<Vec<u8>, PkiError> {
     fs::read(path).map_err(|error| at(path, error))
 }
 
-/// Writes beside the file, then renames: a crash leaves the old file or the new one.
+/// Writes a temporary file, syncs and renames it, so that a crash leaves either the old or the new
+/// file.
 pub(super) fn write(path: &Path, content: &str, mode: u32) -> Result<(), PkiError> {
     let written = draft(path, content, mode).and_then(|(file, draft)| {
         file.sync_all()?;
@@ -40,13 +41,14 @@ pub(super) fn write(path: &Path, content: &str, mode: u32) -> Result<(), PkiErro
     written.map_err(|error| at(path, error))
 }
 
-/// For what each start checks, and makes again if it is not good: no start waits for the disk because of it.
+/// Writes without syncing, for files that every start validates and regenerates if necessary.
 pub(super) fn write_derived(path: &Path, content: &str, mode: u32) -> Result<(), PkiError> {
     let written = draft(path, content, mode).and_then(|(_, draft)| fs::rename(draft, path));
     written.map_err(|error| at(path, error))
 }
 
-/// What [`write_derived`] wrote; `None`, too, when a loss of power has left no text of it.
+/// Reads a file written by [`write_derived`]. Also returns `None` if a power loss left invalid
+/// UTF-8.
 pub(super) fn read_derived(path: &Path) -> Result<Option<String>, PkiError> {
     match read(path) {
         Err(PkiError::File { error, .. }) if error.kind() == io::ErrorKind::InvalidData => Ok(None),
@@ -57,7 +59,7 @@ pub(super) fn read_derived(path: &Path) -> Result<Option<String>, PkiError> {
 fn draft(path: &Path, content: &str, mode: u32) -> io::Result<(File, PathBuf)> {
     let mut temporary = path.as_os_str().to_owned();
     temporary.push(".new");
-    // What a crash left there may have other permissions.
+    // A temporary file left by a crash may have different permissions.
     match fs::remove_file(&temporary) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}

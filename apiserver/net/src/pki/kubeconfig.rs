@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-/// A kubeconfig that holds its certificates: one file to copy.
+/// Renders a self-contained kubeconfig with embedded certificates.
 pub(super) fn render(server: &str, authority: &[u8], certificate: &[u8], key: &[u8]) -> String {
     format!(
         "apiVersion: v1

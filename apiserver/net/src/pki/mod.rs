@@ -1,8 +1,8 @@
-//! The certificates and keys that Mainstay makes for itself, in `DATA_DIR/pki`.
+//! The certificates and keys that Mainstay generates in `DATA_DIR/pki`.
 //!
-//! [`prepare`] is called at every start, and from time to time: what is there and good is kept, the rest is made. The
-//! certificate authority is never replaced; the certificates it signs are, when they near their
-//! end or no longer name the machine.
+//! [`prepare`] runs at every start and periodically. It reuses valid files and generates the rest.
+//! It never replaces the CA. Leaf certificates are replaced when they near expiry or lack a
+//! required name.
 
 mod certificate;
 mod files;
@@ -23,31 +23,31 @@ use time::OffsetDateTime;
 pub enum PkiError {
     #[error("{path}: {error}", path = path.display())]
     File { path: PathBuf, error: std::io::Error },
-    #[error("a certificate could not be made: {0}")]
+    #[error("cannot generate a certificate: {0}")]
     Make(#[from] rcgen::Error),
     #[error(
-        "{path} is not what was written there: {reason}. Restore it, or move the directory away \
-         to have all certificates made anew (clients then need the new admin.kubeconfig)",
+        "{path} is damaged: {reason}. Restore it, or move the directory away \
+         to regenerate all certificates (clients then need the new admin.kubeconfig)",
         path = path.display()
     )]
     Damaged { path: PathBuf, reason: String },
 }
 
-/// What the certificates are for.
+/// The inputs for generating certificates.
 #[derive(Debug, Clone)]
 pub struct Request {
     pub data_dir: PathBuf,
-    /// Names and addresses by which clients reach the server, besides the usual ones.
+    /// Additional SANs for the serving certificate.
     pub names: Vec<String>,
-    /// The first address of the service range: the service `kubernetes`.
+    /// The cluster IP of the `kubernetes` Service.
     pub service_address: IpAddr,
-    /// The Kubernetes server's URL, for the kubeconfig; none is written without it.
+    /// The Kubernetes API URL for the kubeconfig. Without it, no kubeconfig is written.
     pub server_url: Option<String>,
-    /// The CA that vouches for the server, when it is not ours: a PEM file for the kubeconfig.
+    /// A PEM file that the kubeconfig trusts instead of the generated CA.
     pub server_authority: Option<PathBuf>,
 }
 
-/// What was prepared; all PEM.
+/// The prepared certificates and keys, in PEM.
 #[derive(Debug, Clone)]
 pub struct Pki {
     pub authority: Vec<u8>,
@@ -56,29 +56,29 @@ pub struct Pki {
     pub server_key: Vec<u8>,
     pub service_account_key: Vec<u8>,
     pub service_account_public_key: Vec<u8>,
-    /// Where the administrator's kubeconfig is.
+    /// The path of the administrator's kubeconfig.
     pub kubeconfig: PathBuf,
     pub files: Files,
 }
 
-/// Where what doors need is: they read it again when it is renewed.
+/// Paths of the files that listeners and clients reload after a renewal.
 #[derive(Debug, Clone)]
 pub struct Files {
     pub authority: PathBuf,
     pub server_certificate: PathBuf,
     pub server_key: PathBuf,
-    /// What kubelets are shown.
+    /// The client certificate presented to kubelets.
     pub kubelet_client_certificate: PathBuf,
     pub kubelet_client_key: PathBuf,
-    /// What other API servers are shown, who then believe in whose name this one asks.
+    /// The front-proxy client certificate presented to aggregated API servers.
     pub proxy_client_certificate: PathBuf,
     pub proxy_client_key: PathBuf,
 }
 
-/// The name in the certificate that other API servers are shown. Nobody else gets one with it.
+/// The common name of the front-proxy client certificate. It is never issued to anyone else.
 pub const PROXY_CLIENT: &str = "front-proxy-client";
 
-/// Makes or reads everything.
+/// Loads the certificates and keys, generating any that are missing or out of date.
 pub fn prepare(request: &Request, now: OffsetDateTime) -> Result<Pki, PkiError> {
     let directory = request.data_dir.join("pki");
     files::create_directory(&directory)?;
@@ -165,13 +165,14 @@ fn server_names(request: &Request) -> Vec<String> {
     names
 }
 
-/// The certificate authority: certificate and key.
+/// Loads or generates the CA certificate and key.
 fn authority(directory: &Path, now: OffsetDateTime) -> Result<(String, String), PkiError> {
     let (certificate_path, key_path) = (directory.join("ca.crt"), directory.join("ca.key"));
     match (files::read(&certificate_path)?, files::read(&key_path)?) {
         (Some(certificate), Some(key)) => return Ok((certificate, key)),
         (Some(_), None) => return Err(damaged(&key_path, &"it is missing")),
-        // The key is written first, so a key alone is a first start that was cut short.
+        // The key is written first, so a key without a certificate means an interrupted first
+        // start.
         (None, _) => {}
     }
     let key = KeyPair::generate()?;
@@ -182,7 +183,7 @@ fn authority(directory: &Path, now: OffsetDateTime) -> Result<(String, String), 
     Ok((certificate, key))
 }
 
-/// A certificate that the authority signed, and its key: those on disk while they are good.
+/// A CA-signed certificate and its key, reused from disk while they are current.
 fn signed(
     directory: &Path,
     name: &str,
@@ -308,7 +309,7 @@ mod tests {
         std::fs::remove_file(directory.0.join("pki/ca.key")).unwrap();
         let error = prepare(&request(&directory, &[]), now).unwrap_err().to_string();
         assert!(error.contains("ca.key") && error.contains("missing"), "{error}");
-        // A broken certificate that we signed is simply made again.
+        // A damaged leaf certificate is regenerated.
         let directory = Directory::new("again");
         let first = prepare(&request(&directory, &[]), now).unwrap();
         std::fs::write(directory.0.join("pki/apiserver.crt"), "nonsense").unwrap();

@@ -1,5 +1,5 @@
-//! What all members of a cluster must have in common: the certificate authority, and the key that
-//! signs service account tokens. A document of the store has it; the files are copies.
+//! The secrets that all cluster members share: the CA and the service account signing key. A
+//! replicated document holds them, and the files are copies.
 
 use std::path::Path;
 
@@ -9,7 +9,7 @@ use time::OffsetDateTime;
 
 use super::{PkiError, certificate, files};
 
-/// All PEM.
+/// The shared secrets, in PEM.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Shared {
     authority: String,
@@ -18,7 +18,7 @@ pub struct Shared {
 }
 
 impl Shared {
-    /// For a cluster that has none.
+    /// Generates the secrets for a new cluster.
     pub fn make(now: OffsetDateTime) -> Result<Shared, PkiError> {
         let key = KeyPair::generate()?;
         Ok(Shared {
@@ -28,7 +28,7 @@ impl Shared {
         })
     }
 
-    /// What is in `data_dir`; `None` if something is missing there.
+    /// Reads the secrets from `data_dir`. Returns `None` if any is missing.
     pub fn read(data_dir: &Path) -> Result<Option<Shared>, PkiError> {
         let read = |name: &str| files::read(&data_dir.join("pki").join(name));
         let parts = (read("ca.crt")?, read("ca.key")?, read("sa.key")?);
@@ -38,17 +38,17 @@ impl Shared {
         Ok(Some(Shared { authority, authority_key, service_account_key }))
     }
 
-    /// Puts it into a `data_dir` that has none.
+    /// Writes the secrets into a `data_dir` that has none.
     pub fn write(&self, data_dir: &Path) -> Result<(), PkiError> {
         let directory = data_dir.join("pki");
         files::create_directory(&directory)?;
-        // The certificate last: without it the next start takes the rest for nothing.
+        // The certificate goes last: without it, the next start ignores the other files.
         files::write(&directory.join("sa.key"), &self.service_account_key, files::SECRET)?;
         files::write(&directory.join("ca.key"), &self.authority_key, files::SECRET)?;
         files::write(&directory.join("ca.crt"), &self.authority, files::PUBLIC)
     }
 
-    /// As a document.
+    /// Encodes the secrets as a store document.
     pub fn encode(&self) -> Vec<u8> {
         serde_json::to_vec(self).expect("it is text")
     }

@@ -1,4 +1,4 @@
-//! Certificates that others ask for: what a request (PKCS #10) says, and the authority's signature.
+//! Parses and signs certificate signing requests (PKCS #10).
 
 use std::collections::BTreeSet;
 
@@ -13,10 +13,10 @@ use x509_parser::certification_request::X509CertificationRequest;
 use x509_parser::extensions::{GeneralName, ParsedExtension};
 use x509_parser::prelude::FromDer as _;
 
-/// For clients whose clocks are late, and as in kube-controller-manager.
+/// Allows for slow client clocks, as kube-controller-manager does.
 const BACKDATED: Duration = Duration::minutes(5);
 
-/// Who or what a certificate is asked for.
+/// The subject and SAN types of a request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Asked {
     pub common_name: String,
@@ -27,7 +27,7 @@ pub struct Asked {
     pub has_uris: bool,
 }
 
-/// What is wrong with a request.
+/// An invalid request.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct RequestError(String);
@@ -41,12 +41,13 @@ fn der(pem: &[u8]) -> Result<CertificateSigningRequestDer<'static>, RequestError
         .map_err(|_| wrong("PEM block type must be CERTIFICATE REQUEST"))
 }
 
-/// What a request in PEM says. Whether who made it has the key is checked when it is signed.
+/// Parses a PEM request. Its signature is verified when it is signed.
 pub fn asked(pem: &[u8]) -> Result<Asked, RequestError> {
     let der = der(pem)?;
     let (_, request) = X509CertificationRequest::from_der(&der).map_err(wrong)?;
     let subject = &request.certification_request_info.subject;
-    // One that can't be read here may well be read by others: it could be anybody's.
+    // A common name that cannot be decoded is an error, because other software might decode it as
+    // any identity.
     let common_name = subject.iter_common_name().last().map(|name| name.as_str()).transpose();
     let common_name = common_name.map_err(wrong)?;
     let organizations = subject.iter_organization().filter_map(|name| name.as_str().ok());
@@ -70,7 +71,7 @@ pub fn asked(pem: &[u8]) -> Result<Asked, RequestError> {
     Ok(asked)
 }
 
-/// Signs with the certificate authority.
+/// Signs requests with a CA.
 pub struct Signer {
     issuer: Issuer<'static, KeyPair>,
 }
@@ -82,13 +83,14 @@ impl std::fmt::Debug for Signer {
 }
 
 impl Signer {
-    /// The authority of this certificate and key, both PEM.
+    /// Creates a signer from a PEM CA certificate and key.
     pub fn new(authority: &str, key: &str) -> Result<Signer, rcgen::Error> {
         let issuer = Issuer::from_ca_cert_pem(authority, KeyPair::from_pem(key)?)?;
         Ok(Signer { issuer })
     }
 
-    /// A certificate, PEM, for a request: its subject and names, and of `usages` what can be certified.
+    /// Issues a PEM certificate with the request's subject and SANs and the supported subset of
+    /// `usages`.
     pub fn sign(
         &self,
         request: &[u8],
@@ -112,7 +114,7 @@ impl Signer {
     }
 }
 
-/// Usages of a key by the names that Kubernetes has for them.
+/// Maps a Kubernetes key usage name.
 fn key_usage(name: &str) -> Option<KeyUsagePurpose> {
     Some(match name {
         "signing" | "digital signature" => KeyUsagePurpose::DigitalSignature,

@@ -1,4 +1,4 @@
-//! Which names a client's certificate may have, beside being vouched for.
+//! Restricts verified certificates to an allowlist of names.
 
 use std::sync::Arc;
 
@@ -10,20 +10,20 @@ use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-/// The common name of a certificate's subject. The last one where there are several, as in Go: who is
-/// let in by a name has to be the one of that name.
+/// The subject's common name. As in Go, the last one counts if there are several, so that the
+/// allowlist and the user name agree.
 pub fn common_name(certificate: &CertificateDer<'_>) -> Option<String> {
     let (_, certificate) = X509Certificate::from_der(certificate).ok()?;
     let name = certificate.subject().iter_common_name().last()?;
     name.as_str().ok().map(str::to_owned)
 }
 
-/// Names of which a client's certificate must have one. Empty: any name will do.
+/// A certificate must have one of these names. If both lists are empty, any name is allowed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct AllowedNames {
-    /// Common names, letter by letter.
+    /// Common names, matched exactly.
     pub common_names: Vec<String>,
-    /// DNS names (a certificate may have `*.` before one) and addresses among its alternative names.
+    /// DNS names and IP addresses, matched against subject alternative names, including wildcards.
     pub host_names: Vec<String>,
 }
 
@@ -50,7 +50,7 @@ impl AllowedNames {
     }
 }
 
-/// Asks another verifier first, then for the name.
+/// Runs another verifier, then checks the name.
 #[derive(Debug)]
 pub(super) struct NameVerifier {
     pub(super) inner: Arc<dyn ClientCertVerifier>,
@@ -80,7 +80,7 @@ impl ClientCertVerifier for NameVerifier {
         if self.allowed.allow(certificate) {
             return Ok(verified);
         }
-        // Tells the client "access denied".
+        // Sends the client an "access denied" alert.
         Err(Error::InvalidCertificate(CertificateError::ApplicationVerificationFailure))
     }
 
@@ -107,7 +107,7 @@ impl ClientCertVerifier for NameVerifier {
     }
 }
 
-/// The same for servers, by one that connects to them.
+/// The same check for server certificates.
 #[derive(Debug)]
 pub(super) struct ServerNameVerifier {
     pub(super) inner: Arc<dyn ServerCertVerifier>,
@@ -168,7 +168,7 @@ mod tests {
     #[test]
     fn the_last_common_name_is_the_name() {
         let key = KeyPair::generate().expect("a key");
-        // The same kind of name by its number, so that there can be several.
+        // The common name by OID, so that rcgen emits it a second time.
         let by_number = || DnType::CustomDnType(vec![2, 5, 4, 3]);
         for (names, expected) in [
             (&[][..], None),

@@ -1,4 +1,4 @@
-//! A server configuration, made of PEM texts.
+//! Builds rustls configurations from PEM data.
 
 use std::sync::Arc;
 
@@ -17,28 +17,28 @@ use super::named::{ByName, Named};
 use super::policy::TlsPolicy;
 use super::tickets::Tickets;
 
-/// What a TLS door is made of; all PEM.
+/// The certificates and keys of a TLS listener, in PEM.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Material {
     pub certificate: Vec<u8>,
     pub key: Vec<u8>,
-    /// For clients that ask for other names.
+    /// Further certificates, selected by SNI.
     pub named: Vec<Named>,
-    /// Certificates that vouch for clients. Without any, no client certificate is asked for.
+    /// CA bundles for client certificates. Without any, no client certificate is requested.
     pub client_authorities: Vec<Vec<u8>>,
-    /// Lists of what they do not vouch for any more; one list may be DER instead.
+    /// Certificate revocation lists in PEM, or a single one in DER.
     pub revoked: Option<Vec<u8>>,
 }
 
-/// What does not change while the server runs.
+/// TLS settings that are fixed while the server runs.
 #[derive(Debug, Clone, Default)]
 pub struct Rules {
     pub policy: TlsPolicy,
-    /// Refuse clients without a certificate (etcd's `--client-cert-auth`); otherwise they may
-    /// connect and be anonymous.
+    /// Refuse clients without a certificate (etcd's `--client-cert-auth`). Otherwise they connect
+    /// anonymously.
     pub client_required: bool,
     pub allowed: AllowedNames,
-    /// Clients are offered HTTP/1.1 alone.
+    /// Offer only HTTP/1.1.
     pub without_http2: bool,
 }
 
@@ -67,8 +67,7 @@ pub fn server_config(
     Ok(Arc::new(config))
 }
 
-/// A configuration for one that connects to servers which the same authorities vouch for, and that
-/// has a certificate of its own to show.
+/// A client configuration that presents the certificate and verifies servers against the same CAs.
 pub fn client_config(
     material: &Material,
     rules: &Rules,
@@ -89,8 +88,8 @@ pub fn client_config(
             builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier))
         }
     };
-    let chain = certificates("the certificate to show", &material.certificate)?;
-    let key = key("the key of the certificate to show", material)?;
+    let chain = certificates("the client certificate", &material.certificate)?;
+    let key = key("the client key", material)?;
     Ok(Arc::new(builder.with_client_auth_cert(chain, key)?))
 }
 
@@ -99,7 +98,7 @@ fn key(what: &'static str, material: &Material) -> Result<PrivateKeyDer<'static>
         .map_err(|error| TlsError::Key { what, reason: error.to_string() })
 }
 
-/// Those who vouch for clients.
+/// The CAs for client certificates.
 pub fn authorities(material: &Material) -> Result<RootCertStore, TlsError> {
     let mut roots = RootCertStore::empty();
     for pem in &material.client_authorities {
@@ -121,8 +120,8 @@ fn verifier(
     let roots = Arc::new(authorities(material)?);
     let mut builder = WebPkiClientVerifier::builder_with_provider(roots, provider);
     if let Some(lists) = &material.revoked {
-        // As in etcd, a certificate that no list speaks of is good, and so is a list that is late:
-        // refusing everybody because of it would be worse.
+        // As in etcd, accept a certificate that no list covers, and an outdated list: refusing
+        // every client would be worse.
         builder = builder.with_crls(revocation_lists(lists)?).allow_unknown_revocation_status();
     }
     if !rules.client_required {
@@ -135,7 +134,7 @@ fn verifier(
     Ok(Some(Arc::new(NameVerifier { inner, allowed: rules.allowed.clone() })))
 }
 
-/// The certificates of a PEM file, at least one.
+/// Parses the certificates of a PEM file; fails if there is none.
 pub fn certificates(
     what: &'static str,
     pem: &[u8],

@@ -1,8 +1,8 @@
-//! TLS: the handshake, what it is made of, and new certificates without a restart.
+//! Server-side TLS, with certificate reloading.
 //!
-//! `config` makes a configuration of PEM texts, `policy` says which versions and ciphers there are,
-//! `allow` which names clients may have, `named` which certificate they are shown, `tickets` who may
-//! resume a session, and `reload` reads the files again when they change.
+//! `config` builds configurations from PEM, `policy` selects versions and cipher suites, `allow`
+//! restricts client names, `named` selects certificates by SNI, `tickets` resumes sessions, and
+//! `reload` follows file changes.
 
 mod allow;
 mod any;
@@ -31,7 +31,7 @@ use rustls::ServerConfig;
 use super::http::{ConnectionInfo, Protocol};
 use super::limits;
 
-/// Why certificates or keys can't be used.
+/// Why certificates or keys are unusable.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
     #[error("can't read {path}: {error}", path = path.display())]
@@ -52,10 +52,10 @@ pub enum TlsError {
     NoVersion,
 }
 
-/// The server's side of a handshake, with clients and members alike.
+/// The server side of a handshake, for clients and peers.
 ///
 /// # Errors
-/// When it fails, or resumes the session of a certificate that has expired since.
+/// The handshake fails, or resumes a session whose certificate has since expired.
 pub(super) async fn handshake<S>(config: Arc<ServerConfig>, stream: S) -> io::Result<TlsStream<S>>
 where
     S: AsyncRead + AsyncWrite + Unpin,
@@ -66,7 +66,7 @@ where
     Ok(stream)
 }
 
-/// Accepts TLS on connections of this core.
+/// Accepts TLS connections on this core.
 #[derive(Debug, Clone)]
 pub struct Acceptor(Arc<Reloading>);
 
@@ -75,8 +75,8 @@ impl Acceptor {
         Acceptor(source)
     }
 
-    /// The handshake, within its time. Adds what it learned to `info`. The stream is boxed: it is large,
-    /// and those who hand it on would have room for it once more each.
+    /// Performs the handshake with a timeout and records its results in `info`. The stream is
+    /// large, so it is boxed to keep the futures that hold it small.
     pub async fn accept<S>(
         &self,
         stream: S,

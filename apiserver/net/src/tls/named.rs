@@ -1,4 +1,4 @@
-//! Which certificate a client is shown, by the name that it asks for.
+//! Selects the server certificate by SNI.
 
 use std::sync::Arc;
 
@@ -13,19 +13,19 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 use super::TlsError;
 use super::config::certificates;
 
-/// A certificate with its key, PEM, and the names that it is for.
+/// A certificate and key in PEM, and the names to serve it for.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Named {
     pub certificate: Vec<u8>,
     pub key: Vec<u8>,
-    /// Lower case; `*.` stands for one label. Empty: those that stand in the certificate.
+    /// Lowercase; `*.` matches one label. If empty, the certificate's own DNS names are used.
     pub names: Vec<String>,
 }
 
-/// The certificates of a door.
+/// The certificates of a listener.
 #[derive(Debug)]
 pub(super) struct ByName {
-    /// For clients that ask for no name, or for one that no other certificate is for.
+    /// Used without SNI, or when no other certificate matches.
     usual: Arc<CertifiedKey>,
     named: Vec<(Vec<String>, Arc<CertifiedKey>)>,
 }
@@ -51,7 +51,7 @@ impl ByName {
         Ok(ByName { usual: Arc::new(usual), named })
     }
 
-    /// A name letter by letter counts more than a pattern, and an earlier certificate more than a later.
+    /// An exact name beats a wildcard, and an earlier certificate beats a later one.
     fn find(&self, name: &str) -> &Arc<CertifiedKey> {
         let name = name.trim_end_matches('.').to_ascii_lowercase();
         let pattern = name.split_once('.').map(|(_, domain)| format!("*.{domain}"));

@@ -1,4 +1,4 @@
-//! Versions of TLS and cipher suites, by the names that etcd and kube-apiserver give them.
+//! TLS versions and cipher suites, with the names that etcd and kube-apiserver use.
 
 use std::str::FromStr;
 
@@ -7,7 +7,7 @@ use rustls::{CipherSuite, SupportedCipherSuite, SupportedProtocolVersion};
 
 use super::TlsError;
 
-/// The versions that there are; older ones are broken.
+/// The supported versions; older ones are insecure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Version {
     Tls12,
@@ -17,7 +17,7 @@ pub enum Version {
 impl FromStr for Version {
     type Err = String;
 
-    /// etcd's names and kube-apiserver's.
+    /// Accepts etcd's and kube-apiserver's names.
     fn from_str(text: &str) -> Result<Version, String> {
         match text {
             "TLS1.2" | "VersionTLS12" => Ok(Version::Tls12),
@@ -30,7 +30,7 @@ impl FromStr for Version {
     }
 }
 
-/// A cipher suite by name.
+/// A cipher suite parsed from its name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CipherName(CipherSuite);
 
@@ -38,7 +38,7 @@ impl FromStr for CipherName {
     type Err = String;
 
     fn from_str(text: &str) -> Result<CipherName, String> {
-        // Go's older names for two of them.
+        // Go's legacy names for the ChaCha20 suites.
         let wanted = match text.strip_suffix("_WITH_CHACHA20_POLY1305") {
             Some(exchange) => format!("{exchange}_WITH_CHACHA20_POLY1305_SHA256"),
             None => text.to_owned(),
@@ -52,22 +52,21 @@ impl FromStr for CipherName {
     }
 }
 
-/// The registered name; rustls marks those of TLS 1.3.
+/// The IANA name, without the prefix that rustls gives TLS 1.3 suites.
 fn name(suite: &SupportedCipherSuite) -> String {
     format!("{:?}", suite.suite()).replacen("TLS13_", "TLS_", 1)
 }
 
-/// Of TLS 1.2.
 fn is_older(suite: &SupportedCipherSuite) -> bool {
     suite.tls13().is_none()
 }
 
-/// What may be negotiated.
+/// The versions and cipher suites that may be negotiated.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TlsPolicy {
     pub least: Version,
     pub most: Version,
-    /// For TLS 1.2; all that there are when it is empty. As in Go, those of TLS 1.3 are not chosen.
+    /// TLS 1.2 suites; empty allows all. As in Go, TLS 1.3 suites are not configurable.
     pub suites: Vec<CipherName>,
 }
 
@@ -104,8 +103,7 @@ impl TlsPolicy {
     }
 }
 
-/// Whether this processor encrypts several blocks at a time, and has nothing of AVX-512, without which AWS-LC
-/// takes one after the other.
+/// Whether the CPU has VAES but no AVX-512, in which case AWS-LC does not use VAES.
 fn has_wide_aes_alone() -> bool {
     #[cfg(target_arch = "x86_64")]
     return is_x86_feature_detected!("vaes")
@@ -115,7 +113,7 @@ fn has_wide_aes_alone() -> bool {
     false
 }
 
-/// The same cipher suite as `ring` does it, which uses all that such a processor has: 7 GB/s instead of 4.
+/// `ring`'s implementation of the suite, which uses VAES on such a CPU: 7 GB/s instead of 4.
 fn faster(suite: SupportedCipherSuite) -> SupportedCipherSuite {
     match suite.suite() {
         CipherSuite::TLS13_AES_128_GCM_SHA256 => ring::cipher_suite::TLS13_AES_128_GCM_SHA256,

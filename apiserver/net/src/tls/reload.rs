@@ -1,7 +1,7 @@
-//! Certificates, keys and lists from files that may change while the server runs.
+//! Reloads certificates, keys and revocation lists when their files change.
 //!
-//! Handshakes ask for the configuration; once a second at most, one of them looks whether a file is
-//! another one. What was established before goes on with what it had.
+//! Each handshake asks for the current configuration, and at most once per second one of them
+//! checks the files. Established connections are unaffected.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt;
@@ -18,7 +18,7 @@ use super::{TlsError, limits};
 use crate::log;
 use crate::log::LogLevel;
 
-/// Where a door's [`Material`] is.
+/// The paths of a listener's [`Material`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Files {
     pub certificate: PathBuf,
@@ -28,7 +28,7 @@ pub struct Files {
     pub revoked: Option<PathBuf>,
 }
 
-/// Where a [`Named`] certificate is, and the names that it is for.
+/// The paths of a [`Named`] certificate, and its names.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct NamedFiles {
     pub certificate: PathBuf,
@@ -73,20 +73,20 @@ fn read(path: &Path) -> Result<Vec<u8>, TlsError> {
     fs::read(path).map_err(|error| TlsError::File { path: path.to_owned(), error })
 }
 
-/// What tells that a file is another one, without reading it.
+/// File metadata that reveals a change without reading the content.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Stamp {
-    /// Device, number and length; `None` when there is no such file just now.
+    /// Device, inode and length; `None` if the file is missing.
     file: Option<(u64, u64, u64)>,
-    /// When its content changed, as far as its writer lets us know.
+    /// The mtime, which a writer can set.
     written: Option<SystemTime>,
-    /// When anything of it changed, which no writer can choose: its rights, its name, its content.
+    /// The ctime, which a writer cannot set and which also covers permissions and renames.
     changed: Option<SystemTime>,
 }
 
 impl Stamp {
     fn of(path: &Path) -> Stamp {
-        // Through symbolic links: that is how Kubernetes replaces a mounted secret.
+        // Follow symbolic links, which is how Kubernetes updates a mounted Secret.
         let found = fs::metadata(path).ok();
         Stamp {
             file: found.as_ref().map(|file| (file.dev(), file.ino(), file.len())),
@@ -95,7 +95,7 @@ impl Stamp {
         }
     }
 
-    /// A file that was written this moment may be written again without its time changing.
+    /// Whether the file is so new that another write might not change its timestamps.
     fn is_fresh(&self, now: SystemTime) -> bool {
         [self.written, self.changed].into_iter().any(|time| {
             let age = time.and_then(|time| now.duration_since(time).ok());
@@ -110,13 +110,13 @@ fn changed(file: &fs::Metadata) -> Option<SystemTime> {
     SystemTime::UNIX_EPOCH.checked_add(seconds + rest)
 }
 
-/// Makes a configuration of what the files hold.
+/// Builds a configuration from the files' content.
 pub type Make<C> = fn(&Material, &Rules) -> Result<Arc<C>, TlsError>;
 
-/// The TLS configuration of a door, as its files have it now.
+/// A TLS configuration that follows its files.
 #[derive(Debug)]
 pub struct Reloading<C = ServerConfig> {
-    /// For the log: whose it is.
+    /// The listener's name, for log messages.
     door: &'static str,
     files: Files,
     rules: Rules,
@@ -127,28 +127,28 @@ pub struct Reloading<C = ServerConfig> {
 #[derive(Debug)]
 struct State<C> {
     config: Arc<C>,
-    /// What was read last, usable or not; `None` when something could not be read.
+    /// The content last read, usable or not; `None` after a read error.
     material: Option<Material>,
-    /// What the last look found while somebody may still have been writing: half of a bundle of
-    /// authorities, or of a list, looks like a whole one.
+    /// Content read while a writer may still have been active: half of a CA bundle or revocation
+    /// list is itself valid.
     unsure: Option<Material>,
     stamps: Vec<Stamp>,
-    /// Some file was so young, or could not be read, that the next look reads all of them anyway.
+    /// A file was very new or unreadable, so the next check rereads all of them.
     unsettled: bool,
     looked_at_ms: u64,
-    /// What was said of files that can't be used; not said again.
+    /// The last logged error, which is not logged again.
     said: Option<String>,
 }
 
 impl Reloading {
-    /// Reads everything for the first time, for one that is connected to.
+    /// Loads a server configuration.
     pub fn new(door: &'static str, files: Files, rules: Rules) -> Result<Arc<Reloading>, TlsError> {
         Reloading::made_by(server_config, door, files, rules)
     }
 }
 
 impl<C> Reloading<C> {
-    /// Reads everything for the first time.
+    /// Loads a configuration with `make`.
     pub fn made_by(
         make: Make<C>,
         door: &'static str,
@@ -169,7 +169,7 @@ impl<C> Reloading<C> {
         Ok(Arc::new(Reloading { door, files, rules, make, state: Mutex::new(state) }))
     }
 
-    /// The configuration for a handshake that begins now.
+    /// The configuration for a new handshake.
     pub fn current(&self) -> Arc<C> {
         self.at(timer::monotonic_ms(), timer::wall_clock())
     }
@@ -197,7 +197,7 @@ impl<C> Reloading<C> {
         let unsure = state.unsure.take();
         match self.files.read() {
             Ok(material) if state.material.as_ref() == Some(&material) => {}
-            // Taken when it has settled, or is the same at the next look.
+            // Use new content once the files have settled or two checks agree.
             Ok(material) if state.unsettled && unsure.as_ref() != Some(&material) => {
                 state.unsure = Some(material);
             }
@@ -206,7 +206,8 @@ impl<C> Reloading<C> {
                 state.material = Some(material);
                 match made {
                     Ok(config) => {
-                        // Clients that come back can't resume what the old one granted them.
+                        // A new configuration has a new ticket key, so old sessions cannot be
+                        // resumed.
                         state.config = config;
                         state.said = None;
                         let door = self.door;
@@ -217,14 +218,14 @@ impl<C> Reloading<C> {
             }
             Err(error) => {
                 state.material = None;
-                // What keeps it from being read may go without the file changing.
+                // The cause of the error may disappear without the file changing.
                 state.unsettled = true;
                 self.keep(state, &error);
             }
         }
     }
 
-    /// The old ones stay, and it is said once.
+    /// Logs, once per error, that the previous certificates stay in use.
     fn keep(&self, state: &mut State<C>, error: &TlsError) {
         let said = error.to_string();
         if state.said.as_ref() != Some(&said) {
@@ -290,7 +291,7 @@ mod tests {
         let source = Reloading::new("test", files, Rules::default()).unwrap();
         let start = timer::monotonic_ms();
         let mut seconds = 0;
-        // A look in the next second; whether the configuration is another one.
+        // Checks one second later, and returns whether the configuration changed.
         let mut last = source.current();
         let mut changes = || {
             seconds += 1;
@@ -340,7 +341,7 @@ mod tests {
         let start = timer::monotonic_ms();
         let mut looks = 0;
         let mut last = source.current();
-        // A look that takes place just after the writing.
+        // Checks immediately after the write.
         let mut changes = || {
             looks += 1;
             let config = source.at(start + looks * 1000, SystemTime::now());
@@ -348,7 +349,7 @@ mod tests {
         };
         assert!(!changes());
         directory.write("ca.crt", "");
-        assert!(!changes(), "cut short, to be written anew");
+        assert!(!changes(), "cut short, to be rewritten");
         directory.write("ca.crt", &other);
         assert!(!changes(), "half of it");
         directory.write("ca.crt", &format!("{other}{one}"));
@@ -374,7 +375,7 @@ mod tests {
         let much_later = SystemTime::now() + Duration::from_secs(3600);
         source.at(start + 1000, much_later);
         assert!(!source.lock().unsettled, "nothing is new");
-        // Something that is there and can't be read.
+        // A path that exists but is unreadable.
         fs::remove_file(directory.0.join("tls.key")).unwrap();
         fs::create_dir(directory.0.join("tls.key")).unwrap();
         source.at(start + 2000, much_later);

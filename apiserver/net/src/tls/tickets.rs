@@ -1,9 +1,8 @@
-//! Sessions that are resumed by tickets (RFC 8446, section 4.6.1; RFC 5077): no signatures, and no memory here
-//! however many clients there are.
+//! Session resumption with tickets (RFC 8446, section 4.6.1; RFC 5077), which needs no signatures
+//! and no per-client state.
 //!
-//! Who resumes is believed to have the certificate that was verified before, and gets a new ticket. That must
-//! not go on for ever, so the key is forgotten every hour, and with its configuration when authorities or
-//! revocation lists change.
+//! A resumed session keeps its previously verified certificate and gets a new ticket. To bound
+//! that, the ticket key is replaced every hour, and whenever the CAs or revocation lists change.
 
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,11 +14,11 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 
 const KEY_SECONDS: u32 = 3600;
 
-/// Makes and opens the tickets of one configuration, on all cores.
+/// Encrypts and decrypts the tickets of one configuration, on all cores.
 #[derive(Debug)]
 pub(super) struct Tickets {
     monotonic_ms: fn() -> u64,
-    /// With the number of its hour.
+    /// The key and the hour that it belongs to.
     key: Mutex<Option<(u64, Arc<dyn ProducesTickets>)>>,
 }
 
@@ -88,7 +87,7 @@ mod tests {
         }
     }
 
-    /// The server's side, after the handshake.
+    /// Completes a handshake and returns the server side.
     fn session(client: &Arc<ClientConfig>, server: &Arc<ServerConfig>) -> Connection {
         let name = "localhost".try_into().unwrap();
         let mut client = ClientConnection::new(client.clone(), name).unwrap().into();
@@ -119,7 +118,7 @@ mod tests {
     fn many_clients_resume_until_the_configuration_is_another_one() {
         let (material, rules) = (material(), Rules::default());
         let server = server_config(&material, &rules).unwrap();
-        // More than rustls would keep sessions of.
+        // More clients than rustls's session cache holds.
         let clients: Vec<_> = (0..300).map(|_| client_config(&material, &rules).unwrap()).collect();
         assert!(clients.iter().all(|client| !is_resumed(client, &server)));
         assert!(clients.iter().all(|client| is_resumed(client, &server)));

@@ -1,4 +1,4 @@
-//! What `baseline` forbids: ways out of a container that are widely known.
+//! The `baseline` checks, which forbid known privilege escalations.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use super::{Violation, not_with_own_users};
 use crate::pod::{Container, Pod};
 use crate::text::{containers, plural, quote_all};
 
-/// Capabilities that container runtimes give anyway.
+/// The capabilities that container runtimes grant by default.
 const CAPABILITIES: [&str; 13] = [
     "AUDIT_WRITE",
     "CHOWN",
@@ -25,8 +25,8 @@ const CAPABILITIES: [&str; 13] = [
     "SYS_CHROOT",
 ];
 
-/// Sysctls that change nothing outside of the pod, in the order in which they came to be known as
-/// such: the numbers below say how many of them a version allows.
+/// The safe sysctls, in the order in which they were added. Each version allows a prefix of the
+/// list.
 const SYSCTLS: [&str; 12] = [
     "kernel.shm_rmid_forced",
     "net.ipv4.ip_local_port_range",
@@ -42,7 +42,7 @@ const SYSCTLS: [&str; 12] = [
     "net.ipv4.tcp_wmem",
 ];
 
-/// What a container adds of capabilities that are not allowed.
+/// The capabilities that a container adds beyond `allowed`.
 pub(super) fn added<'a>(container: Container<'a>, allowed: &[&str]) -> Vec<&'a str> {
     let added = container.security("capabilities")["add"].as_array().into_iter().flatten();
     added.filter_map(Value::as_str).filter(|name| !allowed.contains(name)).collect()
@@ -89,7 +89,7 @@ fn ports(container: Container<'_>) -> Vec<i64> {
 
 pub(super) fn host_ports(pod: Pod<'_>) -> Option<Violation> {
     let bad = pod.containers_that(|one| !ports(one).is_empty());
-    // As texts, which is how they are sorted.
+    // Sorted as strings, as upstream does.
     let used: BTreeSet<String> =
         pod.containers().flat_map(ports).map(|port| port.to_string()).collect();
     let used: Vec<String> = used.into_iter().collect();

@@ -1,4 +1,4 @@
-//! The checks of both levels, and which of them count in which version.
+//! The checks of both levels, and the versions in which each applies.
 
 mod baseline;
 mod profiles;
@@ -11,35 +11,36 @@ use mainstay_json::Value;
 use crate::pod::Pod;
 use crate::policy::{Level, LevelVersion, Version};
 
-/// Something that a policy does not allow.
+/// A failed check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
-    /// In few words, the same for all pods.
+    /// A short reason that does not depend on the pod.
     pub reason: &'static str,
-    /// What it is in this pod.
+    /// The offending containers and values.
     pub detail: String,
 }
 
-/// What is wrong with a pod, if something is.
+/// Returns the pod's violation, if any.
 type Check = fn(Pod<'_>) -> Option<Violation>;
 
-/// From which minor version on a check is done in which way. In a version before the first it is not done.
+/// The implementations of a check by first minor version. The check does not apply before the
+/// first.
 type Versions = &'static [(u64, Check)];
 
-/// A check of the level `baseline`, by a name by which those of `restricted` can take its place.
+/// A `baseline` check. A `restricted` check can replace it by name.
 struct Baseline {
     name: &'static str,
     versions: Versions,
 }
 
-/// A check of the level `restricted`.
+/// A `restricted` check.
 struct Restricted {
     versions: Versions,
-    /// What needs no check any more where this one is done, as it asks for less.
+    /// The weaker `baseline` check that this one replaces.
     replaces: &'static str,
 }
 
-/// In the order in which violations are told.
+/// In the order in which violations are reported.
 const BASELINE: [Baseline; 12] = [
     Baseline { name: "appArmorProfile", versions: &[(0, profiles::app_armor)] },
     Baseline { name: "capabilities", versions: &[(0, baseline::capabilities)] },
@@ -72,7 +73,7 @@ const BASELINE: [Baseline; 12] = [
     Baseline { name: "windowsHostProcess", versions: &[(0, baseline::host_process)] },
 ];
 
-/// In the order in which violations are told, after those of `baseline`.
+/// In the order in which violations are reported, after those of `baseline`.
 const RESTRICTED: [Restricted; 7] = [
     Restricted {
         versions: &[
@@ -113,13 +114,13 @@ const RESTRICTED: [Restricted; 7] = [
     },
 ];
 
-/// The check as it is done in a version.
+/// The implementation of a check in a version.
 fn in_version(versions: Versions, version: Version) -> Option<Check> {
     let counts = |(since, _): &&(u64, Check)| Version::Minor(*since) <= version;
     versions.iter().rev().find(counts).map(|(_, check)| *check)
 }
 
-/// What a level does not allow of a pod (or of a template of pods), given by its `metadata` and `spec`.
+/// The violations of a pod or pod template, given its `metadata` and `spec`.
 pub fn evaluate(policy: LevelVersion, metadata: &Value, spec: &Value) -> Vec<Violation> {
     if policy.level == Level::Privileged {
         return Vec::new();
@@ -140,7 +141,7 @@ pub fn evaluate(policy: LevelVersion, metadata: &Value, spec: &Value) -> Vec<Vio
         .collect()
 }
 
-/// Violations with what they are in this pod.
+/// Formats violations with their details.
 pub fn detailed(violations: &[Violation]) -> String {
     let texts: Vec<String> = violations
         .iter()
@@ -152,18 +153,18 @@ pub fn detailed(violations: &[Violation]) -> String {
     texts.join(", ")
 }
 
-/// Violations in few words, the same for pods that are alike.
+/// Formats only the reasons, so that similar pods give the same text.
 pub fn reasons(violations: &[Violation]) -> String {
     let texts: Vec<&str> = violations.iter().map(|one| one.reason).collect();
     texts.join(", ")
 }
 
-/// What is asked of Linux alone.
+/// Applies a check to Linux pods only.
 fn not_for_windows(pod: Pod<'_>, check: Check) -> Option<Violation> {
     if pod.is_for_windows() { None } else { check(pod) }
 }
 
-/// What is asked of pods whose users are those of the node.
+/// Applies a check only to pods without a user namespace.
 fn not_with_own_users(pod: Pod<'_>, check: Check) -> Option<Violation> {
     if pod.has_own_users() { None } else { check(pod) }
 }

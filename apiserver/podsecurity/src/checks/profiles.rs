@@ -1,5 +1,4 @@
-//! Profiles of the kernel's guards: AppArmor, SELinux and seccomp. Each can be set for the whole pod and for
-//! single containers.
+//! Checks of AppArmor, SELinux and seccomp settings, at pod and container level.
 
 use std::collections::BTreeSet;
 
@@ -13,11 +12,11 @@ const APP_ARMOR_ANNOTATION: &str = "container.apparmor.security.beta.kubernetes.
 const SECCOMP_ANNOTATION: &str = "seccomp.security.alpha.kubernetes.io/pod";
 const SECCOMP_CONTAINER_ANNOTATION: &str = "container.seccomp.security.alpha.kubernetes.io/";
 
-/// Types of processes that SELinux confines to their container.
+/// The SELinux types that confine a process to its container.
 const SE_LINUX_TYPES: [&str; 5] =
     ["", "container_t", "container_init_t", "container_kvm_t", "container_engine_t"];
 
-/// Who has set a field of the security context to what is not allowed: the pod, then its containers.
+/// Names the pod and the containers whose security context sets `field` to a forbidden value.
 fn setters(pod: Pod<'_>, field: &str, is_bad: impl Fn(&Value) -> bool) -> Vec<String> {
     let mut setters = Vec::new();
     let is_bad = |value: &Value| !value.is_null() && is_bad(value);
@@ -31,7 +30,7 @@ fn setters(pod: Pod<'_>, field: &str, is_bad: impl Fn(&Value) -> bool) -> Vec<St
     setters
 }
 
-/// What a field of the security context is set to, in the pod and in all its containers.
+/// The values of a security context field in the pod and all its containers.
 fn settings<'a>(pod: Pod<'a>, field: &'static str) -> impl Iterator<Item = &'a Value> {
     let of_containers = pod.containers().map(move |one| one.security(field));
     std::iter::once(pod.security(field)).chain(of_containers).filter(|value| !value.is_null())
@@ -41,7 +40,7 @@ fn kind(profile: &Value) -> &str {
     profile["type"].as_str().unwrap_or("")
 }
 
-/// Whether a profile is the runtime's own or one that the node has.
+/// Whether a profile is `RuntimeDefault` or `Localhost`.
 fn is_confined(profile: &Value) -> bool {
     matches!(kind(profile), "RuntimeDefault" | "Localhost")
 }
@@ -119,7 +118,7 @@ pub(super) fn se_linux_with_engines(pod: Pod<'_>) -> Option<Violation> {
     se_linux_but(pod, &SE_LINUX_TYPES)
 }
 
-/// Profiles as they were set before there was a field for them.
+/// Checks the seccomp annotations that predate the field.
 pub(super) fn seccomp_annotations(pod: Pod<'_>) -> Option<Violation> {
     let is_good = |profile: &str| {
         matches!(profile, "runtime/default" | "docker/default") || profile.starts_with("localhost/")
@@ -157,12 +156,12 @@ pub(super) fn seccomp(pod: Pod<'_>) -> Option<Violation> {
     })
 }
 
-/// `restricted` wants a profile for every container.
+/// `restricted` requires a profile for every container.
 pub(super) fn seccomp_required(pod: Pod<'_>) -> Option<Violation> {
     if let Some(violation) = seccomp(pod) {
         return Some(violation);
     }
-    // A profile of the pod is a good one by now.
+    // A pod-level profile has passed the check above.
     if !pod.security("seccompProfile").is_null() {
         return None;
     }

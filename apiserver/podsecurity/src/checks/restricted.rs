@@ -1,4 +1,4 @@
-//! What `restricted` asks for besides: pods that give up what they don't need.
+//! The additional checks of `restricted`.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use super::baseline::added;
 use crate::pod::Pod;
 use crate::text::{containers, plural, quote_all};
 
-/// Volumes that bring nothing of the node's into a pod.
+/// The volume sources that expose nothing of the node.
 const VOLUMES: [&str; 9] = [
     "configMap",
     "csi",

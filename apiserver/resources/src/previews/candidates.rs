@@ -1,4 +1,4 @@
-//! LeaseCandidates: servers that offer to hold a lease, and what they are (KEP-4355).
+//! Validation of LeaseCandidates (KEP-4355).
 
 use std::cmp::Ordering;
 
@@ -30,7 +30,7 @@ pub(super) fn candidate(object: &Object) -> Errors {
         errors.push(emulated.required(why));
     }
     if !strategy.is_empty() {
-        // kube-apiserver names the field twice.
+        // kube-apiserver repeats the field name in this path.
         let shown = strategy.called("spec.strategy.strategy");
         match strategy.text().contains('/') {
             true => common::named(&shown, names::qualified_name, &mut errors),
@@ -47,7 +47,7 @@ pub(super) fn change(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// The version at a place; nothing, and what is none, is 0.0.0.
+/// Parses a semantic version. An empty or invalid one counts as 0.0.0.
 fn version(place: &Place<'_>, errors: &mut Errors) -> Version {
     let nothing = Version::new(0, 0, 0);
     if place.is_empty() {

@@ -1,4 +1,4 @@
-//! DeviceTaintRules (KEP-5055), and questions about pools of devices (KEP-5677).
+//! Validation of DeviceTaintRules (KEP-5055) and ResourcePoolStatusRequests (KEP-5677).
 
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
@@ -16,13 +16,13 @@ fn taint(rule: &mut Object) -> &mut Object {
     object::map_mut(object::map_mut(rule, "spec"), "taint")
 }
 
-/// A taint knows when it was added.
+/// Defaults `timeAdded` to the creation time.
 pub(super) fn stamp_taint(rule: &mut Object) {
     let now = object::meta_text(rule, "creationTimestamp").to_owned();
     object::default(taint(rule), "timeAdded", now.as_str());
 }
 
-/// ... which an update that says nothing of it does not change.
+/// Keeps the stored `timeAdded` if an update omits it.
 pub(super) fn stamp_change(new: &mut Object, old: &Object) {
     if let Some(before) = object::at(old, &["spec", "taint", "timeAdded"]) {
         object::default(taint(new), "timeAdded", before.clone());
@@ -97,7 +97,7 @@ fn at_least(place: &Place<'_>, least: i64, errors: &mut Errors) {
     }
 }
 
-/// An answer is given once.
+/// Validates the status, which is immutable once set.
 pub(super) fn pool_status(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [now, before] = [new, old].map(|object| Place::of(object, "status"));

@@ -1,5 +1,4 @@
-//! StorageVersions: how each server stores what (KEP-2339); and StorageVersionMigrations: what is to be
-//! written anew (KEP-4192).
+//! Validation of StorageVersions (KEP-2339) and StorageVersionMigrations (KEP-4192).
 
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
@@ -61,7 +60,7 @@ fn versions_of_server(server: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// `v1`, or `apps/v1`.
+/// Validates an API version such as `v1` or `apps/v1`.
 fn api_version(place: &Place<'_>, errors: &mut Errors) {
     const EMPTY: &str = "must be non-empty";
     const FORM: &str = "an apiVersion is a DNS-1035 label, which must consist of lower case alphanumeric characters or '-', start with an alphabetic character, and end with an alphanumeric character (e.g. 'my-name',  or 'abc-123', regex used for validation is '[a-z]([-a-z0-9]*[a-z0-9])?') with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyVersion')";
@@ -85,7 +84,7 @@ fn api_version(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// What all servers encode alike is told, and nothing else.
+/// `commonEncodingVersion` must be set exactly when all servers use the same encoding version.
 fn common_version(status: &Place<'_>, servers: &[Place<'_>], errors: &mut Errors) {
     let versions: Vec<&str> =
         servers.iter().map(|server| server.child("encodingVersion").text()).collect();
@@ -106,7 +105,7 @@ fn conditions(status: &Place<'_>, errors: &mut Errors) {
     let conditions = status.child("conditions").items();
     let mut seen: Vec<&str> = Vec::new();
     for (index, condition) in conditions.iter().enumerate() {
-        // kube-apiserver leaves the list's name out.
+        // kube-apiserver omits the list's name from this path.
         let child = |name: &str| condition.child(name).called(format!("status[{index}].{name}"));
         let kind = child("type");
         if let Some(first) = seen.iter().position(|one| *one == kind.text()) {
@@ -137,7 +136,7 @@ pub(super) fn migration(object: &Object) -> Errors {
     errors
 }
 
-/// All that is wrong with a name, in one message.
+/// Reports all problems with a name in one error.
 fn joined(place: &Place<'_>, rule: names::NameRule, errors: &mut Errors) {
     let why = rule(place.text());
     if !why.is_empty() {

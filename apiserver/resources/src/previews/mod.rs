@@ -1,5 +1,5 @@
-//! Kinds that exist only in alpha and beta versions. They are served when `--runtime-config` asks for
-//! their version, see [`Choice`](mainstay_machinery::schema::Choice).
+//! Kinds that exist only in alpha and beta versions. They are served when `--runtime-config`
+//! enables their version; see [`Choice`](crate::kube::schema::Choice).
 
 mod candidates;
 mod devices;
@@ -16,13 +16,13 @@ use mainstay_machinery::{names, object};
 use super::Strategy;
 use super::rules::place::{Errors, Place};
 
-/// What is special about a resource, if it is one of these.
+/// The strategy of a prerelease resource.
 pub(super) fn strategy(group: &str, plural: &str) -> Option<Strategy> {
-    // Only what was read before may be overwritten.
+    // Updates must carry a `resourceVersion`.
     let careful = Strategy { unconditional_update: false, ..Strategy::default() };
     Some(match (group, plural) {
         ("certificates.k8s.io", "clustertrustbundles") => Strategy {
-            // The rules of its name depend on its signer.
+            // The name is validated together with the signer.
             name_rule: |_| Vec::new(),
             validate_new: |bundle| trust::bundle(bundle, None),
             validate_update: trust::bundle_change,
@@ -102,7 +102,7 @@ pub(super) fn strategy(group: &str, plural: &str) -> Option<Strategy> {
     })
 }
 
-/// The spec stays as it was created; messages show it as a `kind`.
+/// Requires the spec to be unchanged. Errors format it as the Go type `kind`.
 fn spec_is_fixed(kind: &'static str, new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [now, before] = [new, old].map(|object| Place::of(object, "spec"));
@@ -110,7 +110,7 @@ fn spec_is_fixed(kind: &'static str, new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// Fields of which messages tell only that they don't change.
+/// Requires a field to be unchanged. The error does not include its value.
 fn unchanged(path: &[&str], new: &Object, old: &Object) -> Errors {
     let (now, before) = (object::at(new, path), object::at(old, path));
     if object::same(now, before) {
@@ -127,7 +127,7 @@ mod tests {
 
     use super::*;
 
-    /// The fields that the rules of a new object complain about.
+    /// The field paths of the errors for a new object.
     fn complaints(group: &str, plural: &str, name: &str, spec: Value) -> Vec<String> {
         let mut strategy = strategy(group, plural).unwrap();
         super::super::rules::attach(group, plural, &mut strategy);

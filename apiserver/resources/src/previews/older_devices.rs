@@ -1,5 +1,5 @@
-//! `resource.k8s.io/v1beta1`: what is asked for exactly lies in the request itself, and what a device is
-//! like lies in `basic`. Rules look at objects as they are in `v1`.
+//! Conversion of `resource.k8s.io/v1beta1`, where the fields of `exactly` are inline in the request
+//! and those of a device are in `basic`. Validation runs on the `v1` form.
 
 use mainstay_json::{Map, Value};
 use mainstay_machinery::object;
@@ -19,9 +19,9 @@ const EXACTLY: [&str; 7] = [
     "tolerations",
 ];
 
-/// What is special about a resource in this version.
+/// The strategy of a resource in `v1beta1`.
 pub fn strategy_of_version(plural: &str) -> Strategy {
-    /// The strategy of `v1`, with every function told of objects in that version.
+    /// The `v1` strategy, with each hook converting its arguments to `v1`.
     macro_rules! through {
         ($plural:literal) => {
             Strategy {
@@ -57,7 +57,7 @@ fn newer(object: &Object) -> Object {
     newer
 }
 
-/// Changes an object as if it were one of `v1`.
+/// Applies `change` to the `v1` form of an object.
 fn reshaped(object: &mut Object, change: impl FnOnce(&mut Object)) {
     to_v1(object);
     change(object);
@@ -93,7 +93,7 @@ pub fn from_v1(object: &mut Object) {
     );
 }
 
-/// Moves the fields that say something into a structure of their own.
+/// Moves the selected fields into the nested structure `name`, unless they are all zero.
 fn move_into(owner: &mut Object, name: &str, is_inner: impl Fn(&str) -> bool) {
     let (inner, outer): (Object, Object) =
         std::mem::take(owner).into_iter().partition(|(name, _)| is_inner(name));
@@ -104,7 +104,7 @@ fn move_into(owner: &mut Object, name: &str, is_inner: impl Fn(&str) -> bool) {
     }
 }
 
-/// Changes each request of a claim or a template, and each device of a slice.
+/// Visits each request of a claim or template, and each device of a slice.
 fn each(object: &mut Object, request: impl Fn(&mut Object), device: impl Fn(&mut Object)) {
     let kind = object::text(object, "kind").to_owned();
     let Some(Value::Object(spec)) = object.get_mut("spec") else { return };

@@ -1,4 +1,4 @@
-//! PodCertificateRequests: certificates that kubelets ask for in the name of pods (KEP-4317).
+//! Validation of PodCertificateRequests, which kubelets create on behalf of pods (KEP-4317).
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -14,7 +14,7 @@ use crate::rules::{common, statuses};
 const MOST_ID_BYTES: usize = 128;
 const LEAST_SECONDS: i64 = 3600;
 const MOST_SECONDS: i64 = 91 * 86_400;
-/// Signers of Kubernetes itself give certificates for a day.
+/// The `kubernetes.io` signers issue certificates for at most a day.
 const MOST_OWN_SECONDS: i64 = 86_400;
 const ENDS: [&str; 3] = ["Issued", "Denied", "Failed"];
 
@@ -61,7 +61,7 @@ fn user_annotations(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// The key to certify, with the proof that the asker has it.
+/// Validates the public key and its proof of possession.
 fn key(spec: &Place<'_>, errors: &mut Errors) {
     let [request, public, proof] =
         ["stubPKCS10Request", "pkixPublicKey", "proofOfPossession"].map(|name| spec.child(name));
@@ -83,13 +83,13 @@ fn key(spec: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// What became of a request: it ends once, by a certificate, a refusal or a failure.
+/// Validates the status. A request is issued, denied or failed exactly once.
 pub(super) fn status(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [now, before] = [new, old].map(|object| Place::of(object, "status"));
     let conditions = now.child("conditions");
     for (index, condition) in conditions.items().iter().enumerate() {
-        // kube-apiserver writes the place of an element like a field.
+        // kube-apiserver puts a dot before the index in this path.
         let child = |name: &str| {
             condition.child(name).called(format!("status.conditions.[{index}].{name}"))
         };
@@ -130,7 +130,7 @@ fn end<'a>(status: &Place<'a>) -> Option<&'a str> {
     status.child("conditions").items().first().map(|condition| condition.child("type").text())
 }
 
-/// The certificate is for the key that was asked for, and its times are told as they are.
+/// The certificate must be for the requested key, and the status times must match it.
 fn certificate(request: &Object, status: &Place<'_>, errors: &mut Errors) {
     let chain = status.child("certificateChain");
     let spec = Place::of(request, "spec");

@@ -1,5 +1,5 @@
-//! Keys that kubelets have certified for pods: whether who asks has the key, and whether a certificate is
-//! for it (KEP-4317).
+//! Cryptographic checks for PodCertificateRequests (KEP-4317): proof of possession, and that an
+//! issued certificate matches the key.
 
 use aws_lc_rs::signature;
 use x509_parser::certificate::X509Certificate;
@@ -14,7 +14,7 @@ pub const NOT_PROVEN: &str = "could not verify proof-of-possession signature";
 const NO_KEY: &str = "must be a valid PKIX-serialized public key";
 const UNKNOWN_KEY: &str = "unknown public key type; supported types are Ed25519, ECDSA, and RSA";
 
-/// Looks at a request (PKCS #10, DER) and its signature.
+/// Validates a PKCS #10 request in DER, including its signature.
 pub fn check(der: &[u8]) -> Result<(), &'static str> {
     if der.len() > MOST_REQUEST_BYTES {
         return Err("may not be more than 10240 bytes");
@@ -40,7 +40,7 @@ fn is_ed25519(key: &SubjectPublicKeyInfo<'_>) -> bool {
     key.algorithm.algorithm.to_id_string() == "1.3.101.112"
 }
 
-/// Whether `proof` is a signature of `message` by the owner of a public key (PKIX, DER).
+/// Verifies that `proof` is a signature of `message` under `key` (PKIX, DER).
 pub fn prove(key: &[u8], message: &[u8], proof: &[u8]) -> Result<(), &'static str> {
     let (_, key) = SubjectPublicKeyInfo::from_der(key).map_err(|_| NO_KEY)?;
     check_size(&key)?;
@@ -60,7 +60,7 @@ pub fn prove(key: &[u8], message: &[u8], proof: &[u8]) -> Result<(), &'static st
     if is_proven { Ok(()) } else { Err(NOT_PROVEN) }
 }
 
-/// When a certificate is valid, in seconds since 1970.
+/// A certificate's validity period, in Unix seconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Leaf {
     pub not_before: i64,
@@ -73,7 +73,8 @@ impl Leaf {
     }
 }
 
-/// The first certificate of a chain (PEM), which must be for the key of the request or the key itself.
+/// Validates a PEM chain and returns its leaf's validity. The leaf must certify the key in
+/// `request`, or `key` if `request` is empty.
 pub fn issued(chain: &str, request: &[u8], key: &[u8]) -> Result<Leaf, &'static str> {
     const ONLY: &str = "issued certificate chain must consist entirely of CERTIFICATE PEM blocks";
     const OTHER: &str = "leaf certificate was not issued to the requested public key";

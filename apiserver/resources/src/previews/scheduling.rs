@@ -1,4 +1,4 @@
-//! Workloads, and the groups of pods that are scheduled together (KEP-4671).
+//! Validation of Workloads and PodGroups (KEP-4671).
 
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
@@ -19,7 +19,7 @@ pub(super) fn drop_disabled(spec: &mut Object) {
     DISABLED.iter().for_each(|field| drop(spec.remove(field)));
 }
 
-/// An update keeps what is there already.
+/// Drops disabled fields unless the stored object already has them.
 pub(super) fn drop_new_disabled(new: &mut Object, old: &Object) {
     let spec = object::map_mut(new, "spec");
     for field in DISABLED.iter().filter(|field| object::at(old, &["spec", field]).is_none()) {
@@ -84,7 +84,7 @@ pub(super) fn group(object: &Object) -> Errors {
     errors
 }
 
-/// All pods at once, or each by itself.
+/// Exactly one of `basic` and `gang` must be set.
 fn policy(place: &Place<'_>, errors: &mut Errors) {
     let (basic, gang) = (place.child("basic"), place.child("gang"));
     match (basic.is_set(), gang.is_set()) {

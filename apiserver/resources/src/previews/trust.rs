@@ -1,4 +1,4 @@
-//! ClusterTrustBundles: certificates that pods trust, in the name of a signer or of nobody (KEP-3257).
+//! Validation of ClusterTrustBundles (KEP-3257).
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::rules::place::{Errors, Place};
 
 const MOST_BUNDLE_BYTES: usize = 1024 * 1024;
 
-/// The rules of a bundle. Certificates that stay as they are are not looked at again.
+/// Validates a bundle. Unchanged certificates are not validated again.
 pub(super) fn bundle(bundle: &Object, old: Option<&Object>) -> Errors {
     let mut errors = Errors::new();
     let spec = Place::of(bundle, "spec");
@@ -39,7 +39,7 @@ pub(super) fn bundle_change(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// A bundle of a signer has the signer's name before its own.
+/// The name of a bundle with a signer starts with the signer's name.
 fn wrong_name(name: &str, signer: &str) -> Vec<String> {
     if signer.is_empty() {
         return match name.contains(':') {
@@ -68,7 +68,7 @@ fn certificates(place: &Place<'_>, errors: &mut Errors) {
     }
     let before = errors.len();
     let mut seen: BTreeMap<Vec<u8>, Vec<usize>> = BTreeMap::new();
-    // What is no block at all is passed over.
+    // Text outside PEM blocks is ignored.
     let blocks = Pem::iter_from_buffer(place.text().as_bytes()).filter_map(Result::ok);
     for (index, block) in blocks.enumerate() {
         match wrong_block(&block) {

@@ -1,4 +1,4 @@
-//! Rules of roles and of who has them.
+//! Validation of RBAC roles and bindings.
 
 use mainstay_json::Value;
 use mainstay_machinery::names;
@@ -102,7 +102,7 @@ fn one_subject(subject: &Place<'_>, namespaced: bool, errors: &mut Errors) {
     }
 }
 
-/// Who has a role may change; which one, not.
+/// `roleRef` is immutable.
 pub fn binding_change(new: &Object, old: &Object) -> Errors {
     let (now, before) = (Place::of(new, "roleRef"), Place::of(old, "roleRef"));
     if now.value() == before.value() {

@@ -1,4 +1,4 @@
-//! Rules of IP addresses and ranges.
+//! Validation of IP addresses and CIDR ranges.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -7,7 +7,7 @@ use super::place::{Errors, Place};
 pub const ADDRESS: &str = "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)";
 const RANGE: &str = "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)";
 
-/// An address, also with leading zeros, which old objects have.
+/// Parses an address, allowing the leading zeros that old objects may have.
 pub fn parse_leniently(text: &str) -> Option<IpAddr> {
     if let Ok(address) = text.parse() {
         return Some(address);
@@ -33,7 +33,7 @@ fn parse_range_leniently(text: &str) -> Option<(IpAddr, u32)> {
     Some((address, bits))
 }
 
-/// An address without leading zeros; IPv6 may be written in any of its ways.
+/// Requires an address without leading zeros. IPv6 may be in any notation.
 pub fn lenient_address(place: &Place<'_>, errors: &mut Errors) {
     let text = place.text();
     let Some(address) = parse_leniently(text) else {
@@ -48,7 +48,7 @@ pub fn lenient_address(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Such an address, written in the one canonical way.
+/// Requires an address in canonical form.
 pub fn strict_address(place: &Place<'_>, errors: &mut Errors) {
     let before = errors.len();
     lenient_address(place, errors);
@@ -59,7 +59,7 @@ pub fn strict_address(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// A range without leading zeros or further bits; IPv6 may be written in any of its ways.
+/// Requires a CIDR without leading zeros or host bits. IPv6 may be in any notation.
 pub fn lenient_range(place: &Place<'_>, errors: &mut Errors) {
     let text = place.text();
     let Some((address, bits)) = parse_range_leniently(text) else {
@@ -78,7 +78,7 @@ pub fn lenient_range(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// The address as it should be written, when it is written otherwise: a word about it.
+/// A warning for an address that is not in canonical form.
 pub fn warning(place: &Place<'_>) -> Option<String> {
     let (path, text) = (place.path(), place.text());
     let address = parse_leniently(text)?;
@@ -104,7 +104,7 @@ pub fn warning(place: &Place<'_>) -> Option<String> {
     })
 }
 
-/// Words about a range that is not written as it should be.
+/// Warnings for a CIDR that is ambiguous or not in canonical form.
 pub fn range_warnings(place: &Place<'_>) -> Vec<String> {
     let (path, text) = (place.path(), place.text());
     let Some((address, bits)) = parse_range_leniently(text) else { return Vec::new() };
@@ -131,7 +131,7 @@ pub fn range_warnings(place: &Place<'_>) -> Vec<String> {
     warnings
 }
 
-/// The first address of a range.
+/// The network address of a range.
 fn masked(address: IpAddr, bits: u32) -> IpAddr {
     match address {
         IpAddr::V4(four) => {
@@ -145,7 +145,7 @@ fn masked(address: IpAddr, bits: u32) -> IpAddr {
     }
 }
 
-/// Such a range, written in the one canonical way.
+/// Requires a CIDR in canonical form.
 pub fn strict_range(place: &Place<'_>, errors: &mut Errors) {
     let before = errors.len();
     lenient_range(place, errors);
@@ -157,7 +157,7 @@ pub fn strict_range(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Whether one range lies in another (both readable).
+/// Whether `inner` is a strict subset of `outer`. True if either is invalid.
 pub fn lies_within(inner: &str, outer: &str) -> bool {
     match (parse_range_leniently(inner), parse_range_leniently(outer)) {
         (Some((inner, inner_bits)), Some((outer, bits))) => {
@@ -169,7 +169,7 @@ pub fn lies_within(inner: &str, outer: &str) -> bool {
     }
 }
 
-/// Addresses that no other machine can reach as one of an endpoint.
+/// Refuses endpoint addresses that other hosts cannot reach.
 pub fn reachable(place: &Place<'_>, errors: &mut Errors) {
     let Some(address) = parse_leniently(place.text()) else { return };
     if address.is_unspecified() {

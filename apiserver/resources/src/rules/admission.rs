@@ -1,4 +1,4 @@
-//! Rules of webhooks, and what admission policies have in common with them.
+//! Validation of webhook configurations, and the parts shared with admission policies.
 
 mod policies;
 
@@ -22,7 +22,7 @@ const REVIEW_VERSIONS: [&str; 2] = ["v1", "v1beta1"];
 const URL_FORM: &str = "; desired format: https://host[/path]";
 const MOST_CONDITIONS: usize = 64;
 
-/// A configuration of webhooks of either kind.
+/// Validates a mutating or validating webhook configuration.
 pub fn webhooks(configuration: &Object) -> Errors {
     let mut errors = Errors::new();
     let mut seen: Vec<&str> = Vec::new();
@@ -69,7 +69,7 @@ fn webhook(hook: &Place<'_>, errors: &mut Errors) {
     conditions(&hook.child("matchConditions"), &Language::of_webhook(), errors);
 }
 
-/// The parts of a URL that matter here.
+/// Validates the URL of a webhook.
 fn webhook_url(place: &Place<'_>, errors: &mut Errors) {
     let (text, fragment) = place.text().split_once('#').unwrap_or((place.text(), ""));
     let (text, query) = text.split_once('?').unwrap_or((text, ""));
@@ -94,7 +94,7 @@ fn webhook_url(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// The port of a service behind a webhook.
+/// Validates the port of a webhook's service reference.
 pub fn webhook_port(service: &Place<'_>, errors: &mut Errors) {
     let port = service.child("port");
     if !(1..=65_535).contains(&port.number_or_zero()) {
@@ -103,9 +103,9 @@ pub fn webhook_port(service: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// The service behind a webhook.
+/// Validates a webhook's service reference.
 fn webhook_service(service: &Place<'_>, errors: &mut Errors) {
-    // kube-apiserver calls each by the other's name.
+    // kube-apiserver swaps the two field paths.
     for (field, called) in [("namespace", "name"), ("name", "namespace")] {
         let place = service.child(field);
         common::required(&place.called(service.child(called).path()), errors);
@@ -153,7 +153,7 @@ fn review_versions(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// A list in which `*` stands alone.
+/// Requires a non-empty list in which `*`, if present, is the only item.
 fn alone(place: &Place<'_>, what: &str, errors: &mut Errors) {
     common::required(place, errors);
     let texts = place.texts();

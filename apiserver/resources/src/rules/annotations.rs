@@ -1,10 +1,10 @@
-//! Rules of annotations that mean something for pods: what was a beta feature lives on in them.
+//! Validation of the pod annotations that Kubernetes interprets.
 
 use super::common;
 use super::containers::all_containers;
 use super::place::{Errors, Place};
 
-/// On what a kubelet shows of the pods that it runs from files.
+/// Marks the mirror pod of a static pod.
 pub const MIRROR: &str = "kubernetes.io/config.mirror";
 const DELETION_COST: &str = "controller.kubernetes.io/pod-deletion-cost";
 pub const SECCOMP_OF_POD: &str = "seccomp.security.alpha.kubernetes.io/pod";
@@ -12,7 +12,7 @@ pub const SECCOMP_OF_CONTAINER: &str = "container.seccomp.security.alpha.kuberne
 pub const APP_ARMOR: &str = "container.apparmor.security.beta.kubernetes.io/";
 const LOCALHOST: &str = "localhost/";
 
-/// The annotations `place` of a pod, or of a template, with this spec.
+/// Validates the annotations of a pod or pod template against its spec.
 pub fn pod(place: &Place<'_>, spec: &Place<'_>, errors: &mut Errors) {
     let entries = place.entries();
     let find = |name: &str| entries.iter().find(|(key, _)| *key == name).map(|(_, own)| own);
@@ -58,7 +58,7 @@ fn seccomp(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Annotations and fields that say the same say it alike.
+/// Requires seccomp and AppArmor annotations to match the corresponding fields.
 pub fn agree_with_fields(place: &Place<'_>, spec: &Place<'_>, errors: &mut Errors) {
     let annotation =
         |key: &str| place.map().and_then(|all| all.get(key)).and_then(|own| own.as_str());
@@ -105,7 +105,7 @@ fn agree(profile: &str, field: &Place<'_>, what: &str, errors: &mut Errors) {
     }
 }
 
-/// What of these annotations can't come, go or change.
+/// The mirror pod and AppArmor annotations cannot be added, removed or changed.
 pub fn change(new: &Place<'_>, old: &Place<'_>, errors: &mut Errors) {
     let kinds = |key: &str| match key {
         MIRROR => Some("mirror pod annotation"),

@@ -1,4 +1,4 @@
-//! Rules of autoscalers.
+//! Validation of HorizontalPodAutoscalers.
 
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
@@ -14,7 +14,7 @@ pub fn new_autoscaler(object: &Object) -> Errors {
     autoscaler(object, false)
 }
 
-/// A reference that stays as it is may break rules that came later.
+/// Validates an update. An unchanged target reference is exempt from the API version check.
 pub fn change(new: &Object, old: &Object) -> Errors {
     let target = |object, field: &str| {
         Place::of(object, "spec").below(&["scaleTargetRef", field]).text().to_owned()
@@ -42,14 +42,14 @@ fn autoscaler(object: &Object, has_old_target: bool) -> Errors {
         errors.push(most.invalid_number(why));
     }
     let target = spec.child("scaleTargetRef");
-    // The one kind of the group without a name that has a scale.
+    // The only kind in the core group that has a scale subresource.
     let any_group = target.child("kind").text() == "ReplicationController";
     reference(&target, any_group, has_old_target, &mut errors);
     let metrics = spec.child("metrics");
     for metric in metrics.items() {
         metric_rules(&metric, &mut errors);
     }
-    // The one metric of the older version, in the place that it has in the newer one.
+    // The `v1` CPU target is reported at its `v2` path.
     let processor = spec.child("targetCPUUtilizationPercentage");
     let called = "spec.metrics[0].resource.target.averageUtilization";
     if processor.number().is_some_and(|percent| percent < 1) {
@@ -235,7 +235,7 @@ fn scaling_rules(rules: &Place<'_>, errors: &mut Errors) {
     common::non_negative_quantity(&rules.child("tolerance"), errors);
 }
 
-/// The status of an autoscaler.
+/// Validates the status.
 pub fn status(object: &Object) -> Errors {
     let mut errors = Errors::new();
     for field in ["currentReplicas", "desiredReplicas"] {

@@ -1,4 +1,4 @@
-//! Rules of jobs and cron jobs.
+//! Validation of Jobs and CronJobs.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::Object;
@@ -17,10 +17,10 @@ const MOST_MANAGER_BYTES: usize = 63;
 const MOST_INDEXED: i64 = 100_000;
 const MOST_WITH_MANY: i64 = 10_000;
 const MOST_INDEX_BYTES: usize = 64 * 1024;
-/// Names of cron jobs leave room for what the names of their jobs end in.
+/// A CronJob's name must leave room for the suffix of its Jobs' names.
 const MOST_CRON_JOB_NAME_BYTES: usize = 52;
 
-/// The rules of a job.
+/// Validates a Job.
 pub fn job(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = Place::of(object, "spec");
@@ -53,7 +53,7 @@ fn selected_job_spec(spec: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// A selector that the server has made selects by the job's own labels.
+/// A generated selector must match the Job's generated labels.
 fn generated_selector(object: &Object, spec: &Place<'_>, errors: &mut Errors) {
     let selector = spec.child("selector");
     if spec.child("manualSelector").is_true() || !selector.is_set() {
@@ -167,7 +167,7 @@ fn completion_mode(spec: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// A job of very many indexes whose failures are counted one by one.
+/// Extra limits for a Job with very many indexes and a per-index backoff limit.
 fn many_completions(parallelism: &Place<'_>, most: &Place<'_>, errors: &mut Errors) {
     if !most.is_set() {
         let why = format!("must be specified when completions is above {MOST_INDEXED}");
@@ -183,7 +183,7 @@ fn many_completions(parallelism: &Place<'_>, most: &Place<'_>, errors: &mut Erro
     }
 }
 
-/// `[a b]` between double quotes each, as Go's %q shows a list.
+/// Formats a list as Go's `%q` does.
 fn listing(words: &[&str]) -> String {
     let quoted: Vec<String> = words.iter().map(|word| format!("\"{word}\"")).collect();
     format!("valid values: [{}]", quoted.join(" "))
@@ -330,11 +330,11 @@ fn replacement_policy(spec: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// What of a job may not change.
+/// Validates an update of a Job.
 pub fn job_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let (now, before) = (Place::of(new, "spec"), Place::of(old, "spec"));
-    // The rules of a job's spec are checked with its change once more.
+    // kube-apiserver validates the spec a second time on update.
     selected_job_spec(&now, &mut errors);
     let completions = now.child("completions");
     let same = object::same(Some(completions.value()), Some(before.child("completions").value()));
@@ -363,8 +363,8 @@ pub fn job_change(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// The template stays; a suspended job with no pods may still be placed otherwise, and its
-/// containers get other resources.
+/// The template is immutable, except that a suspended Job without pods may change its scheduling
+/// constraints and container resources.
 fn template_change(new: &Object, old: &Object, errors: &mut Errors) {
     let template = Place::of(new, "spec").child("template");
     let mut kept = Place::of(old, "spec").child("template").value().clone();
@@ -414,7 +414,7 @@ fn template_change(new: &Object, old: &Object, errors: &mut Errors) {
     common::immutable_shown("core.PodSpec", &now, &old, errors);
 }
 
-/// Of a pod's affinity only the part about nodes may change.
+/// Copies the node affinity, the only mutable part of the affinity.
 fn take_node_affinity(spec: &mut Value, wanted: &Place<'_>) {
     let Some(spec) = spec.as_object_mut() else { return };
     let node = wanted.below(&["affinity", "nodeAffinity"]);
@@ -462,7 +462,7 @@ pub fn cron_job(object: &Object) -> Errors {
     errors
 }
 
-/// A new cron job has a name that leaves room.
+/// Validates the name length of a new CronJob.
 pub fn new_cron_job(object: &Object) -> Errors {
     let name = object::name(object);
     if name.len() <= MOST_CRON_JOB_NAME_BYTES {
@@ -472,7 +472,7 @@ pub fn new_cron_job(object: &Object) -> Errors {
     vec![FieldError::invalid("metadata.name", name, why)]
 }
 
-/// The name of a time zone, as far as its form tells.
+/// Validates the syntax of a time zone name.
 fn time_zone(place: &Place<'_>, errors: &mut Errors) {
     if !place.is_set() {
         return;
@@ -499,7 +499,7 @@ fn time_zone(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Regions of the time zone database, and zones without one.
+/// Whether a name has a known region or is a known zone without a region.
 fn is_known_zone(text: &str) -> bool {
     const REGIONS: [&str; 14] = [
         "Africa",

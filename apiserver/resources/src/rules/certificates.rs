@@ -1,4 +1,4 @@
-//! Rules of requests for certificates, and of servers that serve groups of their own.
+//! Validation of CertificateSigningRequests and APIServices.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -37,7 +37,7 @@ const USAGES: [&str; 23] = [
 const LEGACY_SIGNER: &str = "kubernetes.io/legacy-unknown";
 const LEAST_SECONDS: i64 = 600;
 
-/// A new request for a certificate.
+/// Validates a new CertificateSigningRequest.
 pub fn request(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = Place::of(object, "spec");
@@ -77,7 +77,7 @@ fn is_request(base64_text: &str) -> bool {
     bytes.windows(BEGIN.len()).any(|window| window == BEGIN)
 }
 
-/// `domain/path`, with at least two labels in the domain.
+/// Requires `domain/path`, with at least two labels in the domain.
 pub fn signer_name(place: &Place<'_>, errors: &mut Errors) {
     let text = place.text();
     if text.is_empty() {
@@ -98,7 +98,7 @@ pub fn signer_name(place: &Place<'_>, errors: &mut Errors) {
     labels_of(path, names::dns_subdomain, place, errors);
 }
 
-/// Tells of the first label that breaks a rule.
+/// Reports the first invalid label.
 fn labels_of(part: &str, rule: names::NameRule, place: &Place<'_>, errors: &mut Errors) {
     let mut checked = part.split('.').map(|label| (label, rule(label)));
     if let Some((label, all)) = checked.find(|(_, why)| !why.is_empty()) {
@@ -109,7 +109,7 @@ fn labels_of(part: &str, rule: names::NameRule, place: &Place<'_>, errors: &mut 
     }
 }
 
-/// A group and version that another server serves.
+/// Validates an APIService.
 pub fn api_service(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = Place::of(object, "spec");

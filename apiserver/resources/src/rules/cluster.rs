@@ -1,4 +1,5 @@
-//! Rules of nodes, runtime and priority classes, disruption budgets and leases.
+//! Validation of Nodes, Namespaces, RuntimeClasses, PriorityClasses, PodDisruptionBudgets and
+//! Leases.
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
@@ -9,11 +10,11 @@ use super::{addresses, common, compute, networking, scheduling, selectors, stora
 
 const MOST_PRIORITY: i64 = 1_000_000_000;
 const SYSTEM: &str = "system-";
-/// The classes that every cluster has, with their values.
+/// The built-in PriorityClasses and their values.
 const SYSTEM_CLASSES: [(&str, i64); 2] =
     [("system-node-critical", 2_000_001_000), ("system-cluster-critical", 2_000_000_000)];
 
-/// The rules of a new node.
+/// Validates a new Node.
 pub fn new_node(node: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = Place::of(node, "spec");
@@ -41,7 +42,7 @@ pub fn new_node(node: &Object) -> Errors {
     errors
 }
 
-/// What of a node may not change, and the rules of what may.
+/// Validates an update of a Node.
 pub fn node_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     storage::node_resources(&Place::of(new, "status"), &mut errors);
@@ -76,7 +77,7 @@ pub fn node_change(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// What must be done before a namespace is gone.
+/// Validates the finalizers of a Namespace.
 pub fn namespace(namespace: &Object) -> Errors {
     const OWN: [&str; 3] = ["kubernetes", "orphan", "foregroundDeletion"];
     let mut errors = Errors::new();
@@ -194,7 +195,7 @@ pub fn lease(lease: &Object) -> Errors {
     errors
 }
 
-/// A strategy of our own, or one with a domain.
+/// Requires the built-in strategy or a domain-prefixed name.
 fn lease_strategy(place: &Place<'_>, errors: &mut Errors) {
     if place.text().contains('/') {
         common::named(place, names::qualified_name, errors);

@@ -1,4 +1,4 @@
-//! Rules of single values that many resources share.
+//! Validators of single values, shared by many resources.
 
 use std::cmp::Ordering;
 
@@ -20,42 +20,42 @@ const PATH_CHARACTERS: &[u8] = b"/-._~%!$&'()*+,;=:";
 const PATH_TEXT: &str =
     "Invalid path (regex used for validation is '[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+')";
 
-/// A number that is not below 0; nothing counts as 0.
+/// Requires a number of at least 0. An absent one counts as 0.
 pub fn non_negative(place: &Place<'_>, errors: &mut Errors) {
     if place.number_or_zero() < 0 {
         errors.push(place.invalid(NEGATIVE));
     }
 }
 
-/// A number above 0; nothing counts as 0.
+/// Requires a number above 0. An absent one counts as 0.
 pub fn positive(place: &Place<'_>, errors: &mut Errors) {
     if place.number_or_zero() <= 0 {
         errors.push(place.invalid_number(NOT_POSITIVE));
     }
 }
 
-/// A number that must be within bounds when it is there.
+/// Requires an optional number to be within inclusive bounds.
 pub fn within(place: &Place<'_>, lowest: i64, highest: i64, errors: &mut Errors) {
     if place.number().is_some_and(|number| !(lowest..=highest).contains(&number)) {
         errors.push(place.invalid(format!("must be between {lowest} and {highest}, inclusive")));
     }
 }
 
-/// A text that must be there.
+/// Requires a non-empty string, list or map.
 pub fn required(place: &Place<'_>, errors: &mut Errors) {
     if place.is_empty() {
         errors.push(place.required(""));
     }
 }
 
-/// A value that must be there, whatever it is.
+/// Requires a value, which may be empty.
 pub fn required_value(place: &Place<'_>, errors: &mut Errors) {
     if !place.is_set() {
         errors.push(place.required(""));
     }
 }
 
-/// One of these texts must be there; no text at all is "required".
+/// Requires one of these strings. An empty one is reported as missing.
 pub fn one_of(place: &Place<'_>, supported: &[&str], errors: &mut Errors) {
     match place.text() {
         "" => errors.push(place.required("")),
@@ -63,26 +63,26 @@ pub fn one_of(place: &Place<'_>, supported: &[&str], errors: &mut Errors) {
     }
 }
 
-/// One of these texts; the empty one is unsupported like any other.
+/// Requires one of these strings. An empty one is reported as unsupported.
 pub fn listed(place: &Place<'_>, supported: &[&str], errors: &mut Errors) {
     if !supported.contains(&place.text()) {
         errors.push(place.unsupported(supported));
     }
 }
 
-/// One of these texts, if any.
+/// Requires an optional string to be one of these.
 pub fn one_of_if_set(place: &Place<'_>, supported: &[&str], errors: &mut Errors) {
     if place.is_set() {
         listed(place, supported, errors);
     }
 }
 
-/// A text that follows a rule for names.
+/// Requires a string to satisfy a name rule.
 pub fn named(place: &Place<'_>, rule: NameRule, errors: &mut Errors) {
     errors.extend(rule(place.text()).into_iter().map(|why| place.invalid_text(why)));
 }
 
-/// A text that must be there and follows a rule for names.
+/// Requires a non-empty string that satisfies a name rule.
 pub fn required_name(place: &Place<'_>, rule: NameRule, errors: &mut Errors) {
     if place.is_empty() {
         errors.push(place.required(""));
@@ -91,35 +91,35 @@ pub fn required_name(place: &Place<'_>, rule: NameRule, errors: &mut Errors) {
     }
 }
 
-/// A text that follows a rule for names unless it is empty.
+/// Requires a string to be empty or to satisfy a name rule.
 pub fn named_if_set(place: &Place<'_>, rule: NameRule, errors: &mut Errors) {
     if !place.is_empty() {
         named(place, rule, errors);
     }
 }
 
-/// A change that may not be.
+/// Requires a value to be unchanged.
 pub fn immutable(new: &Place<'_>, old: &Place<'_>, errors: &mut Errors) {
     if !mainstay_machinery::object::same(Some(new.value()), Some(old.value())) {
         errors.push(new.invalid(IMMUTABLE));
     }
 }
 
-/// A structure that may not change; messages show it as a `kind`, see [`mainstay_machinery::shown`].
+/// Requires a structure to be unchanged. The error formats it as the Go type `kind`.
 pub fn immutable_shown(kind: &'static str, new: &Place<'_>, old: &Place<'_>, errors: &mut Errors) {
     if !mainstay_machinery::object::same(Some(new.value()), Some(old.value())) {
         errors.push(new.invalid_shown(kind, IMMUTABLE));
     }
 }
 
-/// The number of a port.
+/// Requires a valid port number.
 pub fn port_number(place: &Place<'_>, errors: &mut Errors) {
     if !(1..=65_535).contains(&place.number_or_zero()) {
         errors.push(place.invalid_number(PORT_RANGE));
     }
 }
 
-/// Why a text is no name of a port (IANA_SVC_NAME).
+/// The reasons why a string is not a port name (IANA_SVC_NAME).
 pub fn port_name(name: &str) -> Vec<String> {
     let mut errors = Vec::new();
     if name.len() > 15 {
@@ -142,7 +142,7 @@ pub fn port_name(name: &str) -> Vec<String> {
     errors
 }
 
-/// A port, by number or by name.
+/// Requires a valid port number or name.
 pub fn port_number_or_name(place: &Place<'_>, errors: &mut Errors) {
     match place.value() {
         Value::String(_) => named(place, port_name, errors),
@@ -150,7 +150,7 @@ pub fn port_number_or_name(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Why a text is no name of an environment variable.
+/// The reasons why a string is not an environment variable name.
 pub fn environment_name(name: &str) -> Vec<String> {
     if name.is_empty() {
         return vec!["environment variable name must be non-empty".to_owned()];
@@ -162,7 +162,7 @@ pub fn environment_name(name: &str) -> Vec<String> {
     }
 }
 
-/// Why a text is no name of an HTTP header.
+/// The reasons why a string is not an HTTP header name.
 pub fn header_name(name: &str) -> Vec<String> {
     let fits = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
     match !name.is_empty() && name.bytes().all(fits) {
@@ -171,19 +171,19 @@ pub fn header_name(name: &str) -> Vec<String> {
     }
 }
 
-/// The percentage in a text such as `25%`.
+/// Parses a percentage such as `25%`.
 pub fn percentage(value: &Value) -> Option<i64> {
     let digits = value.as_str()?.strip_suffix('%')?;
     let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
     is_number.then(|| digits.parse().unwrap_or(i64::MAX))
 }
 
-/// The number of an amount or a percentage.
+/// The numeric part of an integer or a percentage.
 pub fn amount(value: &Value) -> i64 {
     percentage(value).or(value.as_i64()).unwrap_or(0)
 }
 
-/// An amount that is not below 0, or a percentage.
+/// Requires a non-negative integer or a percentage.
 pub fn amount_or_percentage(place: &Place<'_>, errors: &mut Errors) {
     match place.value() {
         Value::String(_) if percentage(place.value()).is_none() => {
@@ -200,7 +200,7 @@ pub fn at_most_all(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// `domain/path`
+/// Requires `domain/path`.
 pub fn domain_prefixed_path(place: &Place<'_>, errors: &mut Errors) {
     if place.is_empty() {
         errors.push(place.required(""));
@@ -219,7 +219,7 @@ pub fn domain_prefixed_path(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// A domain of at least so many segments, such as `a.example.com`.
+/// Requires a domain of at least three segments, such as `a.example.com`.
 pub fn qualified_domain(place: &Place<'_>, errors: &mut Errors) {
     let name = place.text();
     if name.is_empty() {
@@ -235,7 +235,7 @@ pub fn qualified_domain(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// The quantity at a place; canonical texts are readable.
+/// Parses the field as a quantity.
 pub fn quantity(place: &Place<'_>) -> Option<Quantity> {
     match place.value() {
         Value::String(text) => Quantity::parse(text).ok(),
@@ -244,7 +244,7 @@ pub fn quantity(place: &Place<'_>) -> Option<Quantity> {
     }
 }
 
-/// How a quantity compares to zero; nothing is zero.
+/// Compares a quantity with zero. An absent one is zero.
 pub fn sign(place: &Place<'_>) -> Ordering {
     let zero = Quantity::parse("0").expect("zero is a quantity");
     quantity(place).map_or(Ordering::Equal, |quantity| quantity.compare(&zero))
@@ -256,7 +256,7 @@ pub fn non_negative_quantity(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// A path that stays below its root.
+/// Requires a relative path without `..`.
 pub fn descending_path(place: &Place<'_>, errors: &mut Errors) {
     if place.text().starts_with('/') {
         errors.push(place.invalid_text("must be a relative path"));
@@ -270,7 +270,7 @@ pub fn no_backsteps(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// A descending path that does not begin like the names that volumes reserve.
+/// Requires a descending path that does not start with `..`, a prefix that volumes reserve.
 pub fn unreserved_path(place: &Place<'_>, errors: &mut Errors) {
     descending_path(place, errors);
     if place.text().starts_with("..") && !place.text().starts_with("../") {
@@ -278,7 +278,7 @@ pub fn unreserved_path(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// The permission bits of a file.
+/// Requires valid file permission bits.
 pub fn file_mode(place: &Place<'_>, errors: &mut Errors) {
     if place.number().is_some_and(|mode| !(0..=0o777).contains(&mode)) {
         errors.push(place.invalid("must be a number between 0 and 0777 (octal), both inclusive"));

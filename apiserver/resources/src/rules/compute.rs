@@ -1,4 +1,4 @@
-//! Rules of names and amounts of resources: requests, limits, capacities.
+//! Validation of resource names and quantities in requests, limits and capacities.
 
 use std::cmp::Ordering;
 
@@ -32,7 +32,7 @@ const STANDARD: [&str; 20] = [
     "services.nodeports",
     "storage",
 ];
-/// What can only be counted.
+/// Resources whose quantities must be integers.
 const COUNTED: [&str; 9] = [
     "configmaps",
     "persistentvolumeclaims",
@@ -55,7 +55,7 @@ fn is_native(name: &str) -> bool {
     !name.contains('/') || name.contains("kubernetes.io/")
 }
 
-/// A resource that belongs to somebody else's domain.
+/// Whether this is an extended resource: one outside the `kubernetes.io` domain.
 pub fn is_extended(name: &str) -> bool {
     !is_native(name)
         && !name.starts_with("requests.")
@@ -66,7 +66,7 @@ fn may_be_overcommitted(name: &str) -> bool {
     is_native(name) && !name.starts_with(HUGE_PAGES)
 }
 
-/// The key of a map of resources.
+/// Validates a key of a resource list. Returns whether it is valid.
 pub fn resource_name(name: &str, place: &Place<'_>, errors: &mut Errors) -> bool {
     let why = names::qualified_name(name);
     let before = errors.len();
@@ -78,7 +78,7 @@ pub fn resource_name(name: &str, place: &Place<'_>, errors: &mut Errors) -> bool
     errors.len() == before
 }
 
-/// The key of a container's requests and limits.
+/// Validates a key of a container's requests or limits.
 pub fn container_resource(name: &str, place: &Place<'_>, errors: &mut Errors) {
     resource_name(name, place, errors);
     if !name.contains('/') {
@@ -93,7 +93,7 @@ pub fn container_resource(name: &str, place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// What a pod needs beyond its containers: limits, each `called` otherwise than it lies.
+/// Validates a pod's overhead as limits, reporting errors under the path `called`.
 pub fn overhead(place: &Place<'_>, called: &str, errors: &mut Errors) {
     let limits = mainstay_json::json!({"limits": place.value()});
     container_requirements(&Place::at(called, &limits), &[], errors);
@@ -110,7 +110,7 @@ fn pod_resource(name: &str, place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// An amount of a resource: not negative, and whole if it can only be counted.
+/// Requires a non-negative quantity, and an integer for counted resources.
 pub fn amount(name: &str, place: &Place<'_>, errors: &mut Errors) {
     common::non_negative_quantity(place, errors);
     let whole = COUNTED.contains(&name) || is_extended(name);
@@ -119,7 +119,7 @@ pub fn amount(name: &str, place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Huge pages come whole, and their size is in their name.
+/// Requires a multiple of the page size, which is part of the resource name.
 fn huge_pages(name: &str, place: &Place<'_>, errors: &mut Errors) {
     let Some(size) = name.strip_prefix(HUGE_PAGES) else { return };
     let whole = |quantity: Quantity| quantity.to_f64();
@@ -138,12 +138,12 @@ pub fn is_whole(quantity: &Quantity) -> bool {
     !text.ends_with(['m', 'u', 'n']) && !text.contains("e-") && !text.contains('.')
 }
 
-/// `resources` of a container.
+/// Validates the `resources` of a container.
 pub fn container_requirements(place: &Place<'_>, claims: &[&str], errors: &mut Errors) {
     requirements(place, container_resource, claims, errors);
 }
 
-/// `resources` of a whole pod.
+/// Validates pod-level `resources`.
 pub fn pod_requirements(place: &Place<'_>, errors: &mut Errors) {
     if place.child("claims").is_set() {
         let why = "claims may not be set for Resources at pod-level";

@@ -1,4 +1,4 @@
-//! Rules of containers.
+//! Validation of containers.
 
 use mainstay_json::Value;
 use mainstay_machinery::names;
@@ -14,7 +14,7 @@ const FORBIDDEN_FOR_INIT: &str = "may not be set for init containers without res
 const MOST_RESTART_RULES: usize = 20;
 const MOST_EXIT_CODES: usize = 255;
 
-/// What of a pod its containers' rules depend on.
+/// The parts of a pod that the validation of its containers depends on.
 pub struct Pod<'a> {
     pub volumes: Volumes,
     pub claims: Vec<&'a str>,
@@ -23,7 +23,7 @@ pub struct Pod<'a> {
     pub host_users: bool,
 }
 
-/// Every container of a pod, in the order in which all are looked at.
+/// All containers of a pod: init, regular, then ephemeral.
 pub fn all_containers<'a>(spec: &Place<'a>) -> Vec<Place<'a>> {
     let lists = ["initContainers", "containers", "ephemeralContainers"];
     lists.iter().flat_map(|list| spec.child(list).items()).collect()
@@ -64,7 +64,7 @@ pub fn init_containers(place: &Place<'_>, others: &Place<'_>, pod: &Pod<'_>, err
         } else if !name.is_empty() {
             seen.push(name.text());
         }
-        // Each is checked as if it were the first.
+        // kube-apiserver reports each init container's ports at index 0.
         host_ports(&[container.called(format!("{}[0]", place.path()))], errors);
         if container.child("restartPolicy").text() == "Always" {
             lifecycle_and_probes(&container, pod, errors);
@@ -86,7 +86,7 @@ pub fn init_containers(place: &Place<'_>, others: &Place<'_>, pod: &Pod<'_>, err
     }
 }
 
-/// Fields that a container for looking into others has no use for.
+/// Fields that an ephemeral container cannot set.
 const FORBIDDEN_FOR_EPHEMERAL: [&str; 9] = [
     "ports",
     "resources",
@@ -181,7 +181,7 @@ fn ports(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Two containers can't have the same port of the node.
+/// Host ports must be unique across containers.
 fn host_ports(containers: &[Place<'_>], errors: &mut Errors) {
     let mut seen: Vec<String> = Vec::new();
     for port in containers.iter().flat_map(|container| container.child("ports").items()) {
@@ -288,7 +288,7 @@ fn probe(place: &Place<'_>, succeeds_once: bool, pod: &Pod<'_>, errors: &mut Err
     }
 }
 
-/// What a probe or a hook does: exactly one thing.
+/// A probe or lifecycle hook must have exactly one handler.
 fn handler(place: &Place<'_>, pod: &Pod<'_>, errors: &mut Errors) {
     let mut count = 0;
     for name in ["exec", "httpGet", "tcpSocket", "grpc", "sleep"] {

@@ -1,4 +1,4 @@
-//! Schedules such as `*/5 * * * *`: why a text is none, in the words of kube-apiserver.
+//! Validation of cron schedules such as `*/5 * * * *`, with kube-apiserver's error texts.
 
 const MONTHS: [&str; 12] =
     ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
@@ -6,7 +6,7 @@ const DAYS: [&str; 7] = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
 const DESCRIPTORS: [&str; 7] =
     ["@yearly", "@annually", "@monthly", "@weekly", "@daily", "@midnight", "@hourly"];
 
-/// What one of the five fields may hold.
+/// The allowed values of one of the five fields.
 struct Bounds {
     lowest: u64,
     highest: u64,
@@ -21,7 +21,7 @@ const FIELDS: [Bounds; 5] = [
     Bounds { lowest: 0, highest: 6, names: &DAYS },
 ];
 
-/// Reads a schedule; the error says what is wrong with it.
+/// Validates a schedule.
 pub fn check(schedule: &str) -> Result<(), String> {
     if schedule.is_empty() {
         return Err("empty spec string".to_owned());

@@ -1,4 +1,4 @@
-//! Rules of endpoints and endpoint slices.
+//! Validation of Endpoints and EndpointSlices.
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
@@ -62,7 +62,7 @@ pub fn slice(object: &Object) -> Errors {
     errors
 }
 
-/// The endpoints of a slice.
+/// Validates the endpoints of a slice.
 pub fn slice_endpoints(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let kind = Place::of(object, "addressType");
@@ -137,7 +137,7 @@ fn one_endpoint(endpoint: &Place<'_>, kind: &str, errors: &mut Errors) {
     hints(&endpoint.child("hints"), errors);
 }
 
-/// A name below at least one other.
+/// Requires a domain of at least two segments.
 fn domain(place: &Place<'_>, errors: &mut Errors) {
     let name = place.text().strip_suffix('.').unwrap_or(place.text());
     if place.is_empty() {
@@ -174,7 +174,7 @@ fn hints(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Endpoints that stay as they are may break rules that came later.
+/// Validates an update. Unchanged endpoints are not validated again.
 pub fn slice_change(new: &Object, old: &Object) -> Errors {
     let mut errors = match object::same(new.get("endpoints"), old.get("endpoints")) {
         true => Errors::new(),

@@ -1,4 +1,4 @@
-//! Rules of environment variables and of what they and downward API files point to.
+//! Validation of environment variables and downward API references.
 
 use mainstay_machinery::names;
 use mainstay_machinery::status::FieldError;
@@ -24,7 +24,7 @@ const FIELDS_OF_FILES: [&str; 5] = [
     "metadata.namespace",
     "metadata.uid",
 ];
-/// Fields of pods that have a name, and yet stand in neither.
+/// Valid pod field selectors that neither variables nor files support.
 const OTHER_FIELDS: [&str; 3] = ["spec.restartPolicy", "spec.schedulerName", "status.phase"];
 const RESOURCES: [&str; 6] = [
     "limits.cpu",
@@ -37,7 +37,7 @@ const RESOURCES: [&str; 6] = [
 const SIZES: [&str; 13] =
     ["1", "1k", "1M", "1G", "1T", "1P", "1E", "1Ki", "1Mi", "1Gi", "1Ti", "1Pi", "1Ei"];
 
-/// `env` of a container.
+/// Validates the `env` of a container.
 pub fn variables(place: &Place<'_>, errors: &mut Errors) {
     for variable in place.items() {
         common::required_name(&variable.child("name"), common::environment_name, errors);
@@ -89,7 +89,7 @@ fn file_key(place: &Place<'_>, errors: &mut Errors) {
     common::no_backsteps(&path, errors);
 }
 
-/// `envFrom` of a container.
+/// Validates the `envFrom` of a container.
 pub fn bundles(place: &Place<'_>, errors: &mut Errors) {
     for bundle in place.items() {
         common::named_if_set(&bundle.child("prefix"), common::environment_name, errors);
@@ -111,7 +111,7 @@ pub fn bundles(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// The field of a pod that a file in a volume holds.
+/// Validates the `fieldRef` of a downward API file.
 pub fn field_of_file(place: &Place<'_>, errors: &mut Errors) {
     field(place, &FIELDS_OF_FILES, errors);
 }
@@ -153,7 +153,7 @@ fn field(place: &Place<'_>, supported: &[&str], errors: &mut Errors) {
     }
 }
 
-/// The resource of a container, in a variable or a file (which must name the container).
+/// Validates a `resourceFieldRef`. In a file, it must name the container.
 pub fn resource_field(place: &Place<'_>, in_file: bool, errors: &mut Errors) {
     let resource = place.child("resource");
     let name = resource.text();

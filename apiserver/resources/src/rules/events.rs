@@ -1,4 +1,4 @@
-//! Rules of events, in the words of the core group, and what of the newer kind may change.
+//! Validation of Events. Errors use the field names of the core group in both API groups.
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
@@ -10,21 +10,21 @@ use super::place::{Errors, Place};
 const MOST_NAME_CHARACTERS: usize = 128;
 const MOST_NOTE_CHARACTERS: usize = 1024;
 
-/// An event of the core group.
+/// Validates a core `v1` Event.
 pub fn core_event(event: &Object) -> Errors {
     let mut errors = Errors::new();
     basics(event, "involvedObject", "reportingComponent", "message", &mut errors);
     errors
 }
 
-/// An event of `events.k8s.io` that is there already.
+/// Validates an `events.k8s.io` Event on create and update.
 pub fn event(event: &Object) -> Errors {
     let mut errors = Errors::new();
     basics(event, "regarding", "reportingController", "note", &mut errors);
     errors
 }
 
-/// A new event of `events.k8s.io`.
+/// Additional validation of a new `events.k8s.io` Event.
 pub fn new_event(event: &Object) -> Errors {
     let mut errors = Errors::new();
     series(event, &mut errors);
@@ -97,7 +97,7 @@ fn at_most(place: &Place<'_>, characters: usize, errors: &mut Errors) {
     }
 }
 
-/// What of an event of `events.k8s.io` may not change: all but its series.
+/// Everything in an `events.k8s.io` Event except its series is immutable.
 pub fn event_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     if !object::same(new.get("series"), old.get("series")) {

@@ -1,4 +1,4 @@
-//! Flow schemas and priority levels that there always are: what they say can't be changed.
+//! The specs of the mandatory FlowSchemas and PriorityLevelConfigurations are fixed.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -8,18 +8,18 @@ use mainstay_machinery::status::{FieldError, quoted};
 use super::place::Errors;
 use crate::flow_control_defaults as defaults;
 
-/// A type as messages show its values: by the names of Go's fields, all of them, in order.
+/// A Go type as errors format it: all fields, in order, under their Go names.
 enum Shape {
     Text,
     Number,
     Truth,
     List(&'static Shape),
     Structure(Fields),
-    /// Shown as null when it is absent; so are numbers without a value.
+    /// A pointer, formatted as null when absent.
     Optional(&'static Shape),
 }
 
-/// The names in Go and in JSON, and the types.
+/// The Go name, JSON name and type of each field.
 type Fields = &'static [(&'static str, &'static str, Shape)];
 
 const NAME: Shape = Shape::Structure(&[("Name", "name", Shape::Text)]);
@@ -112,7 +112,7 @@ fn shown(shape: &Shape, value: &Value) -> String {
     }
 }
 
-/// The spec that there always is under this name.
+/// The fixed spec of the mandatory object with this name.
 fn fixed(name: &str, all: &[defaults::Named]) -> Option<Value> {
     let is_it = |one: &&defaults::Named| one.0 == name && defaults::is_mandatory(name);
     all.iter().find(is_it).map(|(_, spec)| spec.clone())
@@ -128,7 +128,7 @@ pub(super) fn schema(schema: &Object, errors: &mut Errors) {
     }
 }
 
-/// How much is lent by what is exempt may be changed.
+/// Only `spec.exempt` of the exempt level may differ from the fixed spec.
 pub(super) fn level(level: &Object, errors: &mut Errors) {
     let name = object::name(level);
     let Some(wanted) = fixed(name, defaults::levels()) else { return };

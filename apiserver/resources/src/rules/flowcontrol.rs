@@ -1,4 +1,4 @@
-//! Rules of flow schemas and priority levels.
+//! Validation of FlowSchemas and PriorityLevelConfigurations.
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{FieldError, quoted};
@@ -11,7 +11,7 @@ const VERBS: [&str; 9] =
     ["create", "delete", "deletecollection", "get", "list", "patch", "proxy", "update", "watch"];
 const MOST_PRECEDENCE: i64 = 10_000;
 const MOST_QUEUES: i64 = 10_000_000;
-/// Bits that the choice of queues may take of a hash.
+/// The most hash bits that shuffle sharding may consume.
 const MOST_HASH_BITS: u32 = 60;
 const AMOUNT: &str = "must be a non-negative integer";
 
@@ -105,7 +105,8 @@ fn one_subject(subject: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// A list that must hold something; `*` stands alone.
+/// Requires a non-empty list in which `*` is the only item if present. Returns whether there is no
+/// `*`.
 fn some_or_all(place: &Place<'_>, missing: &str, what: &str, errors: &mut Errors) -> bool {
     let texts = place.texts();
     if texts.is_empty() {
@@ -196,7 +197,6 @@ pub fn level(level: &Object) -> Errors {
             }
         }
         _ => {
-            // The rule above has told of the same place; the type is the reason.
             errors.push(kind.unsupported(&["Exempt", "Limited"]));
         }
     }
@@ -263,9 +263,9 @@ fn queues(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Bits that say which `hand` of `deck` cards are drawn, in which order.
+/// The entropy, in bits, of an ordered choice of `hand` queues out of `deck`.
 fn entropy_bits(deck: i64, hand: i64) -> u32 {
-    // More than 64 draws of at least one bit each are too many anyway.
+    // More than 64 draws exceed the limit in any case.
     let bits: f64 = (0..hand.min(64)).map(|drawn| ((deck - drawn) as f64).log2()).sum();
     bits.ceil() as u32
 }

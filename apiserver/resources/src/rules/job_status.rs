@@ -1,4 +1,4 @@
-//! Rules of a job's status: how its counts, times and conditions go together.
+//! Validation of a Job's status: the consistency of its counts, times and conditions.
 
 use mainstay_machinery::clock::parse_time;
 use mainstay_machinery::object;
@@ -8,7 +8,7 @@ use mainstay_machinery::status::{FieldError, quoted};
 use super::common;
 use super::place::{Errors, Place};
 
-/// Whether a status has this condition.
+/// Whether the condition of this type is true.
 pub fn is_true(status: &Place<'_>, kind: &str) -> bool {
     let conditions = status.child("conditions").items();
     conditions
@@ -16,7 +16,7 @@ pub fn is_true(status: &Place<'_>, kind: &str) -> bool {
         .any(|one| one.child("type").text() == kind && one.child("status").text() == "True")
 }
 
-/// A status, before or after its change.
+/// An old or new status, with its terminal conditions.
 struct State<'a> {
     status: Place<'a>,
     complete: bool,
@@ -43,8 +43,8 @@ impl<'a> State<'a> {
     }
 }
 
-/// A change of a job's status. Most rules look at what changes only: a status that broke them
-/// before they were made may stay.
+/// Validates a status update. Most rules apply only to fields that change, so an older status that
+/// breaks them can stay.
 pub fn change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let (now, before) = (State::of(new), State::of(old));
@@ -84,7 +84,7 @@ fn uncounted(status: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Conditions that a job ends with, and when.
+/// Validates the terminal conditions and the completion time.
 fn ending(
     now: &State<'_>,
     before: &State<'_>,
@@ -127,7 +127,7 @@ fn ending(
     }
 }
 
-/// What a finished job has and has not.
+/// Validates the status of a finished Job.
 fn finished(
     now: &State<'_>,
     before: &State<'_>,
@@ -223,7 +223,7 @@ fn conditions(now: &State<'_>, spec: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// What only goes forward.
+/// Validates the fields that can only advance.
 fn going_back(
     now: &State<'_>,
     before: &State<'_>,
@@ -273,7 +273,7 @@ fn going_back(
     }
 }
 
-/// How many indexes a text such as `1,3-5` names, of a job with so many.
+/// Counts the indexes in a list such as `1,3-5`. Each must be below `completions`.
 pub fn count_indexes(text: &str, completions: i64) -> Result<i64, String> {
     let mut total = 0;
     let mut last: Option<i64> = None;
@@ -311,7 +311,7 @@ fn interval(text: &str, completions: i64) -> Result<(i64, i64), String> {
     }
 }
 
-/// The first index that both texts name; parts that can't be read name none.
+/// The first index in both lists. Invalid intervals are ignored.
 fn overlap(completed: &str, failed: &str, completions: i64) -> Option<i64> {
     let parts = |text: &str| -> Vec<(i64, i64)> {
         text.split(',').filter_map(|part| interval(part, completions).ok()).collect()

@@ -1,7 +1,7 @@
-//! The rules that writes of built-in resources keep, one small file for each group.
+//! Validation of built-in resources, one file per group.
 //!
-//! A rule looks at one object (or at the new and the old one) and tells what is wrong, by field, in
-//! the order and the words of kube-apiserver. [`attach`] says which resource has which.
+//! A validator takes an object, or the new and the old one, and returns field errors with the order
+//! and texts of kube-apiserver. [`attach`] assigns validators to resources.
 
 pub mod access;
 pub mod addresses;
@@ -46,15 +46,15 @@ use place::{Errors, Place};
 
 use super::{Check, CheckChange, Strategy};
 
-/// What is checked of one resource.
+/// The validators of one resource.
 struct Rules {
-    /// At creation and update.
+    /// Runs on create and update.
     every: Check,
-    /// At creation only, after the others.
+    /// Runs on create only, after `every`.
     new: Check,
-    /// At an update.
+    /// Runs on update.
     change: CheckChange,
-    /// At an update, what it leads to is told before what it changes.
+    /// On update, the errors of `change` come after those of `every`.
     change_last: bool,
 }
 
@@ -69,7 +69,7 @@ fn every(every: Check) -> Rules {
     Rules { every, ..NONE }
 }
 
-/// Adds the rules of the resource `plural` of `group` to its strategy.
+/// Adds the validators of the resource `plural` in `group` to its strategy.
 pub fn attach(group: &str, plural: &str, strategy: &mut Strategy) {
     let found = match group {
         "" => core(plural),
@@ -110,7 +110,7 @@ fn core(plural: &str) -> Option<Rules> {
         "nodes" => Rules { every: cluster::new_node, change: cluster::node_change, ..NONE },
         "persistentvolumes" => Rules {
             every: storage::volume,
-            // kube-apiserver looks at the whole volume once more, and tells all twice.
+            // kube-apiserver validates the whole volume a second time, so each error appears twice.
             change: |new, old| {
                 storage::volume(new).into_iter().chain(storage::volume_change(new, old)).collect()
             },
@@ -230,7 +230,7 @@ fn other(group: &str, plural: &str) -> Option<Rules> {
     })
 }
 
-/// Rules of statuses and of subresources, and of names.
+/// Adds the validators of the status, other subresources and metadata.
 fn attach_status(group: &str, plural: &str, strategy: &mut Strategy) {
     const BUILT_IN: [&str; 5] = ["", "apps", "certificates.k8s.io", "policy", "storage.k8s.io"];
     if let Some(rule) = statuses::rule(plural).filter(|_| BUILT_IN.contains(&group)) {
@@ -271,7 +271,7 @@ fn attach_status(group: &str, plural: &str, strategy: &mut Strategy) {
     };
 }
 
-/// Whether two specs are the same but for these fields.
+/// Whether two specs are equal except for these fields.
 fn same_but_for(new: &Object, old: &Object, fields: &[&str]) -> bool {
     let empty = Object::new();
     let (now, before) =

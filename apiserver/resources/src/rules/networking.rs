@@ -1,4 +1,4 @@
-//! Rules of ingresses, network policies and ranges for services.
+//! Validation of Ingresses, IngressClasses, NetworkPolicies, IPAddresses and ServiceCIDRs.
 
 use std::net::IpAddr;
 
@@ -43,7 +43,7 @@ pub fn ingress(object: &Object) -> Errors {
     errors
 }
 
-/// A new ingress names one class only.
+/// The class annotation of a new Ingress must match `ingressClassName`.
 pub fn new_ingress(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let annotations = Place::of(object, "metadata").child("annotations");
@@ -286,7 +286,7 @@ pub fn address(object: &Object) -> Errors {
     errors
 }
 
-/// The name of an address object is the address.
+/// The name of an IPAddress is the address in canonical form.
 pub fn address_name(name: &str) -> Vec<String> {
     let value = name.into();
     let mut errors = Errors::new();
@@ -323,13 +323,13 @@ fn ranges(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Whether a range is one of IPv6 addresses; nothing for what is no range.
+/// Whether a CIDR is IPv6; `None` if it is invalid.
 pub fn family(range: &str) -> Option<bool> {
     let address: IpAddr = range.split_once('/')?.0.parse().ok()?;
     Some(address.is_ipv6())
 }
 
-/// A second range may be added, and nothing else.
+/// The only allowed change is adding a second CIDR.
 pub fn service_ranges_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let now = Place::of(new, "spec").child("cidrs");

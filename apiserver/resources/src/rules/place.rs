@@ -1,23 +1,23 @@
-//! A place in an object: the value there, and the path that messages name it by.
+//! A reference to a field of an object: its value, and its path for error messages.
 
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::shown;
 use mainstay_machinery::status::FieldError;
 
-/// The rules that a write breaks, in the order in which they are told.
+/// Validation errors, in the order in which they are reported.
 pub type Errors = Vec<FieldError>;
 
 static NOTHING: Value = Value::Null;
 
-/// A value, with its path. Nothing is there as null.
+/// A value and its field path. An absent field is null.
 #[derive(Debug, Clone)]
 pub struct Place<'a> {
     path: String,
     value: &'a Value,
 }
 
-/// Paths are made for everything that is looked at, and hardly any is ever told.
+/// Concatenates with one allocation, because a path is built for every field visited.
 fn joined<const N: usize>(parts: [&str; N]) -> String {
     let mut path = String::with_capacity(parts.iter().map(|part| part.len()).sum());
     parts.iter().for_each(|part| path.push_str(part));
@@ -25,12 +25,12 @@ fn joined<const N: usize>(parts: [&str; N]) -> String {
 }
 
 impl<'a> Place<'a> {
-    /// A field of an object's top level.
+    /// A top-level field of an object.
     pub fn of(object: &'a Object, name: &str) -> Place<'a> {
         Place { path: name.to_owned(), value: object.get(name).unwrap_or(&NOTHING) }
     }
 
-    /// A value whose path is told.
+    /// A value with an explicit path.
     pub fn at(path: impl Into<String>, value: &'a Value) -> Place<'a> {
         Place { path: path.into(), value }
     }
@@ -49,12 +49,12 @@ impl<'a> Place<'a> {
         Place { path, value: self.value.get(name).unwrap_or(&NOTHING) }
     }
 
-    /// A field that lies deeper.
+    /// A nested field.
     pub fn below(&self, names: &[&str]) -> Place<'a> {
         names.iter().fold(self.clone(), |place, name| place.child(name))
     }
 
-    /// The same value, called otherwise.
+    /// The same value under another path.
     pub fn called(&self, path: impl Into<String>) -> Place<'a> {
         Place { path: path.into(), value: self.value }
     }
@@ -76,7 +76,7 @@ impl<'a> Place<'a> {
             .collect()
     }
 
-    /// The texts of this list.
+    /// The strings of this list.
     pub fn texts(&self) -> Vec<&'a str> {
         let elements = self.value.as_array().map_or(&[][..], Vec::as_slice);
         elements.iter().map(|value| value.as_str().unwrap_or("")).collect()
@@ -86,12 +86,12 @@ impl<'a> Place<'a> {
         self.value.as_object()
     }
 
-    /// Whether something is there.
+    /// Whether the value is not null.
     pub fn is_set(&self) -> bool {
         !self.value.is_null()
     }
 
-    /// Whether nothing is there, or an empty text, list or map.
+    /// Whether the value is null or an empty string, list or map.
     pub fn is_empty(&self) -> bool {
         match self.value {
             Value::Null => true,
@@ -102,7 +102,7 @@ impl<'a> Place<'a> {
         }
     }
 
-    /// How many elements a list or a map has.
+    /// The length of a list or map.
     pub fn len(&self) -> usize {
         match self.value {
             Value::Array(list) => list.len(),
@@ -111,7 +111,7 @@ impl<'a> Place<'a> {
         }
     }
 
-    /// The text there, or the empty one.
+    /// The string value, or `""`.
     pub fn text(&self) -> &'a str {
         self.value.as_str().unwrap_or("")
     }
@@ -120,17 +120,17 @@ impl<'a> Place<'a> {
         self.value.as_i64()
     }
 
-    /// The number there, or 0.
+    /// The integer value, or 0.
     pub fn number_or_zero(&self) -> i64 {
         self.value.as_i64().unwrap_or(0)
     }
 
-    /// Whether `true` is there.
+    /// Whether the value is `true`.
     pub fn is_true(&self) -> bool {
         self.value == &Value::Bool(true)
     }
 
-    /// Whether `false` is there, not nothing.
+    /// Whether the value is `false`, as opposed to absent.
     pub fn is_false(&self) -> bool {
         self.value == &Value::Bool(false)
     }
@@ -139,32 +139,32 @@ impl<'a> Place<'a> {
         FieldError::required(&self.path, why)
     }
 
-    /// The value as it is breaks a rule.
+    /// An `Invalid` error that quotes the value.
     pub fn invalid(&self, why: impl std::fmt::Display) -> FieldError {
         FieldError::invalid(&self.path, self.value.clone(), why)
     }
 
-    /// The text, empty when there is none, breaks a rule.
+    /// An `Invalid` error that quotes the value as a string, empty if absent.
     pub fn invalid_text(&self, why: impl std::fmt::Display) -> FieldError {
         FieldError::invalid(&self.path, self.text(), why)
     }
 
-    /// The number, 0 when there is none, breaks a rule.
+    /// An `Invalid` error that quotes the value as a number, 0 if absent.
     pub fn invalid_number(&self, why: impl std::fmt::Display) -> FieldError {
         FieldError::invalid(&self.path, self.number_or_zero(), why)
     }
 
-    /// A rule is broken by something else than the value here, which is shown instead.
+    /// An `Invalid` error that quotes another value.
     pub fn invalid_as(&self, shown: impl Into<Value>, why: impl std::fmt::Display) -> FieldError {
         FieldError::invalid(&self.path, shown, why)
     }
 
-    /// The structure breaks a rule; messages show it as a `kind`, see [`shown`].
+    /// An `Invalid` error that formats the value as the Go type `kind`.
     pub fn invalid_shown(&self, kind: &'static str, why: impl std::fmt::Display) -> FieldError {
         FieldError::invalid_raw(&self.path, &shown::text(kind, self.value), why)
     }
 
-    /// A rule is broken by something that is not shown.
+    /// An `Invalid` error without a value.
     pub fn invalid_unshown(&self, why: impl std::fmt::Display) -> FieldError {
         FieldError::invalid_unshown(&self.path, why)
     }
@@ -173,7 +173,7 @@ impl<'a> Place<'a> {
         FieldError::forbidden(&self.path, why)
     }
 
-    /// The text is none of these.
+    /// A `NotSupported` error that lists the supported values.
     pub fn unsupported(&self, supported: &[&str]) -> FieldError {
         FieldError::not_supported(&self.path, self.text(), supported)
     }
@@ -182,7 +182,7 @@ impl<'a> Place<'a> {
         FieldError::duplicate(&self.path, self.value.clone())
     }
 
-    /// Something told twice, shown as `shown`.
+    /// A `Duplicate` error that quotes another value.
     pub fn duplicate_of(&self, shown: impl Into<Value>) -> FieldError {
         FieldError::duplicate(&self.path, shown)
     }

@@ -1,4 +1,4 @@
-//! What of a pod may change, by which door.
+//! Validation of Pod updates, through the main resource and each subresource.
 
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
@@ -11,7 +11,7 @@ use super::{addresses, annotations, common, pods};
 const CHANGEABLE: &str = "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)";
 const CONTAINERS: [&str; 2] = ["containers", "initContainers"];
 
-/// A change of the pod itself.
+/// Validates an update of the main resource.
 pub fn change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     annotation_change(new, old, &mut errors);
@@ -56,14 +56,14 @@ pub fn change(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// Annotations that can't change, and the rules of all.
+/// Validates the annotations, including the immutable ones.
 fn annotation_change(new: &Object, old: &Object, errors: &mut Errors) {
     let place = |object| Place::of(object, "metadata").child("annotations");
     annotations::change(&place(new), &place(old), errors);
     annotations::pod(&place(new), &Place::of(new, "spec"), errors);
 }
 
-/// Where a pod may run can be narrowed as long as it waits behind a gate.
+/// While a pod has scheduling gates, its node selector and affinity may be narrowed.
 fn place_change(now: &Place<'_>, before: &Place<'_>, errors: &mut Errors) {
     const TERMS: [&str; 3] =
         ["nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution", "nodeSelectorTerms"];
@@ -97,7 +97,7 @@ fn place_change(now: &Place<'_>, before: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Tolerations may be added; those with seconds may get other seconds.
+/// Tolerations may be added. Existing ones may change only `tolerationSeconds`.
 fn tolerations(now: &Place<'_>, before: &Place<'_>, errors: &mut Errors) {
     let timeless = |toleration: &Place<'_>| {
         let mut own = toleration.map().cloned().unwrap_or_default();
@@ -114,7 +114,7 @@ fn tolerations(now: &Place<'_>, before: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Gates may be taken away.
+/// Scheduling gates may only be removed.
 fn gates(now: &Place<'_>, before: &Place<'_>, errors: &mut Errors) {
     let names = |list: &Place<'_>| -> Vec<String> {
         list.items().iter().map(|gate| gate.child("name").text().to_owned()).collect()
@@ -129,7 +129,7 @@ fn gates(now: &Place<'_>, before: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// The new spec with what may change as it was before.
+/// The new spec with its mutable fields reset to their old values.
 fn changeable_aside(pod: &Object, old: &Object) -> Value {
     let mut spec = object::map(pod, "spec").cloned().unwrap_or_default();
     let before = object::map(old, "spec").cloned().unwrap_or_default();
@@ -165,7 +165,7 @@ fn elements<'a>(spec: &'a mut Object, field: &str) -> impl Iterator<Item = &'a m
     list.into_iter().flatten().filter_map(Value::as_object_mut)
 }
 
-/// A change by way of `ephemeralcontainers`: some may be added.
+/// Validates an update through `/ephemeralcontainers`, which may only add containers.
 pub fn ephemeral_change(new: &Object, old: &Object) -> Errors {
     if is_static(old) {
         return vec![FieldError::forbidden(
@@ -197,12 +197,12 @@ pub fn ephemeral_change(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// Whether a kubelet runs the pod from a file.
+/// Whether this is the mirror pod of a static pod.
 fn is_static(pod: &Object) -> bool {
     object::at(pod, &["metadata", "annotations", annotations::MIRROR]).is_some()
 }
 
-/// A change by way of `resize`: processor and memory of containers.
+/// Validates an update through `/resize`, which may only change CPU and memory.
 pub fn resize(new: &Object, old: &Object) -> Errors {
     const ONLY_THESE: &str = "only cpu and memory resources are mutable";
     let mut errors = pods::pod(new);
@@ -249,7 +249,7 @@ pub fn resize(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// Containers that begin a pod can be resized when they go on, or have not begun.
+/// Among init containers, only sidecars can be resized.
 fn beginning_resize(now: &Place<'_>, before: &Place<'_>, errors: &mut Errors) {
     let goes_on = now.child("restartPolicy").text() == "Always";
     if now.value() != before.value() && !goes_on {
@@ -263,7 +263,7 @@ fn beginning_resize(now: &Place<'_>, before: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// A kubelet that tells what its containers have can also change it.
+/// A kubelet supports resizing if it reports the resources of running containers.
 fn runs_where_it_can_be_resized(pod: &Object) -> bool {
     let statuses = object::list_at(pod, &["status", "containerStatuses"]);
     let running = statuses.iter().find(|status| !status["state"]["running"].is_null());
@@ -314,7 +314,7 @@ fn same_containers(now: &Place<'_>, before: &Place<'_>, errors: &mut Errors) -> 
     errors.len() == count
 }
 
-/// A structure with the processor and memory that it had.
+/// A container or pod spec with CPU and memory reset to their old values.
 fn with_old_amounts(now: &Value, before: &Value) -> Value {
     let mut now = now.clone();
     let Some(owner) = now.as_object_mut() else { return now };
@@ -335,7 +335,7 @@ fn with_old_amounts(now: &Value, before: &Value) -> Value {
     now
 }
 
-/// The new spec with the amounts that containers had.
+/// The new spec with all resizable resources reset to their old values.
 fn resizable_aside(pod: &Object, old: &Object) -> Value {
     let before = object::map(old, "spec").cloned().unwrap_or_default();
     let spec = object::map(pod, "spec").cloned().unwrap_or_default();
@@ -352,7 +352,7 @@ fn resizable_aside(pod: &Object, old: &Object) -> Value {
     spec
 }
 
-/// A change of the status.
+/// Validates a status update.
 pub fn status(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let (now, before) = (Place::of(new, "status"), Place::of(old, "status"));
@@ -389,7 +389,7 @@ pub fn status(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// A container that has ended does not begin again unless it is to be started again.
+/// A terminated container stays terminated unless the restart policy restarts it.
 fn ended_containers(old: &Object, now: &Place<'_>, before: &Place<'_>, errors: &mut Errors) {
     let policy = object::text_at(old, &["spec", "restartPolicy"]);
     for status in before.child("containerStatuses").items() {

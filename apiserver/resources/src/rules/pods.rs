@@ -1,4 +1,4 @@
-//! Rules of pods and pod templates.
+//! Validation of Pods and pod templates.
 
 use mainstay_json::Value;
 use mainstay_machinery::names;
@@ -17,14 +17,14 @@ const MOST_SEARCH_PATHS: usize = 32;
 const MOST_SEARCH_BYTES: usize = 2048;
 const MOST_HOST_NAME_BYTES: usize = 64;
 
-/// Where a spec stands: in a pod of this name (it may have none yet), or in a template.
+/// What a spec belongs to: a pod with this name (possibly still empty), or a template.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Owner<'a> {
     Pod(&'a str),
     Template,
 }
 
-/// The rules of a pod template whose place is `template`.
+/// Validates a pod template.
 pub fn template(place: &Place<'_>, errors: &mut Errors) {
     let metadata = place.child("metadata");
     selectors::labels(&metadata.child("labels").called(format!("{}.labels", place.path())), errors);
@@ -41,7 +41,7 @@ pub fn template(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// The template of a workload that starts its pods again and again.
+/// Validates the pod spec of a workload whose pods always restart.
 pub fn restarted(spec: &Place<'_>, kind: &str, errors: &mut Errors) {
     let policy = spec.child("restartPolicy");
     if policy.text() != "Always" {
@@ -54,7 +54,7 @@ pub fn restarted(spec: &Place<'_>, kind: &str, errors: &mut Errors) {
     }
 }
 
-/// The rules of a pod.
+/// Validates a Pod on create and update.
 pub fn pod(pod: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = Place::of(pod, "spec");
@@ -89,7 +89,7 @@ pub(super) fn trimmed_image(container: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// The rules of a new pod.
+/// Additional validation of a new Pod.
 pub fn new_pod(pod: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = Place::of(pod, "spec");
@@ -151,7 +151,7 @@ fn spec_rules(spec: &Place<'_>, owner: Owner<'_>, errors: &mut Errors) {
     rest(spec, errors);
 }
 
-/// What remains: names of other objects, priority, overhead, system.
+/// Validates class names, preemption, overhead and the operating system.
 fn rest(spec: &Place<'_>, errors: &mut Errors) {
     common::named_if_set(&spec.child("priorityClassName"), names::dns_subdomain, errors);
     let class = spec.child("runtimeClassName");
@@ -178,7 +178,7 @@ fn rest(spec: &Place<'_>, errors: &mut Errors) {
     variables_from_files(spec, errors);
 }
 
-/// Files with environment variables lie in volumes that begin empty.
+/// A `fileKeyRef` must refer to an `emptyDir` volume.
 fn variables_from_files(spec: &Place<'_>, errors: &mut Errors) {
     let volumes = spec.child("volumes").items();
     for container in containers::all_containers(spec) {
@@ -198,7 +198,7 @@ fn variables_from_files(spec: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// What a whole pod may use covers what its containers ask for.
+/// Pod-level resources must cover those of the containers.
 fn whole_pod_amounts(spec: &Place<'_>, errors: &mut Errors) {
     let place = spec.child("resources");
     if !place.is_set() {
@@ -385,12 +385,12 @@ fn host_names(spec: &Place<'_>, errors: &mut Errors) {
     common::named_if_set(&spec.child("subdomain"), names::dns_label, errors);
 }
 
-/// The template of `object`, whose labels a selector must match.
+/// The labels of a template.
 pub fn labels_of_template(template: &Place<'_>) -> Object {
     template.below(&["metadata", "labels"]).map().cloned().unwrap_or_default()
 }
 
-/// The template's labels as messages show them: null when there are none.
+/// The labels of a template as an error value: null if there are none.
 pub fn shown_labels(template: &Place<'_>) -> Value {
     template.below(&["metadata", "labels"]).value().clone()
 }

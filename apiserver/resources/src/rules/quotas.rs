@@ -1,4 +1,4 @@
-//! Rules of limit ranges and resource quotas.
+//! Validation of LimitRanges and ResourceQuotas.
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::quantity::Quantity;
@@ -8,7 +8,7 @@ use mainstay_machinery::{names, shown};
 use super::place::{Errors, Place};
 use super::{common, compute};
 
-/// What a quota can count besides names with a domain.
+/// The quota resources that have no domain prefix.
 const QUOTA_RESOURCES: [&str; 18] = [
     "cpu",
     "memory",
@@ -58,7 +58,7 @@ fn is_quota_resource(name: &str) -> bool {
         || name.starts_with("requests.hugepages-")
 }
 
-/// Whether a scope can limit what is counted.
+/// Whether a scope applies to a resource.
 fn covers(scope: &str, resource: &str) -> bool {
     let of_pods = POD_RESOURCES.contains(&resource)
         || ["limits.ephemeral-storage", "requests.ephemeral-storage"].contains(&resource)
@@ -84,7 +84,7 @@ pub fn quota(object: &Object) -> Errors {
     errors
 }
 
-/// Amounts of what can be counted; those of known resources first.
+/// Validates a quota's resource list, the standard resources first.
 pub fn amounts(place: &Place<'_>, errors: &mut Errors) {
     let (known, others): (Vec<_>, Vec<_>) =
         place.entries().into_iter().partition(|(name, _)| is_quota_resource(name));
@@ -157,7 +157,7 @@ fn selector(selector: &Place<'_>, resources: &[&str], errors: &mut Errors) {
     conflicts(&all, &place, errors);
 }
 
-/// What a quota counts within does not change.
+/// The scopes are immutable.
 pub fn quota_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let scopes = |object| Place::of(object, "spec").child("scopes");

@@ -1,4 +1,4 @@
-//! Rules of what says where a pod runs: affinity, tolerations, taints, topology spread.
+//! Validation of affinity, tolerations, taints and topology spread constraints.
 
 use mainstay_machinery::names;
 use mainstay_machinery::status::{FieldError, quoted};
@@ -11,7 +11,7 @@ const PREFERRED: &str = "preferredDuringSchedulingIgnoredDuringExecution";
 const WEIGHT: &str = "must be in the range 1-100";
 pub const TAINT_EFFECTS: [&str; 3] = ["NoSchedule", "PreferNoSchedule", "NoExecute"];
 
-/// `affinity` of a pod.
+/// Validates the `affinity` of a pod.
 pub fn affinity(place: &Place<'_>, errors: &mut Errors) {
     let node = place.child("nodeAffinity");
     if node.child(REQUIRED).is_set() {
@@ -54,7 +54,7 @@ fn pod_term(term: &Place<'_>, errors: &mut Errors) {
     common::named(&key, names::qualified_name, errors);
 }
 
-/// `matchLabelKeys` and `mismatchLabelKeys`, which add to a selector.
+/// Validates `matchLabelKeys` and `mismatchLabelKeys`.
 fn label_keys(term: &Place<'_>, errors: &mut Errors) {
     let selector = term.child("labelSelector");
     let fields = [term.child("matchLabelKeys"), term.child("mismatchLabelKeys")];
@@ -87,7 +87,7 @@ fn label_keys(term: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// `tolerations` of a pod.
+/// Validates the `tolerations` of a pod.
 pub fn tolerations(place: &Place<'_>, errors: &mut Errors) {
     for toleration in place.items() {
         let [key, operator, value, effect] =
@@ -124,7 +124,7 @@ pub fn tolerations(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// `taints` of a node.
+/// Validates the `taints` of a Node.
 pub fn taints(place: &Place<'_>, errors: &mut Errors) {
     let mut seen: Vec<(&str, &str)> = Vec::new();
     for taint in place.items() {
@@ -151,7 +151,7 @@ pub fn taints(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// `topologySpreadConstraints` of a pod.
+/// Validates the `topologySpreadConstraints` of a pod.
 pub fn spread(place: &Place<'_>, errors: &mut Errors) {
     let items = place.items();
     for (index, constraint) in items.iter().enumerate() {

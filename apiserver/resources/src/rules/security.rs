@@ -1,4 +1,4 @@
-//! Rules of security contexts.
+//! Validation of security contexts.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -12,10 +12,10 @@ const MOST_SYSCTL_BYTES: usize = 253;
 const SYSCTL_PATTERN: &str =
     "^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$";
 
-/// Of the flags of this process: `--allow-privileged=false`.
+/// Set by `--allow-privileged=false`.
 static PRIVILEGED_IS_REFUSED: AtomicBool = AtomicBool::new(false);
 
-/// Says that no container may be privileged; to be called before the server starts.
+/// Forbids privileged containers. Call it before the server starts.
 pub fn refuse_privileged() {
     PRIVILEGED_IS_REFUSED.store(true, Ordering::Relaxed);
 }
@@ -24,7 +24,7 @@ fn id(place: &Place<'_>, errors: &mut Errors) {
     common::within(place, 0, MOST_ID, errors);
 }
 
-/// `securityContext` of a container.
+/// Validates the `securityContext` of a container.
 pub fn container(place: &Place<'_>, host_users: bool, errors: &mut Errors) {
     let privileged = place.child("privileged");
     if privileged.is_true() && PRIVILEGED_IS_REFUSED.load(Ordering::Relaxed) {
@@ -57,7 +57,7 @@ pub fn container(place: &Place<'_>, host_users: bool, errors: &mut Errors) {
     app_armor(&place.child("appArmorProfile"), errors);
 }
 
-/// `securityContext` of a pod.
+/// Validates the `securityContext` of a pod.
 pub fn pod(spec: &Place<'_>, errors: &mut Errors) {
     let place = spec.child("securityContext");
     for field in ["fsGroup", "runAsUser", "runAsGroup"] {
@@ -81,7 +81,7 @@ pub fn pod(spec: &Place<'_>, errors: &mut Errors) {
     let policy = place.child("supplementalGroupsPolicy");
     common::one_of_if_set(&policy, &["Merge", "Strict"], errors);
     let policy = place.child("seLinuxChangePolicy");
-    // SELinuxMount is off.
+    // The SELinuxMount gate is off.
     common::one_of_if_set(&policy, &["Recursive"], errors);
 }
 

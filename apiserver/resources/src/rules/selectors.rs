@@ -1,4 +1,4 @@
-//! Rules of labels and of what selects by them.
+//! Validation of labels, annotations, label selectors and node selectors.
 
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
@@ -8,7 +8,7 @@ use super::place::{Errors, Place};
 
 const NO_OPERATOR: &str = "not a valid selector operator";
 
-/// A map of labels.
+/// Validates a map of labels.
 pub fn labels(place: &Place<'_>, errors: &mut Errors) {
     for (key, value) in place.entries() {
         errors.extend(names::qualified_name(key).into_iter().map(|why| place.invalid_as(key, why)));
@@ -17,7 +17,7 @@ pub fn labels(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// A map of annotations.
+/// Validates a map of annotations.
 pub fn annotations(place: &Place<'_>, errors: &mut Errors) {
     for (key, _) in place.entries() {
         let why = names::qualified_name(&key.to_lowercase());
@@ -25,7 +25,7 @@ pub fn annotations(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// The metadata of what is made from a template: labels and annotations, and nothing else.
+/// The metadata of a claim template may have only labels and annotations.
 pub fn template_metadata(place: &Place<'_>, errors: &mut Errors) {
     annotations(&place.child("annotations"), errors);
     labels(&place.child("labels"), errors);
@@ -37,7 +37,7 @@ pub fn template_metadata(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// A label selector: `matchLabels` and `matchExpressions`.
+/// Validates a label selector.
 pub fn label_selector(place: &Place<'_>, errors: &mut Errors) {
     labels(&place.child("matchLabels"), errors);
     for requirement in place.child("matchExpressions").items() {
@@ -52,7 +52,7 @@ fn label_requirement(place: &Place<'_>, errors: &mut Errors) {
     requirement_of_any_operator(place, errors);
 }
 
-/// A requirement that may be of a newer server's operators.
+/// Validates a requirement, accepting operators that this server does not know.
 pub fn requirement_of_any_operator(place: &Place<'_>, errors: &mut Errors) {
     let values = place.child("values");
     match place.child("operator").text() {
@@ -72,7 +72,7 @@ pub fn requirement_of_any_operator(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Whether a selector can't be used to select.
+/// Whether a label selector is invalid.
 pub fn is_broken(place: &Place<'_>) -> bool {
     let mut errors = Errors::new();
     label_selector(place, &mut errors);
@@ -84,12 +84,12 @@ pub fn selects_everything(place: &Place<'_>) -> bool {
     place.child("matchLabels").is_empty() && place.child("matchExpressions").is_empty()
 }
 
-/// Whether labels fulfil a selector.
+/// Whether labels match a selector.
 pub fn matches(selector: &Place<'_>, labels: &Object) -> bool {
     selector.map().is_some_and(|selector| super::super::selector_matches(selector, labels))
 }
 
-/// A node selector: terms of which one must be fulfilled.
+/// Validates a node selector.
 pub fn node_selector(place: &Place<'_>, errors: &mut Errors) {
     let terms = place.child("nodeSelectorTerms");
     if terms.is_empty() {
@@ -100,7 +100,7 @@ pub fn node_selector(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// One term of a node selector; `strict` about the values of labels.
+/// Validates a node selector term. With `strict`, values must be valid label values.
 pub fn node_term(place: &Place<'_>, strict: bool, errors: &mut Errors) {
     for requirement in place.child("matchExpressions").items() {
         node_requirement(&requirement, strict, errors);

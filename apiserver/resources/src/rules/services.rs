@@ -1,4 +1,4 @@
-//! Rules of services.
+//! Validation of Services.
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{FieldError, quoted};
@@ -149,7 +149,7 @@ fn affinity(spec: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// The addresses of a service within the cluster, and their families.
+/// Validates the cluster IPs and IP families.
 pub fn cluster_addresses(spec: &Place<'_>, errors: &mut Errors) {
     if spec.child("type").text() == "ExternalName" {
         return;
@@ -246,7 +246,7 @@ fn load_balancer_class(spec: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Whether anybody outside of the cluster reaches the service.
+/// Whether the Service is reachable from outside the cluster.
 fn is_external(spec: &Place<'_>) -> bool {
     let kind = spec.child("type").text();
     matches!(kind, "LoadBalancer" | "NodePort")
@@ -282,7 +282,7 @@ fn traffic(spec: &Place<'_>, errors: &mut Errors) {
     common::one_of_if_set(&spec.child("trafficDistribution"), &DISTRIBUTIONS, errors);
 }
 
-/// What of a service may not change.
+/// Validates an update of a Service.
 pub fn service_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let (now, before) = (Place::of(new, "spec"), Place::of(old, "spec"));
@@ -310,7 +310,7 @@ pub fn service_change(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// A second address or family may come and go, the others stay.
+/// The secondary address or family may be added or removed. Nothing else may change.
 fn kept(now: &Place<'_>, before: &Place<'_>, field: &str, one: &str, errors: &mut Errors) {
     let list = now.child(field);
     let (new, old) = (list.texts(), before.child(field).texts());
@@ -337,7 +337,7 @@ fn kept(now: &Place<'_>, before: &Place<'_>, field: &str, one: &str, errors: &mu
     }
 }
 
-/// The status of a service.
+/// Validates the status.
 pub fn status(new: &Object) -> Errors {
     let mut errors = Errors::new();
     let ingress = Place::of(new, "status").below(&["loadBalancer", "ingress"]);
@@ -363,7 +363,7 @@ pub fn status(new: &Object) -> Errors {
     errors
 }
 
-/// A host, by name and not by address.
+/// Requires a DNS name that is not an IP address.
 pub fn host_name(place: &Place<'_>, errors: &mut Errors) {
     if place.is_empty() {
         return;

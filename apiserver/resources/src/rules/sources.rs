@@ -1,12 +1,11 @@
-//! Rules of what volumes are made of, by kind: volumes of pods and those that are there on their
-//! own.
+//! Validation of the volume sources of pods and PersistentVolumes.
 
 use mainstay_machinery::names;
 
 use super::common;
 use super::place::{Errors, Place};
 
-/// What a kind can't be without, in the order of the checks.
+/// The required fields of each source, in the order of validation.
 const NEEDED: [(&str, &[&str]); 23] = [
     ("gitRepo", &["repository"]),
     ("gcePersistentDisk", &["pdName"]),
@@ -47,19 +46,19 @@ const MOST_TENANT_BYTES: usize = 64;
 const MOST_PORTAL_BYTES: usize = 64;
 pub const LONG_PORTAL: &str = "Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if iscsi.initiatorName is specified.";
 
-/// Who has the source.
+/// What a volume source belongs to.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Owner<'a> {
     /// A pod.
     Pod,
-    /// A volume of this name, in no pod.
+    /// The PersistentVolume with this name.
     Volume(&'a str),
 }
 
-/// The source `place` of this kind, which is the only one of its volume.
+/// Validates a volume source of the given kind.
 pub fn source(kind: &str, place: &Place<'_>, owner: Owner<'_>, errors: &mut Errors) {
     let place = match kind {
-        // Messages have another name for it than the field.
+        // kube-apiserver reports this source under another name.
         "gcePersistentDisk" => place.called(place.path().replace(kind, "persistentDisk")),
         _ => place.clone(),
     };
@@ -110,7 +109,7 @@ pub fn source(kind: &str, place: &Place<'_>, owner: Owner<'_>, errors: &mut Erro
     }
 }
 
-/// A secret by name; outside of pods its namespace is told, too.
+/// Validates a Secret reference. Outside pods it must include the namespace.
 fn secret(place: &Place<'_>, owner: Owner<'_>, errors: &mut Errors) {
     let secret = place.child("secretRef");
     if !secret.is_set() {
@@ -175,7 +174,7 @@ fn has_known_prefix(name: &str) -> bool {
     ["iqn", "eui", "naa"].iter().any(|prefix| name.starts_with(prefix))
 }
 
-/// A name of a target or an initiator, such as `iqn.2001-04.com.example:storage.disk1`.
+/// Whether this is an iSCSI name such as `iqn.2001-04.com.example:storage.disk1`.
 fn is_qualified_name(name: &str) -> bool {
     let alphanumeric = |text: &str, length: usize| {
         text.len() == length && text.bytes().all(|byte| byte.is_ascii_alphanumeric())
@@ -262,7 +261,7 @@ fn quobyte(place: &Place<'_>, errors: &mut Errors) {
     common::required(&place.child("volume"), errors);
 }
 
-/// `host:port`, or `[address]:port`.
+/// Whether this is `host:port` or `[address]:port`.
 fn has_port(pair: &str) -> bool {
     match pair.strip_prefix('[') {
         Some(rest) => rest

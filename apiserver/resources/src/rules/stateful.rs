@@ -1,4 +1,4 @@
-//! Rules of stateful sets.
+//! Validation of StatefulSets.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::Object;
@@ -13,7 +13,7 @@ pub fn new_stateful_set(object: &Object) -> Errors {
     errors
 }
 
-/// What of a stateful set may change, and the rules of what it becomes.
+/// Validates an update of a StatefulSet.
 pub fn change(new: &Object, old: &Object) -> Errors {
     const CHANGEABLE: [&str; 7] = [
         "minReadySeconds",
@@ -46,7 +46,7 @@ fn spec_rules(spec: &Place<'_>, is_new: bool, errors: &mut Errors) {
     for field in ["whenDeleted", "whenScaled"].iter().filter(|_| retention.is_set()) {
         common::listed(&retention.child(field), &["Retain", "Delete"], errors);
     }
-    // Claims and the name of the service never change: old ones may break rules that came later.
+    // Claim templates and the service name are immutable, so they are validated only on create.
     for claim in spec.child("volumeClaimTemplates").items().iter().filter(|_| is_new) {
         storage::claim_spec(&claim.child("spec"), errors);
     }
@@ -70,7 +70,7 @@ fn spec_rules(spec: &Place<'_>, is_new: bool, errors: &mut Errors) {
     pods::restarted(&spec.child("template").child("spec"), "StatefulSet", errors);
 }
 
-/// The template as the set's pods have it: their names and claims are given by the set.
+/// The template as the controller instantiates it, with host names removed and claim volumes added.
 fn as_of_a_pod(spec: &Place<'_>) -> Value {
     let mut template = spec.child("template").value().clone();
     let Some(pod) = template.get_mut("spec").and_then(Value::as_object_mut) else {
@@ -94,7 +94,8 @@ fn as_of_a_pod(spec: &Place<'_>) -> Value {
     template
 }
 
-/// kube-apiserver looks at the template's labels and annotations twice, and tells all twice.
+/// kube-apiserver validates the template's labels and annotations twice, so each error appears
+/// twice.
 fn metadata_again(template: &Place<'_>, errors: &mut Errors) {
     let [labels, own] = ["labels", "annotations"].map(|name| {
         template.child("metadata").child(name).called(format!("{}.{name}", template.path()))

@@ -1,4 +1,4 @@
-//! Rules of statuses, which controllers and kubelets write.
+//! Validation of status updates.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -22,7 +22,7 @@ const RESIZE_STATES: [&str; 5] = [
     "NodeResizePending",
 ];
 
-/// The rule for the status of a resource, if it has one here.
+/// The status validator of a resource, if this module has one.
 pub fn rule(plural: &str) -> Option<CheckChange> {
     Some(match plural {
         "daemonsets" => |new, old| workload(new, old, &DAEMON_SET),
@@ -40,12 +40,12 @@ pub fn rule(plural: &str) -> Option<CheckChange> {
     })
 }
 
-/// What a workload counts, in the order of messages.
+/// The counters in a workload's status, in the order of validation.
 struct Counts {
     fields: &'static [&'static str],
-    /// Which of them are parts of all replicas.
+    /// The counters that cannot exceed `replicas`.
     parts: &'static [&'static str],
-    /// What available replicas are parts of, as messages say it; nothing when none are counted.
+    /// How errors name the upper bound of `availableReplicas`. Empty if there is none.
     ready: &'static str,
 }
 
@@ -104,7 +104,7 @@ const STATEFUL_SET: Counts = Counts {
     ready: "status.readyReplicas",
 };
 
-/// Counts are not below 0 and not above what they are parts of.
+/// Counters must be non-negative and within their totals.
 fn workload(new: &Object, old: &Object, counts: &Counts) -> Errors {
     let mut errors = Errors::new();
     let status = Place::of(new, "status");
@@ -127,7 +127,7 @@ fn workload(new: &Object, old: &Object, counts: &Counts) -> Errors {
     errors
 }
 
-/// A list of `metav1.Condition`.
+/// Validates a list of `metav1.Condition`.
 pub fn conditions(list: &Place<'_>, errors: &mut Errors) {
     let mut seen: Vec<&str> = Vec::new();
     for condition in list.items() {
@@ -207,7 +207,7 @@ fn claim(status: &Place<'_>) -> Errors {
     errors
 }
 
-/// A claim has storage, and what others defined.
+/// A claim's resources are `storage` and extended resources.
 fn claimed_resource(name: &str, place: &Place<'_>, errors: &mut Errors) -> bool {
     let why = names::qualified_name(name);
     let is_own = !name.contains('/') || name.contains("kubernetes.io/");
@@ -245,7 +245,7 @@ fn attachment(status: &Place<'_>) -> Errors {
     errors
 }
 
-/// The conditions and the certificate of a request for one.
+/// Validates the conditions and certificate of a CertificateSigningRequest.
 pub fn certificate_request(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let status = Place::of(new, "status");

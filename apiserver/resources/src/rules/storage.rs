@@ -1,4 +1,4 @@
-//! Rules of volumes, claims, classes and what drivers of storage say of themselves.
+//! Validation of PersistentVolumes, PersistentVolumeClaims and the `storage.k8s.io` group.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,7 +20,7 @@ const MOST_DRIVER_NAME_BYTES: usize = 63;
 const MOST_PARAMETERS: usize = 512;
 const MOST_PARAMETER_BYTES: usize = 256 * 1024;
 const MOST_NODE_ID_BYTES: usize = 256;
-/// What a volume can be made of, in the order of the checks.
+/// The sources of a PersistentVolume, in the order of validation.
 const SOURCES: [&str; 22] = [
     "hostPath",
     "gcePersistentDisk",
@@ -47,7 +47,7 @@ const SOURCES: [&str; 22] = [
 ];
 
 const MOUNT_OPTIONS: &str = "volume.beta.kubernetes.io/mount-options";
-/// Volumes whose mount options an annotation may tell.
+/// The sources that accept the mount options annotation.
 const MOUNTED_WITH_OPTIONS: [&str; 13] = [
     "gcePersistentDisk",
     "awsElasticBlockStore",
@@ -64,7 +64,7 @@ const MOUNTED_WITH_OPTIONS: [&str; 13] = [
     "photonPersistentDisk",
 ];
 
-/// The name of a CSI driver.
+/// Validates the name of a CSI driver.
 pub fn driver_name(place: &Place<'_>, errors: &mut Errors) {
     if place.is_empty() {
         errors.push(place.required(""));
@@ -89,7 +89,7 @@ fn access_modes(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// The spec of a claim, also of one in a template.
+/// Validates the spec of a claim or claim template.
 pub fn claim_spec(spec: &Place<'_>, errors: &mut Errors) {
     let modes = spec.child("accessModes");
     if modes.is_empty() {
@@ -156,7 +156,7 @@ pub fn volume(object: &Object) -> Errors {
     errors
 }
 
-/// What a volume is made of stays.
+/// Validates an update of a PersistentVolume. Its source is immutable.
 pub fn volume_change(new: &Object, old: &Object) -> Errors {
     const EXPAND: &str = "controllerExpandSecretRef";
     let mut errors = Errors::new();
@@ -167,7 +167,7 @@ pub fn volume_change(new: &Object, old: &Object) -> Errors {
         Value::Object(fields)
     };
     let (mut source_now, source_before) = (source(&now), source(&before));
-    // A secret for making a volume larger may come later, once.
+    // The expansion Secret may be added once.
     if source_before["csi"][EXPAND].is_null()
         && let Some(Value::Object(driver)) = source_now.get_mut("csi")
     {
@@ -195,7 +195,7 @@ pub fn volume_change(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// Labels of nodes that have had another name.
+/// Beta node labels and their GA names.
 const RENAMED_LABELS: [(&str, &str); 5] = [
     ("failure-domain.beta.kubernetes.io/zone", "topology.kubernetes.io/zone"),
     ("failure-domain.beta.kubernetes.io/region", "topology.kubernetes.io/region"),
@@ -204,7 +204,7 @@ const RENAMED_LABELS: [(&str, &str); 5] = [
     ("beta.kubernetes.io/instance-type", "node.kubernetes.io/instance-type"),
 ];
 
-/// An affinity with the names that labels have now.
+/// A node affinity with beta labels renamed to GA.
 fn with_present_names(affinity: &Value) -> Value {
     let mut affinity = affinity.clone();
     let terms = affinity.pointer_mut("/required/nodeSelectorTerms").and_then(Value::as_array_mut);
@@ -220,7 +220,8 @@ fn with_present_names(affinity: &Value) -> Value {
     affinity
 }
 
-/// A claim gets its volume and its class once; what is bound may grow.
+/// Validates an update of a claim. Its volume and class may be set once, and a bound claim may be
+/// resized.
 pub fn claim_change(new: &Object, old: &Object) -> Errors {
     const SIZE: [&str; 3] = ["resources", "requests", "storage"];
     let mut errors = Errors::new();
@@ -335,7 +336,7 @@ fn volume_source(spec: &Place<'_>, name: &str, errors: &mut Errors) {
             continue;
         }
         count += 1;
-        // A flexible volume beside another one goes unnoticed.
+        // kube-apiserver accepts `flexVolume` as a second source.
         if count > 1 && kind != "flexVolume" {
             let name = if kind == "cephfs" { "cephFS" } else { kind };
             let why = "may not specify more than 1 volume type";
@@ -421,7 +422,7 @@ fn topologies(list: &Place<'_>, errors: &mut Errors) {
             .iter()
             .map(|one| (one.child("key").text(), one.child("values").texts().into_iter().collect()))
             .collect();
-        // One without requirements is the same as none, as often as there are terms.
+        // kube-apiserver reports an empty term as a duplicate once per term.
         for _ in seen.iter().filter(|other| **other == own) {
             errors.push(requirements.duplicate_of(""));
         }
@@ -546,7 +547,7 @@ pub fn csi_node(object: &Object) -> Errors {
     errors
 }
 
-/// Drivers of a node that it had before stay as they are, but for what can be allocated.
+/// The existing drivers of a CSINode are immutable, except for `allocatable`.
 pub fn csi_node_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let drivers = |object| Place::of(object, "spec").child("drivers").items();
@@ -573,7 +574,7 @@ pub fn csi_node_change(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// What a driver can do for a node is settled with it.
+/// `attachRequired` and `volumeLifecycleModes` are immutable.
 pub fn csi_driver_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     for (field, name) in
@@ -585,7 +586,7 @@ pub fn csi_driver_change(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// Where there is room does not change, how much does.
+/// The topology and storage class are immutable.
 pub fn capacity_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [now, before] = [new, old].map(|object| Place::of(object, "nodeTopology"));
@@ -595,7 +596,7 @@ pub fn capacity_change(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// What is attached where does not change.
+/// The spec is immutable.
 pub fn attachment_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [now, before] = [new, old].map(|object| Place::of(object, "spec"));
@@ -648,7 +649,7 @@ pub fn capacity(object: &Object) -> Errors {
     errors
 }
 
-/// The amounts of a node.
+/// Validates the capacity and allocatable resources of a Node.
 pub fn node_resources(status: &Place<'_>, errors: &mut Errors) {
     for field in ["capacity", "allocatable"] {
         for (name, amount) in status.child(field).entries() {

@@ -1,4 +1,4 @@
-//! Rules of a pod's volumes and of their places in containers.
+//! Validation of a pod's volumes, volume mounts and volume devices.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use mainstay_machinery::names;
 use super::place::{Errors, Place};
 use super::{common, environment, selectors, sources, storage};
 
-/// Every kind of volume but `emptyDir`, in the order of the checks.
+/// All volume sources except `emptyDir`, in the order of validation.
 const SOURCES: [&str; 29] = [
     "hostPath",
     "gitRepo",
@@ -39,19 +39,19 @@ const SOURCES: [&str; 29] = [
     "ephemeral",
     "image",
 ];
-/// Kinds that messages about a second source call otherwise.
+/// Sources that the error about a second source spells differently.
 const OTHER_NAMES: [(&str, &str); 2] = [("cephfs", "cephFS"), ("downwardAPI", "downwarAPI")];
 const MOST_TOKEN_SECONDS: i64 = 1 << 32;
 const LEAST_TOKEN_SECONDS: i64 = 600;
 const KEY_TYPES: [&str; 6] =
     ["RSA3072", "RSA4096", "ECDSAP256", "ECDSAP384", "ECDSAP521", "ED25519"];
 
-/// The volumes without mistakes of their own, by name; whether a block device can be one.
+/// The valid volumes by name, and whether each can be a block device.
 #[derive(Debug, Default)]
 pub struct Volumes(BTreeMap<String, bool>);
 
 impl Volumes {
-    /// The rules of `volumes`; `pod` is the name of the pod, when it has one.
+    /// Validates `volumes`. `pod` is the pod's name, or empty.
     pub fn check(place: &Place<'_>, pod: &str, errors: &mut Errors) -> Volumes {
         let mut volumes = Volumes::default();
         let made: Vec<String> = place
@@ -83,7 +83,7 @@ impl Volumes {
         volumes
     }
 
-    /// `volumeMounts` of a container.
+    /// Validates the `volumeMounts` of a container.
     pub fn mounts(&self, container: &Place<'_>, errors: &mut Errors) {
         let list = container.child("volumeMounts");
         let devices = container.child("volumeDevices").items();
@@ -111,7 +111,7 @@ impl Volumes {
         }
     }
 
-    /// `volumeDevices` of a container.
+    /// Validates the `volumeDevices` of a container.
     pub fn devices(&self, container: &Place<'_>, errors: &mut Errors) {
         let mounts = container.child("volumeMounts").items();
         let (mut names, mut paths): (Vec<&str>, Vec<&str>) = (Vec::new(), Vec::new());
@@ -192,7 +192,7 @@ fn propagation(mount: &Place<'_>, container: &Place<'_>, list: &Place<'_>, error
     }
 }
 
-/// Exactly one kind, and the rules of that.
+/// Requires exactly one source, and validates it.
 fn source(volume: &Place<'_>, pod: &str, errors: &mut Errors) {
     let mut count = 0;
     let empty = volume.child("emptyDir");
@@ -331,7 +331,7 @@ fn projected(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Two files can't have one path.
+/// Projected files must have distinct paths.
 fn claim_path<'a>(
     path: &'a str,
     shown: &str,

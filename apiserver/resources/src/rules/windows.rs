@@ -1,4 +1,4 @@
-//! Rules of the system that a pod is for: what Windows has and Linux has not, and the other way.
+//! Validation of the fields that depend on a pod's operating system.
 
 use mainstay_machinery::names;
 
@@ -6,7 +6,7 @@ use super::containers::all_containers;
 use super::place::{Errors, Place};
 
 const NOT_FOR_WINDOWS: &str = "cannot be set for a windows pod";
-/// Fields of the pod itself, and of its security context, in the order of the checks.
+/// Pod-level fields that Windows pods cannot set, in the order of validation.
 const OF_PODS: [&str; 15] = [
     "securityContext.appArmorProfile",
     "securityContext.seLinuxOptions",
@@ -40,7 +40,7 @@ const MOST_SPEC_BYTES: usize = 64 * 1024;
 const MOST_DOMAIN_BYTES: usize = 255;
 const MOST_USER_BYTES: usize = 104;
 
-/// What a pod for `os` can't have.
+/// Refuses the fields that a pod for `os` cannot set.
 pub fn system(spec: &Place<'_>, os: &str, errors: &mut Errors) {
     if os == "linux" {
         let why = "windows options cannot be set for a linux pod";
@@ -70,7 +70,7 @@ pub fn system(spec: &Place<'_>, os: &str, errors: &mut Errors) {
     }
 }
 
-/// `windowsOptions` of a security context.
+/// Validates the `windowsOptions` of a security context.
 pub fn options(place: &Place<'_>, errors: &mut Errors) {
     let [name, text, user] = ["gmsaCredentialSpecName", "gmsaCredentialSpec", "runAsUserName"]
         .map(|own| place.child(own));
@@ -134,7 +134,7 @@ fn is_domain(name: &str) -> bool {
     name.split('.').all(|label| names::dns_label(&label.to_lowercase()).is_empty())
 }
 
-/// Containers that run as processes of the host: all or none.
+/// Either all containers are host process containers or none is.
 pub fn host_processes(spec: &Place<'_>, errors: &mut Errors) {
     const WISH: [&str; 3] = ["securityContext", "windowsOptions", "hostProcess"];
     let (whole, containers) = (spec.below(&WISH), all_containers(spec));

@@ -1,4 +1,5 @@
-//! Rules of what keeps pods running: deployments and the like, replication controllers.
+//! Validation of Deployments, ReplicaSets, DaemonSets, ReplicationControllers and
+//! ControllerRevisions.
 
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
@@ -11,7 +12,7 @@ use super::{common, pods, selectors};
 const SELECTOR: &str = "metav1.LabelSelector";
 const NO_MATCH: &str = "`selector` does not match template `labels`";
 
-/// A selector that must be there and select something.
+/// Requires a valid, non-empty selector.
 pub fn selector(spec: &Place<'_>, kind: &str, errors: &mut Errors) {
     let place = spec.child("selector");
     if !place.is_set() {
@@ -25,7 +26,7 @@ pub fn selector(spec: &Place<'_>, kind: &str, errors: &mut Errors) {
     }
 }
 
-/// The template, which the selector must match.
+/// Validates the template, which the selector must match.
 fn template(spec: &Place<'_>, kind: &str, errors: &mut Errors) {
     let selector = spec.child("selector");
     if selectors::is_broken(&selector) {
@@ -38,7 +39,7 @@ fn template(spec: &Place<'_>, kind: &str, errors: &mut Errors) {
     pods::restarted(&place.child("spec"), kind, errors);
 }
 
-/// A selector that can be read chooses the pods that are made from the template.
+/// Requires a valid selector to match the template's labels.
 pub fn matching_labels(selector: &Place<'_>, template: &Place<'_>, errors: &mut Errors) {
     let everything = selector.is_set() && selectors::selects_everything(selector);
     if !everything && !selectors::matches(selector, &pods::labels_of_template(template)) {
@@ -189,7 +190,7 @@ pub fn controller_revision(object: &Object) -> Errors {
     errors
 }
 
-/// The data of a controller's revision is any object.
+/// The data of a ControllerRevision must be a JSON object.
 pub fn new_controller_revision(object: &Object) -> Errors {
     let data = Place::of(object, "data");
     match data.value() {

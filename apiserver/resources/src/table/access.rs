@@ -1,4 +1,4 @@
-//! Cells of who may do what: bindings, certificates, admission, flow control and API services.
+//! Table cells of RBAC, certificates, admission, flow control and APIServices.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -12,7 +12,7 @@ pub(super) fn binding_role(object: &Object, _now: i64) -> Value {
     format!("{}/{}", part("kind"), part("name")).into()
 }
 
-/// The subjects of a kind; service accounts with their namespace.
+/// The subjects of one kind. ServiceAccounts include their namespace.
 pub(super) fn subjects(object: &Object, kind: &str) -> Value {
     let subjects = object::list(object, "subjects").iter().filter_map(Value::as_object);
     let named = subjects.filter(|subject| object::text(subject, "kind") == kind).map(|subject| {
@@ -30,7 +30,7 @@ pub(super) fn certificate_duration(object: &Object, _now: i64) -> Value {
     seconds.map_or_else(|| "<none>".to_owned(), duration_text).into()
 }
 
-/// What was decided about a request for a certificate, and what became of it.
+/// The state of a CertificateSigningRequest, such as `Approved,Issued`.
 pub(super) fn certificate_condition(object: &Object, _now: i64) -> Value {
     let is = |kind: &str| condition(object, kind).is_some();
     let decision = match (is("Denied"), is("Approved")) {
@@ -47,7 +47,7 @@ pub(super) fn flow_schema_dangling(object: &Object, _now: i64) -> Value {
     condition(object, "Dangling").map_or("?", |dangling| object::text(dangling, "status")).into()
 }
 
-/// Flow schemas are shown in the order in which they are tried.
+/// Sorts FlowSchemas in matching order.
 pub(super) fn sort_flow_schemas(objects: &mut [Object]) {
     objects.sort_by_cached_key(|object| {
         let precedence = object::integer_at(object, &["spec", "matchingPrecedence"]);
@@ -61,7 +61,7 @@ pub(super) fn policy_parameter_kind(object: &Object, _now: i64) -> Value {
     format!("{}/{}", object::text(kind, "apiVersion"), object::text(kind, "kind")).into()
 }
 
-/// Which parameter a binding uses: `namespace/name`, or by which labels.
+/// The parameter of a binding: `namespace/name` or a selector.
 pub(super) fn policy_parameter(object: &Object, _now: i64) -> Value {
     let parameter = object::at(object, &["spec", "paramRef"]).and_then(Value::as_object);
     let Some(parameter) = parameter else { return "<unset>".into() };
@@ -75,7 +75,7 @@ pub(super) fn policy_parameter(object: &Object, _now: i64) -> Value {
     }
 }
 
-/// A label selector as kube-apiserver writes the structure itself.
+/// Formats a label selector as its Go `String` method does.
 fn selector_as_go_has_it(selector: &Object) -> String {
     let mut labels = String::new();
     for (key, value) in object::map(selector, "matchLabels").into_iter().flatten() {
@@ -96,7 +96,7 @@ fn selector_as_go_has_it(selector: &Object) -> String {
     )
 }
 
-/// `namespace/name` of the service behind an API; `Local` when it is this server.
+/// The `namespace/name` of an APIService's Service, or `Local`.
 pub(super) fn api_service_reference(object: &Object, _now: i64) -> Value {
     let service = object::at(object, &["spec", "service"]).and_then(Value::as_object);
     let Some(service) = service else { return "Local".into() };

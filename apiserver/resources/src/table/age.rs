@@ -1,4 +1,4 @@
-//! Ages as kubectl shows them: two units while they are young, one later.
+//! Formats ages as kubectl does: two units for short durations, one for long ones.
 
 use mainstay_machinery::clock::parse_time;
 use mainstay_machinery::object;
@@ -28,7 +28,7 @@ pub fn duration_text(seconds: i64) -> String {
         small => format!("{large}{large_unit}{small}{small_unit}"),
     };
     match seconds {
-        // Clocks differ a little.
+        // Tolerate a second of clock skew.
         ..-1 => "<invalid>".to_owned(),
         -1..0 => "0s".to_owned(),
         s if s < 2 * MINUTE => format!("{s}s"),

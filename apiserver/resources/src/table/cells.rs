@@ -1,14 +1,14 @@
-//! The functions that `columns.txt` names, by their words.
+//! The cell functions that `columns.txt` refers to by name.
 
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 
 use super::{access, events, jobs, metrics, network, nodes, pods, previews, storage, workloads};
 
-/// Makes a cell of an object; the time is now, in seconds since 1970.
+/// Computes a cell from an object and the current Unix time in seconds.
 pub(super) type CellFunction = fn(&Object, i64) -> Value;
 
-/// The function of this word.
+/// The cell function with this name.
 pub(super) fn function(word: &str) -> Option<CellFunction> {
     Some(match word {
         "pod_ready" => pods::ready,

@@ -1,4 +1,4 @@
-//! Cells of events, in either of their versions.
+//! Table cells of Events in both API groups.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -6,7 +6,7 @@ use mainstay_machinery::object::Object;
 
 use super::age_of_time;
 
-/// The first of these fields that says something.
+/// The first of these fields that is not empty.
 fn first<'a>(object: &'a Object, names: &[&str]) -> &'a str {
     names.iter().map(|name| object::text(object, name)).find(|text| !text.is_empty()).unwrap_or("")
 }
@@ -34,7 +34,7 @@ fn involved(object: &Object) -> Option<&Object> {
     object::map(object, "involvedObject").or_else(|| object::map(object, "regarding"))
 }
 
-/// `kind/name` of what the event is about.
+/// The `kind/name` of the involved object.
 pub(super) fn about(object: &Object, _now: i64) -> Value {
     let Some(involved) = involved(object) else { return "".into() };
     let kind = object::text(involved, "kind").to_lowercase();
@@ -44,7 +44,7 @@ pub(super) fn about(object: &Object, _now: i64) -> Value {
     }
 }
 
-/// The part of the object that the event is about.
+/// The field path within the involved object.
 pub(super) fn part(object: &Object, _now: i64) -> Value {
     involved(object).map_or("", |involved| object::text(involved, "fieldPath")).into()
 }
@@ -63,7 +63,7 @@ pub(super) fn count(object: &Object, _now: i64) -> Value {
     }
 }
 
-/// Who reports the event, and from where.
+/// The reporting component and host.
 pub(super) fn source(object: &Object, _now: i64) -> Value {
     let part = |name: &str| {
         let core = object::text_at(object, &["source", name]);

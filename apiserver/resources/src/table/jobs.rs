@@ -1,4 +1,4 @@
-//! Cells of jobs and cron jobs.
+//! Table cells of Jobs and CronJobs.
 
 use mainstay_json::Value;
 use mainstay_machinery::clock::parse_time;
@@ -8,7 +8,7 @@ use mainstay_machinery::object::Object;
 use super::nodes::condition;
 use super::{age_of_time, duration_text};
 
-/// What the job is doing: the first of these that holds.
+/// The Job's status: the first of these states that applies.
 pub(super) fn status(object: &Object, _now: i64) -> Value {
     let holds = |kind: &str| {
         condition(object, kind).is_some_and(|one| object::text(one, "status") == "True")

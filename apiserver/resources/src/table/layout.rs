@@ -1,5 +1,5 @@
-//! Reads `columns.txt`, which describes its own words: the columns of every resource, and how the
-//! cell of an object is made.
+//! Parses `columns.txt`, which defines the columns of every resource and how each cell is computed.
+//! The file documents its own syntax.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -21,11 +21,11 @@ const AGE_LINE: &str = "Age | string | @ObjectMeta.creationTimestamp | age";
 #[derive(Debug)]
 pub(super) struct Layouts {
     all: Vec<Layout>,
-    /// By `group/plural`.
+    /// Indices into `all`, by `group/plural`.
     places: HashMap<&'static str, usize>,
 }
 
-/// What the tables of one resource look like.
+/// The columns of one resource.
 #[derive(Debug, Default)]
 pub(super) struct Layout {
     columns: Vec<Column>,
@@ -46,7 +46,7 @@ struct Column {
 #[derive(Debug)]
 enum Description {
     Text(&'static str),
-    /// A field's own description, without this sentence.
+    /// The field's OpenAPI description, with the suffix `without` removed.
     Field {
         type_name: String,
         field: &'static str,
@@ -54,7 +54,7 @@ enum Description {
     },
 }
 
-/// How a cell is made of an object. Paths lead through fields; a text stands for what is absent.
+/// How a cell is computed. A string operand is the fallback for an absent field.
 #[derive(Debug)]
 enum Cell {
     Text(Path, &'static str),
@@ -70,7 +70,7 @@ enum Cell {
 
 type Path = Vec<&'static str>;
 
-/// The tables, read at the first use.
+/// The layouts, parsed on first use.
 pub(super) fn layouts() -> &'static Layouts {
     static READ: LazyLock<Layouts> =
         LazyLock::new(|| parse(COLUMNS).expect("the embedded columns are tested to be readable"));
@@ -78,7 +78,7 @@ pub(super) fn layouts() -> &'static Layouts {
 }
 
 impl Layouts {
-    /// The tables of a resource; the last resort is its name and when it was created.
+    /// The layout of a resource. The default has only the name and creation time.
     pub(super) fn of(&self, group: &str, plural: &str) -> &Layout {
         let place = self.places.get(format!("{group}/{plural}").as_str());
         &self.all[place.copied().unwrap_or(0)]
@@ -159,7 +159,7 @@ fn or(text: String, otherwise: &'static str) -> Value {
     if text.is_empty() { otherwise.into() } else { text.into() }
 }
 
-/// Reads the text; its first line is a title.
+/// Parses the file. Its first line is a title.
 fn parse(text: &'static str) -> Result<Layouts, String> {
     let mut layouts = Layouts { all: Vec::new(), places: HashMap::new() };
     for (index, line) in text.lines().enumerate().skip(1) {

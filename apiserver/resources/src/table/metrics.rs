@@ -1,4 +1,4 @@
-//! Cells of autoscalers.
+//! Table cells of HorizontalPodAutoscalers.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -7,7 +7,7 @@ use mainstay_machinery::object::Object;
 use super::some_of;
 use crate::autoscalers;
 
-/// At most so many metrics are listed; the rest is a number.
+/// The most metrics listed. The rest are counted.
 const LISTED_METRICS: usize = 2;
 
 pub(super) fn reference(object: &Object, _now: i64) -> Value {
@@ -15,8 +15,8 @@ pub(super) fn reference(object: &Object, _now: i64) -> Value {
     format!("{}/{}", part("kind"), part("name")).into()
 }
 
-/// `current/target` of the metrics, which an object of version 1 has in other places.
-#[allow(clippy::only_used_in_recursion)] // all columns are told the time
+/// `current/target` of each metric. A `v1` object is converted first.
+#[allow(clippy::only_used_in_recursion)] // every cell function takes the time
 pub(super) fn targets(object: &Object, now: i64) -> Value {
     if object::text(object, "apiVersion") == "autoscaling/v1" {
         let mut newer = object.clone();

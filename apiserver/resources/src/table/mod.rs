@@ -1,5 +1,5 @@
-//! Tables for people: which columns a resource has, and what an object shows in them. `columns.txt`
-//! says both, `layout.rs` reads it; the files beside them hold what it takes a function to tell.
+//! `Table` responses: the columns of each resource and the cells of each object. `columns.txt`
+//! defines both, `layout.rs` parses it, and the other modules hold the cells that need code.
 
 mod access;
 mod age;
@@ -20,7 +20,7 @@ use layout::layouts;
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 
-/// A cell: text, a number or a boolean.
+/// The cells of a row: strings, numbers or booleans.
 pub(crate) type Cells = Vec<Value>;
 
 /// `columnDefinitions` of a resource's tables.
@@ -33,12 +33,12 @@ pub fn cells(group: &str, plural: &str, object: &Object, now_unix_seconds: i64) 
     layouts().of(group, plural).cells(object, now_unix_seconds)
 }
 
-/// What a row says beside its cells: that a pod has ended.
+/// The conditions of a row. Only terminated pods have one.
 pub fn conditions(group: &str, plural: &str, object: &Object) -> Vec<Value> {
     if (group, plural) == ("", "pods") { pods::conditions(object) } else { Vec::new() }
 }
 
-/// The order in which the rows of a list are shown, where it is not that of the list.
+/// Sorts the rows of a resource that has its own order.
 pub fn sort(group: &str, plural: &str, objects: &mut [Object]) {
     if has_own_order(group, plural) {
         access::sort_flow_schemas(objects);
@@ -50,7 +50,7 @@ pub fn has_own_order(group: &str, plural: &str) -> bool {
     (group, plural) == ("flowcontrol.apiserver.k8s.io", "flowschemas")
 }
 
-/// Some of many: the first ones, and how many more there are.
+/// Joins the first `limit` items and counts the rest.
 fn some_of(mut all: Vec<String>, shown: usize, separator: &str, count: usize) -> String {
     if count <= shown {
         return all.join(separator);
@@ -59,7 +59,7 @@ fn some_of(mut all: Vec<String>, shown: usize, separator: &str, count: usize) ->
     format!("{} + {} more...", all.join(separator), count - shown)
 }
 
-/// The columns of a resource, one by one.
+/// The column definitions of a resource.
 #[cfg(test)]
 fn columns_of(group: &str, plural: &str) -> Vec<Value> {
     column_definitions(group, plural).as_array().cloned().unwrap_or_default()
@@ -79,7 +79,7 @@ mod tests {
         for row in Schema::builtin().resources() {
             let columns = columns_of(&row.group, &row.plural);
             let cells = cells(&row.group, &row.plural, &object, 0);
-            // An address has a cell without a column.
+            // An IPAddress has one more cell than columns.
             let surplus = usize::from(row.plural == "ipaddresses");
             assert_eq!(columns.len() + surplus, cells.len(), "{}", row.plural);
         }
@@ -88,10 +88,10 @@ mod tests {
     #[cfg(feature = "explain-docs")]
     #[test]
     fn every_column_is_described() {
-        // What describes fields knows none of the versions that are off by default.
+        // Versions that are off by default have no field descriptions.
         for row in Schema::builtin().resources().iter().filter(|row| !row.on_request) {
             for column in columns_of(&row.group, &row.plural) {
-                // Those that kube-apiserver does not describe either.
+                // kube-apiserver has no description for these either.
                 let bare = ["Handler", "BinaryVersion", "EmulationVersion"];
                 let described =
                     column["description"] != "" || bare.iter().any(|name| column["name"] == *name);

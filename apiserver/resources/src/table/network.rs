@@ -1,4 +1,4 @@
-//! Cells of services, their endpoints, ingresses and addresses.
+//! Table cells of Services, endpoints, Ingresses and IPAddresses.
 
 use std::collections::BTreeSet;
 
@@ -8,14 +8,14 @@ use mainstay_machinery::object::Object;
 
 use super::some_of;
 
-/// At most so many addresses, ports or hosts are listed; the rest is a number.
+/// The most addresses, ports or hosts listed. The rest are counted.
 const LISTED: usize = 3;
 
 fn text<'a>(value: &'a Value, name: &str) -> &'a str {
     value.get(name).and_then(Value::as_str).unwrap_or("")
 }
 
-/// Texts joined by commas; `<none>` of none.
+/// Joins strings with commas; `<none>` for an empty list.
 fn joined(list: &[Value]) -> String {
     let texts: Vec<&str> = list.iter().filter_map(Value::as_str).collect();
     if texts.is_empty() { "<none>".to_owned() } else { texts.join(",") }
@@ -44,7 +44,7 @@ pub(super) fn service_external_address(object: &Object, _now: i64) -> Value {
     }
 }
 
-/// Addresses or host names in `status.loadBalancer`, in order.
+/// The sorted addresses or host names in `status.loadBalancer`.
 pub(super) fn load_balancer_addresses(object: &Object) -> String {
     let ingress = object::list_at(object, &["status", "loadBalancer", "ingress"]);
     let address = |one: &Value| match (text(one, "ip"), text(one, "hostname")) {
@@ -68,7 +68,7 @@ pub(super) fn service_ports(object: &Object, _now: i64) -> Value {
     if told.is_empty() { "<none>".into() } else { told.join(",").into() }
 }
 
-/// `address:port` of all that is ready.
+/// The `address:port` pairs of the ready addresses.
 pub(super) fn endpoints(object: &Object, _now: i64) -> Value {
     let subsets = object::list(object, "subsets");
     if subsets.is_empty() {
@@ -118,7 +118,7 @@ pub(super) fn slice_addresses(object: &Object, _now: i64) -> Value {
     some_or_unset(addresses.filter_map(Value::as_str).map(str::to_owned).collect())
 }
 
-/// The hosts of the rules; a rule without one is counted among those that are not shown.
+/// The hosts of the rules. A rule without a host is counted but not listed.
 pub(super) fn ingress_hosts(object: &Object, _now: i64) -> Value {
     let rules = object::list_at(object, &["spec", "rules"]);
     let mut shown: Vec<String> = Vec::new();
@@ -154,7 +154,7 @@ pub(super) fn ingress_class_parameters(object: &Object, _now: i64) -> Value {
     }
 }
 
-/// `resource.group/namespace/name` of what has an address.
+/// The `resource.group/namespace/name` of an IPAddress's parent.
 pub(super) fn address_parent(object: &Object, _now: i64) -> Value {
     let parent = object::at(object, &["spec", "parentRef"]).and_then(Value::as_object);
     let Some(parent) = parent else { return "<none>".into() };

@@ -1,4 +1,4 @@
-//! Cells of nodes and of the control plane's components.
+//! Table cells of Nodes and ComponentStatuses.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -24,7 +24,7 @@ pub(super) fn status(object: &Object, _now: i64) -> Value {
     text.into()
 }
 
-/// Told by labels: `node-role.kubernetes.io/ROLE`, or `kubernetes.io/role` with the role as value.
+/// The roles from the labels `node-role.kubernetes.io/ROLE` and `kubernetes.io/role`.
 pub(super) fn roles(object: &Object, _now: i64) -> Value {
     const PREFIX: &str = "node-role.kubernetes.io/";
     let mut roles: Vec<&str> = Vec::new();
@@ -48,7 +48,7 @@ pub(super) fn address(object: &Object, kind: &str) -> Value {
     found.map_or("<none>", |one| object::text(one, "address")).into()
 }
 
-/// What a component says of its health.
+/// A field of a component's `Healthy` condition.
 pub(super) fn component(object: &Object, part: &str) -> Value {
     let conditions = object::list(object, "conditions").iter();
     let mut conditions = conditions.filter_map(Value::as_object);

@@ -1,4 +1,4 @@
-//! Cells of pods: how many containers are ready, and what the pod as a whole is doing.
+//! Table cells of Pods.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
@@ -6,18 +6,18 @@ use mainstay_machinery::object::Object;
 
 use super::age_of_time;
 
-/// Ready containers of all.
+/// `ready/total` containers.
 pub(super) fn ready(pod: &Object, _now: i64) -> Value {
     let summary = Summary::of(pod);
     format!("{}/{}", summary.ready, summary.total).into()
 }
 
-/// What the pod is doing, or why not.
+/// The pod's phase, or a more specific reason.
 pub(super) fn status(pod: &Object, _now: i64) -> Value {
     Summary::of(pod).reason.into()
 }
 
-/// How often containers were restarted, and when the last one was.
+/// The restart count and the time since the last restart.
 pub(super) fn restarts(pod: &Object, now: i64) -> Value {
     let summary = Summary::of(pod);
     match summary.last_restart {
@@ -37,7 +37,7 @@ pub(super) fn address(pod: &Object, _now: i64) -> Value {
     }
 }
 
-/// That a pod has ended, and how.
+/// The row condition of a terminated pod.
 pub(super) fn conditions(pod: &Object) -> Vec<Value> {
     let (reason, message) = match object::text_at(pod, &["status", "phase"]) {
         "Succeeded" => ("Succeeded", "The pod has completed successfully."),
@@ -53,7 +53,7 @@ struct Summary<'a> {
     reason: String,
     restarts: i64,
     last_restart: Option<&'a str>,
-    /// Those of init containers that go on running beside the others.
+    /// The restarts of sidecar containers.
     sidecar_restarts: i64,
     last_sidecar_restart: Option<&'a str>,
 }
@@ -71,7 +71,7 @@ fn is_true(condition: &Value, kind: &str) -> bool {
     text("type") == kind && text("status") == "True"
 }
 
-/// Why a container has ended: its own reason, or its signal or exit code.
+/// The reason of a termination, or its signal or exit code.
 fn end_reason(terminated: &Object, prefix: &str) -> String {
     match object::text(terminated, "reason") {
         "" => match object::integer_at(terminated, &["signal"]) {
@@ -114,7 +114,7 @@ impl<'a> Summary<'a> {
         }
     }
 
-    /// Gives whether initialization goes on (or has failed).
+    /// Returns whether initialization is still in progress or has failed.
     fn add_init_containers(&mut self, pod: &'a Object, sidecars: &[&str]) -> bool {
         let statuses = object::list_at(pod, &["status", "initContainerStatuses"]);
         let count = object::list_at(pod, &["spec", "initContainers"]).len();
@@ -148,7 +148,7 @@ impl<'a> Summary<'a> {
 
     fn add_containers(&mut self, pod: &'a Object) {
         let mut running = false;
-        // Init containers that have done their work count no more.
+        // Restarts of completed init containers no longer count.
         self.restarts = self.sidecar_restarts;
         self.last_restart = self.last_sidecar_restart;
         for container in object::list_at(pod, &["status", "containerStatuses"]).iter().rev() {
@@ -201,14 +201,14 @@ fn is_initialized(pod: &Object) -> bool {
     conditions.iter().any(|condition| is_true(condition, "Initialized"))
 }
 
-/// Init containers that go on running beside the others.
+/// The names of the sidecar containers.
 fn restartable_init_containers(pod: &Object) -> Vec<&str> {
     let containers = object::list_at(pod, &["spec", "initContainers"]).iter();
     let always = |one: &&Value| one.get("restartPolicy").and_then(Value::as_str) == Some("Always");
     containers.filter(always).filter_map(|one| one.get("name").and_then(Value::as_str)).collect()
 }
 
-/// Further conditions that are fulfilled, of all.
+/// `satisfied/total` readiness gates.
 pub(super) fn readiness_gates(pod: &Object, _now: i64) -> Value {
     let gates = object::list_at(pod, &["spec", "readinessGates"]);
     if gates.is_empty() {

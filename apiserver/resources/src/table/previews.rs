@@ -1,4 +1,4 @@
-//! Cells of kinds that exist only in alpha and beta versions.
+//! Table cells of the kinds that exist only in alpha and beta versions.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -54,7 +54,7 @@ pub(super) fn function(word: &str) -> Option<CellFunction> {
     })
 }
 
-/// A condition that is true.
+/// The condition of this type, if it is true.
 fn holds<'a>(object: &'a Object, kind: &str) -> Option<&'a Object> {
     condition(object, kind).filter(|condition| object::text(condition, "status") == "True")
 }
@@ -63,7 +63,7 @@ fn completed(object: &Object) -> Option<&Object> {
     holds(object, "Complete")
 }
 
-/// What all pools have of something; for texts, how many have one.
+/// The sum of a field over all pools. For a string field, the number of pools that set it.
 fn sum(object: &Object, field: &str) -> Value {
     let has_answer = object::at(object, &["status"]).is_some_and(|status| !status.is_null());
     if !has_answer || holds(object, "Failed").is_some() {

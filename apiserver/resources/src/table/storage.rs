@@ -1,10 +1,10 @@
-//! Cells of volumes, claims and classes of storage.
+//! Table cells of PersistentVolumes, claims and storage classes.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-/// The access modes, in the order in which they are told, and how people write them.
+/// The access modes in display order, with their abbreviations.
 const ACCESS_MODES: [(&str, &str); 4] = [
     ("ReadWriteOnce", "RWO"),
     ("ReadOnlyMany", "ROX"),
@@ -12,7 +12,7 @@ const ACCESS_MODES: [(&str, &str); 4] = [
     ("ReadWriteOncePod", "RWOP"),
 ];
 
-/// `accessModes` below a path.
+/// The abbreviated `accessModes` of the structure at `path`.
 pub(super) fn access_modes(object: &Object, path: &[&str]) -> Value {
     let modes = object::at(object, path).and_then(|owner| owner.get("accessModes"));
     let has = |mode: &str| {
@@ -37,7 +37,7 @@ pub(super) fn volume_claim(object: &Object, _now: i64) -> Value {
     told.unwrap_or_default().into()
 }
 
-/// The class of a volume or claim. An annotation was its place once, and comes first.
+/// The storage class of a volume or claim. The beta annotation takes precedence.
 pub(super) fn class_of(object: &Object, _now: i64) -> Value {
     const ANNOTATION: &str = "volume.beta.kubernetes.io/storage-class";
     let annotated = object::at(object, &["metadata", "annotations", ANNOTATION]);
@@ -51,7 +51,7 @@ fn is_bound(claim: &Object) -> bool {
     !object::text_at(claim, &["spec", "volumeName"]).is_empty()
 }
 
-/// What the claim's volume holds, once it has one.
+/// The capacity of a bound claim.
 pub(super) fn claim_capacity(object: &Object, _now: i64) -> Value {
     match object::text_at(object, &["status", "capacity", "storage"]) {
         _ if !is_bound(object) => "".into(),
@@ -64,7 +64,7 @@ pub(super) fn claim_access_modes(object: &Object, _now: i64) -> Value {
     if is_bound(object) { access_modes(object, &["status"]) } else { "".into() }
 }
 
-/// The name of a class, and whether it is the default one.
+/// The name of a class, marked if it is the default.
 pub(super) fn class_name(object: &Object, annotation: &str) -> Value {
     let is_marked = |annotation: &str| {
         object::text_at(object, &["metadata", "annotations", annotation]) == "true"

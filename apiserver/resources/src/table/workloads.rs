@@ -1,4 +1,4 @@
-//! Cells of workloads, configuration, quotas and claims of devices.
+//! Table cells of workloads, ConfigMaps, ResourceQuotas and ResourceClaims.
 
 use mainstay_json::{Text, Value};
 use mainstay_machinery::object;
@@ -29,7 +29,7 @@ pub(super) fn config_map_entries(object: &Object, _now: i64) -> Value {
     (entries("data") + entries("binaryData")).into()
 }
 
-/// `resource: used/hard` of the resources that are limits, or of those that are not.
+/// `resource: used/hard` of either the `limits.*` resources or all others.
 pub(super) fn quota(object: &Object, limits: bool) -> Value {
     let Some(hard) = object::at(object, &["status", "hard"]).and_then(Value::as_object) else {
         return "".into();
@@ -49,7 +49,7 @@ pub(super) fn quota(object: &Object, limits: bool) -> Value {
     told.collect::<Vec<_>>().join(", ").into()
 }
 
-/// Whether a claim has devices, and whether somebody uses them.
+/// The state of a ResourceClaim, such as `allocated,reserved`.
 pub(super) fn resource_claim_state(object: &Object, _now: i64) -> Value {
     let deleted = object::is_being_deleted(object);
     let allocated = object::at(object, &["status", "allocation"]).is_some_and(|one| !one.is_null());

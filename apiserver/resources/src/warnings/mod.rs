@@ -1,5 +1,4 @@
-//! What is allowed and yet worth a word: warnings about new and changed objects, in the words of
-//! kube-apiserver.
+//! Warnings about valid objects on create and update, with kube-apiserver's texts.
 
 mod ports;
 mod templates;
@@ -31,7 +30,7 @@ const ENDPOINT_CONTROLLERS: [&str; 3] = [
 const MOST_COMPLETIONS: i64 = 100_000;
 const MOST_PARALLELISM: i64 = 10_000;
 
-/// The warnings about an object; `old` is what it replaces.
+/// The warnings for a create, or for an update of `old`.
 pub fn of(row: &Resource, object: &Object, old: Option<&Object>) -> Vec<String> {
     let (spec, metadata) = (Place::of(object, "spec"), Place::of(object, "metadata"));
     match (row.group.as_str(), row.plural.as_str()) {
@@ -65,7 +64,7 @@ pub fn of(row: &Resource, object: &Object, old: Option<&Object>) -> Vec<String> 
     }
 }
 
-/// The warnings about an object whose status was updated.
+/// The warnings for a status update.
 pub fn of_status(row: &Resource, object: &Object) -> Vec<String> {
     match (row.group.as_str(), row.plural.as_str()) {
         ("", "services") | ("networking.k8s.io", "ingresses") => {
@@ -79,7 +78,7 @@ pub fn of_status(row: &Resource, object: &Object) -> Vec<String> {
     }
 }
 
-/// A resource that makes pods: warned of when its template may have changed.
+/// The warnings for a workload. Those about the template appear only if the spec changed.
 fn workload(plural: &str, object: &Object, old: Option<&Object>) -> Vec<String> {
     let generation = ["metadata", "generation"];
     let counted: &[&str] = if plural == "daemonsets" { &TEMPLATE_GENERATION } else { &generation };
@@ -176,7 +175,7 @@ fn service(metadata: &Place<'_>, spec: &Place<'_>) -> Vec<String> {
     warnings
 }
 
-/// A certificate and its key should be ones, and belong together.
+/// Warns if a TLS Secret does not hold a PEM certificate and key.
 fn secret(secret: &Object) -> Vec<String> {
     if object::text(secret, "type") != "kubernetes.io/tls" {
         return Vec::new();
@@ -203,7 +202,7 @@ fn service_account(metadata: &Place<'_>, old: Option<&Object>) -> Vec<String> {
     )]
 }
 
-/// Controllers write addresses as they should be.
+/// Objects from the built-in controllers need no address warnings.
 fn is_by_controller(object: &Object, label: &str) -> bool {
     let maker = object::text_at(object, &["metadata", "labels", label]);
     ENDPOINT_CONTROLLERS.contains(&maker)
@@ -252,7 +251,7 @@ fn node(spec: &Place<'_>) -> Vec<String> {
     warnings
 }
 
-/// More asked for than allowed makes no sense.
+/// Warns about requests above the corresponding limits.
 fn quota(hard: &Place<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     for resource in ["cpu", "memory", "storage", "ephemeral-storage"] {

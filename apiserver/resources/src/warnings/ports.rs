@@ -1,4 +1,4 @@
-//! Warnings about ports of containers that stand in each other's way.
+//! Warnings about conflicting container ports.
 
 use crate::rules::containers::all_containers;
 use crate::rules::place::Place;
@@ -55,7 +55,7 @@ fn clash(port: &Place<'_>, other: &Place<'_>) -> Option<&'static str> {
     }
 }
 
-/// The port as kube-apiserver shows it in this one place.
+/// Formats a port as Go's `%+v` does.
 fn shown(port: &Place<'_>) -> String {
     let text = |name: &str| port.child(name).text();
     format!(

@@ -1,4 +1,4 @@
-//! Warnings about pods and the templates that they are made from.
+//! Warnings about Pods and pod templates.
 
 use mainstay_machinery::names;
 use mainstay_machinery::schema::quantity::Quantity;
@@ -14,7 +14,7 @@ const PREFERRED: &str = "preferredDuringSchedulingIgnoredDuringExecution";
 const SECCOMP: &str = "non-functional in v1.27+; use the \"seccompProfile\" field instead";
 const APPARMOR: &str = "deprecated since v1.30; use the \"appArmorProfile\" field instead";
 
-/// Labels of nodes that have a successor, and what is said of them.
+/// Deprecated node labels and their warnings.
 const OLD_LABELS: [(&str, &str); 7] = [
     ("beta.kubernetes.io/arch", "deprecated since v1.14; use \"kubernetes.io/arch\" instead"),
     ("beta.kubernetes.io/os", "deprecated since v1.14; use \"kubernetes.io/os\" instead"),
@@ -37,7 +37,7 @@ const OLD_LABELS: [(&str, &str); 7] = [
     ),
 ];
 
-/// Annotations of pods that became fields.
+/// Pod annotations that fields have replaced.
 const OLD_ANNOTATIONS: [(&str, &str); 3] = [
     (
         "scheduler.alpha.kubernetes.io/critical-pod",
@@ -65,7 +65,7 @@ fn old_label(label: &str) -> Option<&'static str> {
     OLD_LABELS.iter().find(|(name, _)| *name == label).map(|(_, why)| *why)
 }
 
-/// The labels in a plain selector.
+/// Warnings about deprecated labels in a plain selector.
 pub(super) fn old_labels(selector: &Place<'_>) -> Vec<String> {
     let labels = selector.entries();
     let warning = |(label, _): &(&str, Place<'_>)| {
@@ -74,7 +74,7 @@ pub(super) fn old_labels(selector: &Place<'_>) -> Vec<String> {
     labels.iter().filter_map(warning).collect()
 }
 
-/// The labels in a selector with expressions.
+/// Warnings about deprecated labels in a label selector.
 pub(super) fn old_labels_selected(selector: &Place<'_>) -> Vec<String> {
     let mut warnings = old_keys(selector, false);
     for (label, _) in selector.child("matchLabels").entries() {
@@ -84,7 +84,7 @@ pub(super) fn old_labels_selected(selector: &Place<'_>) -> Vec<String> {
     warnings
 }
 
-/// The labels of topologies of a storage class.
+/// Warnings about deprecated labels in the topologies of a StorageClass.
 pub(super) fn old_topologies(topologies: &Place<'_>) -> Vec<String> {
     let terms = topologies.items();
     let expressions = terms.iter().flat_map(|term| term.child("matchLabelExpressions").items());
@@ -93,7 +93,7 @@ pub(super) fn old_topologies(topologies: &Place<'_>) -> Vec<String> {
         .collect()
 }
 
-/// The labels in expressions, and values that no label has.
+/// Warnings about deprecated labels and invalid values in match expressions.
 pub(super) fn old_keys(term: &Place<'_>, checks_values: bool) -> Vec<String> {
     let mut warnings = Vec::new();
     for expression in term.child("matchExpressions").items() {
@@ -145,7 +145,7 @@ fn pod_or_template(metadata: &Place<'_>, spec: &Place<'_>, is_template: bool) ->
     warnings
 }
 
-/// Where the pod may run.
+/// Warnings about node selectors, node affinity and topology spread.
 fn placement(spec: &Place<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     for (label, place) in spec.child("nodeSelector").entries() {
@@ -186,7 +186,7 @@ fn warn_of_no_selector(term: &Place<'_>, warnings: &mut Vec<String>) {
     }
 }
 
-/// Aliases and secrets told twice, and secrets without a name.
+/// Warnings about duplicate host aliases, and duplicate or unnamed image pull secrets.
 fn warn_of_doubles(spec: &Place<'_>, warnings: &mut Vec<String>) {
     for (list, field) in [("hostAliases", "ip"), ("imagePullSecrets", "name")] {
         let mut seen: Vec<&str> = Vec::new();
@@ -206,7 +206,7 @@ fn warn_of_doubles(spec: &Place<'_>, warnings: &mut Vec<String>) {
     }
 }
 
-/// A container; `template` is the spec of the template that it lies in, if it lies in one.
+/// Warnings about a container. `template` is the enclosing spec if that belongs to a template.
 fn of_container(
     container: &Place<'_>,
     annotations: &Place<'_>,
@@ -235,7 +235,7 @@ fn of_container(
     warn_of_hidden_variables(&container.child("env"), warnings);
 }
 
-/// Whether the pod's AppArmor profile is the one that a container's annotation asks for.
+/// Whether the pod-level AppArmor profile equals a container's annotation.
 fn says_same(profile: &Place<'_>, annotation: &Place<'_>) -> bool {
     let (kind, local) = (profile.child("type").text(), profile.child("localhostProfile").text());
     match annotation.text() {
@@ -253,7 +253,7 @@ fn warn_of_parts_of_bytes(amounts: &Place<'_>, warnings: &mut Vec<String>) {
     }
 }
 
-/// Bytes are whole.
+/// Warns about a fractional number of bytes.
 pub(super) fn warn_of_part(amounts: &Place<'_>, name: &str, warnings: &mut Vec<String>) {
     let text = amounts.child(name).text();
     let is_whole = Quantity::parse(text).is_ok_and(|quantity| quantity.is_whole());
@@ -265,7 +265,7 @@ pub(super) fn warn_of_part(amounts: &Place<'_>, name: &str, warnings: &mut Vec<S
     }
 }
 
-/// A variable told again, unless its value builds on the one before.
+/// Warns about a redefined variable, unless its value refers to the previous one.
 fn warn_of_hidden_variables(variables: &Place<'_>, warnings: &mut Vec<String>) {
     let mut seen: Vec<&str> = Vec::new();
     for variable in variables.items() {

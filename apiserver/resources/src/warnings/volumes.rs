@@ -1,4 +1,4 @@
-//! Warnings about volumes: kinds that are gone, and files that hide each other.
+//! Warnings about deprecated volume sources and overlapping file paths.
 
 use super::templates;
 use crate::rules::place::Place;
@@ -8,7 +8,7 @@ const MOUNT_OPTIONS: &str = "volume.beta.kubernetes.io/mount-options";
 const USE_CLASS_NAME: &str = "deprecated since v1.8; use \"storageClassName\" attribute instead";
 const USE_MOUNT_OPTIONS: &str = "deprecated since v1.31; use \"mountOptions\" attribute instead";
 
-/// Kinds of volumes that no kubelet mounts any more.
+/// Volume sources that kubelets no longer support.
 const OLD_KINDS: [(&str, &str); 9] = [
     ("photonPersistentDisk", "deprecated in v1.11, non-functional in v1.16+"),
     ("gitRepo", "deprecated in v1.11, and disabled by default in v1.33+"),
@@ -21,13 +21,13 @@ const OLD_KINDS: [(&str, &str); 9] = [
     ("rbd", "deprecated in v1.28, non-functional in v1.31+"),
 ];
 
-/// ... of which persistent volumes are warned, in this order.
+/// The deprecated sources of PersistentVolumes, in the order of their warnings.
 const OLD_PERSISTENT_KINDS: [&str; 6] =
     ["cephfs", "photonPersistentDisk", "scaleIO", "storageos", "glusterfs", "rbd"];
 
 fn old_kind(volume: &Place<'_>, kind: &str) -> Option<String> {
     let (_, why) = OLD_KINDS.iter().find(|(name, _)| *name == kind)?;
-    // Messages write this one name otherwise than the field.
+    // kube-apiserver spells this source differently in warnings.
     let shown = if kind == "storageos" { "storageOS" } else { kind };
     let path = volume.path();
     volume.child(kind).is_set().then(|| format!("{path}.{shown}: {why}"))
@@ -81,7 +81,7 @@ pub(super) fn claim_spec(spec: &Place<'_>) -> Vec<String> {
     warnings
 }
 
-/// A file in a volume, and what it comes from when the volume has several sources.
+/// A file in a volume, with its source if the volume is projected.
 #[derive(Clone, PartialEq)]
 struct File {
     path: String,
@@ -96,7 +96,7 @@ impl File {
         }
     }
 
-    /// Whether one lies where the other does, or below it.
+    /// Whether the paths are equal or one contains the other.
     fn overlaps(&self, other: &File) -> bool {
         let (here, there) = (format!("{}/", self.path), format!("{}/", other.path));
         !self.path.is_empty()
@@ -166,7 +166,7 @@ fn projected_files(source: &Place<'_>) -> Vec<File> {
     }
 }
 
-/// Which of these files overlap with earlier ones; they join them.
+/// Describes the overlaps of `new` with `seen`, and adds `new` to `seen`.
 fn collisions(new: Vec<File>, seen: &mut Vec<File>) -> Vec<String> {
     let mut found = Vec::new();
     for file in new {

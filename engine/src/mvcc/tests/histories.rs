@@ -1,4 +1,4 @@
-//! Random histories, each the same for its seed.
+//! Seeded random histories, compared with the model.
 
 use std::cell::Cell;
 
@@ -11,7 +11,7 @@ use crate::placement;
 use crate::record::{Record, Revision};
 use crate::request::*;
 
-/// The store under test beside the model that it must equal.
+/// The store under test and its model.
 struct Pair {
     mvcc: Mvcc,
     model: Model,
@@ -93,7 +93,7 @@ impl Pair {
         } else {
             assert!(got.changes.is_empty(), "{context}");
             assert!(got.visible_at <= before, "{context}");
-            // Nothing that it saw is newer than what it answers.
+            // The response's revision covers everything that it read.
             let revision = self.committed.max(got.visible_at);
             if let Ok(expected) = &mut expected {
                 set_revisions(expected, revision);
@@ -159,7 +159,7 @@ impl Pair {
         assert_eq!(self.mvcc.newest(&key), newest, "{context}");
     }
 
-    /// What the log would say: it has every version.
+    /// Stands in for the WAL, which has every version.
     fn look_up(&self, lookup: &Lookup) -> Option<Record> {
         self.model.at(lookup.revision).get(&lookup.key[..]).cloned()
     }
@@ -198,9 +198,8 @@ impl Pair {
         self.model.compacted = self.mvcc.compacted_revision();
     }
 
-    /// From a snapshot at the committed revision comes the same state; older versions are
-    /// in the log. The snapshot is fuzzy: its chunks may hold what came later, and entries that it holds already
-    /// are installed again.
+    /// Replaces the state with one restored from a snapshot at the committed revision, and checks
+    /// that replaying older records changes nothing.
     fn restore(&mut self) {
         let mut restored = Mvcc::default();
         restored.settle(self.committed);
@@ -242,8 +241,8 @@ impl Pair {
         assert_eq!(usage.live_bytes, newest.values().map(bytes).sum::<usize>());
     }
 
-    /// With the floor at the newest revision each key has one version, perhaps a tombstone, in
-    /// memory, and every older revision can be read.
+    /// With the floor at the newest revision, each key has one version in memory and every older
+    /// revision is still readable.
     fn evict_to_the_end(&mut self, keys: usize) {
         self.mvcc.evict(self.committed);
         while !self.mvcc.evict_slice(7) {}
@@ -268,7 +267,7 @@ impl Pair {
     }
 }
 
-/// What was only read is answered at the newest revision that was looked at.
+/// A read-only response carries the newest revision that it read.
 fn set_revisions(response: &mut TransactionResponse, revision: Revision) {
     response.revision = revision;
     for response in &mut response.responses {

@@ -1,4 +1,4 @@
-//! Tests of the whole: random histories against a simple model, etcd's rules one by one.
+//! MVCC tests: random histories against a model, and etcd's rules one by one.
 
 mod histories;
 mod model;
@@ -9,7 +9,7 @@ use super::{Lookup, Mvcc, View, check_revision, fill_in_past, past_ranges};
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{KeyRange, RangeRequest, Transaction};
 
-/// A whole store of one shard, without leases but for the even ids.
+/// A single-shard store in which exactly the even lease ids exist.
 impl View for Mvcc {
     fn newest(&self, key: &[u8]) -> Option<Record> {
         self.newest_or_tombstone(key).cloned()
@@ -28,7 +28,7 @@ impl View for Mvcc {
     }
 }
 
-/// Reads a range at a revision in one piece; `look_up` is the log.
+/// Reads a whole range at a revision. `look_up` stands in for the WAL.
 pub(crate) fn range_at(
     mvcc: &Mvcc,
     range: &KeyRange,
@@ -41,7 +41,7 @@ pub(crate) fn range_at(
     chunk.records
 }
 
-/// A log that is never asked, as nothing is evicted.
+/// A WAL stand-in for tests that evict nothing.
 pub(crate) fn nothing_evicted(lookup: &Lookup) -> Option<Record> {
     panic!("{lookup:?} is in memory")
 }

@@ -1,4 +1,4 @@
-//! The simplest store that could be right: the whole state of every revision.
+//! A reference model that stores the whole state of every revision.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::request::{
 type State = BTreeMap<Vec<u8>, Record>;
 
 pub(super) struct Model {
-    /// The state at each revision, from revision 1, where there is nothing.
+    /// The state at each revision, starting with the empty revision 1.
     states: Vec<State>,
     pub(super) compacted: Revision,
 }

@@ -140,7 +140,7 @@ fn compares() {
         (single("a"), Equal, Value("va".into()), true),
         (single("a"), Greater, Value("v".into()), true),
         (single("a"), Less, Value("v".into()), false),
-        // A key that does not exist is 0 everywhere, and its value compares with nothing.
+        // A missing key has 0 in every numeric field, and every value comparison fails.
         (single("x"), Equal, Version(0), true),
         (single("x"), Equal, Create(0), true),
         (single("x"), Equal, Mod(0), true),
@@ -148,7 +148,8 @@ fn compares() {
         (single("x"), Less, Mod(1), true),
         (single("x"), Equal, Value("".into()), false),
         (single("x"), NotEqual, Value("v".into()), false),
-        // A range: every key must hold; one without keys is a key that does not exist.
+        // Over a range the comparison must hold for every key. An empty range acts as a missing
+        // key.
         (everything.clone(), Greater, Version(0), true),
         (everything, Equal, Version(1), false),
         (interval("x", "z"), Equal, Version(0), true),
@@ -232,7 +233,7 @@ fn operations_see_the_ones_before() {
         range(KeyRange::From(Bytes::new())),
         delete(interval("a", "bb")),
     ]);
-    // What was read before the first change is answered at the revision before.
+    // A read before the first change reports the previous revision.
     let first = range_of(&response.responses[0]);
     assert_eq!((first.revision, values(&first.records)), (5, vec![("a", "va")]));
     let second = range_of(&response.responses[2]);
@@ -309,10 +310,10 @@ fn ignore_value_and_ignore_lease_keep_what_is_there() {
     store.run(vec![Operation::Put(Put { ignore_value: true, lease: 6, ..a_put("k", "") })]);
     let record = store.mvcc.newest(b"k").expect("it was put");
     assert_eq!((record.value(), record.lease(), record.version()), (&b"w"[..], 6, 3));
-    // A put that does not say so detaches the key from its lease.
+    // A put without `ignore_lease` detaches the key from its lease.
     store.run(vec![put("k", "z")]);
     assert_eq!(store.mvcc.newest(b"k").map(Record::lease), Some(0));
-    // Whether the key is there is a matter of the operations before, too.
+    // Earlier operations of the transaction determine whether the key exists.
     let keep = Operation::Put(Put { ignore_value: true, ..a_put("k", "") });
     assert_eq!(store.refuse(vec![delete(single("k")), keep.clone()]), StoreError::KeyNotFound);
     store.run(vec![delete(single("k")), put("k", "again"), keep]);
@@ -399,7 +400,7 @@ fn an_answer_waits_for_what_it_has_seen() {
         (of(range(single("d"))), 6, Some(6)),
         (of(range(single("x"))), 0, Some(5)),
         (compare_version("d"), 6, Some(6)),
-        // A deletion that is not committed is seen, too.
+        // An uncommitted deletion is a dependency too.
         (of(range(single("a"))), 7, Some(7)),
         (of(range(interval("a", "b"))), 7, Some(7)),
         (of(delete(interval("a", "b"))), 7, Some(7)),
@@ -490,7 +491,7 @@ fn what_is_evicted_is_looked_up() {
     store.mvcc.settle(9);
     store.mvcc.evict(9);
     assert!(store.mvcc.evict_slice(9));
-    // It was created at 4, so it lived at 8 whatever it was then.
+    // It was created at 4, so it was live at 8.
     assert_eq!(store.mvcc.get_at(b"c", 8), evicted(8, true));
     assert_eq!(store.mvcc.count_chunk(&single("c"), 8, None, 1).count, 1);
 }

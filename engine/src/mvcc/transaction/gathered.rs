@@ -1,4 +1,4 @@
-//! A state put together from several shards, for transactions over them.
+//! A view assembled from several shards, for cross-shard transactions.
 
 use std::collections::HashSet;
 
@@ -6,12 +6,11 @@ use super::View;
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::KeyRange;
 
-/// All that a transaction may look at; see `shard::Footprint` for what that is. To look at more
-/// is a mistake of who gathered it, and panics.
+/// Everything in a transaction's `shard::Footprint`. Accessing anything else panics.
 #[derive(Debug, Default)]
 pub struct Gathered {
     ranges: Vec<KeyRange>,
-    /// By key, once it is ready.
+    /// Sorted by key once ready.
     newest: Vec<Record>,
     leases: HashSet<LeaseId>,
     compacted: Revision,
@@ -19,7 +18,7 @@ pub struct Gathered {
 }
 
 impl Gathered {
-    /// Ranges that are frozen, leases that exist, and the compacted revision.
+    /// Takes the frozen ranges, the existing leases and the compaction revision.
     pub fn new(
         ranges: Vec<KeyRange>,
         leases: impl IntoIterator<Item = LeaseId>,
@@ -34,9 +33,9 @@ impl Gathered {
         append(&mut self.newest, &mut records);
     }
 
-    /// Puts everything in order, when all is there: it can be looked at then. May take long.
+    /// Sorts the records once all are added, making the view readable. May take long.
     pub fn ready(mut self) -> Gathered {
-        // Each shard's are in order already, which this sort makes use of.
+        // The stable sort exploits that each shard's records are sorted.
         self.newest.sort_by(|left, right| left.key().cmp(right.key()));
         // Ranges may overlap.
         self.newest.dedup_by(|left, right| left.key() == right.key());
@@ -45,7 +44,7 @@ impl Gathered {
     }
 }
 
-/// Moves all records over; the first ones without touching any.
+/// Moves all records, without copying if `all` is empty.
 fn append(all: &mut Vec<Record>, more: &mut Vec<Record>) {
     if all.is_empty() {
         std::mem::swap(all, more);

@@ -1,5 +1,5 @@
-//! Ranges at older revisions within a transaction. Nothing can change what they give, so they are
-//! read before the transaction is evaluated, however long that takes, and put in its place.
+//! Historical ranges within a transaction. Their results cannot change, so they are read before
+//! evaluation and substituted into it.
 
 use crate::error::StoreError;
 use crate::request::{Operation, Past, RangeRequest, RangeResponse, Transaction};

@@ -1,4 +1,4 @@
-//! What a transaction has written so far, laid over the state it started from.
+//! A transaction's own writes, overlaid on its starting state.
 
 use std::borrow::Borrow;
 use std::cmp::Ordering;
@@ -12,15 +12,16 @@ use crate::request::KeyRange;
 #[derive(Debug, Default)]
 pub(super) struct Written {
     changes: Vec<Change>,
-    /// The newest record of each key in the first `indexed` changes. Built when it is first asked
-    /// for: a transaction of one change never does.
+    /// The newest record of each key in the first `indexed` changes. Built lazily, so a
+    /// single-change transaction never builds it.
     newest: BTreeSet<ByKey>,
     indexed: usize,
 }
 
 impl Written {
     pub(super) fn push(&mut self, change: Change) {
-        // Most have one, and it stays in memory for watchers: no room for three more.
+        // Most transactions have one change, which watchers retain: avoid the default capacity of
+        // four.
         if self.changes.is_empty() {
             self.changes.reserve_exact(1);
         }
@@ -36,7 +37,8 @@ impl Written {
         Some(&self.index().get(key)?.0)
     }
 
-    /// Gives what lives in `range`, of which `base` lived before the transaction; both by key.
+    /// Applies the writes to `base`, the live records of `range` before the transaction. Both are
+    /// sorted by key.
     pub(super) fn apply_to(&mut self, range: &KeyRange, base: Vec<Record>) -> Vec<Record> {
         if self.changes.is_empty() {
             return base;
@@ -66,7 +68,7 @@ impl Written {
     }
 }
 
-/// A record that is ordered by its key alone.
+/// A record ordered by its key only.
 #[derive(Debug)]
 struct ByKey(Record);
 

@@ -1,4 +1,4 @@
-//! Answers to requests that a member handed on.
+//! Encodes responses to forwarded requests.
 
 use bytes::Bytes;
 use rkyv::{Archive, Serialize};
@@ -108,7 +108,7 @@ pub(super) fn message(
 
 fn answer(row: &ArchivedOutcomeRow, reading: &mut Reading) -> Decoded<Answer> {
     Ok(match row {
-        ArchivedOutcomeRow::Refused(_) => return Err("a refusal is no answer"),
+        ArchivedOutcomeRow::Refused(_) => return Err("an error where a response is expected"),
         ArchivedOutcomeRow::Range(row) => Answer::Range(range::found(row, reading)?),
         ArchivedOutcomeRow::Transact(table) => {
             Answer::Transact(transaction::response(table, reading)?)

@@ -1,19 +1,19 @@
-//! Keys, values and entries behind a message's archive, one after the other.
+//! The keys, values and entries that follow a message's archive.
 
 use bytes::Bytes;
 
 use super::Decoded;
 use crate::record::Record;
 
-/// One of them.
+/// One byte string.
 #[derive(Debug)]
 enum Content {
     Bytes(Bytes),
-    /// Its key, and behind it its value.
+    /// Its key followed by its value.
     Record(Record),
 }
 
-/// Those of a message that is being written. Nothing is copied.
+/// The contents of an outgoing message, held without copying.
 #[derive(Debug, Default)]
 pub(super) struct Contents {
     list: Vec<Content>,
@@ -21,7 +21,7 @@ pub(super) struct Contents {
 }
 
 impl Contents {
-    /// Adds one. Gives its length, for the archive.
+    /// Adds a byte string and returns its length for the archive.
     pub(super) fn add(&mut self, bytes: &Bytes) -> u32 {
         let length = u32::try_from(bytes.len()).expect("nothing in the store is so long");
         // Nothing to send.
@@ -55,7 +55,7 @@ impl Contents {
     }
 }
 
-/// Those of a received message, taken in the order in which they were added.
+/// Reads the contents of a received message in the order in which they were added.
 pub(super) struct Reading(Bytes);
 
 impl Reading {
@@ -67,17 +67,17 @@ impl Reading {
         self.0.is_empty()
     }
 
-    /// The next one: a slice of the message.
+    /// The next byte string, as a slice of the message.
     pub(super) fn take(&mut self, length: impl Into<u32>) -> Decoded<Bytes> {
         let length = length.into() as usize;
         if length > self.0.len() {
-            return Err("it is shorter than what it says");
+            return Err("the contents are truncated");
         }
         Ok(self.0.split_to(length))
     }
 
     pub(super) fn take_text(&mut self, length: impl Into<u32>) -> Decoded<String> {
         let bytes = self.take(length)?;
-        std::str::from_utf8(&bytes).map(str::to_owned).map_err(|_| "a text of it is no text")
+        std::str::from_utf8(&bytes).map(str::to_owned).map_err(|_| "a string is not UTF-8")
     }
 }

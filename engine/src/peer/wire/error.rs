@@ -1,4 +1,4 @@
-//! Refusals of requests: a number for each variant of [`StoreError`], and what it carries.
+//! Encodes a [`StoreError`] as a code and its fields.
 
 use bytes::Bytes;
 use rkyv::{Archive, Serialize};
@@ -9,7 +9,7 @@ use crate::error::StoreError;
 
 #[derive(Archive, Serialize)]
 pub(super) struct ErrorRow {
-    /// Never used again for something else.
+    /// Codes are never reused.
     code: u16,
     first: i64,
     second: i64,
@@ -92,6 +92,6 @@ pub(super) fn error(row: &ArchivedErrorRow, reading: &mut Reading) -> Decoded<St
         28 => StoreError::BadTransferee(member),
         29 => StoreError::RefusedByLearner,
         30 => StoreError::MemberRemoved,
-        _ => return Err("a refusal that this version does not know"),
+        _ => return Err("unknown error code"),
     })
 }

@@ -1,13 +1,13 @@
-//! Greetings, refusals and pings: laid out by hand, because every version has to read them.
+//! Hello, refusal and ping frames. Their layout is fixed, because every version must read them.
 //!
-//! What is behind the parts named here is for later versions to add, and is passed over.
+//! Trailing bytes are reserved for later versions and ignored.
 
 use super::{Decoded, WireError};
 use crate::peer::frame::{Kind, Received, single};
 use crate::peer::message::{Hello, Identity, Refusal, RefusalReason};
 use crate::peer::{LEAST_VERSION, limits};
 
-/// What tells a member from whatever else may connect to a port.
+/// Distinguishes a member from anything else that connects to the port.
 const MAGIC: [u8; 8] = *b"MSTYPEER";
 
 const REASONS: [RefusalReason; 6] = [
@@ -34,7 +34,7 @@ impl RefusalReason {
     }
 }
 
-/// A greeting, as a frame.
+/// Encodes a Hello frame.
 pub fn hello(hello: &Hello) -> Vec<u8> {
     let identity = &hello.identity;
     let mut bytes = MAGIC.to_vec();
@@ -45,7 +45,7 @@ pub fn hello(hello: &Hello) -> Vec<u8> {
         bytes.extend(number.to_le_bytes());
     }
     add_text(&mut bytes, &identity.name, limits::NAME_BYTES);
-    // Half of a URL leads nowhere.
+    // Omit long URLs rather than truncate them.
     let urls = hello.peer_urls.iter().filter(|url| url.len() <= limits::URL_BYTES);
     let urls: Vec<&String> = urls.take(limits::URLS).collect();
     bytes.extend((urls.len() as u16).to_le_bytes());
@@ -57,7 +57,7 @@ pub fn decode_hello(received: &Received) -> Result<Hello, WireError> {
     let mut bytes = &received.payload[..];
     let read = || -> Decoded<Hello> {
         if take(&mut bytes)? != MAGIC {
-            return Err("it does not begin as greetings of Mainstay do");
+            return Err("wrong magic number");
         }
         let least_version = u16::from_le_bytes(take(&mut bytes)?);
         let newest_version = u16::from_le_bytes(take(&mut bytes)?);
@@ -73,7 +73,7 @@ pub fn decode_hello(received: &Received) -> Result<Hello, WireError> {
         let url = |_| take_text(&mut bytes, limits::URL_BYTES);
         let peer_urls = (0..count).map(url).collect::<Decoded<_>>()?;
         if least_version == 0 || least_version > newest_version {
-            return Err("its versions make no sense");
+            return Err("invalid version range");
         }
         let identity = Identity { cluster_id, member_id, incarnation, name };
         Ok(Hello { identity, to, least_version, newest_version, peer_urls })
@@ -93,7 +93,7 @@ pub fn decode_refusal(received: &Received) -> Result<Refusal, WireError> {
     let read = || -> Decoded<Refusal> {
         let reason = RefusalReason::of_number(u16::from_le_bytes(take(&mut bytes)?));
         let text = take_text(&mut bytes, limits::REASON_BYTES)?;
-        // It goes to the log of whoever reads it.
+        // The text is logged, so replace control characters.
         let text = text.chars().map(|one| if one.is_control() { ' ' } else { one }).collect();
         Ok(Refusal { reason, text })
     };
@@ -122,7 +122,7 @@ fn take<const LENGTH: usize>(bytes: &mut &[u8]) -> Decoded<[u8; LENGTH]> {
     Ok(*first)
 }
 
-/// A length, and a text which is cut when it is too long.
+/// Appends a length-prefixed string, truncated to `limit` bytes.
 fn add_text(bytes: &mut Vec<u8>, text: &str, limit: usize) {
     let text = &text[..text.floor_char_boundary(limit)];
     let length = u16::try_from(text.len()).expect("limits of texts are small");
@@ -132,9 +132,9 @@ fn add_text(bytes: &mut Vec<u8>, text: &str, limit: usize) {
 
 fn take_text(bytes: &mut &[u8], limit: usize) -> Decoded<String> {
     let length = usize::from(u16::from_le_bytes(take(bytes)?));
-    let text = bytes.get(..length).filter(|text| text.len() <= limit).ok_or("a text is cut off")?;
+    let text = bytes.get(..length).filter(|text| text.len() <= limit).ok_or("a string is truncated")?;
     *bytes = &bytes[length..];
-    std::str::from_utf8(text).map(str::to_owned).map_err(|_| "a text of it is no text")
+    std::str::from_utf8(text).map(str::to_owned).map_err(|_| "a string is not UTF-8")
 }
 
 #[cfg(test)]
@@ -183,7 +183,7 @@ mod tests {
         }
         expected.extend(b"\x02\0ab\x01\0\x0a\0http://a:1");
         assert_eq!(received(&frame).payload, expected);
-        // A later version may say more.
+        // A later version may append fields.
         expected.extend(b"more");
         let read = decode_hello(&received(&single(Kind::Hello, 1, &expected)));
         assert_eq!(read, Ok(greeting("ab")));

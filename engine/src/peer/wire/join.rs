@@ -1,4 +1,4 @@
-//! The question of somebody who wants to join, and the answer.
+//! Encodes the join request and its response.
 
 use rkyv::{Archive, Serialize};
 
@@ -8,7 +8,7 @@ use super::{Decoded, Encoded, WireError, archive, decode_as};
 use crate::peer::JoinAnswer;
 use crate::peer::frame::{Kind, Received};
 
-/// By its own peer URLs.
+/// The joiner's peer URLs.
 #[derive(Archive, Serialize)]
 struct QuestionRow {
     peer_urls: Vec<u32>,
@@ -21,7 +21,8 @@ struct AnswerRow {
     members: Vec<MemberRow>,
 }
 
-/// Asks who is a member, and which of them has one of these peer URLs. `None` when that is too long.
+/// Encodes a request for the member list and for the id of the member with one of these peer URLs.
+/// `None` if it is too long.
 pub fn join_question(peer_urls: &[String], version: u16) -> Option<Encoded> {
     let mut contents = Contents::default();
     let row = QuestionRow { peer_urls: members::url_rows(peer_urls, &mut contents) };
@@ -42,7 +43,7 @@ fn within_limit(encoded: Encoded) -> Option<Encoded> {
     (encoded.length() <= encoded.kind().limit()).then_some(encoded)
 }
 
-/// The peer URLs of whoever asks.
+/// Decodes the joiner's peer URLs.
 pub fn decode_join_question(received: &Received) -> Result<Vec<String>, WireError> {
     let read =
         |row: &ArchivedQuestionRow, reading: &mut Reading| members::urls(&row.peer_urls, reading);

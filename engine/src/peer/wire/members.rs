@@ -1,4 +1,4 @@
-//! Who is a member, and changes of that.
+//! Encodes member lists and membership changes.
 
 use rkyv::{Archive, Serialize};
 
@@ -10,7 +10,7 @@ use crate::cluster::{ClusterStatus, MemberChange, MemberInfo, MemberUpdate};
 pub(super) struct MemberRow {
     id: u64,
     is_learner: bool,
-    /// As documents have it.
+    /// Encoded as in the member's document.
     facts: u32,
 }
 
@@ -28,7 +28,7 @@ pub(super) fn members(
     reading: &mut Reading,
 ) -> Decoded<Vec<MemberInfo>> {
     let member = |row: &ArchivedMemberRow| {
-        let facts = MemberInfo::decode(&reading.take(row.facts)?).ok_or("a member is none")?;
+        let facts = MemberInfo::decode(&reading.take(row.facts)?).ok_or("invalid member attributes")?;
         Ok(MemberInfo { id: row.id.to_native(), is_learner: row.is_learner, ..facts })
     };
     rows.iter().map(member).collect()

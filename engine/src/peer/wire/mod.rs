@@ -1,14 +1,11 @@
-//! Messages as bytes, and back.
+//! Encodes and decodes peer messages.
 //!
-//! ```text
-//!  0             4          16                16 + length
-//!  | length u32  | zeros    | archive (rkyv)  | contents: keys, values, entries, one after the other
-//! ```
+//! A message is the archive's length (`u32`), 12 zero bytes, the rkyv archive, and then the
+//! contents: keys, values and entries, back to back.
 //!
-//! The archive holds numbers, and lengths of contents in the order in which they come behind it. So
-//! contents are copied once when they are sent, and when they are received they are slices of the
-//! message's own memory. Archives are checked before anything in them is believed, and hold nothing
-//! that contains its own kind: transactions within transactions are lists, read with a bounded depth.
+//! The archive holds numbers and the lengths of the contents in order. So contents are copied once
+//! when sent, and are slices of the message's buffer when received. Archives are validated before
+//! use and are not recursive: nested transactions are flat lists, read with a bounded depth.
 
 mod answer;
 mod contents;
@@ -39,19 +36,19 @@ const PREFIX_BYTES: usize = 16;
 
 const _: () = assert!(PREFIX_BYTES.is_multiple_of(ALIGNMENT));
 
-/// What the other end sent that makes no sense.
+/// A malformed message.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("a {kind:?} message of {length} bytes that makes no sense: {what}")]
+#[error("malformed {kind:?} message of {length} bytes: {what}")]
 pub struct WireError {
     pub kind: Kind,
     pub length: usize,
     pub what: &'static str,
 }
 
-/// Part of a message makes no sense, for this reason.
+/// A decoded value, or the reason why it is malformed.
 type Decoded<T> = Result<T, &'static str>;
 
-/// A message on its way out, as far as it was not sent.
+/// An outgoing message and how much of it was sent.
 #[derive(Debug)]
 pub struct Encoded {
     kind: Kind,
@@ -59,10 +56,10 @@ pub struct Encoded {
     prefix: [u8; PREFIX_BYTES],
     archive: AlignedVec,
     contents: Contents,
-    /// Bytes that were sent, of all.
+    /// Bytes sent so far, and in total.
     sent: usize,
     length: usize,
-    /// Where that is: prefix, archive or a content; and how much of it was sent.
+    /// The current section (prefix, archive or a content) and the offset in it.
     section: usize,
     offset: usize,
 }
@@ -91,7 +88,7 @@ impl Encoded {
         self.sent > 0
     }
 
-    /// Writes the next frame of it. Whether that was the last one.
+    /// Writes the next frame. Returns whether it was the last.
     pub fn write_frame(&mut self, out: &mut Vec<u8>) -> bool {
         let at = open(out);
         let mut room = (self.length - self.sent).min(limits::FRAME_BYTES);
@@ -135,8 +132,7 @@ impl Encoded {
     }
 }
 
-/// A message as bytes, of this version of the protocol. `None` for one that is too long for anybody
-/// to take.
+/// Encodes a message for this protocol version. `None` if it exceeds its kind's limit.
 pub fn encode(message: &PeerMessage, version: u16) -> Option<Encoded> {
     let mut contents = Contents::default();
     let (kind, archive) = match message {
@@ -157,19 +153,19 @@ pub fn encode(message: &PeerMessage, version: u16) -> Option<Encoded> {
     (encoded.length <= kind.limit()).then_some(encoded)
 }
 
-/// What a message of members says. Its contents share the memory that it was received in.
+/// Decodes a message. Its contents share the buffer that it was received in.
 pub fn decode(received: &Received) -> Result<PeerMessage, WireError> {
     let (kind, length) = (received.kind, received.payload.len());
     let message = match kind {
         Kind::Raft | Kind::Append | Kind::Snapshot => decode_as(&received.payload, raft::message),
         Kind::Request => decode_as(&received.payload, request::message),
         Kind::Answer => decode_as(&received.payload, answer::message),
-        _ => Err("members that know each other do not say this"),
+        _ => Err("unexpected after the handshake"),
     };
     message.map_err(|what| WireError { kind, length, what })
 }
 
-/// Reads the archive in place and hands it over, with what is behind it.
+/// Validates the archive in place and passes it to `read` with the contents.
 fn decode_as<T, R>(payload: &Bytes, read: impl FnOnce(&T, &mut Reading) -> Decoded<R>) -> Decoded<R>
 where
     T: rkyv::Portable
@@ -178,15 +174,15 @@ where
     let (prefix, rest) = payload.split_first_chunk::<PREFIX_BYTES>().ok_or("it is too short")?;
     let [l0, l1, l2, l3, zeros @ ..] = prefix;
     if zeros.iter().any(|byte| *byte != 0) {
-        return Err("there is something where nothing should be");
+        return Err("reserved bytes are not zero");
     }
     let length = u32::from_le_bytes([*l0, *l1, *l2, *l3]) as usize;
     let archive = rest.get(..length).ok_or("its archive is longer than the message")?;
-    let row = rkyv::access::<T, Error>(archive).map_err(|_| "its archive is none")?;
+    let row = rkyv::access::<T, Error>(archive).map_err(|_| "invalid archive")?;
     let mut reading = Reading::new(payload.slice(PREFIX_BYTES + length..));
     let message = read(row, &mut reading)?;
     if !reading.is_empty() {
-        return Err("it is longer than what it says");
+        return Err("trailing bytes");
     }
     Ok(message)
 }

@@ -1,4 +1,4 @@
-//! Messages of raft.
+//! Encodes Raft messages.
 
 use mainstay_raft::{
     Body, Entry, EntryKind, Membership, Message, RepairAnswer, Snapshot, SnapshotPart,
@@ -62,10 +62,10 @@ enum RepairRow {
     Compacted,
 }
 
-/// Which queue it waits in: what is long is not to hold up what is short.
+/// The message's queue, so that long messages do not delay short ones.
 pub(super) fn kind(message: &Message) -> Kind {
     match &message.body {
-        // A probe, or news of what is committed, is of no use before the entries that it is about.
+        // An empty append must not overtake the entries that it refers to.
         Body::Append { .. } => Kind::Append,
         Body::RepairResponse { answer: RepairAnswer::Intact(_), .. } => Kind::Append,
         Body::SnapshotPart(_) => Kind::Snapshot,
@@ -241,6 +241,6 @@ fn snapshot(row: &ArchivedSnapshotRow, reading: &mut Reading) -> Decoded<Snapsho
         index: row.index.to_native(),
         term: row.term.to_native(),
         fingerprint: row.fingerprint.to_native(),
-        membership: Membership::decode(&membership).ok_or("its membership is none")?,
+        membership: Membership::decode(&membership).ok_or("invalid membership")?,
     })
 }

@@ -1,4 +1,4 @@
-//! Reads of ranges: the question and the answer.
+//! Encodes range requests and responses.
 
 use rkyv::{Archive, Serialize};
 
@@ -55,13 +55,13 @@ const TARGETS: [SortTarget; 5] =
 const DIRECTIONS: [SortDirection; 3] =
     [SortDirection::Ascend, SortDirection::Descend, SortDirection::AscendWithinLimit];
 
-/// Its place among all.
+/// The index of `one` in `all`.
 pub(super) fn place<T: PartialEq>(all: &[T], one: &T) -> u8 {
     all.iter().position(|other| other == one).expect("all are listed") as u8
 }
 
 pub(super) fn at<T: Copy>(all: &[T], place: u8) -> Decoded<T> {
-    all.get(usize::from(place)).copied().ok_or("a number stands for nothing")
+    all.get(usize::from(place)).copied().ok_or("unknown enum value")
 }
 
 pub(super) fn row(request: &RangeRequest, contents: &mut Contents) -> RangeRow {

@@ -1,4 +1,4 @@
-//! Records, as answers have them.
+//! Encodes the records in responses.
 
 use rkyv::{Archive, Serialize};
 
@@ -47,6 +47,6 @@ pub(super) fn record(row: &ArchivedRecordRow, reading: &mut Reading) -> Decoded<
         1.. if (1..=modified).contains(&create) => {
             Ok(Record::from_joined(&joined, key as usize, create, modified, version, lease))
         }
-        _ => Err("a record is none that could be"),
+        _ => Err("invalid record"),
     }
 }

@@ -1,4 +1,4 @@
-//! Requests that a member hands on.
+//! Encodes forwarded requests.
 
 use rkyv::{Archive, Serialize};
 

@@ -368,8 +368,8 @@ fn answers_to_those_who_join_come_back() {
     assert!(join_question(&much, NEWEST_VERSION).is_none());
 }
 
-/// Changes bytes of every message, cuts and lengthens it: nothing panics, and what can be read can be
-/// written.
+/// Mutates and truncates every message: decoding never panics, and what decodes can be encoded
+/// again.
 #[test]
 fn nonsense_is_refused_or_means_something() {
     let mut random = 88_172_645_463_325_252_u64;

@@ -1,9 +1,8 @@
-//! Transactions and what came of them.
+//! Encodes transactions and their responses.
 //!
-//! Transactions contain transactions. Archives here contain nothing of their own kind, so that
-//! checking one needs no stack: the parts of all transactions lie in lists, in the order in which
-//! they are met, and are taken from there in the same order. Each part is taken once, so a message
-//! makes no more of them than it has room for.
+//! Transactions nest, but archives are not recursive, so validating one needs no stack: the parts
+//! of all transactions are stored in flat lists in traversal order. Each part is consumed once, so
+//! a message cannot expand beyond its size.
 
 use rkyv::{Archive, Serialize};
 
@@ -17,7 +16,7 @@ use crate::request::{
     Transaction, TransactionResponse,
 };
 
-/// A transaction with all that are in it.
+/// A transaction with all nested ones.
 #[derive(Archive, Serialize, Default)]
 pub(super) struct TransactionTable {
     transactions: Vec<TransactionRow>,
@@ -83,7 +82,7 @@ const COMPARISONS: [Comparison; 4] =
     [Comparison::Equal, Comparison::Greater, Comparison::Less, Comparison::NotEqual];
 
 fn count(list: &[impl Sized]) -> u32 {
-    u32::try_from(list.len()).expect("doors let through less")
+    u32::try_from(list.len()).expect("the API layers allow fewer")
 }
 
 pub(super) fn table(transaction: &Transaction, contents: &mut Contents) -> TransactionTable {
@@ -155,7 +154,7 @@ fn past_row(past: &Past, contents: &mut Contents) -> OperationRow {
     }
 }
 
-/// The parts of a received transaction that were not taken.
+/// The unconsumed parts of a received transaction.
 struct Parts<'a> {
     transactions: std::slice::Iter<'a, ArchivedTransactionRow>,
     compares: std::slice::Iter<'a, ArchivedCompareRow>,
@@ -163,7 +162,7 @@ struct Parts<'a> {
 }
 
 const MISSING: &str = "a part of a transaction is missing";
-const TOO_DEEP: &str = "too many transactions are within each other";
+const TOO_DEEP: &str = "transactions are nested too deeply";
 
 pub(super) fn transaction(
     table: &ArchivedTransactionTable,
@@ -239,7 +238,7 @@ fn operation(parts: &mut Parts<'_>, reading: &mut Reading, depth: usize) -> Deco
     })
 }
 
-/// What came of a transaction and of all that are in it, in the same way.
+/// The response to a transaction and all nested ones, in the same layout.
 #[derive(Archive, Serialize, Default)]
 pub(super) struct ResponseTable {
     transactions: Vec<ResponseRow>,
@@ -325,7 +324,7 @@ pub(super) fn response(
     };
     let response = take_response(&mut parts, reading, limits::NESTED_TRANSACTIONS)?;
     let rest = parts.transactions.len() + parts.responses.len();
-    if rest > 0 { Err("an answer has parts that are not its own") } else { Ok(response) }
+    if rest > 0 { Err("a response has unused parts") } else { Ok(response) }
 }
 
 fn take_response(

@@ -1,4 +1,4 @@
-//! Members come and go while clients write.
+//! Membership changes under client load.
 
 use mainstay_raft::{EntryKind, Membership};
 
@@ -20,7 +20,7 @@ impl World {
         self.machines.values().map(|machine| machine.shared.leader()).max().unwrap_or(0)
     }
 
-    /// Asks a member until it is done.
+    /// Retries a request until it has a definite outcome.
     fn insist(&mut self, request: impl Fn(&World) -> (u64, Request)) -> Outcome {
         for _ in 0..60 {
             let (id, request) = request(self);
@@ -90,7 +90,7 @@ fn run(seed: u64) -> World {
     world.ask_of(3, Request::UpdateMember(update));
     let moved = world.insist(|world| (world.leader(), Request::MoveLeader { to: 2 }));
     assert!(matches!(moved, Ok(Answer::Done)), "{moved:?}");
-    // A leader that stops leaves the lead to another one.
+    // A stopping leader transfers leadership.
     let leader = world.leader();
     world.act(leader, 0, |replica, now_ms, out| replica.hand_over(now_ms, out));
     for _ in 0..20_000 {
@@ -101,12 +101,12 @@ fn run(seed: u64) -> World {
         matches!(removed, Ok(Answer::Members(_)) | Err(StoreError::MemberNotFound(1))),
         "{removed:?}"
     );
-    // The one that is gone has nothing to say any more.
+    // The removed member is shut down.
     world.crash(1);
     world.disks.remove(&1);
     world.voters.retain(|&id| id != 1);
     world.pass_steps(10_000);
-    // Whoever restarts finds the members in its log.
+    // A restarted member recovers the membership from its log.
     world.crash(3);
     world.finish();
     world.check_equal();
@@ -116,7 +116,7 @@ fn run(seed: u64) -> World {
     world
 }
 
-/// As a start with --force-new-cluster leaves the log: nothing was ever written about the others.
+/// The log is as --force-new-cluster leaves it, with no documents for the other members.
 #[test]
 fn who_is_left_of_a_cluster_knows_who_was_in_it() {
     let mut world = World::new(1, 3);

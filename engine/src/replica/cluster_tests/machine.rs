@@ -1,4 +1,4 @@
-//! One member: its cores, the messages between them, and a disk that is a list.
+//! One simulated member: its cores, the queues between them, and an in-memory disk.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::placement;
 use crate::restored::{Restart, State};
 use crate::sequencer::{LogEntry, LogWrite};
 
-/// What a crash leaves.
+/// The state that survives a crash.
 #[derive(Default)]
 pub(super) struct Disk {
     pub(super) hard_state: HardState,
@@ -108,7 +108,7 @@ impl Disk {
         self.snapshot = Some(snapshot);
     }
 
-    /// What raft goes on from, and the state up to what was known to be committed.
+    /// Recovers Raft's restart state, and the store up to the recorded commit index.
     fn recover(&self, id: u64, voters: &[u64], cores: usize, seed: u64) -> (State, Restart) {
         let begin = self.begin();
         let mut state = self.snapshot.clone().unwrap_or_default().state(cores);
@@ -191,7 +191,7 @@ pub(super) struct Machine {
     pub(super) paused: bool,
 }
 
-/// A request that was not answered, and what had been answered anywhere before it began.
+/// A pending request, and the newest revision returned to any client before it began.
 #[derive(Debug, Clone)]
 pub(super) struct Asked {
     pub(super) request: Request,
@@ -254,7 +254,7 @@ impl Machine {
         self.replicas[0].member().expect("core 0 has it")
     }
 
-    /// Lets a core act. Gives what the world has to look after.
+    /// Runs one step on a core and returns the output that leaves the member.
     pub(super) fn drive<R>(
         &mut self,
         core: usize,

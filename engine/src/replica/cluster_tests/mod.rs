@@ -1,6 +1,6 @@
-//! Members without threads, network or disks: a seed decides what arrives, what is lost, what is
-//! durable, who crashes and who is cut off. What any member commits at an index is the truth; all
-//! others have to commit the same there, and every answer has to agree with it.
+//! A deterministic cluster simulation: a seed decides message delivery and loss, durability,
+//! crashes and partitions. The first commit at an index is the reference; all members and all
+//! responses must agree with it.
 
 mod changes;
 mod machine;
@@ -47,17 +47,17 @@ struct World {
     network: Vec<Envelope>,
     /// Pairs that hear nothing of each other, in this direction.
     cut: Vec<(u64, u64)>,
-    /// Requests between members that were not answered: who asked, the number, and whom.
+    /// Pending forwarded requests: sender, number and recipient.
     open: Vec<(u64, u64, u64)>,
     /// What was committed at each index, by whoever did so first.
     truth: BTreeMap<u64, SharedBatch>,
     history: History,
     leases: LeaseTable,
     documents: BTreeMap<Bytes, Bytes>,
-    /// The newest revision that an answer has told of.
+    /// The newest revision returned in a response.
     told: Revision,
     next_value: u64,
-    /// What the last change of members, or of the leader, came to.
+    /// The outcome of the last membership change or leadership transfer.
     changed: Option<Outcome>,
     report: Report,
 }
@@ -120,7 +120,7 @@ impl World {
         self.machines.insert(id, machine);
     }
 
-    /// The power goes: writes that were under way are done, up to some of them.
+    /// Simulates a power loss: a prefix of the pending writes reaches the disk.
     fn crash(&mut self, id: u64) {
         let Some(mut machine) = self.machines.remove(&id) else { return };
         let done = self.random.below(machine.writes.len() + 1);
@@ -128,7 +128,7 @@ impl World {
         self.report.lost_by_crash += machine.asked.len();
         self.disks.insert(id, machine.disk);
         self.network.retain(|envelope| envelope.from != id || self.random.chance(50));
-        // Connections break: who waits for an answer is told, and nobody waits here any more.
+        // Connections break, which fails the forwarded requests on both sides.
         let (broken, kept) =
             self.open.drain(..).partition(|&(asker, _, to)| asker == id || to == id);
         self.open = kept;
@@ -219,7 +219,8 @@ impl World {
             }
             (Request::Transact(transaction), Ok(Answer::Transact(response))) => {
                 assert!(response.revision <= self.newest_revision(), "not committed anywhere");
-                // Who has waited too long for its own member is told what the leader told.
+                // After the request timeout a member returns the leader's response without having
+                // applied it.
                 let is_here = response.revision <= committed;
                 assert!(is_here || took_ms >= TIMEOUT_MS, "shown before it was committed");
                 assert!(response.revision >= floor, "a stale answer: {response:?} {floor}");
@@ -249,7 +250,7 @@ impl World {
         }
     }
 
-    /// Whether the answer is what the history says. Gives whether something was written.
+    /// Checks a response against the history. Returns whether it wrote something.
     fn check_transaction(&self, transaction: &Transaction, response: &TransactionResponse) -> bool {
         let wrote = response.responses.iter().any(|response| match response {
             OperationResponse::Put { .. } => true,
@@ -377,7 +378,7 @@ impl World {
         self.act(id, core, |replica, now_ms, out| replica.request(token, request, now_ms, out));
     }
 
-    /// What one member's state is by the truth up to an index.
+    /// The reference state at an index.
     fn snapshot_at(
         &self,
         index: u64,

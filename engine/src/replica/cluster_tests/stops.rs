@@ -1,4 +1,4 @@
-//! Members that are told to stop.
+//! Graceful shutdown of members.
 
 use super::*;
 

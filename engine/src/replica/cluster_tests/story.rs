@@ -1,4 +1,4 @@
-//! What happens: steps of a world that a seed decides, faults, and what has to be so in the end.
+//! Simulation steps, faults and the final checks.
 
 use mainstay_raft::{Message as RaftMessage, Role};
 
@@ -149,7 +149,7 @@ impl World {
         });
     }
 
-    /// The log and the snapshots give what raft wants of them.
+    /// Serves Raft's requests for log entries and snapshot parts.
     fn serve_raft(&mut self, id: u64) {
         let machine = self.machines.get_mut(&id).expect("it is up");
         if let Some(wanted) = machine.entries_wanted.pop() {
@@ -170,7 +170,7 @@ impl World {
                     replica.snapshot_unavailable(to, now_ms, out);
                 });
             };
-            // Its content is known from its place: the bytes are the index, in two parts.
+            // The index identifies the content, so the bytes are just the index, in two parts.
             let index = snapshot.reached.index;
             let known = wanted.snapshot.as_ref().is_none_or(|known| known.index == index);
             let offset = if known { wanted.offset.min(8) } else { 0 };
@@ -193,7 +193,7 @@ impl World {
         let membership = vec![(index, install.snapshot.membership.clone())];
         let snapshot = self.snapshot_at(index, membership);
         let machine = self.machines.get_mut(&id).expect("it is up");
-        // The log behind what was being written begins anew.
+        // The log restarts after the snapshot.
         assert!(!install.keeps_tail, "nothing is damaged here");
         machine.writes.clear();
         machine.disk.entries.clear();
@@ -207,7 +207,7 @@ impl World {
         });
     }
 
-    /// Gives up a member's log up to some entry that is applied and durable.
+    /// Compacts a member's log up to an applied, durable entry.
     fn compact_log(&mut self, id: u64) {
         let Some(machine) = self.machines.get_mut(&id) else { return };
         let durable = machine.disk.last().index;
@@ -220,7 +220,7 @@ impl World {
         if node.commit() < index || !machine.replicas[0].may_compact_log(index) {
             return;
         }
-        // In these stories memberships change while no log is given up.
+        // Tests that compact the log do not change the membership.
         let snapshot = self.snapshot_at(index, vec![(index, membership)]);
         self.machines.get_mut(&id).expect("it is up").disk.compact(snapshot);
     }
@@ -262,7 +262,7 @@ impl World {
         self.machines.values_mut().for_each(|machine| machine.paused = false);
     }
 
-    /// Everything that waits is answered, and everybody has everything.
+    /// Runs until all requests have completed and all members have caught up.
     pub(super) fn finish(&mut self) {
         self.heal();
         for round in 0..6_000_000 {

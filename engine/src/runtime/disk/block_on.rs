@@ -1,11 +1,11 @@
-//! Waiting without an executor: before there is one, and for tools.
+//! Runs a future without an executor, for start-up and offline tools.
 
 use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 
-/// Waits for a future on this thread: there is no executor here.
+/// Blocks the calling thread until `future` completes.
 pub(super) fn block_on<F: Future>(future: F) -> F::Output {
     struct Unpark(Thread);
     impl Wake for Unpark {

@@ -1,11 +1,11 @@
-//! Memory that direct I/O accepts: it starts at a multiple of the block size.
+//! Block-aligned buffers for direct I/O.
 
 use crate::log::frame::BLOCK_BYTES;
 
 /// Zeroed bytes whose address and length are multiples of [`BLOCK_BYTES`].
 #[derive(Debug, Default)]
 pub(super) struct AlignedBuffer {
-    /// Never grown after it was made, so `start` stays right.
+    /// Never reallocated, so `start` stays aligned.
     bytes: Vec<u8>,
     start: usize,
     length: usize,
@@ -21,12 +21,12 @@ impl AlignedBuffer {
         AlignedBuffer { bytes, start, length }
     }
 
-    /// Bytes that [`resize`](AlignedBuffer::resize) can reach without new memory.
+    /// The largest length that [`resize`](AlignedBuffer::resize) reaches without allocating.
     pub(super) fn capacity(&self) -> usize {
         self.bytes.len().saturating_sub(BLOCK_BYTES)
     }
 
-    /// Changes the length; what the bytes hold afterwards is not specified.
+    /// Changes the length. The contents are unspecified afterwards.
     pub(super) fn resize(&mut self, length: usize) {
         let length = length.next_multiple_of(BLOCK_BYTES);
         if length <= self.capacity() {

@@ -1,8 +1,8 @@
-//! The keys of a very large deletion, for lookups that would otherwise read its frame, of up to
-//! gigabytes, again and again.
+//! A sparse index over the keys of a very large deletion, so that lookups do not reread its frame,
+//! which can be gigabytes.
 //!
-//! Such a frame holds its keys in order. Once it was read, every so many bytes a key and a checksum
-//! are remembered: enough to find any key, or that it is not there, by reading one small piece.
+//! The frame stores its keys in order. The index keeps the first key and a checksum per piece, so a
+//! lookup reads one small piece.
 
 use std::sync::Arc;
 
@@ -15,23 +15,23 @@ use crate::log::frame::{FrameHeader, HEADER_BYTES};
 use crate::log::segment::SegmentBytes;
 use crate::record::Revision;
 
-/// Payloads from this size on are worth it.
+/// Minimum payload size to index.
 pub(super) const LARGE_BYTES: usize = 256 << 10;
 
-/// About what one piece has: a slice of a large read finds its keys in two or three of them.
+/// Approximate piece size. One slice of a large range read touches two or three pieces.
 const PIECE_BYTES: usize = 16 << 10;
 
-/// Where the keys are in a frame that holds nothing but the deletions of one revision.
+/// Sparse index of a frame that contains only the deletions of one revision.
 #[derive(Debug)]
 pub(super) struct DeletedKeys {
     segment: u64,
-    /// Of the frame.
+    /// Offset of the frame in its segment.
     offset: u64,
     revision: Revision,
     pieces: Vec<Piece>,
 }
 
-/// Some deletions that follow each other: bytes of the payload from `start` to `end`.
+/// Consecutive deletions: payload bytes `start..end`.
 #[derive(Debug)]
 struct Piece {
     first_key: Box<[u8]>,
@@ -41,7 +41,7 @@ struct Piece {
 }
 
 impl DeletedKeys {
-    /// Of a frame whose payload was checked; `None` when it holds anything else.
+    /// Indexes a verified payload. Returns `None` if it contains anything but sorted deletions.
     pub(super) fn of(offset: u64, header: &FrameHeader, payload: &[u8]) -> Option<DeletedKeys> {
         let mut pieces: Vec<Piece> = Vec::new();
         let mut last: Option<(&[u8], usize)> = None;
@@ -84,7 +84,7 @@ impl DeletedKeys {
         self.revision
     }
 
-    /// Which of `keys`, which are in order, are among the deleted ones.
+    /// Returns, for each of the sorted `keys`, whether it was deleted.
     pub(super) fn contain(
         &self,
         file: &Arc<SegmentFile>,
@@ -130,10 +130,10 @@ impl DeletedKeys {
         let bytes = &mut buffer.bytes_mut()[..piece.end - piece.start];
         file.read(start, bytes).map_err(|error| damaged(error.to_string()))?;
         if crc32fast::hash(bytes) != piece.crc {
-            return Err(damaged("it is not what it was when the frame was read first".to_owned()));
+            return Err(damaged("the contents changed since the frame was first read".to_owned()));
         }
         let visited = visit_deletions(bytes, |key| {
-            // The same key may be asked for more than once.
+            // `keys` may contain duplicates.
             let first = keys.partition_point(|sought| *sought < key);
             let same = keys[first..].iter().take_while(|sought| **sought == key).count();
             contained[first..first + same].fill(true);

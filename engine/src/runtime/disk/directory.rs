@@ -1,7 +1,7 @@
-//! The data directory: made, locked, and of a format that we know.
+//! Creates and locks the data directory and checks its format.
 //!
-//! `FORMAT` names the format and holds the salt of the log's checksums; `LOCK` is held (flock)
-//! while a process uses the directory and names its pid; the log is in `member/wal`.
+//! `FORMAT` holds the format number and the checksum salt. `LOCK` is flocked by the process that
+//! uses the directory and holds its pid. The WAL is in `member/wal`.
 
 use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
 use std::io::{self, Read, Write};
@@ -14,34 +14,33 @@ use super::recovery::Recovery;
 use super::snapshot::SnapshotFolder;
 use crate::log::replay::{Behind, Commitment};
 
-/// The format of a directory whose log is complete in itself, and the one that is written first.
+/// The initial format: the WAL holds the complete state.
 const FORMAT_LOG: u32 = 1;
 
-/// The format of a directory with snapshots, whose log need not be complete: what knows no
-/// snapshots must not open it.
+/// The format with snapshots. The WAL may be truncated, so versions without snapshot support must
+/// not open it.
 pub(super) const FORMAT_SNAPSHOTS: u32 = 2;
 
-/// The format of a directory whose log has been that of a member with company: not all that is in
-/// it is committed, entries may replace others, and memberships are among them. The newest that
-/// this program reads.
+/// The format of a cluster member: the WAL may hold uncommitted entries, overwritten entries and
+/// membership changes. The newest supported format.
 pub(super) const FORMAT_MEMBERS: u32 = 3;
 
 const FORMAT_NEWEST: u32 = FORMAT_MEMBERS;
 
-/// A data directory that this process, and no other, may use while this value lives.
+/// A data directory, locked exclusively for the lifetime of this value.
 #[derive(Debug)]
 pub struct DataDirectory {
     path: PathBuf,
     wal: PathBuf,
     salt: u64,
-    /// The format's number when the directory was opened, or was last raised by this value.
+    /// The current format number.
     version: u32,
-    /// Dropping it unlocks.
+    /// Dropping the file releases the lock.
     _lock: File,
 }
 
 impl DataDirectory {
-    /// Opens `path`, and makes it when it is not there.
+    /// Opens `path`, creating it if necessary.
     pub fn open(path: &Path) -> Result<DataDirectory, DiskError> {
         let wal = path.join("member").join("wal");
         if path.join("member").join("snap").join("db").exists() {
@@ -53,12 +52,12 @@ impl DataDirectory {
         Ok(DataDirectory { path: path.to_owned(), wal, salt, version, _lock: lock })
     }
 
-    /// Begins to read what the log holds.
+    /// Starts WAL recovery from the first entry.
     pub fn recover(self, commitment: Commitment) -> Result<Recovery, DiskError> {
         self.recover_behind(commitment, Behind::default())
     }
 
-    /// Begins to read what the log holds behind what a snapshot does.
+    /// Starts WAL recovery after the snapshot position `behind`.
     pub fn recover_behind(
         self,
         commitment: Commitment,
@@ -67,7 +66,7 @@ impl DataDirectory {
         Recovery::new(self, commitment, behind)
     }
 
-    /// The snapshots that there are.
+    /// Opens the snapshot directory.
     pub fn snapshots(&self) -> Result<SnapshotFolder, DiskError> {
         let cluster_id = self.identity()?.map_or(0, |identity| identity.cluster_id);
         SnapshotFolder::open(&self.path, self.salt, cluster_id)
@@ -89,12 +88,12 @@ impl DataDirectory {
         self.version >= FORMAT_SNAPSHOTS
     }
 
-    /// Whether the log is that of a member that has, or had, company.
+    /// Whether the WAL belongs to a current or former cluster member.
     pub fn has_members(&self) -> bool {
         self.version >= FORMAT_MEMBERS
     }
 
-    /// Notes, durably, that the log is going to be that of a member with company.
+    /// Durably raises the format to that of a cluster member.
     pub fn begin_to_have_members(&mut self) -> Result<(), DiskError> {
         if !self.has_members() {
             let failed = DiskError::directory(&self.path, "raising its format");
@@ -104,26 +103,26 @@ impl DataDirectory {
         Ok(())
     }
 
-    /// Whether nothing was ever kept here.
+    /// Whether the directory has never held data.
     pub fn is_fresh(&self) -> Result<bool, DiskError> {
         let failed = DiskError::directory(&self.path, "looking whether there is a log");
         let mut files = fs::read_dir(&self.wal).map_err(&failed)?;
         Ok(files.next().is_none() && self.version < FORMAT_SNAPSHOTS && self.identity()?.is_none())
     }
 
-    /// Who this member is, if that was decided.
+    /// Reads the member identity, if one was written.
     pub fn identity(&self) -> Result<Option<Identity>, DiskError> {
         identity::read(&self.path, self.salt)
     }
 
-    /// Notes, durably, who this member is.
+    /// Durably writes the member identity.
     pub fn write_identity(&self, identity: &Identity) -> Result<(), DiskError> {
         identity::write(&self.path, self.salt, identity)
     }
 }
 
-/// Makes `path` and its parents, as far as they are missing, and then the names durable (in that
-/// order, as one commit of the file system's journal does for all).
+/// Creates `path` and its missing parents, then syncs them. Syncing last lets one file system
+/// journal commit cover all of them.
 fn create_directories(path: &Path) -> io::Result<()> {
     let missing: Vec<&Path> = path.ancestors().take_while(|path| !path.is_dir()).collect();
     let missing = missing.into_iter().filter(|path| !path.as_os_str().is_empty());
@@ -140,7 +139,7 @@ fn create_directories(path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Makes names in `path` durable.
+/// Makes the directory entries of `path` durable.
 pub(super) fn sync_directory(path: &Path) -> io::Result<()> {
     let path = if path.as_os_str().is_empty() { Path::new(".") } else { path };
     File::open(path)?.sync_all()
@@ -160,7 +159,7 @@ fn lock(path: &Path) -> Result<File, DiskError> {
         Ok(()) => {}
         Err(TryLockError::WouldBlock) => {
             let mut holder = String::new();
-            // Best effort: the pid is for the message alone.
+            // Best effort: the pid is only for the error message.
             let _ = (&mut file).take(32).read_to_string(&mut holder);
             return Err(DiskError::Locked {
                 path: path.to_owned(),
@@ -176,7 +175,7 @@ fn lock(path: &Path) -> Result<File, DiskError> {
     Ok(file)
 }
 
-/// The salt of a data directory that is there already.
+/// Reads the salt of an existing data directory.
 pub(super) fn read_salt(path: &Path) -> Result<u64, DiskError> {
     let file = path.join("FORMAT");
     let text = fs::read_to_string(&file)
@@ -219,7 +218,7 @@ fn write_format(path: &Path, file: &Path, version: u32, salt: u64) -> io::Result
     sync_directory(path)
 }
 
-/// Notes, durably, that the directory is of this format, unless it is of a later one.
+/// Durably raises the format to `version`, unless it is already at least that.
 pub(super) fn raise_format(path: &Path, salt: u64, version: u32) -> io::Result<()> {
     let file = path.join("FORMAT");
     let text = fs::read_to_string(&file)?;
@@ -229,20 +228,20 @@ pub(super) fn raise_format(path: &Path, salt: u64, version: u32) -> io::Result<(
     write_format(path, &file, version, salt)
 }
 
-/// Whether the directory is of a member with company, as far as it can be read.
+/// Whether the directory has the cluster member format. False if `FORMAT` is unreadable.
 pub(super) fn has_members(path: &Path, salt: u64) -> bool {
     let text = fs::read_to_string(path.join("FORMAT")).unwrap_or_default();
     (FORMAT_MEMBERS..=FORMAT_NEWEST).any(|version| text == format_text(version, salt))
 }
 
-/// Three lines for people; the last is the checksum of those before.
+/// Three text lines. The last is the checksum of the first two.
 fn format_text(version: u32, salt: u64) -> String {
     let text = format!("mainstay-format {version}\nsalt {salt:016x}\n");
     let crc = crc32fast::hash(text.as_bytes());
     format!("{text}crc32 {crc:08x}\n")
 }
 
-/// The version and the salt.
+/// Returns the format number and the salt.
 fn parse_format(file: &Path, text: &str) -> Result<(u32, u64), DiskError> {
     let mut lines = text.lines();
     let version = lines

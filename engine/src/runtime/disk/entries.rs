@@ -1,5 +1,5 @@
-//! Reads entries back from the log by index: for peers that lag behind what raft has in memory, and
-//! for a member that has more to apply than it keeps.
+//! Reads WAL entries by index, for followers that lag behind Raft's in-memory log and for a member
+//! whose apply backlog exceeds it.
 
 use std::io;
 
@@ -17,20 +17,20 @@ use crate::log::replay::{EMPTY_BATCH, entry_of};
 use crate::runtime::blocking;
 use crate::sequencer::LogEntry;
 
-/// What the log has of some entries.
+/// The result of reading a range of entries.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum EntriesRead {
-    /// The first ones, at least one.
+    /// A non-empty prefix of the range.
     Entries(Vec<LogEntry>),
-    /// They are no longer in the log.
+    /// The entries were compacted.
     Compacted,
-    /// The first one can't be read.
+    /// The first entry is damaged.
     Damaged(Damage),
-    /// They are not durable, or were replaced.
+    /// The entries are not durable yet, or were overwritten.
     Absent,
 }
 
-/// What a read has collected.
+/// The entries read so far.
 struct Found {
     wanted: EntriesWanted,
     bytes: usize,
@@ -39,17 +39,17 @@ struct Found {
 }
 
 impl HistoryReader {
-    /// Entries from `wanted.from` on, of about `wanted.max_bytes` and at least one. Runs on the
-    /// executor's blocking threads.
+    /// Reads entries from `wanted.from`: at least one, and about `wanted.max_bytes` in total. Runs
+    /// on the blocking thread pool.
     ///
     /// # Errors
-    /// A frame can't even be told by its header.
+    /// A frame header is unreadable.
     pub async fn entries(&self, wanted: EntriesWanted) -> Result<EntriesRead, HistoryError> {
         let reader = self.clone();
         blocking(move || reader.entries_blocking(wanted)).await
     }
 
-    /// [`entries`](HistoryReader::entries) for callers that may block.
+    /// Blocking version of [`entries`](HistoryReader::entries).
     pub fn entries_blocking(&self, wanted: EntriesWanted) -> Result<EntriesRead, HistoryError> {
         self.past_releases(|| self.try_to_read_entries(wanted))
     }
@@ -69,17 +69,17 @@ impl HistoryReader {
         Ok(match found {
             Found { entries, .. } if !entries.is_empty() => EntriesRead::Entries(entries),
             Found { damage: Some(damage), .. } => EntriesRead::Damaged(damage),
-            // Released while we looked?
+            // The segment may have been released during the read.
             _ if wanted.from <= self.begins_after_index() => EntriesRead::Compacted,
             _ => EntriesRead::Absent,
         })
     }
 
-    /// Puts an intact copy of an entry in the place of a damaged one, durably. No effect when that
-    /// is gone: released, or replaced.
+    /// Durably overwrites a damaged entry with an intact copy. Does nothing if the entry was
+    /// released or overwritten.
     ///
     /// # Errors
-    /// The copy can't be written, or it is not what was there once.
+    /// The write fails, or the copy does not match the stored checksum.
     pub fn mend_blocking(&self, entry: &LogEntry) -> Result<(), HistoryError> {
         let Some((stretch, read)) = self.frame_of(entry.index)? else { return Ok(()) };
         if read.header.term != entry.term {
@@ -101,7 +101,7 @@ impl HistoryReader {
         stretch.file.write_durably(offset, frame.bytes()).map_err(failed)
     }
 
-    /// Where the frame of an entry is that is durable, and its header.
+    /// Finds the frame and header of a durable entry.
     fn frame_of(&self, index: u64) -> Result<Option<(Stretch, ReadHeader)>, HistoryError> {
         let mut next = self.outlined(|history| Ok(history.find_entry(index)))?;
         while let Some(stretch) = next {
@@ -125,7 +125,7 @@ impl Found {
         self.entries.last().map_or(self.wanted.from, |last| last.index + 1)
     }
 
-    /// Reads on in a stretch. Whether that is enough.
+    /// Reads entries from an extent. Returns whether the read is complete.
     fn read(&mut self, stretch: &Stretch, salt: u64) -> Result<bool, HistoryError> {
         let mut frames = Frames::of(stretch, salt);
         while let Some((offset, read)) = frames.next()? {
@@ -139,10 +139,10 @@ impl Found {
             }
             let length = header.payload_length as usize;
             let is_first = self.entries.is_empty();
-            // Whoever gets it needs as much room for it.
+            // Count the frame size: the receiver needs that much WAL space.
             let room = frame_bytes(length);
             let fits = is_first || self.bytes + room <= self.wanted.max_bytes;
-            // One that is not the next: a segment between was released.
+            // A gap in the indexes means that a segment was released.
             if header.index > next.min(self.wanted.to) || !fits {
                 return Ok(true);
             }

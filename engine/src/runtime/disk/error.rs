@@ -1,4 +1,4 @@
-//! What can go wrong with the data directory. Every text names the place and the remedy.
+//! Data directory errors. Every message names the location and the remedy.
 
 use std::path::{Path, PathBuf};
 use std::{fmt, io};
@@ -6,7 +6,7 @@ use std::{fmt, io};
 use crate::log::LogError;
 use crate::snapshot::SnapshotError;
 
-/// Why the data directory can't be used.
+/// Why the data directory cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum DiskError {
@@ -40,7 +40,7 @@ pub enum DiskError {
         path.display()
     )]
     NotEmpty { path: PathBuf },
-    /// No snapshot can be used, and the log does not go back to where one could begin.
+    /// No snapshot is usable, and the WAL does not start at the first entry.
     #[error(
         "the state cannot be brought back: the log begins behind entry {log_begins_after}, and the \
          snapshot of what was before is missing or damaged ({reason}). Put it back if it was \
@@ -48,26 +48,26 @@ pub enum DiskError {
          inspection"
     )]
     NoSnapshot { log_begins_after: u64, reason: String },
-    /// The log ends before the snapshot does, so acknowledged writes are missing.
+    /// The WAL ends before the snapshot does, so acknowledged writes are missing.
     #[error(
         "the end of the log is missing: it ends with entry {log_end} and the snapshot {file} was \
          completed at entry {snapshot_end}. Put back what was removed from member/wal, or restore \
          the data directory from a backup; nothing was changed"
     )]
     LogTooShort { file: String, snapshot_end: u64, log_end: u64 },
-    /// A damaged entry that belongs to the state of the newest snapshot.
+    /// An entry that the newest snapshot depends on is damaged.
     #[error(
         "entry {index} of the log is damaged, and the snapshot {file} is not complete without it. \
          Remove this member from its cluster, and add one with an empty data directory"
     )]
     SnapshotGap { index: u64, file: String },
-    /// A damaged entry of a member that has no company any more.
+    /// An entry is damaged and no other member has a copy.
     #[error(
         "entry {index} of the log is damaged, and this member is the only one of its cluster: \
          nobody else has a copy. Restore the data directory from a backup; nothing was changed"
     )]
     NobodyElse { index: u64 },
-    /// There were snapshots once, and so there was a log.
+    /// The format shows that snapshots were taken, but there is no WAL.
     #[error(
         "the log is missing: nothing in {} can be read, and the state is not complete without it. \
          Put back what was removed, or restore the data directory from a backup; nothing was \
@@ -80,7 +80,7 @@ pub enum DiskError {
     Log(#[from] LogError),
     #[error(transparent)]
     Failed(#[from] LogFailure),
-    /// The kernel or its settings don't allow what the runtime needs.
+    /// The kernel or its configuration lacks something that the runtime needs.
     #[error("{0}")]
     Kernel(String),
 }
@@ -103,7 +103,7 @@ fn holder(pid: Option<u32>) -> String {
     pid.map_or_else(String::new, |pid| format!(" (pid {pid})"))
 }
 
-/// A write that failed. The log takes nothing more after it.
+/// A failed WAL write. The WAL accepts nothing after it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogFailure {
     pub file: PathBuf,

@@ -1,4 +1,4 @@
-//! Segment files: made, opened for direct or buffered I/O, read and written in whole blocks.
+//! Creates, opens, reads and writes segment files in whole blocks, with direct or buffered I/O.
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -14,22 +14,23 @@ use super::error::DiskError;
 use crate::log::frame::BLOCK_BYTES;
 use crate::log::segment::{SegmentBytes, file_name, parse_file_name};
 
-/// Bytes of zeros written at once when a segment is made.
+/// Size of each write when zero-filling a segment.
 const FILL_BYTES: usize = 1 << 20;
-/// The same while there is time. A durable write waits for the zeros that the disk was given before it.
+/// Write size when the fill is not urgent. A WAL sync waits for zeros that were submitted before
+/// it.
 const GENTLE_FILL_BYTES: usize = 64 << 10;
 
-/// A read of so many bytes is part of a reading from front to back.
+/// Reads of at least this size count as sequential.
 const AHEAD_FROM_BYTES: usize = 1 << 20;
-/// Bytes that the kernel is asked to read ahead then: some milliseconds of a fast disk.
+/// Read-ahead for sequential reads: a few milliseconds of a fast disk.
 const AHEAD_BYTES: u64 = 8 << 20;
 
-/// How segments are opened.
+/// Open flags of a segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct OpenMode {
-    /// O_DIRECT: past the page cache.
+    /// O_DIRECT: bypass the page cache.
     pub(super) direct: bool,
-    /// O_DSYNC: a write returns when it is durable.
+    /// O_DSYNC: a write returns once it is durable.
     pub(super) synced: bool,
 }
 
@@ -40,12 +41,12 @@ impl OpenMode {
     }
 }
 
-/// A segment that can be read and written by several threads at once.
+/// A segment file, usable from several threads at once.
 #[derive(Debug)]
 pub(super) struct SegmentFile {
     pub(super) sequence: u64,
     pub(super) path: PathBuf,
-    /// Bytes of the file: fixed, and all of them written once already.
+    /// The fixed file size. Every block has been written at least once.
     pub(super) capacity: u64,
     pub(super) mode: OpenMode,
     file: File,
@@ -59,7 +60,7 @@ impl SegmentFile {
         Ok(SegmentFile { sequence, path, capacity, mode, file })
     }
 
-    /// Writes whole blocks and, unless the file was opened synced, makes them durable.
+    /// Writes whole blocks and makes them durable.
     pub(super) fn write_durably(&self, offset: u64, blocks: &[u8]) -> io::Result<()> {
         assert!(blocks.len().is_multiple_of(BLOCK_BYTES));
         assert!(offset + blocks.len() as u64 <= self.capacity);
@@ -70,12 +71,12 @@ impl SegmentFile {
         Ok(())
     }
 
-    /// Makes everything durable that any process wrote to the file.
+    /// Syncs the file, including writes by other processes.
     pub(super) fn sync(&self) -> io::Result<()> {
         self.file.sync_all()
     }
 
-    /// Fills `buffer` from `offset`, both in whole blocks.
+    /// Fills `buffer` from `offset`. Both are block-aligned.
     pub(super) fn read_blocks(&self, offset: u64, buffer: &mut AlignedBuffer) -> io::Result<()> {
         self.file.read_exact_at(buffer.bytes_mut(), offset)
     }
@@ -94,7 +95,7 @@ impl SegmentBytes for SegmentFile {
         self.capacity
     }
 
-    /// Reads the blocks around it: the file may be open for direct I/O.
+    /// Reads the enclosing blocks, because the file may be open for direct I/O.
     fn read(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
         let block = BLOCK_BYTES as u64;
         let start = offset / block * block;
@@ -111,7 +112,7 @@ pub(super) fn open(path: &Path, mode: OpenMode) -> io::Result<File> {
     OpenOptions::new().read(true).write(true).custom_flags(mode.flags()).open(path)
 }
 
-/// Whether files in `directory` can be opened for direct I/O (not on tmpfs, for one).
+/// Whether the file system of `directory` supports direct I/O.
 pub(super) fn supports_direct(directory: &Path) -> io::Result<bool> {
     let path = directory.join("direct.tmp");
     File::create(&path)?;
@@ -124,15 +125,15 @@ pub(super) fn supports_direct(directory: &Path) -> io::Result<bool> {
     }
 }
 
-/// Bytes that an unprivileged user may still write on the file system of `directory`.
+/// Bytes available to an unprivileged user on the file system of `directory`.
 pub(super) fn free_bytes(directory: &Path) -> io::Result<u64> {
     let facts = rustix::fs::statvfs(directory)?;
     Ok(facts.f_bavail.saturating_mul(facts.f_frsize))
 }
 
-/// Makes a file of zeros under a temporary name. The zeros are really written: overwriting
-/// written blocks needs no metadata of the file system, which halves a durable write's time.
-/// `is_urgent` is told which part is done, from 0 to 1.
+/// Creates a zero-filled file. The zeros are really written: overwriting allocated blocks needs no
+/// metadata update, which halves the latency of a durable write. `is_urgent` receives the progress,
+/// from 0 to 1.
 pub(super) fn create_zeroed(
     path: &Path,
     capacity: u64,
@@ -154,13 +155,13 @@ pub(super) fn create_zeroed(
     file.sync_all()
 }
 
-/// Moves a prepared file to its place in the log, durably.
+/// Durably renames a prepared file to its segment name.
 pub(super) fn install(draft: &Path, wal: &Path, sequence: u64) -> io::Result<()> {
     fs::rename(draft, wal.join(file_name(sequence)))?;
     sync_directory(wal)
 }
 
-/// A segment as recovery reads it: through the page cache, front to back.
+/// A segment opened for recovery: sequential reads through the page cache.
 #[derive(Debug)]
 pub(super) struct SegmentReader {
     sequence: u64,
@@ -178,7 +179,7 @@ impl SegmentReader {
     }
 }
 
-/// Opens all segments of a log for reading, with their sequence numbers, in order.
+/// Opens all segments for reading, in order, and returns their sequence numbers.
 pub(super) fn open_segments(wal: &Path) -> Result<(Vec<u64>, Vec<SegmentReader>), DiskError> {
     let failed = DiskError::directory(wal, "listing its files");
     let mut sequences = Vec::new();
@@ -208,7 +209,7 @@ impl SegmentBytes for SegmentReader {
     fn read(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
         self.file.read_exact_at(buffer, offset)?;
         if buffer.len() >= AHEAD_FROM_BYTES {
-            // The disk goes on while this is looked at. Without it all is the same, but slower.
+            // Read ahead while the caller decodes. Best effort.
             let ahead = offset + buffer.len() as u64;
             let _ = fadvise(&self.file, ahead, NonZeroU64::new(AHEAD_BYTES), Advice::WillNeed);
         }

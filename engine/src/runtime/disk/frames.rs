@@ -1,4 +1,4 @@
-//! Reads frames back from the disk: one, or all of a stretch.
+//! Reads one frame, or all frames of an extent, from disk.
 
 use std::io;
 
@@ -9,10 +9,10 @@ use crate::log::frame::{
     BLOCK_BYTES, FrameHeader, HEADER_BYTES, ReadHeader, frame_bytes, read_header,
 };
 
-/// Bytes read at once, unless a frame is larger.
+/// Read size, unless a frame is larger.
 const READ_BYTES: usize = 512 << 10;
 
-/// Shows every frame of a stretch, with its place and payload, in order.
+/// Visits every frame of an extent in order, with its offset and payload.
 pub(super) fn visit_frames(
     stretch: &Stretch,
     salt: u64,
@@ -26,7 +26,7 @@ pub(super) fn visit_frames(
     Ok(())
 }
 
-/// Reads the first frame of a stretch, and no more than that.
+/// Reads only the first frame of an extent.
 pub(super) fn read_frame<'a>(
     stretch: &Stretch,
     salt: u64,
@@ -53,7 +53,7 @@ pub(super) fn read_frame<'a>(
     Ok((read.header, payload))
 }
 
-/// The frames of a stretch, one after the other.
+/// A cursor over the frames of an extent.
 pub(super) struct Frames<'a> {
     window: Window<'a>,
     salt: u64,
@@ -66,7 +66,7 @@ impl<'a> Frames<'a> {
         Frames { window, salt, next: stretch.offset }
     }
 
-    /// The next one's place and header.
+    /// Returns the offset and header of the next frame.
     pub(super) fn next(&mut self) -> Result<Option<(u64, ReadHeader)>, HistoryError> {
         let (offset, stretch) = (self.next, self.window.stretch);
         if offset >= stretch.end {
@@ -100,7 +100,7 @@ impl<'a> Frames<'a> {
     }
 }
 
-/// Blocks of a stretch that were read at once.
+/// A read buffer over part of an extent.
 struct Window<'a> {
     stretch: &'a Stretch,
     start: u64,

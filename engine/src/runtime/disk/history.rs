@@ -1,8 +1,7 @@
-//! Reads batches back from the log by revision: for watchers that fell behind what is in memory.
+//! Reads batches from the WAL by revision, for watchers that fell behind the in-memory history.
 //!
-//! An index in memory knows, for each segment, the revision at every 256 KiB or so, and where to
-//! find its keys. Only what is durable is in it, so a reader never sees a frame that is still being
-//! written.
+//! An in-memory index holds, per segment, the revision at about every 256 KiB and the location of
+//! its key index. It covers only durable frames, so a reader never sees a partial write.
 
 use std::fs;
 use std::path::Path;
@@ -20,11 +19,11 @@ use crate::log::replay::Place;
 use crate::record::Revision;
 use crate::runtime::blocking;
 
-/// Why the history can't be read.
+/// Why history cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum HistoryError {
-    /// It is no longer in the log.
+    /// The revision is no longer in the WAL.
     #[error("revision {requested} is no longer in the log, which begins after {begins_after}")]
     Released { requested: Revision, begins_after: Revision },
     #[error(
@@ -34,14 +33,14 @@ pub enum HistoryError {
     Damaged { file: String, offset: u64, reason: String },
 }
 
-/// Bytes of the files in a folder. One that goes away meanwhile takes none.
+/// Total size of the files in a directory. Files removed during the scan count as empty.
 fn folder_bytes(folder: &Path) -> u64 {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let files = entries.filter_map(|entry| entry.metadata().ok()).filter(fs::Metadata::is_file);
     files.map(|file| file.len()).sum()
 }
 
-/// Reads from the log, off the writer's path. Clones go to every core that wants one.
+/// Reads from the WAL without involving the writer. Each core can hold a clone.
 #[derive(Debug, Clone)]
 pub struct HistoryReader {
     pub(super) index: Arc<Mutex<HistoryIndex>>,
@@ -49,10 +48,12 @@ pub struct HistoryReader {
 }
 
 impl HistoryReader {
-    /// The batches from the one that holds `revision` on, of about `max_bytes` on disk and at
-    /// least one; empty when `revision` is not yet durable. Runs on the executor's blocking
-    /// threads. Durable is not committed: in a cluster the caller stops at the revision that was
-    /// committed before it asked, as what is behind may be replaced meanwhile.
+    /// Reads batches starting with the one that contains `revision`: at least one, and about
+    /// `max_bytes` on disk. Returns nothing if `revision` is not durable yet. Runs on the blocking
+    /// thread pool.
+    ///
+    /// Durable does not mean committed. In a cluster the caller must stop at the revision that was
+    /// committed before the call, because later entries may be overwritten.
     pub async fn read_from(
         &self,
         revision: Revision,
@@ -62,14 +63,14 @@ impl HistoryReader {
         blocking(move || reader.read_from_blocking(revision, max_bytes)).await
     }
 
-    /// Bytes of the log's frames: what its segments hold.
+    /// Total size of the frames in the WAL.
     pub fn log_bytes(&self) -> u64 {
         let index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
         index.segments().map(|(segment, _)| segment.end).sum()
     }
 
-    /// Bytes of all files beside the log's segments and below the folder next to theirs that has the
-    /// snapshots: segments, spare ones, key indexes, snapshots. Asks the file system, so it blocks.
+    /// Total size of segments, spare segments, key indexes and snapshots. Blocks on the file
+    /// system.
     pub fn disk_bytes_blocking(&self) -> u64 {
         let wal = {
             let index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
@@ -80,18 +81,18 @@ impl HistoryReader {
         [wal.clone(), member.join("snap")].iter().map(|folder| folder_bytes(folder)).sum()
     }
 
-    /// The entry before the oldest one of the log.
+    /// The index that precedes the oldest WAL entry.
     pub fn begins_after_index(&self) -> u64 {
         let index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
         index.segments().next().map_or(0, |(oldest, _)| oldest.first_index - 1)
     }
 
-    /// The revision before the oldest batch that can be read.
+    /// The revision that precedes the oldest readable batch.
     pub fn begins_after(&self) -> Revision {
         self.index.lock().unwrap_or_else(PoisonError::into_inner).begins_after
     }
 
-    /// [`read_from`](HistoryReader::read_from) for callers that may block.
+    /// Blocking version of [`read_from`](HistoryReader::read_from).
     pub fn read_from_blocking(
         &self,
         revision: Revision,
@@ -100,8 +101,8 @@ impl HistoryReader {
         self.past_releases(|| self.try_to_read_from(revision, max_bytes))
     }
 
-    /// What `read` gives. When it fails and segments were released meanwhile it is done again: it
-    /// may have looked for something in them that is elsewhere now.
+    /// Calls `read`, and retries if it failed while segments were being released: the data may have
+    /// moved to a snapshot.
     pub(super) fn past_releases<T>(
         &self,
         read: impl Fn() -> Result<T, HistoryError>,
@@ -133,13 +134,13 @@ impl HistoryReader {
             next = self.outlined(|index| Ok(index.after(stretch.file.sequence, stretch.end)))?;
         }
         if found.batches.is_empty() {
-            // Not there, or released while we looked?
+            // Distinguish "not durable yet" from "released during the read".
             self.outlined(|index| index.find(revision))?;
         }
         Ok(found.batches)
     }
 
-    /// The stretch that `find` gives, after its segment was outlined if it was not yet.
+    /// Returns the extent that `find` selects, first indexing its segment if necessary.
     pub(super) fn outlined(
         &self,
         find: impl Fn(&HistoryIndex) -> Result<Option<Stretch>, HistoryError>,
@@ -179,7 +180,7 @@ impl HistoryReader {
     }
 }
 
-/// What is where in a segment, told by its headers and the segment behind it.
+/// Derives a segment's frame positions from its headers and the start of the next segment.
 fn outline_of(
     file: &SegmentFile,
     next: &SegmentFile,
@@ -190,7 +191,7 @@ fn outline_of(
         offset: 0,
         reason: error.to_string(),
     };
-    // By their handles: a file that is released meanwhile has another name, or none.
+    // Read through the open handles: a released file may have been renamed or removed.
     let places = read_start(next, salt).and_then(|start| match start {
         Some(start) => outline(file, salt, &start.header),
         None => Err(damaged(next, 0, None)),
@@ -201,11 +202,11 @@ fn outline_of(
 #[derive(PartialEq, Eq)]
 enum Progress {
     GoOn,
-    /// There is enough, or what comes next does not follow: a segment between was released.
+    /// The size limit is reached, or the next segment was released.
     Stop,
 }
 
-/// What a read has collected.
+/// The batches read so far.
 struct Found {
     revision: Revision,
     max_bytes: usize,
@@ -214,7 +215,7 @@ struct Found {
 }
 
 impl Found {
-    /// The revision that the next batch may follow.
+    /// The revision after which the next batch must start.
     fn reached(&self) -> Revision {
         self.batches.last().map_or(self.revision - 1, |last| last.revision_after)
     }

@@ -1,4 +1,4 @@
-//! Where revisions and keys are in the log's segments, as far as memory has to know.
+//! In-memory index of the revisions and keys in WAL segments.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -13,52 +13,52 @@ use crate::log::key_index::KeyPlace;
 use crate::log::replay::Place;
 use crate::record::Revision;
 
-/// Bytes of the log between two points of the index.
+/// WAL bytes between two index points.
 const POINT_BYTES: u64 = 256 << 10;
 
-/// Large deletions whose keys are remembered: each takes some thousandth of its frame.
+/// Number of large deletions whose index is cached. Each takes about a thousandth of its frame.
 const LOOKED_INTO: usize = 4;
 
-/// Where revisions are on the disk.
+/// Maps revisions and entry indexes to disk positions.
 #[derive(Debug, Default)]
 pub(super) struct HistoryIndex {
     segments: VecDeque<SegmentIndex>,
-    /// The files of the segments, by sequence number.
+    /// Segment files by sequence number.
     pub(super) files: BTreeMap<u64, Arc<SegmentFile>>,
     /// The revision before the oldest entry.
     pub(super) begins_after: Revision,
-    /// Segments before the one with which the log began anew.
+    /// Segments that precede the latest `Restart` segment.
     void: Vec<u64>,
-    /// Where entries are about to be replaced, by what has no segment yet: oldest first.
+    /// Truncation points whose replacement entries have no segment yet, oldest first.
     cuts: VecDeque<Cut>,
-    /// Large deletions that were looked into last.
+    /// Indexes of recently read large deletions.
     deletions: VecDeque<Arc<DeletedKeys>>,
-    /// What holds older versions.
+    /// The source of versions older than the WAL.
     pub(super) base: Option<Arc<dyn Base>>,
     /// The index of the newest entry.
     reached: u64,
-    /// The log is being written: the newest segment's keys are kept in memory.
+    /// Whether the WAL is being written, so that the newest segment's keys are held in memory.
     writing: bool,
 }
 
 #[derive(Debug)]
 pub(super) struct SegmentIndex {
     sequence: u64,
-    /// What its first entry has, or would have.
+    /// Index of the segment's first entry, even if it has none yet.
     pub(super) first_index: u64,
     pub(super) revision_before: Revision,
-    /// Some entries, ascending.
+    /// Sampled entry positions, ascending.
     points: Vec<Point>,
-    /// Where the last durable entry ends.
+    /// End offset of the last durable entry.
     pub(super) end: u64,
-    /// Whether `points` and `end` are known: not of segments that a start had no need to read.
+    /// Whether `points` and `end` are known. False for segments that recovery skipped.
     pub(super) outlined: bool,
     pub(super) keys: Keys,
-    /// A new leader has replaced what is behind by entries in later segments.
+    /// Entries after this point were overwritten by a new leader, in later segments.
     pub(super) upto: Cut,
 }
 
-/// Where an entry is.
+/// The position of an entry.
 #[derive(Debug, Clone, Copy)]
 struct Point {
     index: u64,
@@ -66,7 +66,7 @@ struct Point {
     offset: u64,
 }
 
-/// The last entry that is not replaced, and the revision after it.
+/// A truncation point: the last entry that remains, and the revision after it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Cut {
     pub(super) index: u64,
@@ -81,12 +81,12 @@ impl Cut {
     }
 }
 
-/// Where the key index of a segment is.
+/// The location of a segment's key index.
 #[derive(Debug)]
 pub(super) enum Keys {
-    /// In its file, if that is whole.
+    /// In the key index file, if that is intact.
     File,
-    /// In memory: the segment is being written, or its file is.
+    /// In memory, while the segment or its key index file is being written.
     Memory(OpenKeys),
 }
 
@@ -95,12 +95,12 @@ impl HistoryIndex {
         self.segments.is_empty()
     }
 
-    /// The file of a segment; must be known before anything is read from it.
+    /// Registers a segment's file. Required before reading from the segment.
     pub(super) fn add_file(&mut self, file: Arc<SegmentFile>) {
         self.files.insert(file.sequence, file);
     }
 
-    /// The log is going to be written behind what is known: from now on frames come with keys.
+    /// Switches from recovery to writing: subsequent frames are added with their keys.
     pub(super) fn begin_writing(&mut self) {
         self.writing = true;
         if let Some(last) = self.segments.back_mut() {
@@ -108,8 +108,7 @@ impl HistoryIndex {
         }
     }
 
-    /// Takes note of a frame that is durable, with the keys that it changes. Frames come in order
-    /// of the log.
+    /// Records a durable frame and the keys that it changes. Frames arrive in WAL order.
     pub(super) fn add(&mut self, place: Place, keys: &[ChangedKey]) {
         if place.kind.begins_segment() {
             self.begin_segment(&place);
@@ -133,10 +132,10 @@ impl HistoryIndex {
         } else {
             let cut = Cut { index: place.index, revision: place.revision_after };
             if place.index < self.reached {
-                // Entries are replaced by those that come now.
+                // The entries that follow overwrite earlier ones.
                 self.cuts.pop_front_if(|first| *first == cut);
             }
-            // Where the segments before were not read it is not known whether there are such.
+            // Always cut: skipped segments may contain overwritten entries.
             self.apply_cut(cut);
         }
         self.reached = place.index;
@@ -158,8 +157,8 @@ impl HistoryIndex {
         });
     }
 
-    /// Entries behind one are replaced, from this moment on: whoever reads must not see them, though
-    /// what replaces them has no place yet.
+    /// Hides the entries after `cut` from readers immediately, before their replacements have a
+    /// segment.
     pub(super) fn replace_behind(&mut self, cut: Cut) {
         self.cuts.push_back(cut);
         self.apply_cut(cut);
@@ -171,7 +170,7 @@ impl HistoryIndex {
         }
     }
 
-    /// Takes note of a segment that is not read now, and what its first frame says.
+    /// Records a segment that recovery skips, given its first frame.
     pub(super) fn add_unread(&mut self, start: &FrameHeader) {
         let place = Place {
             kind: start.kind,
@@ -189,7 +188,7 @@ impl HistoryIndex {
         }
     }
 
-    /// What is where in a segment that was not read at the start.
+    /// Adds the frame positions of a segment that recovery skipped.
     pub(super) fn add_outline(&mut self, sequence: u64, places: &[Place]) {
         let unread =
             |segment: &&mut SegmentIndex| segment.sequence == sequence && !segment.outlined;
@@ -209,22 +208,22 @@ impl HistoryIndex {
         self.segments.iter_mut().find(|segment| segment.sequence == sequence)
     }
 
-    /// Keeps what was found out about changes from before this process.
+    /// Caches the key changes that were written before this process started.
     pub(super) fn set_early(&mut self, sequence: u64, places: &Arc<Vec<KeyPlace>>) {
         if let Some(SegmentIndex { keys: Keys::Memory(keys), .. }) = self.segment_mut(sequence) {
             keys.early = Some(Arc::clone(places));
         }
     }
 
-    /// A segment's key index was written, or could not be: it is made again when it is needed.
+    /// Drops a segment's in-memory keys. If its key index file is missing it is rebuilt on demand.
     pub(super) fn keys_are_in_file(&mut self, sequence: u64) {
         if let Some(segment) = self.segment_mut(sequence) {
             segment.keys = Keys::File;
         }
     }
 
-    /// Gives up the segments that hold nothing but entries before `index`, or nothing that counts;
-    /// never the newest.
+    /// Releases obsolete segments and those that contain only entries before `index`. Never
+    /// releases the newest segment.
     pub(super) fn release_before(&mut self, index: u64) -> Vec<Arc<SegmentFile>> {
         let void = std::mem::take(&mut self.void);
         let mut released: Vec<Arc<SegmentFile>> =
@@ -240,12 +239,12 @@ impl HistoryIndex {
         released
     }
 
-    /// What is known of a large deletion's keys.
+    /// The cached index of the large deletion at this position.
     pub(super) fn deleted_keys(&self, segment: u64, offset: u64) -> Option<Arc<DeletedKeys>> {
         self.deletions.iter().find(|keys| keys.is_at(segment, offset)).cloned()
     }
 
-    /// Keeps what was found out about a large deletion, and forgets what is older.
+    /// Caches the index of a large deletion, evicting the oldest.
     pub(super) fn add_deleted_keys(&mut self, keys: Arc<DeletedKeys>) {
         if self.files.contains_key(&keys.segment()) {
             self.deletions.truncate(LOOKED_INTO - 1);
@@ -253,7 +252,7 @@ impl HistoryIndex {
         }
     }
 
-    /// The stretch of the log in which to look for `revision` first.
+    /// The extent in which to start searching for `revision`.
     pub(super) fn find(&self, revision: Revision) -> Result<Option<Stretch>, HistoryError> {
         if revision <= self.begins_after {
             return Err(HistoryError::Released {
@@ -267,19 +266,19 @@ impl HistoryIndex {
         ))
     }
 
-    /// The stretch of the log in which to look for entry `index` first. `None` when it is no longer
-    /// there, or not yet.
+    /// The extent in which to start searching for entry `index`. `None` if the entry was released
+    /// or is not durable yet.
     pub(super) fn find_entry(&self, index: u64) -> Option<Stretch> {
         self.find_where(|segment| segment.first_index <= index, |point| point.index <= index)
     }
 
-    /// The newest segment, and the last point in it, of which these hold.
+    /// Finds the newest segment, and the last point in it, that satisfy the predicates.
     fn find_where(
         &self,
         begins_before: impl Fn(&SegmentIndex) -> bool,
         is_before: impl Fn(&Point) -> bool,
     ) -> Option<Stretch> {
-        // Where entries were replaced a later segment begins before an earlier one.
+        // After a truncation, a later segment can start at a lower index than an earlier one.
         let segment = self.segments.iter().rfind(|segment| begins_before(segment))?;
         if !segment.outlined {
             return self.stretch(segment, 0);
@@ -291,8 +290,8 @@ impl HistoryIndex {
         }
     }
 
-    /// What follows `end` in segment `sequence`: more of it that became durable meanwhile, or the
-    /// next segment. None, too, when that was released meanwhile: what comes next would not follow.
+    /// The extent that follows `end` in segment `sequence`: newly durable frames, or the next
+    /// segment. `None` if that segment was released.
     pub(super) fn after(&self, sequence: u64, end: u64) -> Option<Stretch> {
         let number = self.segments.partition_point(|segment| segment.sequence < sequence);
         let segment = self.segments.get(number)?;
@@ -304,7 +303,7 @@ impl HistoryIndex {
         self.stretch(next, 0)
     }
 
-    /// All frames of a segment that is still there.
+    /// All frames of a segment, unless it was released.
     pub(super) fn whole(&self, sequence: u64) -> Option<Stretch> {
         let segment = self.segments.iter().find(|segment| segment.sequence == sequence)?;
         self.stretch(segment, 0)
@@ -331,26 +330,26 @@ impl SegmentIndex {
     }
 }
 
-/// Durable frames of one segment.
+/// A range of durable frames in one segment.
 #[derive(Debug)]
 pub(super) struct Stretch {
     pub(super) file: Arc<SegmentFile>,
     pub(super) offset: u64,
     pub(super) end: u64,
-    /// Entries with a larger index were replaced later on.
+    /// Entries with a larger index were overwritten.
     pub(super) upto_index: u64,
-    /// What is where is not known yet: find it out, with the segment behind this one.
+    /// Set if the segment is not indexed yet: the next segment, which is needed to index it.
     pub(super) outline_before: Option<Arc<SegmentFile>>,
 }
 
 impl Stretch {
-    /// Frames of a segment of which it is known what is where.
+    /// An extent of an indexed segment.
     pub(super) fn of(file: &Arc<SegmentFile>, offset: u64, end: u64) -> Stretch {
         let (file, upto_index) = (Arc::clone(file), u64::MAX);
         Stretch { file, offset, end, upto_index, outline_before: None }
     }
 
-    /// Whether nothing that came later replaced a frame.
+    /// Whether the frame has not been overwritten.
     pub(super) fn counts(&self, header: &FrameHeader) -> bool {
         !header.kind.is_entry() || header.index <= self.upto_index
     }

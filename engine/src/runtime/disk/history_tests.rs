@@ -1,4 +1,4 @@
-//! Reading history back, and what becomes of segments that are no longer needed.
+//! Tests of history reads and segment release.
 
 use std::{fs, thread};
 
@@ -81,7 +81,7 @@ fn a_recycled_segment_shows_nothing_of_its_past() {
     let (mut log, _) = directory.open();
     append_all(&mut log, 1..=10, 100);
     block_on(log.writer.close()).unwrap();
-    // A spare as a release leaves it: full of frames that were valid under another number.
+    // A spare segment after release: full of frames that were valid under another sequence number.
     for number in directory.segments().into_iter().skip(1) {
         fs::remove_file(directory.segment(number)).unwrap();
     }
@@ -145,7 +145,7 @@ fn a_segment_that_can_not_be_given_back_is_no_end_and_makes_no_gap() {
     append_all(&mut log, 1..=200, 8000);
     let before = directory.segments();
     assert!(before.len() >= 4, "{before:?}");
-    // Nothing can be renamed to what is a folder with something in it.
+    // Renaming a file onto a non-empty directory fails.
     let in_the_way = directory.segment(before[0]).with_extension("spare");
     fs::create_dir(&in_the_way).unwrap();
     fs::write(in_the_way.join("file"), b"").unwrap();

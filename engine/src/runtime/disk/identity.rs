@@ -1,5 +1,5 @@
-//! `member/identity`: who this member is, and of which cluster. Text for people, with a checksum;
-//! written under a temporary name, synced and renamed.
+//! `member/identity`: the member and cluster ids, as checksummed text. Written to a temporary file,
+//! synced and renamed.
 
 use std::fmt::Write as _;
 use std::fs::{self, File};
@@ -10,20 +10,21 @@ use super::directory::sync_directory;
 use super::error::DiskError;
 use crate::cluster::MemberInfo;
 
-/// The version of the file, and the only one that this program reads.
+/// The only supported file version.
 const VERSION: &str = "mainstay-identity 1";
 
-/// Who a member is.
+/// The identity of a member.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Identity {
     pub cluster_id: u64,
-    /// Raft's id of this member, too. Not 0.
+    /// Also the member's Raft id. Never 0.
     pub member_id: u64,
-    /// Which life of this member it is: another one after its disk was lost.
+    /// Changes when the member rejoins after losing its disk.
     pub incarnation: u64,
-    /// Who votes where the log begins. None for a member that joins: the log tells it.
+    /// The voters at the start of the log. Empty for a joining member, which learns them from the
+    /// log.
     pub voters: Vec<u64>,
-    /// Where others are, as was known when this was written.
+    /// The members and their URLs when this file was written.
     pub members: Vec<MemberInfo>,
 }
 
@@ -31,7 +32,7 @@ fn file(root: &Path) -> PathBuf {
     root.join("member").join("identity")
 }
 
-/// What is noted; `None` when nothing was.
+/// Reads the identity; `None` if the file does not exist.
 pub(super) fn read(root: &Path, salt: u64) -> Result<Option<Identity>, DiskError> {
     let path = file(root);
     let text = match fs::read_to_string(&path) {
@@ -58,7 +59,7 @@ fn put(path: &Path, text: &str) -> io::Result<()> {
     sync_directory(path.parent().unwrap_or(Path::new(".")))
 }
 
-/// One fact a line; the last line is the checksum of those before, begun with the directory's salt.
+/// One field per line. The last line is a checksum of the others, seeded with the directory's salt.
 fn text(identity: &Identity, salt: u64) -> io::Result<String> {
     let Identity { cluster_id, member_id, incarnation, voters, members } = identity;
     let mut lines = vec![

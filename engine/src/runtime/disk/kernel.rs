@@ -1,13 +1,13 @@
-//! Whether the kernel allows what the runtime needs, said before anything else fails obscurely.
+//! Start-up checks of kernel support, with actionable error messages.
 
 use std::{fs, io};
 
 use super::error::DiskError;
 
-/// What one executor's rings need of locked memory, bytes.
+/// Locked memory that one executor's rings need, in bytes.
 const MEMLOCK_BYTES: u64 = 512 << 10;
 
-/// Makes a small ring and gives it back.
+/// Checks that an io_uring instance can be created.
 pub fn check_io_uring() -> Result<(), DiskError> {
     match io_uring::IoUring::new(8) {
         Ok(_) => Ok(()),
@@ -45,9 +45,9 @@ fn io_uring_text(error: &io::Error, setting: Option<&str>) -> String {
     format!("io_uring is not available: {error}; {remedy}")
 }
 
-/// Compares the limit on locked memory with what the executors' rings need.
+/// Checks that the locked memory limit suffices for the executors' rings.
 pub fn check_memlock() -> Result<(), DiskError> {
-    // Root is exempt. Where /proc is missing the rings will say it themselves.
+    // Root is exempt. Without /proc, ring creation reports the error instead.
     let Ok(status) = fs::read_to_string("/proc/self/status") else { return Ok(()) };
     let Ok(limits) = fs::read_to_string("/proc/self/limits") else { return Ok(()) };
     match memlock_text(&status, &limits) {

@@ -1,5 +1,5 @@
-//! Where in its segment each key was changed: in memory while the segment is written, in a file
-//! beside it afterwards. A file that is missing or damaged is made again from the segment.
+//! Per-segment key index: where each key was changed. It is in memory while the segment is written
+//! and in a file next to it afterwards. A missing or damaged file is rebuilt from the segment.
 
 use std::fs::{self, File};
 use std::io;
@@ -20,7 +20,7 @@ use crate::log::key_index::{
 use crate::placement;
 use crate::record::Revision;
 
-/// A change that became durable: the key's hash, and the revision.
+/// A durable change: the key's hash and the revision.
 pub(super) type ChangedKey = (u64, Revision);
 
 /// The changes in an entry's payload.
@@ -33,16 +33,16 @@ pub(super) fn changed_keys(before: Revision, after: Revision, payload: &[u8]) ->
     keys
 }
 
-/// The changes of a segment, or of its later part, in the order in which they came.
+/// The changes of a segment, or of its tail, in write order.
 #[derive(Debug, Default)]
 pub(super) struct OpenKeys {
-    /// The revision from which ages are counted.
+    /// The revision that ages are relative to.
     base: Revision,
-    /// Frames before this byte were there when the process began.
+    /// Frames before this offset were written before the process started.
     pub(super) from: u64,
-    /// Their changes, sorted, once somebody has needed them.
+    /// The changes of those frames, sorted. Loaded on demand.
     pub(super) early: Option<Arc<Vec<KeyPlace>>>,
-    /// Of [`LOG_KEYS_AT_ONCE`] each; they don't change any more.
+    /// Immutable chunks of [`LOG_KEYS_AT_ONCE`] changes.
     full: Vec<Arc<Vec<KeyPlace>>>,
     tail: Vec<KeyPlace>,
 }
@@ -81,7 +81,7 @@ fn block(offset: u64) -> u32 {
     u32::try_from(offset / BLOCK_BYTES as u64).expect("a segment has less than 2^32 blocks")
 }
 
-/// Reads the changes in a stretch of a segment back from the disk, sorted.
+/// Reads the changes in an extent from disk and sorts them.
 pub(super) fn scan(
     stretch: &Stretch,
     base: Revision,
@@ -103,13 +103,13 @@ pub(super) fn scan(
     Ok(places)
 }
 
-/// The name of the file beside a segment.
+/// The path of a segment's key index file.
 pub(super) fn key_file(segment: &Path) -> PathBuf {
     segment.with_extension("keys")
 }
 
-/// Writes the key index of a segment under a temporary name, and renames it. It is not synced: a
-/// file that a crash spoils is made again.
+/// Writes a segment's key index to a temporary file and renames it. It is not synced, because a
+/// file damaged by a crash is rebuilt.
 pub(super) fn write(
     segment: &Path,
     header: &Header,
@@ -126,14 +126,14 @@ pub(super) fn write(
     written
 }
 
-/// A key index that answers: from its file, or from memory.
+/// A searchable key index, on disk or in memory.
 pub(super) enum KeySource {
     Sorted(Arc<Vec<KeyPlace>>),
     File(KeyFile),
 }
 
 impl KeySource {
-    /// The last change of a key with this hash that is no later than `age`, and its number.
+    /// Finds the last change with this key hash at or before `age`, and its ordinal.
     pub(super) fn last(
         &mut self,
         hash: u64,
@@ -151,7 +151,7 @@ impl KeySource {
         }
     }
 
-    /// The change before the one with this number, if its key has the same hash.
+    /// Returns the change before ordinal `number`, if it has the same key hash.
     pub(super) fn before(
         &mut self,
         number: u64,
@@ -170,7 +170,7 @@ fn before(places: &[KeyPlace], number: u64, hash: u64) -> Option<(u64, KeyPlace)
     Some((number, *place))
 }
 
-/// The file can't be used, and should be made again.
+/// The key index file is unusable and should be rebuilt.
 #[derive(Debug)]
 pub(super) struct Unusable;
 
@@ -186,17 +186,17 @@ impl From<KeyIndexDefect> for Unusable {
     }
 }
 
-/// The file beside a segment.
+/// An open key index file.
 pub(super) struct KeyFile {
     file: File,
     header: Header,
     salt: u64,
-    /// The block that was read last: lookups come in order of their hash.
+    /// The most recently read block. Lookups arrive in hash order.
     last: Option<(u64, Block)>,
 }
 
 impl KeyFile {
-    /// Opens the file of a segment with these revisions before and after it.
+    /// Opens the key index of a segment that spans the revisions `base..=after`.
     pub(super) fn open(
         segment: &SegmentFile,
         base: Revision,
@@ -216,7 +216,7 @@ impl KeyFile {
         Ok(KeyFile { file, header, salt, last: None })
     }
 
-    /// Bytes of the segment that are in use.
+    /// The used length of the segment, in bytes.
     pub(super) fn log_end(&self) -> u64 {
         self.header.log_end
     }

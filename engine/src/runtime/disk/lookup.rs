@@ -1,8 +1,8 @@
-//! Looks older versions of keys up in the log: the newest one at or before a revision.
+//! Finds the newest version of a key at or before a revision in the WAL.
 //!
-//! The segment that holds the revision comes first, then those before it, then the base: the
-//! snapshot that holds what was before the oldest segment. Key indexes say in which frame a key
-//! may be; the frame says whether it is.
+//! The search starts in the segment that contains the revision, continues in older segments and
+//! ends in the base snapshot. Key indexes give candidate frames, which are then read to confirm the
+//! key.
 
 use std::collections::HashMap;
 use std::fmt::Debug;
@@ -27,46 +27,47 @@ use crate::placement;
 use crate::record::{Record, Revision};
 use crate::runtime::blocking;
 
-/// What holds the versions from before the oldest segment: a snapshot that is no newer than what
-/// history was compacted to.
+/// The source of versions older than the oldest segment: a snapshot no newer than the compaction
+/// revision.
 pub trait Base: Debug + Send + Sync {
-    /// Every version up to here is in it, or was superseded before anything that can be asked for.
+    /// Every version up to this revision is included or was superseded before any readable
+    /// revision.
     fn revision(&self) -> Revision;
 
-    /// The version of a key that it holds; a tombstone or `None` for one that did not live.
-    /// Blocks. Errors name file and place.
+    /// Returns the key's version, or a tombstone or `None` if the key did not exist. Blocks. Errors
+    /// name the file and offset.
     fn find(&self, key: &[u8]) -> Result<Option<Record>, HistoryError>;
 }
 
-/// What there was of a segment when a lookup began. It can be read even if it is released.
+/// A segment's state when a lookup started. It stays readable if the segment is released.
 struct View {
     file: Arc<SegmentFile>,
     base: Revision,
-    /// Later changes in it were replaced by a new leader.
+    /// Changes after this revision were overwritten by a new leader.
     upto: Revision,
-    /// The revision after the segment; of the newest one it may become larger.
+    /// The revision at the end of the segment; unbounded for the newest one.
     after: Revision,
-    /// Where its frames end, if that is known.
+    /// The end offset of its frames, if known.
     end: Option<u64>,
     keys: ViewOfKeys,
 }
 
-/// Where to look keys of a segment up, and where its frames end.
+/// A segment's opened key index and the end offset of its frames.
 struct Opened {
     source: KeySource,
     end: u64,
-    /// The file's.
+    /// The inode of the key index file.
     number: Option<u64>,
 }
 
-/// Another file of the same name has another number.
+/// The inode, which distinguishes a rebuilt file from its predecessor.
 fn file_number(path: &Path) -> Option<u64> {
     fs::metadata(path).ok().map(|facts| facts.ino())
 }
 
 enum ViewOfKeys {
     File,
-    /// Changes that were there when the process began, if known; where they end; and all later.
+    /// The changes from before process start, if loaded; their end offset; and all later changes.
     Memory {
         early: Option<Arc<Vec<KeyPlace>>>,
         from: u64,
@@ -74,13 +75,13 @@ enum ViewOfKeys {
     },
 }
 
-/// Where one of the wanted versions may be.
+/// A possible location of a requested version.
 #[derive(Debug, Clone, Copy)]
 struct Candidate {
-    /// Of the lookup.
+    /// The index of the lookup.
     wanted: usize,
     hash: u64,
-    /// The place's number in its index.
+    /// The ordinal of `position` in the key index.
     number: u64,
     place: KeyPlace,
 }
@@ -96,19 +97,19 @@ impl HistoryReader {
         self.index.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The newest version, or tombstone, of each key at or before its revision; `None` where there
-    /// was none. Revisions must not be compacted. Runs on the executor's blocking threads.
+    /// Returns each key's newest version or tombstone at or before its revision, or `None` if there
+    /// is none. The revisions must not be compacted. Runs on the blocking thread pool.
     pub async fn look_up(&self, lookups: Vec<Lookup>) -> Result<Vec<Option<Record>>, HistoryError> {
         let reader = self.clone();
         blocking(move || reader.look_up_blocking(&lookups)).await
     }
 
-    /// Says what holds the versions from before the segments that are going to be released.
+    /// Sets the snapshot that covers the segments about to be released.
     pub fn set_base(&self, base: Option<Arc<dyn Base>>) {
         self.lock_index().base = base;
     }
 
-    /// [`look_up`](HistoryReader::look_up) for callers that may block.
+    /// Blocking version of [`look_up`](HistoryReader::look_up).
     pub fn look_up_blocking(
         &self,
         lookups: &[Lookup],
@@ -124,7 +125,7 @@ impl HistoryReader {
             found: vec![None; lookups.len()],
             missing: (0..lookups.len()).collect(),
         };
-        // Lookups near each other in an index come one after the other.
+        // Sort by hash so that key indexes are read sequentially.
         search.missing.sort_unstable_by_key(|&wanted| search.hashes[wanted]);
         let covered = base.as_ref().map_or(0, |base| base.revision());
         for view in views.iter().rev() {
@@ -141,7 +142,7 @@ impl HistoryReader {
                 None if begins_after <= FIRST_REVISION => None,
                 None => return Err(HistoryError::Released { requested, begins_after }),
             };
-            // A base of later than what is asked for: that was compacted meanwhile.
+            // The base is newer than the requested revision, which was compacted during the lookup.
             if found.as_ref().is_some_and(|record| record.mod_revision() > requested) {
                 return Err(HistoryError::Released { requested, begins_after });
             }
@@ -166,7 +167,7 @@ impl HistoryReader {
             return Ok(());
         }
         let mut opened = self.open(view, &wanted, search)?;
-        // Ends: in memory, or with a file that somebody else has just made.
+        // Terminates: a rebuild returns an in-memory index or a newly written file.
         let mut candidates = loop {
             match search.first_candidates(&wanted, view, &mut opened.source) {
                 Ok(candidates) => break candidates,
@@ -179,7 +180,7 @@ impl HistoryReader {
             for same in candidates.chunk_by(|left, right| left.place.block == right.place.block) {
                 others.extend(self.read_candidates(view, opened.end, same, search)?);
             }
-            // Another key with the same hash: there may be an earlier change of the right one.
+            // Hash collision: the requested key may have an earlier change.
             let earlier = |source: &mut KeySource| -> Result<Vec<Candidate>, Unusable> {
                 let mut earlier = Vec::new();
                 for &Candidate { wanted, hash, number, .. } in &others {
@@ -196,7 +197,7 @@ impl HistoryReader {
             candidates = loop {
                 match earlier(&mut opened.source) {
                     Ok(earlier) => break earlier,
-                    // The same entries have the same numbers.
+                    // Ordinals are the same in a rebuilt index.
                     Err(Unusable) => opened = self.rebuild(view, opened.number)?,
                 }
             };
@@ -205,7 +206,7 @@ impl HistoryReader {
         Ok(())
     }
 
-    /// Looks some candidates up in the frame in which they may be; gives those that are not there.
+    /// Searches one frame for its candidates and returns those that were not found.
     fn read_candidates(
         &self,
         view: &View,
@@ -233,7 +234,7 @@ impl HistoryReader {
         found.map_err(|error| stretch.damaged(offset, error.to_string()))
     }
 
-    /// Where to look the `wanted` up.
+    /// Opens the key index for the `wanted` lookups.
     fn open(
         &self,
         view: &View,
@@ -251,7 +252,7 @@ impl HistoryReader {
             Some(early) => Arc::clone(early),
             None => self.early(view, *from)?,
         };
-        // These are not sorted yet: take out what is of interest in one go.
+        // In-memory changes are unsorted: filter them in one pass.
         let mut hashes: Vec<u64> = wanted.iter().map(|&wanted| search.hashes[wanted]).collect();
         hashes.sort_unstable();
         let wanted = |place: &&KeyPlace| hashes.binary_search(&place.hash).is_ok();
@@ -268,12 +269,12 @@ impl HistoryReader {
         fits.then_some(Opened { source: KeySource::File(file), end, number })
     }
 
-    /// Writes the key index of a segment that is full, and lets go of what is in memory.
+    /// Writes the key index of a full segment and frees its in-memory keys.
     pub(super) fn write_keys(&self, sequence: u64) {
         let view = self.views().0.into_iter().find(|view| view.file.sequence == sequence);
         let Some(view) = view else { return };
         let ViewOfKeys::Memory { early, from, later } = &view.keys else { return };
-        // Who looks something up is told of an unreadable segment.
+        // If the segment is unreadable, the next lookup reports the error.
         let early = early.clone().or_else(|| self.early(&view, *from).ok());
         if let (Some(early), Some(end)) = (early, view.end) {
             let all = later.iter().chain([&early]).flat_map(|places| places.iter());
@@ -293,17 +294,17 @@ impl HistoryReader {
             log_end: end,
             entries: places.len() as u64,
         };
-        // It is a cache: where it can't be written it is made again when it is needed.
+        // The file is a cache: after a failed write it is rebuilt on demand.
         let _ = write(&view.file.path, &header, places, self.salt);
-        // First a segment is given up, and then its file is removed. If that is over the file must
-        // not stay behind.
+        // A segment is released before its files are removed. If that already happened, do not
+        // leave this file behind.
         let index = self.lock_index();
         if !index.files.contains_key(&view.file.sequence) {
             let _ = fs::remove_file(key_file(&view.file.path));
         }
     }
 
-    /// The changes in the newest segment from before this process, which it has not seen.
+    /// Loads the newest segment's changes from before this process started.
     fn early(&self, view: &View, from: u64) -> Result<Arc<Vec<KeyPlace>>, HistoryError> {
         let stretch = Stretch::of(&view.file, 0, from);
         let places = Arc::new(scan(&stretch, view.base, self.salt)?);
@@ -312,13 +313,13 @@ impl HistoryReader {
         Ok(places)
     }
 
-    /// Makes a segment's key index again. Memory serves where no file can be written.
-    /// `tried` is the number of the file that can't be used.
+    /// Rebuilds a segment's key index, serving it from memory if the file cannot be written.
+    /// `tried` is the inode of the unusable file.
     fn rebuild(&self, view: &View, tried: Option<u64>) -> Result<Opened, HistoryError> {
-        // One at a time, as it reads a whole segment: cores may ask for the same.
+        // Serialize rebuilds: each reads a whole segment, and several cores may need the same one.
         static REBUILDING: Mutex<()> = Mutex::new(());
         let _rebuilding = REBUILDING.lock().unwrap_or_else(PoisonError::into_inner);
-        // Whoever was here before may have made it.
+        // The previous lock holder may have rebuilt it.
         let now = file_number(&key_file(&view.file.path));
         if now != tried
             && let Some(opened) = self.open_file(view, now)
@@ -334,12 +335,12 @@ impl HistoryReader {
         Ok(Opened { source: KeySource::Sorted(Arc::new(places)), end, number: None })
     }
 
-    /// Where the frames of a segment end that the start had no need to read.
+    /// Finds the end offset of a segment that recovery skipped.
     fn find_end(&self, view: &View) -> Result<u64, HistoryError> {
         let outlined = self.outlined(|index| Ok(index.whole(view.file.sequence)))?;
         match outlined {
             Some(stretch) => Ok(stretch.end),
-            // It was released since the lookup began.
+            // The segment was released during the lookup.
             None => Err(HistoryError::Released {
                 requested: view.after,
                 begins_after: self.begins_after(),
@@ -363,19 +364,19 @@ impl View {
         View { file: Arc::clone(file), base, upto, after: Revision::MAX, end, keys }
     }
 
-    /// The age of what is wanted at `revision`; `None` when all of the segment is later.
+    /// The age of `revision` in this segment; `None` if the whole segment is newer.
     fn age(&self, revision: Revision) -> Option<u32> {
         let age = revision.min(self.upto) - self.base;
         (age > 0).then(|| u32::try_from(age).unwrap_or(u32::MAX))
     }
 }
 
-/// Lookups under way.
+/// The state of a batch of lookups.
 struct Search<'a> {
     lookups: &'a [Lookup],
     hashes: Vec<u64>,
     found: Vec<Option<Record>>,
-    /// Numbers of those that are not found yet, by hash.
+    /// Indexes of the unresolved lookups, sorted by key hash.
     missing: Vec<usize>,
 }
 
@@ -406,7 +407,7 @@ impl Search<'_> {
         Ok(candidates)
     }
 
-    /// Looks candidates up in a frame's payload; gives those that are not in it.
+    /// Searches a frame's payload for the candidates and returns those that were not found.
     fn find_in(
         &mut self,
         view: &View,
@@ -415,14 +416,14 @@ impl Search<'_> {
         candidates: &[Candidate],
     ) -> Result<Vec<Candidate>, DecodeError> {
         let lookups = self.lookups;
-        // A large frame is gone through once, however many are looked for.
+        // Scan a large frame once for all candidates.
         let mut sought: HashMap<(Revision, &[u8]), Option<RawChange<'_>>> = HashMap::new();
         let name =
             |candidate: &Candidate| (candidate.revision(view), &lookups[candidate.wanted].key[..]);
         sought.extend(candidates.iter().map(|candidate| (name(candidate), None)));
         let (before, after) = (header.revision_before, header.revision_after);
         visit_changes(before, after, payload, |change| {
-            // The last change of a revision counts.
+            // The last change within a revision wins.
             if let Some(found) = sought.get_mut(&(change.revision, change.key)) {
                 *found = Some(change);
             }
@@ -437,7 +438,7 @@ impl Search<'_> {
         Ok(others)
     }
 
-    /// The same in a large deletion that was read before.
+    /// Like `find_in`, for a large deletion whose index is cached.
     fn find_deleted(
         &mut self,
         view: &View,

@@ -1,4 +1,4 @@
-//! Older versions of keys, looked up in real files and compared with a list of all changes.
+//! Compares lookups of old versions in real files with a model of all changes.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,7 +15,7 @@ use crate::mvcc::Lookup;
 use crate::mvcc::tests::Random;
 use crate::record::{Record, Revision};
 
-/// What was written, key by key.
+/// The model: every version written, by key.
 #[derive(Default)]
 struct Written {
     versions: BTreeMap<Vec<u8>, Vec<Record>>,
@@ -28,7 +28,7 @@ impl Written {
         Written { revision: 1, ..Written::default() }
     }
 
-    /// Some transactions on some of the keys.
+    /// A batch of random transactions.
     fn batch(&mut self, random: &mut Random, keys: usize, value_bytes: usize) -> Batch {
         let revision_before = self.revision;
         let mut items = Vec::new();
@@ -59,7 +59,7 @@ impl Written {
             Record::new(key, &value, self.revision, self.revision, 1, 0)
         };
         let versions = self.versions.entry(key.to_vec()).or_default();
-        // The last one of a transaction counts.
+        // The last change within a transaction wins.
         versions.pop_if(|last| last.mod_revision() == self.revision);
         versions.push(record.clone());
         record
@@ -101,7 +101,7 @@ fn key_files(directory: &TestDirectory) -> Vec<PathBuf> {
     paths.filter(|path| path.extension().is_some_and(|found| found == "keys")).collect()
 }
 
-/// The preparer's thread writes them when it gets to it.
+/// The preparer thread writes key index files asynchronously.
 fn wait_for_key_files(directory: &TestDirectory, count: usize) -> Vec<PathBuf> {
     for _ in 0..1000 {
         let files = key_files(directory);
@@ -129,7 +129,7 @@ fn every_version_is_found() {
         }
     }
     assert!(directory.segments().len() >= 4);
-    // All but the newest have their file, which is used.
+    // Every segment but the newest has a key index file.
     wait_for_key_files(&directory, directory.segments().len() - 2);
     written.check(&log, &mut random);
 }
@@ -159,14 +159,14 @@ fn a_damaged_or_missing_index_is_made_again() {
                 _ => {}
             }
         }
-        // One of another segment, whole as it is.
+        // An intact key index of a different segment.
         if round % 5 == 0
             && let [first, second, ..] = &key_files(&directory)[..]
         {
             fs::copy(first, second).unwrap();
         }
         written.check(&log, &mut random);
-        // Lookups of everything make all of them again.
+        // Looking up every key rebuilds every index.
         let all = written.lookups(&mut random, 2000);
         log.history.look_up_blocking(&all).unwrap();
         assert_eq!(key_files(&directory).len(), count);
@@ -181,7 +181,7 @@ fn lookups_are_right_while_the_log_is_written() {
     let (mut log, _) = directory.open();
     written.append(&mut log, &mut random, 20, 2000);
     let history = log.history.clone();
-    // What was there when the readers began does not change.
+    // Versions written before the reader started do not change.
     let expected: Vec<(Lookup, Option<Record>)> = written
         .lookups(&mut random, 300)
         .into_iter()
@@ -199,7 +199,7 @@ fn lookups_are_right_while_the_log_is_written() {
     written.check(&log, &mut random);
 }
 
-/// A base as a snapshot would be.
+/// A stand-in for a snapshot.
 #[derive(Debug)]
 struct ABase {
     revision: Revision,
@@ -251,7 +251,7 @@ fn what_was_released_is_in_the_base() {
         }
     }
     drop(log);
-    // The files went with their segments, at the latest now.
+    // Recovery removes any key index file whose segment is gone.
     drop(directory.open());
     for path in key_files(&directory) {
         assert!(path.with_extension("log").exists(), "{}", path.display());
@@ -312,7 +312,7 @@ fn the_keys_of_a_large_deletion_are_found_in_pieces_of_its_frame() {
         let lookup = |&number: &usize| Lookup { key: Bytes::from(key(number)), revision };
         log.history.look_up_blocking(&numbers.iter().map(lookup).collect::<Vec<_>>())
     };
-    // The first round reads the frame, the others pieces of it.
+    // The first round reads the whole frame; later rounds read pieces.
     let mut random = Random(1);
     for _ in 0..4 {
         let mut numbers: Vec<usize> = (0..500).map(|_| random.below(2 * KEYS)).collect();
@@ -326,7 +326,7 @@ fn the_keys_of_a_large_deletion_are_found_in_pieces_of_its_frame() {
             numbers.iter().zip(put_before).all(|(n, found)| n % 2 == usize::from(found.is_none()))
         );
     }
-    // Damage to what is read in pieces is noticed as damage to all of the frame is.
+    // Damage is detected when reading pieces too.
     let name = key(2 * KEYS - 2);
     let place_in = |bytes: &[u8]| bytes.windows(name.len()).rposition(|window| window == name);
     let files = directory.segments().into_iter().rev().map(|number| directory.segment(number));

@@ -1,4 +1,4 @@
-//! A log whose older part a snapshot holds: it is passed over at the start, and read when asked for.
+//! Segments covered by a snapshot are skipped by recovery and read on demand.
 
 use std::fs;
 use std::os::unix::fs::FileExt;

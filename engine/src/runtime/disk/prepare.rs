@@ -1,8 +1,8 @@
-//! The thread that makes segments ready ahead of need, writes key indexes of those that are full,
-//! and gives released ones back.
+//! The thread that preallocates segments, writes the key indexes of full ones and removes released
+//! ones.
 //!
-//! A released segment becomes a spare (`NAME.spare`) and later, under a new name, the next
-//! segment: its blocks are written already, and its old frames do not count under the new number.
+//! A released segment becomes a spare (`NAME.spare`) and is later renamed to be the next segment.
+//! Its blocks are already allocated, and its old frames are invalid under the new sequence number.
 
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
@@ -22,10 +22,10 @@ use super::state::Shared;
 use crate::log::segment::file_name;
 use crate::runtime::local::AbortOnPanic;
 
-/// How long to wait until a segment that could not be given back is tried again.
+/// Delay before retrying a failed segment release.
 const RELEASE_AGAIN: Duration = Duration::from_secs(30);
 
-/// Spares kept; more are deleted.
+/// Maximum number of spare segments.
 const SPARES: usize = 2;
 
 pub(super) enum Command {
@@ -33,16 +33,16 @@ pub(super) enum Command {
         sequence: u64,
         capacity: u64,
     },
-    /// The segment is full: its key index can be written.
+    /// Write the key index of a full segment.
     IndexKeys {
         sequence: u64,
     },
-    /// No longer part of the log.
+    /// Recycle or delete a segment that left the WAL.
     Release(Arc<SegmentFile>),
     Stop,
 }
 
-/// The thread's handle; dropping it waits for the thread's end.
+/// The thread's handle. Dropping it joins the thread.
 pub(super) struct Preparer {
     commands: Sender<Command>,
     thread: Option<JoinHandle<()>>,
@@ -80,7 +80,7 @@ impl Preparer {
 
     pub(super) fn release(&self, segments: Vec<Arc<SegmentFile>>) {
         for segment in segments {
-            // When the thread has ended the next start finds the segment.
+            // If the thread has exited, the next start releases the segment.
             let _ = self.commands.send(Command::Release(segment));
         }
     }
@@ -95,17 +95,17 @@ impl Drop for Preparer {
     }
 }
 
-/// Whether the next segment, of which the part `done` is made, is in time for a log that has `used` this part
-/// of the present one. It is begun at a quarter, unless somebody waits for it, and is to be ready at three.
+/// Whether preparation, at progress `done`, is on schedule for a current segment that is `used`
+/// full. It starts at one quarter, unless a write is waiting, and should finish by three quarters.
 pub(super) fn has_time(used: f64, done: f64) -> bool {
     const BEGUN: f64 = 0.25;
-    /// Or the first piece would be late already.
+    /// Slack, so that the first write does not already count as late.
     const HEAD_START: f64 = 0.3;
     const READY: f64 = 0.75;
     (BEGUN..HEAD_START + (READY - HEAD_START) * done).contains(&used)
 }
 
-/// An earlier attempt may have come so far.
+/// An earlier attempt may have completed this step.
 fn done_already(result: io::Result<()>) -> io::Result<()> {
     match result {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -113,22 +113,22 @@ fn done_already(result: io::Result<()>) -> io::Result<()> {
     }
 }
 
-/// Segment files that are not part of the log.
+/// Segment files outside the WAL.
 pub(super) struct Files {
     wal: PathBuf,
     mode: OpenMode,
-    /// The size that spares have.
+    /// The size of spare segments.
     segment_bytes: u64,
     spares: Vec<PathBuf>,
-    /// What is to be given back, oldest first: never one before all older ones, so that the log
-    /// has no gap whatever happens.
+    /// Segments to release, oldest first. The order ensures that a crash leaves no gap in the WAL.
     released: VecDeque<Arc<SegmentFile>>,
-    /// Giving the first one back has failed, and an operator was told.
+    /// The last release failed and a warning was logged.
     release_failed: bool,
 }
 
 impl Files {
-    /// Gives segments back as long as there is no command. `None` at the end.
+    /// Returns the next command, releasing segments while there is none. `None` when the channel is
+    /// closed.
     fn next_command(&mut self, commands: &Receiver<Command>) -> Option<Command> {
         loop {
             match commands.try_recv() {
@@ -148,8 +148,8 @@ impl Files {
         }
     }
 
-    /// Gives the oldest segment back. When that fails the log is none the worse, only larger: it is
-    /// tried again later, and the next start finds what is left.
+    /// Releases the oldest segment. A failure only leaves the WAL larger; it is retried later and
+    /// at the next start.
     fn release_next(&mut self) -> bool {
         let Some(segment) = self.released.pop_front() else { return true };
         match self.release(&segment) {
@@ -160,8 +160,8 @@ impl Files {
             Err(error) => {
                 if !self.release_failed {
                     eprintln!(
-                        "warning: {} is not needed any more and can't be given back: {error}. It \
-                         is tried again every {} seconds; until then the log grows",
+                        "warning: {} is no longer needed but cannot be removed: {error}. It \
+                         is retried every {} seconds; until then the log grows",
                         segment.path.display(),
                         RELEASE_AGAIN.as_secs()
                     );
@@ -173,7 +173,7 @@ impl Files {
         }
     }
 
-    /// Finds the spares that an earlier run left, and deletes drafts and what released segments left.
+    /// Adopts the spares of an earlier run, and deletes temporary files and orphaned key indexes.
     pub(super) fn open(wal: &Path, mode: OpenMode, segment_bytes: u64) -> io::Result<Files> {
         let mut files = Files {
             wal: wal.to_owned(),
@@ -220,7 +220,7 @@ impl Files {
                 let draft = self.wal.join(format!("{}.tmp", file_name(sequence)));
                 let is_urgent = |done| shared.lock().outruns_preparing(done);
                 if let Err(error) = create_zeroed(&draft, capacity, self.mode.direct, is_urgent) {
-                    // What it took of a full disk is needed elsewhere.
+                    // Free the space of the partial file.
                     let _ = fs::remove_file(&draft);
                     return Err(error);
                 }
@@ -232,9 +232,9 @@ impl Files {
     }
 
     fn release(&mut self, segment: &Arc<SegmentFile>) -> io::Result<()> {
-        // It may never have been written.
+        // The key index may not exist.
         let _ = fs::remove_file(key_file(&segment.path));
-        // The index of the history has let go of it, so nobody can come to have it any more.
+        // The history index dropped its reference, so no new reader can appear.
         if Arc::strong_count(segment) == 1 {
             let spare = segment.path.with_extension("spare");
             done_already(fs::rename(&segment.path, &spare))?;
@@ -242,7 +242,7 @@ impl Files {
                 self.keep_or_delete(spare)?;
             }
         } else {
-            // Somebody is reading it: its blocks must stay what they are.
+            // A reader still has it open, so its blocks must not be reused.
             done_already(fs::remove_file(&segment.path))?;
         }
         sync_directory(&self.wal)

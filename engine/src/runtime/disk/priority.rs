@@ -1,23 +1,22 @@
-//! The log's threads go before all others of the machine.
+//! Real-time priority for the WAL threads.
 //!
-//! They use little of a processor, but every answer waits for them: on a busy machine a thread
-//! that wakes up to send its flush otherwise waits out another's time slice, 4 ms where the disk
-//! needs 0.1 ms. (Kernel workers, on which io_uring relies for synced writes, can't be preferred.)
+//! They use little CPU, but every write waits for them. On a busy machine a thread that wakes to
+//! issue its flush would wait out another thread's time slice: 4 ms, where the disk needs 0.1 ms.
 #![allow(unsafe_code)] // one system call that has no safe wrapper in our dependencies
 
 use std::{io, thread};
 
-/// Tries it on a thread of its own.
+/// Probes on a temporary thread.
 pub(super) fn may_be_preferred() -> bool {
     thread::spawn(|| prefer_this_thread().is_ok()).join().unwrap_or(false)
 }
 
-/// Gives the calling thread the lowest real-time priority. Needs root, CAP_SYS_NICE or a limit
-/// `RTPRIO` of 1.
+/// Gives the calling thread the lowest real-time priority. Needs root, CAP_SYS_NICE or an `RTPRIO`
+/// limit of 1.
 pub(super) fn prefer_this_thread() -> io::Result<()> {
     let priority = libc::sched_param { sched_priority: 1 };
-    // SAFETY: 0 names the calling thread and `priority` is a valid structure during the call,
-    // which keeps nothing of it.
+    // SAFETY: 0 means the calling thread, and `priority` is valid for the call, which does not
+    // retain it.
     let result = unsafe { libc::sched_setscheduler(0, libc::SCHED_FIFO, &priority) };
     if result == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }

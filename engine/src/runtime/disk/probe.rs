@@ -1,7 +1,6 @@
-//! Which way to durability is faster on this disk? Some writes of each kind tell.
+//! Measures whether O_DSYNC or fdatasync is faster on this disk.
 //!
-//! They go to where the log's next frames will: bytes that do not count, on blocks like those that
-//! will be written.
+//! The probe writes zeros to the unused blocks at the end of the WAL.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -12,13 +11,13 @@ use super::file::{OpenMode, SegmentFile};
 use super::priority::prefer_this_thread;
 use crate::log::frame::BLOCK_BYTES;
 
-/// Writes of each kind: a few milliseconds on a good disk.
+/// Writes per method: a few milliseconds on a fast disk.
 const WRITES: u64 = 8;
 
-/// A slow disk is not asked so often.
+/// Time limit per method, for slow disks.
 const BUDGET: Duration = Duration::from_millis(50);
 
-/// Where the log ends.
+/// The end of the WAL.
 #[derive(Clone, Copy)]
 pub(super) struct Free<'a> {
     pub(super) wal: &'a Path,
@@ -26,13 +25,13 @@ pub(super) struct Free<'a> {
     pub(super) offset: u64,
 }
 
-/// Tells whether O_DSYNC is at least as fast as fdatasync; true, too, when the segment is full.
+/// Whether O_DSYNC is at least as fast as fdatasync. Also true if the segment is full.
 pub(super) fn synced_writes_are_faster(
     free: Free<'_>,
     direct: bool,
     prefer_thread: bool,
 ) -> io::Result<bool> {
-    // On a thread like those that will write.
+    // Use a thread with the same priority as the writer threads.
     let probe = || {
         if prefer_thread {
             let _ = prefer_this_thread();

@@ -1,4 +1,4 @@
-//! From what is in the directory to a log that can be written.
+//! Recovers the WAL and opens it for writing.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, mpsc};
@@ -30,20 +30,20 @@ use crate::log::scan::{CutTail, LogEnd, Scanner};
 use crate::log::segment::{SegmentBytes, file_name};
 use crate::record::Revision;
 
-/// The revision of a store in which nothing was ever written, as etcd's.
+/// The revision of an empty store, as in etcd.
 pub(super) const FIRST_REVISION: Revision = 1;
 
-/// Bytes wiped at once.
+/// Size of each write when zeroing a stale tail.
 const WIPE_BYTES: usize = 1 << 20;
 
-/// Reads the log of a data directory, batch by batch.
+/// Reads the WAL of a data directory, batch by batch.
 pub struct Recovery {
     directory: DataDirectory,
     replay: Replay<SegmentReader>,
     history: HistoryIndex,
-    /// The log begins with segments that need not be read.
+    /// Whether leading segments were skipped.
     unread: bool,
-    /// It is the log of a member with company.
+    /// Whether the WAL belongs to a cluster member.
     has_company: bool,
     behind_index: u64,
     bytes_behind: u64,
@@ -54,14 +54,14 @@ pub struct Recovery {
 pub struct Log {
     pub writer: LogWriter,
     pub history: HistoryReader,
-    /// What the log held: the last index, hard state, pending entries.
+    /// The recovered last index, hard state and pending entries.
     pub replayed: Replayed,
-    /// What an operator should know: a cut tail, a file system without direct I/O.
+    /// Warnings for the operator, such as a discarded tail or missing direct I/O.
     pub warnings: Vec<String>,
     /// How writes become durable; never [`Durability::Measured`].
     pub durability: Durability,
-    /// Whether the threads that write got real-time priority. Without it (root, CAP_SYS_NICE or
-    /// `LimitRTPRIO=1` is needed) they wait for their turn when the machine is busy.
+    /// Whether the writer threads have real-time priority, which needs root, CAP_SYS_NICE or
+    /// `LimitRTPRIO=1`. Without it, writes are slower on a busy machine.
     pub preferred: bool,
 }
 
@@ -98,7 +98,7 @@ impl Recovery {
         Ok(self.next_raw()?.map(|raw| raw.to_batch()))
     }
 
-    /// [`next_batch`](Recovery::next_batch) without copying anything out of its payload.
+    /// Like [`next_batch`](Recovery::next_batch), without copying out of the payload.
     pub fn next_raw(&mut self) -> Result<Option<RawBatch>, DiskError> {
         let batch = self.replay.next_raw();
         for place in self.replay.take_places() {
@@ -110,28 +110,28 @@ impl Recovery {
         Ok(batch?)
     }
 
-    /// What was reached before the oldest entry that is read; `None` before anything was.
+    /// The position before the oldest entry read; `None` until a frame has been read.
     pub fn begins_after(&self) -> Option<Reached> {
         self.replay.begins_after()
     }
 
-    /// The newest entry that was read, whether a snapshot holds it or not.
+    /// The newest entry read, even if a snapshot covers it.
     pub fn reached(&self) -> Reached {
         self.replay.reached()
     }
 
-    /// Bytes that the entries given by [`next_batch`](Recovery::next_batch) take in the log.
+    /// WAL bytes of the entries returned by [`next_batch`](Recovery::next_batch).
     pub fn bytes_behind(&self) -> u64 {
         self.bytes_behind
     }
 
-    /// Bytes read and bytes in all, for a progress bar.
+    /// Bytes read and total bytes.
     pub fn progress(&self) -> (u64, u64) {
         self.replay.progress()
     }
 
-    /// Opens the log for writing. Reads what [`next_batch`](Recovery::next_batch) has not read
-    /// yet, cuts an unfinished tail off, and makes the rest durable.
+    /// Opens the WAL for writing: reads any remaining batches, discards a torn tail and syncs the
+    /// rest.
     pub fn start(mut self, options: LogOptions) -> Result<Log, DiskError> {
         assert!((1..=limits::LOG_FRAMES_IN_FLIGHT).contains(&options.depth));
         while self.next_raw()?.is_some() {}
@@ -205,9 +205,9 @@ impl Recovery {
     }
 }
 
-/// Sets the segments aside that hold nothing but what a snapshot holds, too: their first frames
-/// say so. Gives an index of those, and the segments to read: the snapshot's last entry is in the
-/// first one, if it is still in the log, so that what was promised behind it is read as well.
+/// Splits off the segments that the snapshot covers, judging by their first frames. Returns an
+/// index of those, and the segments to read. Reading starts in the segment with the snapshot's last
+/// entry, so that hard states after it are read too.
 fn pass_over(
     mut segments: Vec<SegmentReader>,
     salt: u64,
@@ -264,7 +264,7 @@ fn use_direct_io(wal: &Path, options: &LogOptions, warnings: &mut Vec<String>) -
     Ok(direct)
 }
 
-/// Makes the first segment of a log in which nothing counts, and removes what is there of others.
+/// Creates the first segment of an empty WAL, removing any existing segments.
 fn begin(wal: &Path, sequences: &[u64], bytes: u64, direct: bool) -> io::Result<()> {
     for &sequence in sequences {
         fs::remove_file(wal.join(file_name(sequence)))?;
@@ -274,7 +274,7 @@ fn begin(wal: &Path, sequences: &[u64], bytes: u64, direct: bool) -> io::Result<
     install(&draft, wal, 1)
 }
 
-/// Removes the one segment of a log that was begun and never written to.
+/// Removes the only segment of a WAL that was created but never written.
 pub(crate) fn remove_unused_log(wal: &Path) -> Result<(), DiskError> {
     fs::remove_file(wal.join(file_name(1)))
         .and_then(|()| sync_directory(wal))
@@ -298,17 +298,17 @@ fn choose_mode(
     Ok(OpenMode { direct, synced })
 }
 
-/// The segments of a log that is about to be written.
+/// The segments of a WAL that is being opened for writing.
 struct Segments {
-    /// Those that hold frames, the last one being the one to go on with.
+    /// The segments that hold frames. Writing continues in the last.
     counting: Vec<Arc<SegmentFile>>,
-    /// One that was made ready for later.
+    /// A preallocated segment.
     prepared: Option<Arc<SegmentFile>>,
 }
 
 impl Segments {
-    /// Opens them. Wipes what does not count behind the log's end, as it must never come to count
-    /// again, and makes durable what does count: it may be no further than in the disk's cache.
+    /// Opens the segments. Zeroes stale frames after the end of the WAL so that they can never
+    /// become valid again, and syncs the valid ones, which may only be in the disk's cache.
     fn open(
         wal: &Path,
         mode: OpenMode,

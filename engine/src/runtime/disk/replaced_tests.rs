@@ -1,5 +1,5 @@
-//! The log of a member of a cluster on real files, compared with a list: entries are replaced,
-//! memberships change, what is committed is known late, and some of it gets damaged.
+//! Compares a cluster member's WAL on real files with a model, under overwritten entries,
+//! membership changes, late commits and damage.
 
 use std::fs;
 use std::os::unix::fs::FileExt;
@@ -21,13 +21,13 @@ use crate::sequencer::LogEntry;
 
 const MEMBER: u64 = 7;
 
-/// What the log should hold.
+/// The expected contents of the WAL.
 struct Model {
-    /// From index 1 on.
+    /// Starts at index 1.
     entries: Vec<LogEntry>,
     term: u64,
     commit: u64,
-    /// Of values, at most.
+    /// Maximum value size.
     bytes: usize,
 }
 
@@ -40,7 +40,7 @@ impl Model {
         self.entries.len() as u64
     }
 
-    /// After entry `index`.
+    /// The position after entry `index`.
     fn reached(&self, index: u64) -> Reached {
         match index.checked_sub(1) {
             None => Reached { index, term: 0, revision: 1 },
@@ -90,7 +90,7 @@ impl Model {
     }
 
     fn voter(&self, behind: u64) -> Voter {
-        // As a snapshot would tell.
+        // The membership that a snapshot would record.
         let known = self.memberships(behind).pop().unwrap().1;
         let mut memberships = vec![(0, Membership::of_voters(&[MEMBER, 8, 9]))];
         if behind > 0 {
@@ -176,7 +176,7 @@ fn wanted(from: u64, to: u64, max_bytes: usize) -> EntriesWanted {
     EntriesWanted { from, to, max_bytes }
 }
 
-/// Everything that can be read is as the model has it. The log is durable.
+/// Checks every kind of read against the model. The WAL must be durable.
 fn check(log: &Log, model: &Model, random: &mut Random) {
     let last = model.last_index();
     let first = log.history.begins_after_index() + 1;
@@ -256,7 +256,7 @@ fn replace_and_read(seed: u64) {
     let directory = TestDirectory::new();
     let mut model = Model::new();
     let (mut log, _) = open(&directory, model.voter(0), Behind::default());
-    // The promise that comes before everything else.
+    // Raft writes its hard state before any entry.
     log.writer.append_hard_state(HardState { term: 1, vote: 0, commit: 0 }).unwrap();
     let mut released = 0;
     for _ in 0..40 {
@@ -307,7 +307,7 @@ fn replace_and_read(seed: u64) {
     check(&log, &model, &mut random);
 }
 
-/// A member that was away gets what it missed at once, and its disk is slower than its leader.
+/// A lagging member receives a full window at once, faster than its disk writes it.
 #[test]
 fn a_window_of_small_entries_may_wait_for_the_disk() {
     let directory = TestDirectory::new();
@@ -333,7 +333,7 @@ fn ten_entries(directory: &TestDirectory) -> (Log, Model) {
     }
     model.commit = 8;
     log.writer.append_hard_state(HardState { term: 1, vote: 0, commit: 8 }).unwrap();
-    // What comes behind shows that all this was acknowledged.
+    // A later frame proves that the earlier ones were acknowledged.
     sync(&log);
     log.writer.append_hard_state(HardState { term: 1, vote: 0, commit: 8 }).unwrap();
     sync(&log);
@@ -345,7 +345,7 @@ fn replaced_entries_are_hidden_before_what_replaces_them_is_durable() {
     let directory = TestDirectory::new();
     let (mut log, mut model) = ten_entries(&directory);
     let stale = model.reached(10).revision;
-    // Nothing new reaches the disk.
+    // Block new segments, so that the replacement cannot become durable.
     log.writer.shared.reserve_bytes.store(u64::MAX, std::sync::atomic::Ordering::Relaxed);
     model.term = 2;
     model.entries.truncate(8);
@@ -446,7 +446,7 @@ fn a_log_that_begins_anew_holds_nothing_of_what_was_before() {
     }
     let left = directory.segments();
     assert!(void.iter().rev().skip(1).all(|sequence| !left.contains(sequence)), "{left:?}");
-    // Without the snapshot there is nothing to go on from.
+    // Without the snapshot, replay has no starting state.
     let (log, batches) = open(&directory, voter, Behind::default());
     assert_eq!((batches, log.replayed.begins_after), (Vec::new(), reached));
 }
@@ -456,7 +456,7 @@ fn a_damaged_entry_is_told_by_its_name_and_mended_in_its_place() {
     let directory = TestDirectory::new();
     let (log, model) = ten_entries(&directory);
     drop(log);
-    // The fourth entry's payload: behind the segment's start and the three before.
+    // The offset of an entry's frame: after the segment start and the preceding entries.
     let place = |index: u64| {
         let mut offset = BLOCK_BYTES;
         for entry in &model.entries[..index as usize - 1] {

@@ -1,9 +1,9 @@
-//! Large frames, written before they have a place in the log.
+//! Writes the payload of a large frame before the frame is appended.
 //!
-//! A frame that ends a million keys takes the disk longer than all others may wait for. It gets a
-//! segment of its own, whose blocks are written and durable before the frame is appended; what is
-//! left to write then is its first block, with the header. Until that is there the segment holds
-//! nothing that counts, so a crash at any moment leaves the whole frame or nothing of it.
+//! A frame that deletes a million keys would block the WAL for too long. It gets its own segment,
+//! which is written and synced in advance; appending then writes only the first block, with the
+//! header. Until then the segment holds no valid frame, so a crash leaves the whole frame or none
+//! of it.
 
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
@@ -20,28 +20,28 @@ use crate::limits;
 use crate::log::frame::{BLOCK_BYTES, HEADER_BYTES, frame_bytes, payload_crc};
 use crate::log::segment::file_name;
 
-/// Bytes written at once, and the rest after them: 256 MiB a second at most, which leaves the disk
-/// to those who wait for it.
+/// Write size and the pause after each write: at most 256 MiB/s, which leaves bandwidth for WAL
+/// writes.
 const WRITE_BYTES: usize = 1 << 20;
 const REST: Duration = Duration::from_millis(4);
 
-/// How often it is looked whether the segment can take its place, and how many times at most.
+/// Interval and limit for polling for a prepared segment.
 const LOOK_AGAIN: Duration = Duration::from_millis(5);
 const LOOKS_MAX: usize = 2000;
 
-/// A frame whose payload is on the disk.
+/// A frame whose payload is on disk.
 pub(super) struct Staged {
-    /// The number by which it is appended.
+    /// The number under which it is appended.
     pub(super) number: u64,
-    /// The segment that was made for it.
+    /// The sequence number of its segment.
     pub(super) sequence: u64,
     pub(super) payload_length: u32,
     pub(super) payload_crc: u32,
-    /// The payload's beginning, behind room for the header.
+    /// The start of the payload, after space for the header.
     pub(super) first_block: AlignedBuffer,
 }
 
-/// Writes large payloads ahead of their frames. Clones may be used on any thread that may block.
+/// Stages large payloads. Clones can be used on any thread that may block.
 #[derive(Clone)]
 pub struct Stager {
     pub(super) shared: Arc<Shared>,
@@ -50,9 +50,9 @@ pub struct Stager {
 }
 
 impl Stager {
-    /// Writes the payload of a frame that will be appended soon. Gives the number to append it by,
-    /// or `None` when it is better written as others are: it is small, or there is no room, or
-    /// another one is being written.
+    /// Writes the payload of a frame that will be appended soon, and returns the number to append
+    /// it under. Returns `None` if it should be appended normally: it is small, the disk is full,
+    /// or another frame is staged.
     pub fn stage(&self, payload: &[u8]) -> Option<u64> {
         if payload.len() < limits::LOG_STAGED_BYTES {
             return None;
@@ -65,14 +65,14 @@ impl Stager {
             self.take_place(&draft, staged)
         });
         if !matches!(staged, Ok(true)) {
-            // It is of no use; the next start deletes it if this fails.
+            // If this fails, the next start deletes the file.
             let _ = fs::remove_file(&draft);
             return None;
         }
         Some(number)
     }
 
-    /// Writes a segment that holds all of the frame but its header. Gives the frame's first block.
+    /// Writes a segment with the whole frame except its header. Returns the frame's first block.
     fn write(&self, draft: &Path, payload: &[u8]) -> io::Result<AlignedBuffer> {
         let frame_bytes = frame_bytes(payload.len());
         let capacity = (BLOCK_BYTES + frame_bytes) as u64;
@@ -81,7 +81,7 @@ impl Stager {
         }
         drop(fs::File::create(draft)?);
         let file = open(draft, OpenMode { synced: false, ..self.mode })?;
-        // The segment's own first frame, and this one's header, come when it is appended.
+        // The segment start and the frame header are written on append.
         file.write_all_at(AlignedBuffer::zeroed(BLOCK_BYTES).bytes(), 0)?;
         let mut first_block = AlignedBuffer::zeroed(BLOCK_BYTES);
         let beginning = payload.len().min(BLOCK_BYTES - HEADER_BYTES);
@@ -100,8 +100,8 @@ impl Stager {
         Ok(first_block)
     }
 
-    /// Puts the segment behind the present one, and the one that was ready behind it, so that the
-    /// log can go on at once. Gives whether that could be done.
+    /// Inserts the segment between the current one and the prepared one. Returns whether it
+    /// succeeded.
     fn take_place(&self, draft: &Path, mut staged: Staged) -> io::Result<bool> {
         let Some(ready) = self.borrow_prepared() else { return Ok(false) };
         staged.sequence = ready.sequence;
@@ -115,14 +115,14 @@ impl Stager {
                 Ok(true)
             }
             Err(error) => {
-                // Which names the files have now is not certain.
+                // The state of the renames is unknown.
                 self.shared.change(|state| state.fail(failed(&error)));
                 Err(error)
             }
         }
     }
 
-    /// Takes the segment that is ready to be used next, waiting until there is one.
+    /// Takes the prepared segment, waiting for one if necessary.
     fn borrow_prepared(&self) -> Option<Arc<SegmentFile>> {
         for _ in 0..LOOKS_MAX {
             {
@@ -143,7 +143,7 @@ impl Stager {
         None
     }
 
-    /// The order is such that after a crash in the middle no number is missing between others.
+    /// The order of the renames ensures that a crash leaves no gap in the sequence numbers.
     fn rename(&self, draft: &Path, ready: &SegmentFile) -> io::Result<[Arc<SegmentFile>; 2]> {
         let next = ready.sequence + 1;
         let aside = ready.path.with_extension("tmp");

@@ -1,4 +1,4 @@
-//! Frames whose payload is on the disk before them.
+//! Tests of staged frames.
 
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt;
@@ -11,7 +11,7 @@ use crate::log::encode::encode_deletion;
 use crate::log::frame::BLOCK_BYTES;
 use crate::record::Record;
 
-/// A deletion that is large enough, at raft index `index`.
+/// A deletion large enough to be staged, at Raft index `index`.
 fn deletion(index: u64) -> (Batch, StagedEntry) {
     let revision = index as i64 + 1;
     let key = |number: usize| format!("/some/long/prefix/of/keys/{number:08}");
@@ -30,7 +30,7 @@ fn deletion(index: u64) -> (Batch, StagedEntry) {
     (batch, StagedEntry { term: 1, index, revision_before, revision_after, payload })
 }
 
-/// What the log gives back: the same keys, as an effect.
+/// The WAL returns a deletion as an effect with the same keys.
 fn is_deletion(found: &Batch, expected: &Batch) -> bool {
     let [Item::Effect(effect)] = &found.items[..] else { return false };
     let [Item::Deletion(deletion)] = &expected.items[..] else { return false };
@@ -66,7 +66,7 @@ fn a_staged_frame_is_in_the_log_like_any_other() {
     wait(&log, appended);
     let read = log.history.read_from_blocking(6, 1).expect("it is there");
     assert!(is_deletion(&read[0], &expected), "watchers read it back");
-    // In the present segment, in the one of its own, in the one behind it.
+    // The current segment, the staged frame's segment and the next one.
     assert_eq!(directory.segments()[..3], [1, 2, 3]);
     let length = |sequence| fs::metadata(directory.segment(sequence)).expect("a file").len();
     assert!(length(2) > LOG_STAGED_BYTES as u64 && length(3) == 4 * length(1));
@@ -111,7 +111,7 @@ fn a_crash_leaves_all_of_a_staged_frame_or_nothing() {
     let (expected, entry) = deletion(4);
     let number = log.writer.stager().stage(&entry.payload).expect("there is room");
     drop(log);
-    // Never appended: nothing of it counts, and the log goes on over it.
+    // Never appended: the segment holds no valid frame and is reused.
     let (mut log, batches) = directory.open();
     assert!(log.warnings.is_empty(), "{:?}", log.warnings);
     assert_eq!((batches.len(), number), (3, 1));
@@ -119,7 +119,7 @@ fn a_crash_leaves_all_of_a_staged_frame_or_nothing() {
     drop(log);
     let (mut log, batches) = directory.open();
     assert_eq!(batches.len(), 40);
-    // Appended, but its header did not reach the disk.
+    // Appended, but the header did not reach the disk.
     let (_, late) = deletion(41);
     let number = log.writer.stager().stage(&late.payload).expect("there is room");
     let before = directory.segments();

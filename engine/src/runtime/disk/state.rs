@@ -1,4 +1,4 @@
-//! What the writer, its threads and the waiting tasks share.
+//! State shared by the WAL writer, its I/O back end and waiting tasks.
 
 use std::collections::VecDeque;
 use std::sync::atomic::AtomicU64;
@@ -26,27 +26,27 @@ use crate::log::scan::{KnownEnd, LogEnd};
 use crate::log::segment::{FORMAT_VERSION, Restart, SegmentStart};
 use crate::log::terms::Terms;
 
-/// Buffers kept for reuse, and the largest that is kept.
+/// Number and maximum size of pooled buffers.
 const POOL_BUFFERS: usize = 16;
 const POOL_BUFFER_BYTES: usize = limits::ENTRY_BYTES + BLOCK_BYTES;
 
-/// A frame that has no place yet.
+/// A frame that has not been assigned a position.
 pub(super) struct Waiting {
     meta: FrameMeta,
     contents: Contents,
 }
 
 enum Contents {
-    /// The payload, behind room for the header.
+    /// The payload, after space for the header.
     Frame(AlignedBuffer),
-    /// The payload is on the disk already, under this number, or has to be written after all.
+    /// A payload staged under this number, with a copy in case it has to be written normally.
     Staged(u64, Bytes),
-    /// The beginning of a segment, with who is a member there.
+    /// A restart segment, with the hard state and membership at that point.
     Restart(HardState, Membership),
 }
 
 impl Waiting {
-    /// Copies `payload` into `buffer`, which must have room for it and the header.
+    /// Copies `payload` into `buffer`, which must also have space for the header.
     pub(super) fn new(
         kind: FrameKind,
         payload: &[u8],
@@ -64,7 +64,7 @@ impl Waiting {
         Waiting { meta, contents: Contents::Frame(buffer) }
     }
 
-    /// The log begins anew, in a segment of its own.
+    /// A frame that restarts the log in a new segment.
     pub(super) fn restart(
         reached: Reached,
         hard_state: HardState,
@@ -72,7 +72,7 @@ impl Waiting {
     ) -> Waiting {
         let meta = FrameMeta {
             kind: FrameKind::Restart,
-            // Known when there is a segment.
+            // Filled in once the segment is known.
             payload_length: 0,
             payload_crc: 0,
             entry: Some(EntryMeta { revision_before: reached.revision, reached }),
@@ -85,7 +85,7 @@ impl Waiting {
         let meta = FrameMeta {
             kind: FrameKind::Entry,
             payload_length: payload.len() as u32,
-            // Known to who staged it.
+            // Computed by the stager.
             payload_crc: 0,
             entry: Some(entry),
         };
@@ -93,13 +93,13 @@ impl Waiting {
     }
 }
 
-/// A frame with its place, on its way to the disk.
+/// A positioned frame, ready to be written.
 pub(super) struct Write {
     pub(super) position: u64,
     pub(super) file: Arc<SegmentFile>,
     pub(super) place: Place,
     payload_length: usize,
-    /// The frame, or its beginning when the rest was staged.
+    /// The frame, or only its first block if it was staged.
     pub(super) buffer: AlignedBuffer,
     staged: bool,
 }
@@ -107,7 +107,7 @@ pub(super) struct Write {
 impl Write {
     /// The keys that the frame changes.
     pub(super) fn changed_keys(&self) -> Vec<ChangedKey> {
-        // A staged frame's are found out when they are needed, as they are many.
+        // A staged frame has many keys; they are indexed on demand.
         if self.place.kind != FrameKind::Entry || self.staged {
             return Vec::new();
         }
@@ -116,14 +116,14 @@ impl Write {
     }
 }
 
-/// What is remembered of a [`Write`] until it and all before it are durable.
+/// Tracks a [`Write`] until it and all earlier ones are durable.
 struct InFlight {
     position: u64,
     segment: Arc<SegmentFile>,
-    /// The number that `append` gave, 0 for frames of the log's own.
+    /// The append number; 0 for segment start frames.
     number: u64,
     place: Place,
-    /// Once it is written.
+    /// Set when the write completes.
     keys: Option<Vec<ChangedKey>>,
     staged: bool,
 }
@@ -132,27 +132,27 @@ pub(super) struct State {
     pub(super) waiting: VecDeque<Waiting>,
     in_flight: VecDeque<InFlight>,
     appender: Appender,
-    /// The segment that the appender is in.
+    /// The segment being appended to.
     segment: Arc<SegmentFile>,
     prepared: VecDeque<Arc<SegmentFile>>,
     preparing: bool,
-    /// What the first prepared segment holds.
+    /// The staged frame in the first prepared segment.
     staged: Option<Staged>,
     staged_number: u64,
-    /// Making the next segment failed. Only when it is needed this is tried again.
+    /// The last attempt to prepare a segment failed. It is retried only when a segment is needed.
     pub(super) prepare_failure: Option<LogFailure>,
-    /// The next frame waits for a segment of so many bytes.
+    /// The next frame is waiting for a segment of this size.
     blocked: Option<u64>,
-    /// Nothing more will be appended: no room is waited for.
+    /// No more appends will come, so a full disk is an error instead of a wait.
     pub(super) closing: bool,
     prepare: Sender<Command>,
-    /// Of segments that are made.
+    /// The size of new segments.
     segment_bytes: u64,
-    /// Numbers: given out by `append`, and all durable up to.
+    /// The number of appends so far.
     pub(super) appended: u64,
-    /// Of the frames that have a place.
+    /// The number of appends that have been assigned a position.
     placed: u64,
-    /// Those that wait for `placed` to grow.
+    /// Tasks waiting for `placed` to grow.
     pub(super) placed_wakers: Vec<Waker>,
     pub(super) durable: u64,
     durable_position: u64,
@@ -160,14 +160,14 @@ pub(super) struct State {
     pub(super) wakers: Vec<Waker>,
     pub(super) stopping: bool,
     pool: Vec<AlignedBuffer>,
-    /// The threads that wait for something to write, a segment to write to, or the end.
+    /// Parked writer threads.
     idle: Vec<Thread>,
 }
 
 pub(super) struct Shared {
-    /// Bytes of the file system that a new segment must leave free.
+    /// Free space that a new segment must leave on the file system.
     pub(super) reserve_bytes: AtomicU64,
-    /// How long the newest durable write took.
+    /// The latency of the most recent durable write.
     pub(super) write_us: AtomicU64,
     state: Mutex<State>,
     pub(super) history: Arc<Mutex<HistoryIndex>>,
@@ -184,13 +184,13 @@ impl Shared {
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, State> {
-        // A panic ends the process (panic = "abort"); in tests the state is still whole.
+        // A panic aborts the process; in tests the state is still consistent.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes note that a write ended, and wakes who waits for it.
+    /// Records the completion of a write and wakes its waiters.
     pub(super) fn complete(&self, write: Write, result: Result<(), LogFailure>) {
-        // Here it is no core's time, and the bytes are at hand.
+        // Index the keys outside the lock, while the payload is available.
         let keys = write.changed_keys();
         self.update(|state| match result {
             Ok(()) => state.written(write, keys, &self.history),
@@ -198,13 +198,13 @@ impl Shared {
         });
     }
 
-    /// Takes note of something that happened beside the writes, and wakes everybody.
+    /// Applies a state change and wakes all waiting tasks and threads.
     pub(super) fn change(&self, change: impl FnOnce(&mut State)) {
         self.update(change);
         self.wake_threads();
     }
 
-    /// Lets the calling thread sleep until it is woken, or a little less.
+    /// Parks the calling thread. Wake-ups may be spurious.
     pub(super) fn rest<'a>(&'a self, mut state: MutexGuard<'a, State>) -> MutexGuard<'a, State> {
         let own = thread::current();
         state.idle.push(own.clone());
@@ -220,15 +220,15 @@ impl Shared {
         idle.iter().for_each(Thread::unpark);
     }
 
-    /// Lets go of the lock, and wakes a thread if something waits to be written: the one that worked
-    /// last, whose stacks are in the processor's cache.
+    /// Releases the lock and, if a frame is waiting, wakes the most recently active thread, whose
+    /// stack is still cached.
     pub(super) fn hand_on(mut state: MutexGuard<'_, State>) {
         let thread = if state.waiting.is_empty() { None } else { state.idle.pop() };
         drop(state);
         thread.iter().for_each(Thread::unpark);
     }
 
-    /// Changes the state, then (without the lock) wakes the tasks that wait for it to change.
+    /// Changes the state, then wakes waiting tasks outside the lock.
     fn update(&self, change: impl FnOnce(&mut State)) {
         let mut state = self.lock();
         change(&mut state);
@@ -240,7 +240,7 @@ impl Shared {
     }
 }
 
-/// Where the log is when writing starts.
+/// The state of the WAL when writing starts.
 pub(super) struct Start {
     pub(super) salt: u64,
     pub(super) segment: Arc<SegmentFile>,
@@ -248,7 +248,7 @@ pub(super) struct Start {
     pub(super) reached: Reached,
     pub(super) terms: Terms,
     pub(super) prepared: Option<Arc<SegmentFile>>,
-    /// Of segments that are made.
+    /// The size of new segments.
     pub(super) segment_bytes: u64,
 }
 
@@ -283,7 +283,7 @@ impl State {
         }
     }
 
-    /// A buffer of at least `length` bytes, its last block zero.
+    /// Returns a buffer of at least `length` bytes whose last block is zeroed.
     pub(super) fn take_buffer(&mut self, length: usize) -> AlignedBuffer {
         let mut buffer = self.pool.pop().unwrap_or_default();
         buffer.resize(length);
@@ -299,7 +299,7 @@ impl State {
         }
     }
 
-    /// The next write, when there is one and a segment has room for it.
+    /// Returns the next write, if a frame is waiting and a segment has space for it.
     pub(super) fn next_write(&mut self) -> Option<Write> {
         if self.failure.is_some() || self.in_flight.len() >= limits::LOG_FRAMES_IN_FLIGHT {
             return None;
@@ -336,17 +336,17 @@ impl State {
         self.blocked = None;
         let staged = self.staged.as_ref().map(|staged| staged.sequence);
         if staged == Some(next.sequence) && self.settle_staged() != staged {
-            // Another frame is first and needs the segment.
+            // Another frame comes first and needs the staged segment.
             self.staged = None;
         }
-        // When even this one is too small it stays all but empty, and the next will do.
+        // If this segment is too small as well, it stays nearly empty and the next one is used.
         self.appender.change_segment(next.capacity);
         assert_eq!(self.appender.segment(), next.sequence);
         self.segment = next;
         Some(self.start_segment())
     }
 
-    /// Whether the next frame is an entry in the place of another one.
+    /// Whether the next frame overwrites an earlier entry.
     fn first_replaces(&self) -> bool {
         let first = self.waiting.front().filter(|first| first.meta.kind.is_entry());
         let entry = first.and_then(|first| first.meta.entry);
@@ -376,8 +376,8 @@ impl State {
         self.place(Waiting::new(FrameKind::SegmentStart, &payload, None, buffer), 0)
     }
 
-    /// If the next frame was staged: the segment that it has to be in. A frame that has lost its
-    /// segment is written as others are.
+    /// If the next frame was staged, returns its segment. A staged frame that lost its segment
+    /// becomes a normal frame.
     fn settle_staged(&mut self) -> Option<u64> {
         let Contents::Staged(number, payload) = &self.waiting.front()?.contents else {
             return None;
@@ -446,7 +446,7 @@ impl State {
             self.durable = self.durable.max(first.number);
             if first.place.kind.begins_segment() {
                 history.add_file(first.segment);
-                // The thread ends after the writer's threads do.
+                // The preparer outlives the writer threads.
                 let sequence = first.place.segment - 1;
                 let _ = self.prepare.send(Command::IndexKeys { sequence });
             }
@@ -461,18 +461,18 @@ impl State {
         self.failure.get_or_insert(failure);
     }
 
-    /// The end of the log, while everything appended is durable.
+    /// The end of the WAL, if every append is durable.
     pub(super) fn known_end(&self) -> Option<KnownEnd> {
         let idle = self.in_flight.is_empty() && self.waiting.is_empty();
         (idle && self.failure.is_none()).then(|| self.appender.known_end())
     }
 
-    /// Nothing up to `index` is going to be replaced.
+    /// Entries up to `index` will never be overwritten.
     pub(super) fn forget_terms_before(&mut self, index: u64) {
         self.appender.forget_terms_before(index);
     }
 
-    /// How many appends have been handed to a thread that writes them.
+    /// The number of appends whose write has started.
     pub(super) fn placed(&self) -> u64 {
         self.placed
     }
@@ -481,9 +481,9 @@ impl State {
         self.appended - self.durable
     }
 
-    /// Asks for a segment after the newest, of at least `needed` bytes (0: no wish).
+    /// Requests the next segment, of at least `needed` bytes (0 for the default size).
     pub(super) fn want_prepared(&mut self, needed: u64) {
-        // On a full disk only time and the owner's doings help: see `retry_prepare`.
+        // On a full disk only `retry_prepare` tries again.
         let failure = self.prepare_failure.as_ref();
         let hopeless =
             failure.is_some_and(|failure| needed == 0 || (failure.out_of_space && !self.closing));
@@ -493,11 +493,11 @@ impl State {
         let capacity = (self.segment.capacity * 4).min(self.segment_bytes);
         let capacity = capacity.max(needed);
         let sequence = self.segment.sequence + 1;
-        // The thread ends after the writer's threads do.
+        // The preparer outlives the writer threads.
         self.preparing = self.prepare.send(Command::Prepare { sequence, capacity }).is_ok();
     }
 
-    /// Whether the next segment, of which the part `done` is made, has to be hurried.
+    /// Whether segment preparation, at progress `done`, is behind schedule.
     pub(super) fn outruns_preparing(&self, done: f64) -> bool {
         let used = self.appender.offset() as f64 / self.segment.capacity as f64;
         self.blocked.is_some() || self.closing || self.stopping || !has_time(used, done)
@@ -512,7 +512,7 @@ impl State {
         self.staged.is_some()
     }
 
-    /// Takes the segment that is ready, for a while. No other is made meanwhile.
+    /// Takes the prepared segment temporarily. No other is prepared meanwhile.
     pub(super) fn borrow_prepared(&mut self) -> Option<Arc<SegmentFile>> {
         if self.preparing || self.prepared.len() != 1 {
             return None;
@@ -521,22 +521,22 @@ impl State {
         self.prepared.pop_front()
     }
 
-    /// A staged frame's segment is ready, and the one that was borrowed is ready behind it.
+    /// Adds a staged frame's segment, followed by the borrowed one.
     pub(super) fn add_staged(&mut self, segments: [Arc<SegmentFile>; 2], staged: Staged) {
         self.preparing = false;
         self.staged = Some(staged);
         self.prepared.extend(segments);
     }
 
-    /// A segment is ready.
+    /// Adds a prepared segment.
     pub(super) fn add_prepared(&mut self, segment: Arc<SegmentFile>) {
         self.preparing = false;
         self.prepare_failure = None;
         self.prepared.push_back(segment);
     }
 
-    /// No segment could be made. As long as there is room in the present one nothing is lost; and
-    /// while there is no space, what has been appended waits for it.
+    /// Records a failure to prepare a segment. It is fatal only if a frame is waiting and the cause
+    /// is not a full disk, or the WAL is closing.
     pub(super) fn prepare_failed(&mut self, failure: LogFailure) {
         self.preparing = false;
         if self.blocked.is_some() && (self.closing || !failure.out_of_space) {
@@ -546,17 +546,17 @@ impl State {
         }
     }
 
-    /// Perhaps there is space again.
+    /// Retries segment preparation after a full disk.
     pub(super) fn retry_prepare(&mut self) {
         if self.prepare_failure.as_ref().is_some_and(|failure| failure.out_of_space) {
             let failure = self.prepare_failure.take();
             self.want_prepared(self.blocked.unwrap_or(0));
-            // Until it is known better there is none.
+            // Keep reporting a full disk until the retry succeeds.
             self.prepare_failure = failure;
         }
     }
 
-    /// There will be nothing more to append: what can't be written now never is.
+    /// Marks the WAL as closing. A frame that is blocked on space then fails.
     pub(super) fn close(&mut self) {
         self.closing = true;
         if self.blocked.is_some()

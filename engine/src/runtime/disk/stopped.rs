@@ -1,8 +1,8 @@
-//! The note of an orderly stop (`member/wal/STOPPED`): where the log ended.
+//! The clean shutdown marker (`member/wal/STOPPED`), which records the end of the WAL.
 //!
-//! With it a start need not look through everything behind the end for frames that would prove
-//! damage, and sees it when the end itself is damaged. It is removed, durably, before anything
-//! new is written; without it, or when it can't be read, nothing is lost but that.
+//! With it, recovery need not scan past the end for frames that prove corruption, and it detects
+//! damage to the last frames. It is durably removed before any new write. If it is missing or
+//! unreadable, recovery only loses those two benefits.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -39,7 +39,7 @@ pub(super) fn remove(wal: &Path) -> io::Result<()> {
     }
 }
 
-/// Two lines and their checksum, which the salt ties to one log.
+/// Two lines and their checksum, which is salted to bind it to one WAL.
 fn text(salt: u64, end: KnownEnd) -> String {
     let lines = format!("position {}\ncrc {:08x}\n", end.position, end.crc);
     let crc = crc32fast::hash(format!("{salt:016x}\n{lines}").as_bytes());

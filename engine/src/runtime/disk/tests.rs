@@ -1,4 +1,4 @@
-//! The log on real files.
+//! Tests of the WAL on real files.
 
 use std::fs;
 use std::os::unix::fs::FileExt;
@@ -21,7 +21,7 @@ use crate::log::replay::{Commitment, Voter};
 use crate::log::segment::file_name;
 use crate::record::Record;
 
-/// A directory that is gone when the test ends.
+/// A directory that is removed on drop.
 pub(super) struct TestDirectory(pub(super) PathBuf);
 
 impl TestDirectory {
@@ -124,7 +124,7 @@ fn what_was_appended_is_there_after_a_restart() {
     let (mut log, batches) = directory.open();
     assert!(batches.is_empty());
     assert_eq!(log.replayed.reached.revision, 1);
-    // Through several segments: 64 KiB, then 256 KiB, then more.
+    // Spans several segments: 64 KiB, 256 KiB, then larger ones.
     append_all(&mut log, 1..=100, 5000);
     block_on(log.writer.close()).unwrap();
 
@@ -133,7 +133,7 @@ fn what_was_appended_is_there_after_a_restart() {
     assert!(log.warnings.is_empty(), "{:?}", log.warnings);
     assert!(directory.segments().len() >= 3, "{:?}", directory.segments());
     append_all(&mut log, 101..=130, 100);
-    // No orderly stop this time, only the end of the threads.
+    // Drop without a clean shutdown.
     drop(log);
 
     let (log, batches) = directory.open();
@@ -208,7 +208,7 @@ fn damage_in_the_middle_is_refused_and_an_unfinished_end_is_cut() {
         append_all(&mut log, index..=index, 100);
     }
     drop(log);
-    // The start of the segment is one block, and so is each frame.
+    // The segment start and each frame take one block.
     let flip = |block: usize| {
         let path = directory.segment(1);
         let mut bytes = fs::read(&path).unwrap();
@@ -282,7 +282,7 @@ fn stale_frames_behind_a_cut_never_come_back() {
         thread::yield_now();
     }
     drop(log);
-    // Make all four look as if they had been in flight at once, and lose the second.
+    // Rewrite all four as concurrently in flight, then lose the second.
     let salt = DataDirectory::open(&directory.0).unwrap().salt();
     let path = directory.segment(1);
     let file = fs::OpenOptions::new().write(true).open(&path).unwrap();
@@ -296,12 +296,12 @@ fn stale_frames_behind_a_cut_never_come_back() {
     assert_eq!(batches.len(), 1);
     assert!(log.warnings[0].contains("and 2 frames behind it"), "{:?}", log.warnings);
     drop(log);
-    // Even the very same frame does not connect to them any more.
+    // Restoring the lost frame does not revive the later ones.
     file.write_all_at(&lost, 2 * BLOCK_BYTES as u64).unwrap();
     assert_eq!(directory.open().1.len(), 2);
 }
 
-/// Writes frames anew with `durable_position` 1.
+/// Rewrites frames with `durable_position` 1.
 fn rewrite_as_in_flight(salt: u64, file: &fs::File, frames: &[&[u8]]) {
     use crate::log::frame::{HEADER_BYTES, payload_crc, read_header, seal};
     let mut previous_crc = read_header(frames[0], salt, 1).unwrap().header.previous_crc;
@@ -323,7 +323,7 @@ fn hard_state_is_kept_and_decides_what_is_committed() {
     let (mut log, _) = directory.open();
     append_all(&mut log, 1..=3, 10);
     log.writer.append_hard_state(HardState { term: 4, vote: 2, commit: 2 }).unwrap();
-    // A newer leader's entry replaces the third.
+    // A new leader's entry overwrites the third.
     let mut other = batch(3, 20);
     other.term = 4;
     let number = log.writer.append(encode(&other)).unwrap();
@@ -358,7 +358,7 @@ fn after_a_failure_nothing_is_acknowledged() {
     log.writer.shared.change(|state| state.fail(failure.clone()));
     assert_eq!(block_on(waiting), Err(failure.clone()));
     assert_eq!(log.writer.append(encode(&batch(4, 10))), Err(failure.clone()));
-    // What was durable before stays so.
+    // Earlier writes stay durable.
     assert_eq!(block_on(log.writer.durable(2)), Ok(3));
     assert_eq!(block_on(log.writer.durable(3)), Err(failure.clone()));
     let text = failure.to_string();
@@ -394,7 +394,7 @@ fn a_full_disk_lets_appends_wait_for_space() {
     let directory = TestDirectory::new();
     let (mut log, _) = directory.open();
     log.writer.shared.reserve_bytes.store(u64::MAX, Ordering::Relaxed);
-    // 16 blocks: the start and 15 more. What comes then has to wait.
+    // The segment has 16 blocks: its start and 15 frames. The next frame must wait.
     append_all(&mut log, 1..=15, 10);
     while log.writer.space_warning().is_none() {
         thread::yield_now();

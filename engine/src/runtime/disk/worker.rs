@@ -1,6 +1,5 @@
-//! The threads that write. Each takes one frame at a time and blocks in its write, so as many
-//! writes are in flight as there are threads; places are given out, and writes acknowledged, in
-//! order.
+//! The writer threads. Each blocks on one frame at a time, so the thread count is the I/O depth.
+//! Positions are assigned and writes are acknowledged in order.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -22,10 +21,10 @@ pub(super) fn spawn(
         .map(|number| {
             let shared = Arc::clone(shared);
             Builder::new().name(format!("log-{number}")).spawn(move || {
-                // A write that nobody reports back would be waited for without an end.
+                // A panic would leave a write that never completes.
                 let _guard = AbortOnPanic;
                 if prefer {
-                    // Whether it may has been tried and is told in `Log::preferred`.
+                    // `Log::preferred` reports whether this is permitted.
                     let _ = prefer_this_thread();
                 }
                 run(&shared);
@@ -44,11 +43,11 @@ fn run(shared: &Shared) {
         });
         shared.complete(write, result);
     }
-    // The others must see the end, too.
+    // Let the other threads see the shutdown.
     shared.wake_threads();
 }
 
-/// Waits for something to write; `None` when there will be nothing more.
+/// Waits for the next write; `None` on shutdown or failure.
 fn next_write(shared: &Shared) -> Option<Write> {
     let mut state = shared.lock();
     loop {

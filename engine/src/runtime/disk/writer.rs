@@ -1,4 +1,4 @@
-//! The writing end of the log, as the sequencer sees it.
+//! The append interface of the WAL.
 
 use std::future::poll_fn;
 use std::io;
@@ -30,7 +30,7 @@ use crate::sequencer::LogEntry;
 /// How a write becomes durable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Durability {
-    /// Try both for some milliseconds at the start and take the faster.
+    /// Measure both methods for a few milliseconds at start-up and use the faster.
     #[default]
     Measured,
     /// O_DSYNC: the write itself is durable (FUA, or a flush by the kernel).
@@ -39,19 +39,19 @@ pub enum Durability {
     DataSync,
 }
 
-/// How the log is written.
+/// WAL write options.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogOptions {
     pub durability: Durability,
-    /// Past the page cache, where the file system can.
+    /// Bypass the page cache if the file system supports it.
     pub direct_io: bool,
-    /// Writes in flight at most: 1 to [`LOG_FRAMES_IN_FLIGHT`](limits::LOG_FRAMES_IN_FLIGHT).
+    /// Maximum writes in flight: 1 to [`LOG_FRAMES_IN_FLIGHT`](limits::LOG_FRAMES_IN_FLIGHT).
     pub depth: usize,
-    /// Real-time priority for the threads that write, where the system permits it.
+    /// Give the writer threads real-time priority if permitted.
     pub prefer_threads: bool,
-    /// Bytes of the first segment of a new log.
+    /// Size of the first segment of a new WAL.
     pub first_segment_bytes: u64,
-    /// Bytes of later segments, unless a frame is larger; the second ones are smaller.
+    /// Size that later segments grow to. A larger frame gets a larger segment.
     pub segment_bytes: u64,
 }
 
@@ -68,7 +68,7 @@ impl Default for LogOptions {
     }
 }
 
-/// An entry with a payload that is shared.
+/// An entry with a shared payload.
 #[derive(Debug, Clone)]
 pub struct StagedEntry {
     pub term: u64,
@@ -78,28 +78,28 @@ pub struct StagedEntry {
     pub payload: Bytes,
 }
 
-/// Appends to the log. Dropping it waits until everything appended has been written.
+/// Appends to the WAL. Dropping it waits until all appends are written.
 pub struct LogWriter {
     pub(super) shared: Arc<Shared>,
     pub(super) threads: Vec<JoinHandle<()>>,
     pub(super) preparer: Preparer,
     pub(super) stager: Stager,
-    /// Stays locked until the threads have ended.
+    /// Stays locked until all writes have finished.
     pub(super) directory: DataDirectory,
-    /// Of the newest entry that was appended.
+    /// The index of the newest appended entry.
     pub(super) newest_index: u64,
-    /// The newest that was appended, or was there.
+    /// The newest appended or recovered hard state.
     pub(super) hard_state: HardState,
-    /// There are other members, or were.
+    /// Whether the WAL belongs to a current or former cluster member.
     pub(super) has_company: bool,
 }
 
 impl LogWriter {
-    /// Appends a batch. Never waits. Gives the append's number, counted from 1 at each start:
-    /// [`durable`](LogWriter::durable) speaks of these.
+    /// Appends a batch without waiting. Returns the append number, which starts at 1 in each
+    /// process and is what [`durable`](LogWriter::durable) counts.
     ///
-    /// Panics when the caller lets more than [`limits::LOG_APPENDS`] be outstanding, or when the
-    /// payload is larger than [`limits::LOG_PAYLOAD_BYTES`].
+    /// Panics if more than [`limits::LOG_APPENDS`] appends are outstanding or the payload exceeds
+    /// [`limits::LOG_PAYLOAD_BYTES`].
     pub fn append(&mut self, entry: EncodedEntry) -> Result<u64, LogFailure> {
         let reached =
             Reached { index: entry.index, term: entry.term, revision: entry.revision_after };
@@ -108,8 +108,8 @@ impl LogWriter {
         self.submit(FrameKind::Entry, &entry.payload, Some(meta))
     }
 
-    /// Appends an entry of raft. One with an index that was there before takes the place of that
-    /// one and of all behind it: from this moment on nobody reads those.
+    /// Appends a Raft entry. An entry with an existing index overwrites that entry and all later
+    /// ones, which readers stop seeing immediately.
     ///
     /// Panics as [`append`](LogWriter::append) does.
     pub fn append_entry(&mut self, entry: LogEntry) -> Result<u64, LogFailure> {
@@ -135,17 +135,17 @@ impl LogWriter {
         }
     }
 
-    /// Lets the log begin anew behind `reached`, where `membership` is in force, as a snapshot of
-    /// another member holds everything up to there. Everything appended has to be durable.
+    /// Restarts the log after `reached` with `membership`, because a received snapshot covers
+    /// everything up to there. All appends must be durable.
     pub fn restart(&mut self, reached: Reached, membership: Membership) -> Result<u64, LogFailure> {
-        assert_eq!(self.in_flight(), 0, "what the log begins anew behind is not known yet");
+        assert_eq!(self.in_flight(), 0, "cannot restart the log with appends in flight");
         self.begin_to_have_members()?;
         self.newest_index = reached.index;
         self.push(Waiting::restart(reached, self.hard_state, membership))
     }
 
-    /// Makes the directory one that older programs don't open. Once in its life it takes the time
-    /// of a few syncs.
+    /// Raises the directory to the cluster member format, which older versions refuse. Blocks for a
+    /// few syncs the first time.
     fn begin_to_have_members(&mut self) -> Result<(), LogFailure> {
         let path = self.directory.path().join("FORMAT");
         self.directory.begin_to_have_members().map_err(|error| {
@@ -153,7 +153,7 @@ impl LogWriter {
         })
     }
 
-    /// Takes note of an entry that is about to be appended.
+    /// Updates the history index for an entry that is about to be appended.
     fn note(&mut self, entry: &EntryMeta) {
         let index = entry.reached.index;
         if index <= self.newest_index {
@@ -164,8 +164,8 @@ impl LogWriter {
         self.newest_index = index;
     }
 
-    /// Appends an entry whose payload was [staged](Stager::stage) under `number`. When that turns
-    /// out to be of no use after all it is written as others are.
+    /// Appends an entry whose payload was [staged](Stager::stage) under `number`. If the staged
+    /// segment was lost, the entry is written normally.
     pub fn append_staged(&mut self, entry: StagedEntry, number: u64) -> Result<u64, LogFailure> {
         assert!(entry.payload.len() <= limits::LOG_PAYLOAD_BYTES);
         let reached =
@@ -175,12 +175,12 @@ impl LogWriter {
         self.push(Waiting::staged(number, entry.payload, meta))
     }
 
-    /// Writes large payloads ahead of their frames.
+    /// Returns a handle for staging large payloads.
     pub fn stager(&self) -> Stager {
         self.stager.clone()
     }
 
-    /// Notes, durably, who this member is.
+    /// Durably writes the member identity.
     pub fn write_identity(&self, identity: &Identity) -> Result<(), DiskError> {
         self.directory.write_identity(identity)
     }
@@ -190,27 +190,27 @@ impl LogWriter {
         self.hard_state
     }
 
-    /// Takes note of raft's hard state that is known from elsewhere than the log.
+    /// Sets the hard state without logging it, when it comes from another source.
     pub fn set_hard_state(&mut self, state: HardState) {
         self.hard_state = state;
     }
 
-    /// Appends raft's hard state; numbered like a batch.
+    /// Appends Raft's hard state and returns its append number.
     pub fn append_hard_state(&mut self, state: HardState) -> Result<u64, LogFailure> {
         self.hard_state = state;
-        // A log in which nothing is yet is nobody's.
+        // An empty WAL keeps the single-node format.
         if self.has_company && !self.directory.has_members() && self.durable_now() > 0 {
             self.begin_to_have_members()?;
         }
         self.submit(FrameKind::HardState, &state.encode(), None)
     }
 
-    /// Resolves as soon as more than the first `after` appends are durable, and says how many are.
+    /// Waits until more than `after` appends are durable and returns how many are.
     pub fn durable(&self, after: u64) -> impl Future<Output = Result<u64, LogFailure>> + 'static {
         let shared = Arc::clone(&self.shared);
         poll_fn(move |context| {
             let mut state = shared.lock();
-            // What was durable before a failure stays durable, and may be acknowledged.
+            // Writes that were durable before a failure may still be acknowledged.
             if state.durable > after {
                 return Poll::Ready(Ok(state.durable));
             }
@@ -224,7 +224,7 @@ impl LogWriter {
         })
     }
 
-    /// Waits until the append of this number is durable, for callers that may block.
+    /// Blocks until append `number` is durable.
     pub fn wait_blocking(&self, number: u64) -> Result<(), LogFailure> {
         while self.durable_now() < number {
             block_on(self.durable(number - 1))?;
@@ -232,8 +232,8 @@ impl LogWriter {
         Ok(())
     }
 
-    /// Resolves as soon as the writes of more than the first `after` appends have begun, and says of
-    /// how many. Never when the log fails.
+    /// Waits until the writes of more than `after` appends have started and returns how many have.
+    /// Never resolves after a failure.
     pub fn begun(&self, after: u64) -> impl Future<Output = u64> + 'static {
         let shared = Arc::clone(&self.shared);
         poll_fn(move |context| {
@@ -248,46 +248,46 @@ impl LogWriter {
         })
     }
 
-    /// How many appends there were.
+    /// The number of appends.
     pub fn appended(&self) -> u64 {
         self.shared.lock().appended
     }
 
-    /// How many appends are durable.
+    /// The number of durable appends.
     pub fn durable_now(&self) -> u64 {
         self.shared.lock().durable
     }
 
-    /// Appends that are not yet durable.
+    /// The number of appends that are not durable yet.
     pub fn in_flight(&self) -> u64 {
         self.shared.lock().in_flight()
     }
 
-    /// Writes that can be in flight. More appends than these wait in memory.
+    /// The maximum number of writes in flight. Further appends queue in memory.
     pub fn depth(&self) -> usize {
         self.threads.len()
     }
 
-    /// How long the newest durable write took, without the wait for its turn; 0 before the first one.
+    /// The latency of the most recent durable write, excluding queueing; 0 before the first.
     pub fn write_us(&self) -> u64 {
         self.shared.write_us.load(Ordering::Relaxed)
     }
 
-    /// Why the next segment could not be made ready: most often the disk is full
-    /// ([`look_for_space`](Self::look_for_space)). There may still be room in the present segment;
-    /// what does not fit waits until there is another. `None` while all is well.
+    /// Why the next segment could not be prepared, usually a full disk; see
+    /// [`look_for_space`](Self::look_for_space). Appends that do not fit in the current segment
+    /// wait.
     pub fn space_warning(&self) -> Option<LogFailure> {
         self.shared.lock().prepare_failure.clone()
     }
 
-    /// Tries again to make the next segment ready, after a [`space_warning`](Self::space_warning).
-    /// To be called now and then: what was appended may be waiting for it.
+    /// Retries preparing a segment after a [`space_warning`](Self::space_warning). Call it
+    /// periodically: appends may be waiting.
     pub fn look_for_space(&self) {
         self.shared.change(State::retry_prepare);
     }
 
-    /// Frees segments all of whose entries are older than `index`: a snapshot holds them. Returns
-    /// at once; files are recycled or removed in the background.
+    /// Releases the segments whose entries all precede `index`. Files are recycled or removed in
+    /// the background.
     pub fn release_before(&mut self, index: u64) {
         let released = self
             .shared
@@ -299,7 +299,7 @@ impl LogWriter {
         self.preparer.release(released);
     }
 
-    /// Waits until everything is durable, notes that for the next start, and ends the threads.
+    /// Waits until all appends are durable, writes the clean shutdown marker and stops the writer.
     pub async fn close(self) -> Result<(), DiskError> {
         self.shared.change(State::close);
         let appended = self.shared.lock().appended;
@@ -330,7 +330,7 @@ impl LogWriter {
             assert!(state.in_flight() < limits::LOG_APPENDS as u64);
             state.take_buffer(frame_bytes(payload.len()))
         };
-        // Copying and the checksum stay outside of the lock.
+        // Copy and checksum outside the lock.
         self.push(Waiting::new(kind, payload, entry, buffer))
     }
 
@@ -352,7 +352,7 @@ impl Drop for LogWriter {
         self.shared.lock().stopping = true;
         self.shared.wake_threads();
         for thread in self.threads.drain(..) {
-            // A panic there has been reported by itself.
+            // The thread reports its own panic.
             let _ = thread.join();
         }
     }

@@ -1,9 +1,9 @@
-//! Where a core waits for its sockets and for other threads.
+//! The poller, where a core waits for sockets and other threads.
 //!
-//! One sleep of glommio is some seven calls of `io_uring_enter`, three timers and a barrier on all
-//! processors, and a durable write needs two sleeps. So while there is traffic one task, the lookout,
-//! waits in the core's epoll itself, whenever no other task can run. It leaves the core to glommio
-//! when all has been quiet for a while, and for what only glommio knows of: see [`Due`].
+//! One glommio sleep costs about seven `io_uring_enter` calls, three timers and a process-wide
+//! barrier, and a durable write needs two sleeps. So while there is traffic, the poller task waits
+//! in the core's epoll whenever no other task is runnable. It returns control to glommio when the
+//! core is idle, and for events that only glommio sees: see [`Due`].
 
 #[cfg(test)]
 mod tests;
@@ -21,15 +21,16 @@ use super::net::ring::Ring;
 use super::tasks::{self, Inbox, spawn_local, yield_now};
 use super::timer::{monotonic_us, sleep};
 
-/// After so long no further wait begins, and none is longer: glommio hears of a stop signal within
-/// twice that. Longer than a tick of the kernel, so that a wait need not set the processor's timer.
+/// Maximum time that the poller keeps the core, and maximum length of one wait, so glommio sees a
+/// stop signal within twice this. Longer than a kernel tick, so a wait need not reprogram the
+/// hardware timer.
 const STAY_US: u64 = 10_000;
 
-/// How long a [`Due`] counts after its time. It may lie in a future that nobody polls, that of a client who
-/// does not read; and who really waits so long does not miss two stays.
+/// How long an overdue [`Due`] is honoured. It may belong to a future that is not polled, such as
+/// that of a client that does not read.
 const HEEDED_US: u64 = 1_000_000;
 
-/// The longest that a core sleeps: short for those who wait, and costs next to nothing.
+/// Maximum sleep of an idle core.
 const BEAT: Duration = Duration::from_millis(50);
 
 thread_local! {
@@ -38,8 +39,8 @@ thread_local! {
     static NEXT_NUMBER: Cell<u64> = const { Cell::new(0) };
 }
 
-/// To be held while waiting for a timer or a blocking thread of glommio: from its time on the lookout
-/// does not keep the core.
+/// Held while waiting for a glommio timer or blocking thread. From its deadline on, the poller
+/// returns control to glommio.
 pub(super) struct Due((u64, u64));
 
 impl Due {
@@ -59,12 +60,12 @@ impl Due {
 
 impl Drop for Due {
     fn drop(&mut self) {
-        // At the end of a thread there may be nothing left to take it out of.
+        // The thread-local may already be destroyed at thread exit.
         let _gone = DUE.try_with(|all| all.borrow_mut().remove(&self.0));
     }
 }
 
-/// What a lookout needs of the kernel; asked for before its executor starts.
+/// The poller's file descriptors, opened before its executor starts.
 pub(super) struct Descriptors {
     epoll: OwnedFd,
     ring: Ring,
@@ -78,8 +79,8 @@ impl Descriptors {
     }
 }
 
-/// Runs `first`, the first task of this thread's executor, with a lookout beside it that spins for
-/// `spin_us` before each wait.
+/// Runs the executor's `first` task together with a poller that spins for `spin_us` before each
+/// wait.
 pub(super) async fn run<F: Future>(
     Descriptors { epoll, ring, inbox }: Descriptors,
     spin_us: u64,
@@ -89,15 +90,14 @@ pub(super) async fn run<F: Future>(
     let sockets = Rc::new(Sockets::new(epoll, ring)?);
     let lookout = Rc::new(Lookout { sockets, inbox, spin_us });
     CURRENT.set(Rc::downgrade(&lookout));
-    // Not as a task of ours: its turns do not count.
+    // Spawned directly, so that its polls are not counted as task activity.
     glommio::spawn_local(lookout.keep()).detach();
     spawn_local(beat());
     Ok(tasks::task(first).await)
 }
 
-/// Wakes this core now and then. An executor that was kept from its processor just when it was about
-/// to go on (on a busy machine) takes the timer that has run out meanwhile for a sign that there is
-/// nothing to do, and sleeps until the next event: this is one.
+/// Wakes the core periodically. A descheduled glommio executor can mistake its expired preemption
+/// timer for idleness and sleep until the next event.
 async fn beat() {
     loop {
         sleep(BEAT).await;
@@ -113,8 +113,8 @@ pub(super) fn sockets() -> Rc<Sockets> {
     current().sockets.clone()
 }
 
-/// Serves what has come from sockets and other threads meanwhile, round by round, while that changes
-/// `progress`. Begins no round after `most_us`, and waits for nobody.
+/// Serves ready sockets and wake-ups in rounds while they advance `progress`. Never blocks, and
+/// starts no round after `limit_us`.
 pub(super) async fn gather(most_us: u64, progress: impl Fn() -> i64) {
     let until_us = monotonic_us() + most_us;
     while monotonic_us() < until_us && current().look() {
@@ -133,7 +133,7 @@ struct Lookout {
 }
 
 impl Lookout {
-    /// For as long as the executor runs.
+    /// Runs for the lifetime of the executor.
     async fn keep(self: Rc<Self>) {
         loop {
             self.inbox.listen(true);
@@ -165,7 +165,7 @@ impl Lookout {
         }
     }
 
-    /// Wakes those for whom something has come; whether anything has.
+    /// Wakes the tasks whose events are ready, and returns whether there were any.
     fn look(&self) -> bool {
         self.sockets.wait(0) | self.inbox.deliver()
     }

@@ -1,4 +1,4 @@
-//! No wake-up is lost, and a lookout that waits holds nobody up.
+//! Tests that the poller neither loses nor delays wake-ups.
 
 use std::future::poll_fn;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,14 +11,14 @@ use futures_util::future::join_all;
 use super::*;
 use crate::runtime::{blocking, run_alone};
 
-/// The patience is outside: a timer of the core would stand in for a wake-up that was lost.
+/// The timeout is on another thread: a timer on the core would mask a lost wake-up.
 fn on_a_core<F: Future<Output = ()> + 'static>(test: fn() -> F) {
     let (sender, ended) = channel();
     thread::spawn(move || sender.send(run_alone(test)));
     ended.recv_timeout(Duration::from_secs(120)).expect("a wake-up was lost").unwrap();
 }
 
-/// Another thread, which answers after a while.
+/// A thread that wakes a task after a delay.
 struct Echo(Sender<(u64, Arc<AtomicBool>, Waker)>);
 
 impl Echo {
@@ -51,7 +51,7 @@ fn other_threads_are_heard_wherever_the_core_waits() {
             let echo = Echo::new();
             for round in 0..rounds {
                 echo.after(if round % 200 == 0 { 3 * STAY_US } else { round % 2 * 30 }).await;
-                // That takes rings of the bell away from the lookout.
+                // This consumes wake-up events outside the poller's wait.
                 gather(round % 3 * 100, || 0).await;
             }
         };
@@ -66,7 +66,7 @@ fn nobody_is_kept_waiting() {
         for what in ["timer", "blocking thread", "other thread", "task"] {
             let mut times_us = Vec::new();
             for _ in 0..60 {
-                // From here on the lookout has the core.
+                // Afterwards the poller has the core.
                 echo.after(2 * STAY_US).await;
                 let begun_us = monotonic_us();
                 match what {
@@ -81,14 +81,15 @@ fn nobody_is_kept_waiting() {
                 }
                 times_us.push(monotonic_us() - begun_us);
             }
-            // A busy machine makes some slow, and the beat would make some fast.
+            // Use a middle sample: a busy machine slows some, and the periodic wake-up speeds
+            // others.
             times_us.sort_unstable();
             assert!(times_us[25] < STAY_US * 9 / 10, "{what}: {times_us:?}");
         }
     });
 }
 
-/// A task that another thread has woken, and wakes again after each of so many turns; counts them.
+/// Spawns a task that another thread wakes `times` times, and returns its poll count.
 fn woken_from_outside(times: i64) -> Rc<Cell<i64>> {
     let turns = Rc::new(Cell::new(-1));
     let own = turns.clone();

@@ -1,8 +1,8 @@
-//! Small reads and writes of many connections, with one call of the system for all of them.
+//! Batches small reads and writes of many connections into one system call.
 //!
-//! Each node has a connection of its own and one small request on it. Served one by one, the kernel's code and
-//! ours push each other out of the processor's caches. So all sockets that are ready are read before any of
-//! their tasks runs, and what those write is staged until all have had their turn.
+//! Each node sends small requests on its own connection. Serving them one by one makes kernel and
+//! user code evict each other from the CPU caches. So all ready sockets are read before their tasks
+//! run, and writes are staged until all those tasks have run.
 
 use std::io::{self, IoSlice, Read as _};
 use std::mem::take;
@@ -16,9 +16,9 @@ use super::ring::Transfer;
 use crate::limits::{BATCHED_BYTES, SENDS_AT_ONCE};
 
 impl Side {
-    /// Takes back the buffer of a transfer that is over.
+    /// Takes back the buffer of a completed transfer.
     fn transferred(&mut self, Transfer { bytes, error, .. }: Transfer) {
-        // A silent connection keeps no memory.
+        // An idle connection holds no buffer.
         self.bytes = if bytes.is_empty() { BytesMut::new() } else { bytes };
         match error {
             None | Some(libc::EINTR) => {}
@@ -40,7 +40,7 @@ impl Side {
 }
 
 impl Sockets {
-    /// Reads for those who were just woken to do so. One alone is better off doing it itself.
+    /// Reads for the tasks that were just woken. A single task is faster reading by itself.
     pub(super) fn read_ahead(&self, numbers: &[usize]) {
         if numbers.len() < 2 {
             return;
@@ -60,22 +60,22 @@ impl Sockets {
         }
     }
 
-    /// Writes may be staged from now on, by a caller who is going to [send](Sockets::send_staged) them.
+    /// Enables staging. The caller must [send](Sockets::send_staged) the staged writes.
     pub(in crate::runtime) fn begin_staging(&self) {
         self.is_staging.set(true);
     }
 
-    /// Writes go straight to their sockets from now on.
+    /// Disables staging and sends what is staged.
     pub(in crate::runtime) fn end_staging(&self) {
         self.is_staging.set(false);
         self.send_staged();
     }
 
-    /// Sends what is staged. What a socket has no room for is sent when the kernel says that it has.
+    /// Sends the staged writes. What does not fit in a socket is sent when it becomes writable.
     pub(in crate::runtime) fn send_staged(&self) {
         let (mut all, mut staged) = (self.all.borrow_mut(), self.staged.borrow_mut());
         while !staged.is_empty() {
-            // A number may be there twice, or be another socket's by now.
+            // A number may appear twice, or belong to another socket by now.
             let transfer = |number| {
                 let state = all.get_mut(number)?;
                 let bytes = take(&mut state.side(Direction::Write).bytes);
@@ -98,7 +98,7 @@ impl Sockets {
 }
 
 impl Watched {
-    /// Gives what was read ahead, or else reads.
+    /// Returns bytes that were read ahead, or reads from the socket.
     pub(super) fn receive(
         &self,
         context: &Context<'_>,
@@ -120,7 +120,7 @@ impl Watched {
         Poll::Ready(Ok(bytes))
     }
 
-    /// Takes all of `buffers` for the next batch, and gives their bytes; `None` when they are to be sent now.
+    /// Stages all of `buffers` and returns their length; `None` if they must be sent directly.
     pub(super) fn stage(&self, buffers: &[IoSlice<'_>]) -> Option<usize> {
         let bytes: usize = buffers.iter().map(|buffer| buffer.len()).sum();
         let is_wanted = self.sockets.is_staging.get() && bytes > 0;
@@ -143,7 +143,7 @@ impl Watched {
         Some(bytes)
     }
 
-    /// Sends now, behind what is staged.
+    /// Sends directly, after any staged bytes.
     pub(super) fn send(
         &self,
         context: &Context<'_>,
@@ -153,7 +153,7 @@ impl Watched {
         self.attempt(Direction::Write, context, |socket| send(socket, buffers))
     }
 
-    /// Resolves when the kernel has all that was staged here.
+    /// Resolves once the kernel has accepted all of this socket's staged bytes.
     pub(super) fn catch_up(&self, context: &Context<'_>) -> Poll<io::Result<()>> {
         while self.with(Direction::Write, |side| side.check().map(|()| !side.bytes.is_empty()))? {
             ready!(self.attempt(Direction::Write, context, |_| self.send_own()))?;
@@ -161,7 +161,7 @@ impl Watched {
         Poll::Ready(Ok(()))
     }
 
-    /// One attempt to send what is staged here, if there is anything.
+    /// Makes one attempt to send this socket's staged bytes.
     pub(super) fn send_own(&self) -> io::Result<()> {
         self.with(Direction::Write, |side| {
             if !side.bytes.is_empty() {

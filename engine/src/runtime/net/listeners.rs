@@ -1,5 +1,4 @@
-//! Who listens on TCP ports of this machine, as the kernel tells it to `ss` (`sock_diag(7)`): a question and
-//! an answer in fixed structures, over a socket.
+//! Lists listening TCP sockets through `sock_diag(7)`, as `ss` does.
 
 use std::io::{self, Read as _};
 use std::net::{IpAddr, SocketAddr};
@@ -13,15 +12,15 @@ const DONE: u16 = 3;
 const REQUEST_DUMP: u16 = 0x301;
 const LISTEN: u32 = 10;
 
-/// Lengths of a message's head, and of a question after it.
+/// Sizes of the netlink header and the request body.
 const HEAD_BYTES: usize = 16;
 const QUESTION_BYTES: usize = 56;
-/// As much as the kernel sends at once.
+/// The largest datagram that the kernel sends.
 const ANSWER_BYTES: usize = 32 << 10;
-/// Far more answers than ports.
+/// Bound on the number of datagrams; far more than all ports need.
 const ANSWERS: usize = 10_000;
 
-/// All listeners of this network namespace. An error when the kernel does not tell.
+/// All TCP listeners in this network namespace.
 pub(super) fn ask() -> io::Result<Vec<SocketAddr>> {
     let mut listeners = Vec::new();
     for family in [libc::AF_INET, libc::AF_INET6] {
@@ -48,7 +47,7 @@ pub(super) fn ask() -> io::Result<Vec<SocketAddr>> {
     Ok(listeners)
 }
 
-/// A `nlmsghdr` and an `inet_diag_req_v2`, which asks for all sockets in a state.
+/// An `nlmsghdr` and an `inet_diag_req_v2` that requests all listening sockets.
 fn question(family: u8) -> [u8; HEAD_BYTES + QUESTION_BYTES] {
     let mut question = [0; HEAD_BYTES + QUESTION_BYTES];
     question[..4].copy_from_slice(&((HEAD_BYTES + QUESTION_BYTES) as u32).to_ne_bytes());
@@ -60,7 +59,7 @@ fn question(family: u8) -> [u8; HEAD_BYTES + QUESTION_BYTES] {
     question
 }
 
-/// Reads messages; whether the last one was among them.
+/// Parses a datagram and returns whether it contained the final message.
 fn read(mut answer: &[u8], listeners: &mut Vec<SocketAddr>) -> io::Result<bool> {
     let broken = || io::Error::other("an answer of the kernel is cut off");
     while !answer.is_empty() {
@@ -72,13 +71,13 @@ fn read(mut answer: &[u8], listeners: &mut Vec<SocketAddr>) -> io::Result<bool> 
             SOCK_DIAG_BY_FAMILY => listeners.push(listener(message).ok_or_else(broken)?),
             _ => return Err(io::Error::other("the kernel does not tell who listens")),
         }
-        // Each begins at a multiple of four.
+        // Messages are 4-byte aligned.
         answer = answer.get(length.next_multiple_of(4)..).unwrap_or_default();
     }
     Ok(false)
 }
 
-/// The address in an `inet_diag_msg`: family, three small numbers, two ports, the address.
+/// Parses the local address of an `inet_diag_msg`.
 fn listener(message: &[u8]) -> Option<SocketAddr> {
     let port = u16::from_be_bytes(*message.get(4..)?.first_chunk()?);
     let address = message.get(8..)?;
@@ -96,7 +95,7 @@ mod tests {
     #[test]
     fn listeners_are_told() {
         for address in ["127.0.0.1:0", "0.0.0.0:0", "[::1]:0"] {
-            // There may be no IPv6.
+            // IPv6 may be unavailable.
             let Ok(listener) = std::net::TcpListener::bind(address) else { continue };
             let address = listener.local_addr().unwrap();
             match ask() {

@@ -1,7 +1,7 @@
-//! Sockets of this core: TCP and Unix domain streams, which are alike once they are open.
+//! Per-core TCP and Unix domain sockets.
 //!
-//! `ports` finds out whether a TCP port is taken, `unix` makes socket files and takes them away,
-//! `readiness` knows which sockets can be read or written, and `batches` does that for many at once, by a `ring`.
+//! `ports` checks whether a TCP port is in use, `unix` manages socket files, `readiness` tracks
+//! which sockets are ready, and `batches` transfers on many at once through a `ring`.
 
 mod batches;
 mod listeners;
@@ -30,42 +30,42 @@ pub use unix::{UnixSocket, check_free as check_path_free};
 
 use super::timer;
 
-/// Connections that wait for [`Listener::accept`].
+/// Length of the accept queue.
 const BACKLOG: i32 = 1024;
 
-/// A listening socket, as one core has it.
+/// One core's listening socket.
 pub struct Listener {
     socket: Watched,
-    /// Taken away once the last core is done with it. `None` for TCP.
+    /// Removes the socket file when the last core drops it. `None` for TCP.
     unix: Option<Arc<UnixSocket>>,
 }
 
 impl Listener {
-    /// Listens on a TCP port. Each core binds the same address (SO_REUSEPORT); the kernel spreads
-    /// connections over them.
+    /// Listens on a TCP port. Every core binds the same address with SO_REUSEPORT, and the kernel
+    /// distributes connections.
     pub fn tcp(address: SocketAddr) -> io::Result<Listener> {
         let socket = shared_socket(address)?;
         socket.listen(BACKLOG)?;
         Ok(Listener { socket: Watched::new(socket)?, unix: None })
     }
 
-    /// Accepts connections to a Unix socket that other cores accept from, too.
+    /// Accepts from a Unix socket that all cores share.
     pub fn unix(socket: &Arc<UnixSocket>) -> io::Result<Listener> {
         let unix = Some(socket.clone());
         Ok(Listener { socket: Watched::new(socket.duplicate()?)?, unix })
     }
 
-    /// The next connection. For one caller at a time.
+    /// Accepts the next connection. Only one task may wait at a time.
     pub async fn accept(&self) -> io::Result<Stream> {
         let next = poll_fn(|context| self.socket.attempt(Direction::Read, context, Socket::accept));
         Stream::new(next.await?.0, self.unix.is_some())
     }
 }
 
-/// A TCP socket at an address that others of this process may have, too.
+/// Binds a TCP socket to an address that other cores may bind too.
 fn shared_socket(address: SocketAddr) -> io::Result<Socket> {
     let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
-    // Or a port that another program (an etcd that was stopped just now) had connections on stays taken
+    // Otherwise TIME_WAIT connections of a previous process, such as a stopped etcd, block the port
     // for a minute.
     socket.set_reuse_address(true)?;
     socket.set_reuse_port(true)?;
@@ -73,20 +73,19 @@ fn shared_socket(address: SocketAddr) -> io::Result<Socket> {
     Ok(socket)
 }
 
-/// A connection that lives on this core.
+/// A connection owned by this core.
 pub struct Stream {
     socket: Watched,
     batching: Batching,
 }
 
-/// The switch of a [`Stream`] by which its small writes leave together with those of others.
+/// Enables batching of a [`Stream`]'s small writes with those of other connections.
 #[derive(Debug, Clone, Default)]
 pub struct Batching(Rc<Cell<bool>>);
 
 impl Batching {
-    /// From now on what is written may wait until all tasks that can run have had a turn, flushed or not. Who
-    /// ends the connection has to wait for `close`: if it is dropped while its socket is full, the last 8 KiB
-    /// may be lost.
+    /// Lets writes, even flushed ones, wait until all runnable tasks have run. The owner must then
+    /// await `close`: dropping the stream while its socket is full can lose the last 8 KiB.
     pub fn begin(&self) {
         self.0.set(true);
     }
@@ -95,7 +94,7 @@ impl Batching {
 impl Stream {
     fn new(socket: Socket, is_unix: bool) -> io::Result<Stream> {
         if !is_unix {
-            // Nagle's algorithm would hold small answers back.
+            // Nagle's algorithm would delay small responses.
             socket.set_tcp_nodelay(true)?;
         }
         Ok(Stream { socket: Watched::new(socket)?, batching: Batching::default() })
@@ -117,7 +116,7 @@ impl Stream {
         Ok(stream)
     }
 
-    /// Connects to a host, at whichever of its addresses answers first, each of which has `patience`.
+    /// Connects to a host, trying its addresses in turn with `timeout` for each.
     pub async fn connect(host: &str, port: u16, patience: Duration) -> io::Result<Stream> {
         let mut failure = io::Error::new(io::ErrorKind::NotFound, "the name has no address");
         for address in look_up(host, port).await? {
@@ -130,19 +129,18 @@ impl Stream {
         Err(failure)
     }
 
-    /// Where the client is; `None` for one on a Unix socket.
+    /// The peer's address; `None` for a Unix socket.
     pub fn peer_address(&self) -> Option<SocketAddr> {
         self.socket.socket().peer_addr().ok()?.as_socket()
     }
 
-    /// For who speaks on it, perhaps through TLS.
+    /// The batching switch, for the protocol layer above TLS.
     pub fn batching(&self) -> Batching {
         self.batching.clone()
     }
 }
 
-/// The addresses of a host. Names are looked up by the system, which may take its time: on another
-/// thread.
+/// Resolves a host name with the system resolver, on another thread.
 pub async fn look_up(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
     if let Ok(address) = host.parse::<IpAddr>() {
         return Ok(vec![SocketAddr::new(address, port)]);
@@ -171,7 +169,7 @@ impl AsyncWrite for Stream {
         self.poll_write_vectored(context, &[io::IoSlice::new(buffer)])
     }
 
-    /// TLS writes records of 16 KiB, and several of them at once.
+    /// TLS writes several 16 KiB records at once.
     fn poll_write_vectored(
         self: Pin<&mut Self>,
         context: &mut Context<'_>,

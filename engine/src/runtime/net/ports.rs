@@ -1,21 +1,20 @@
-//! Whether a TCP port is free.
+//! Checks whether a TCP port is free.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use super::{listeners, shared_socket};
 
-/// Fails when something else listens on `address`; gives it back, with a free port for port 0.
+/// Fails if another socket listens on `address`. Returns the address, with a free port in place of
+/// port 0.
 ///
-/// The listeners of this process share their port among the cores, and the kernel would let a
-/// second process of the same user join them in silence. So the kernel's list of listeners is
-/// asked. A trial bind would not tell: it also fails while connections of a process that has ended
-/// are remembered, which is no reason not to start.
+/// The cores share their port with SO_REUSEPORT, which would let another process of the same user
+/// join unnoticed, so this checks the kernel's list of listeners.
 pub fn check_free(address: SocketAddr) -> io::Result<SocketAddr> {
     if address.port() == 0 {
         return reserve(address);
     }
-    // The text takes the kernel milliseconds, as it goes through all connections that there might be.
+    // The /proc fallback takes milliseconds, because the kernel walks its whole connection table.
     let listeners = listeners::ask().unwrap_or_else(|_| listed());
     if listeners.into_iter().any(|listener| overlap(listener, address)) {
         return Err(io::Error::from_raw_os_error(libc::EADDRINUSE));
@@ -23,8 +22,8 @@ pub fn check_free(address: SocketAddr) -> io::Result<SocketAddr> {
     Ok(address)
 }
 
-/// A port of the kernel's choice, which stays this process's: otherwise another one that starts at the same time
-/// could be given it, too, before the cores listen, and both would share its clients in silence.
+/// Binds a kernel-chosen port for the life of the process, so that another process cannot get it
+/// before the cores listen.
 fn reserve(address: SocketAddr) -> io::Result<SocketAddr> {
     let socket = shared_socket(address)?;
     let chosen = socket.local_addr()?.as_socket().expect("an internet address");
@@ -32,15 +31,15 @@ fn reserve(address: SocketAddr) -> io::Result<SocketAddr> {
     Ok(chosen)
 }
 
-/// All listeners, from the kernel's list as text.
+/// All listeners, from /proc.
 fn listed() -> Vec<SocketAddr> {
-    // Without IPv6 the second one is missing.
+    // The second file is missing without IPv6.
     let tables = ["/proc/self/net/tcp", "/proc/self/net/tcp6"].map(std::fs::read_to_string);
     let tables = tables.iter().flatten();
     tables.flat_map(|table| table.lines().filter_map(listener_of)).collect()
 }
 
-/// The address of a line of the kernel's socket table, if it is a listener's.
+/// Parses a line of the kernel's socket table and returns its address if it is listening.
 fn listener_of(line: &str) -> Option<SocketAddr> {
     const LISTEN: &str = "0A";
     let mut fields = line.split_ascii_whitespace().skip(1);
@@ -48,7 +47,7 @@ fn listener_of(line: &str) -> Option<SocketAddr> {
     if fields.nth(1)? != LISTEN {
         return None;
     }
-    // Words of 32 bits in the byte order of the machine, each printed as a number.
+    // The address is printed as 32-bit words in native byte order.
     let words: Option<Vec<[u8; 4]>> = (0..ip.len() / 8)
         .map(|word| u32::from_str_radix(ip.get(word * 8..word * 8 + 8)?, 16).ok())
         .map(|word| word.map(u32::to_ne_bytes))
@@ -60,10 +59,10 @@ fn listener_of(line: &str) -> Option<SocketAddr> {
     Some(SocketAddr::new(ip.to_canonical(), u16::from_str_radix(port, 16).ok()?))
 }
 
-/// Whether two listeners would get connections to the same address.
+/// Whether two listeners would accept connections to the same address.
 fn overlap(one: SocketAddr, other: SocketAddr) -> bool {
     let all = |ip: IpAddr, of: IpAddr| {
-        // A listener on `::` mostly takes IPv4 connections, too.
+        // A listener on `::` usually accepts IPv4 connections too.
         ip.is_unspecified() && (ip.is_ipv6() || of.is_ipv4())
     };
     let (left, right) = (one.ip().to_canonical(), other.ip().to_canonical());
@@ -77,7 +76,7 @@ mod tests {
     #[test]
     fn a_port_that_was_chosen_is_kept_for_the_cores() {
         let chosen = check_free(SocketAddr::from(([127, 0, 0, 1], 0))).expect("some port is free");
-        // As strict as the kernel is when it chooses for somebody else.
+        // Bind without SO_REUSEPORT, as the kernel does when it picks a port.
         let other =
             socket2::Socket::new(socket2::Domain::IPV4, socket2::Type::STREAM, None).unwrap();
         assert_eq!(other.bind(&chosen.into()).unwrap_err().kind(), io::ErrorKind::AddrInUse);

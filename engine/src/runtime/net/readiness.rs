@@ -1,8 +1,7 @@
-//! Which connections of this core can be read or written.
+//! Tracks which of this core's sockets are readable or writable.
 //!
-//! glommio asks io_uring anew after each read of each socket, and each answer interrupts the core, however
-//! busy it is. Here a socket is registered once, with an edge-triggered epoll, and io_uring watches only
-//! that: a busy core is told of all that came meanwhile at once.
+//! Each socket is registered once with an edge-triggered epoll, so a busy core collects all events
+//! in one call instead of rearming an io_uring poll after every read.
 
 use std::cell::{Cell, RefCell};
 use std::io;
@@ -22,7 +21,7 @@ use super::ring::Ring;
 use crate::limits::SOCKETS_AT_ONCE;
 use crate::runtime::lookout;
 
-/// The name of what is no socket.
+/// The epoll token of the wake-up eventfd.
 const BELL: u64 = u64::MAX;
 
 /// All connections of a core.
@@ -30,12 +29,12 @@ pub(in crate::runtime) struct Sockets {
     epoll: PollableFd<OwnedFd>,
     pub(super) all: RefCell<Slab<State>>,
     pub(super) ring: RefCell<Ring>,
-    /// The numbers of those that have something for the next batch.
+    /// The sockets with bytes staged for the next batch.
     pub(super) staged: RefCell<Vec<usize>>,
     pub(super) is_staging: Cell<bool>,
 }
 
-/// What is known of a socket, for as long as it is open.
+/// The state of an open socket.
 pub(super) struct State {
     pub(super) socket: RawFd,
     sides: [Side; 2],
@@ -56,35 +55,35 @@ pub(super) enum Direction {
 /// One direction of a connection.
 #[derive(Default)]
 pub(super) struct Side {
-    /// To try is of no use until the kernel says otherwise.
+    /// The last attempt would have blocked; wait for the next event.
     pub(super) is_exhausted: bool,
-    /// The kernel has told of an end or an error, and does not do so again.
+    /// The kernel reported a hang-up or error, which it does only once.
     pub(super) has_ended: bool,
     waker: Option<Waker>,
-    /// Who waits does so for bytes, not for connections.
+    /// The waiter reads bytes, as opposed to accepting connections.
     pub(super) is_stream: bool,
-    /// Read ahead, or staged.
+    /// Bytes read ahead, or staged for sending.
     pub(super) bytes: BytesMut,
-    /// The system's number of an error that a batch met. For good: the kernel tells it once.
+    /// The errno of a failed batched transfer. Sticky, because the kernel reports it once.
     pub(super) failure: Option<i32>,
 }
 
 impl Side {
-    /// When a read gets less than it has room for there is no more (epoll(7)): that spares the call which
-    /// would say so. But an end that came along with the last bytes is still to be read.
+    /// A short read means that the socket is drained (epoll(7)), which saves a system call. An end
+    /// of stream that arrived with the last bytes must still be read.
     pub(super) fn has_read(&mut self, bytes: usize, room: usize) {
         self.is_exhausted = (1..room).contains(&bytes) && !self.has_ended;
     }
 }
 
-/// An epoll for [`Sockets`], which an eventfd makes ready, too, each time that it is written to.
+/// Creates the epoll for [`Sockets`], with an eventfd that signals on every write.
 pub(in crate::runtime) fn epoll_with(bell: &OwnedFd) -> io::Result<OwnedFd> {
     let epoll = epoll::create(CreateFlags::CLOEXEC)?;
     epoll::add(&epoll, bell, EventData::new_u64(BELL), EventFlags::IN | EventFlags::ET)?;
     Ok(epoll)
 }
 
-/// A core that hears of no socket any more can't go on.
+/// Any error but EINTR is fatal: the core could no longer serve sockets.
 fn pass_over_interruption(error: &io::Error) {
     assert!(error.kind() == io::ErrorKind::Interrupted, "waiting for sockets: {error}");
 }
@@ -100,15 +99,15 @@ impl Sockets {
         })
     }
 
-    /// Lets the executor's io_uring wait until there is something for [`wait`](Sockets::wait).
+    /// Waits in the executor's io_uring until [`wait`](Sockets::wait) has events.
     pub(in crate::runtime) async fn any_ready(&self) {
         if let Err(error) = self.epoll.readable().await {
             pass_over_interruption(&error.into());
         }
     }
 
-    /// Wakes those whose sockets are ready; whether any is, or the bell rang. Holds the whole core until
-    /// then, for `patience_ms` at most, which is less than a second.
+    /// Wakes the tasks of ready sockets and returns whether there was any event. Blocks the core
+    /// for up to `timeout_ms`, which must be below one second.
     pub(in crate::runtime) fn wait(&self, patience_ms: u64) -> bool {
         let mut room = [MaybeUninit::uninit(); SOCKETS_AT_ONCE];
         let patience = Timespec { tv_sec: 0, tv_nsec: patience_ms as i64 * 1_000_000 };
@@ -145,7 +144,7 @@ impl Sockets {
         !events.is_empty()
     }
 
-    /// `look` sees the side as it was before.
+    /// `inspect` sees the side before the update.
     fn wake(&self, number: usize, direction: Direction, has_ended: bool, look: impl FnOnce(&Side)) {
         let waker = self.all.borrow_mut().get_mut(number).and_then(|state| {
             let side = state.side(direction);
@@ -158,7 +157,7 @@ impl Sockets {
     }
 }
 
-/// A socket that never blocks, and that this core is told about until it is dropped.
+/// A non-blocking socket, registered with this core until it is dropped.
 pub(super) struct Watched {
     socket: Socket,
     pub(super) sockets: Rc<Sockets>,
@@ -182,7 +181,7 @@ impl Watched {
         &self.socket
     }
 
-    /// Makes a call of the system if that may be of use, and waits otherwise.
+    /// Makes the system call unless it is known to block, in which case the task waits.
     pub(super) fn attempt<T>(
         &self,
         direction: Direction,
@@ -195,7 +194,8 @@ impl Watched {
                 result => return Poll::Ready(result),
             }
         }
-        // Dropped outside: a waker may be the last that holds a task, and so other sockets.
+        // Drop the old waker outside the borrow: it may own the last reference to a task with other
+        // sockets.
         let _replaced = self.with(direction, |side| {
             side.is_exhausted = true;
             side.waker.replace(context.waker().clone())
@@ -211,7 +211,7 @@ impl Watched {
 impl Drop for Watched {
     fn drop(&mut self) {
         let _no_room_or_nobody = self.send_own();
-        // To close it would not do while a child process has a copy.
+        // Closing does not deregister the socket while a child process has a copy.
         let _never_added = epoll::delete(self.sockets.epoll.get_ref(), &self.socket);
         let _wakers = self.sockets.all.borrow_mut().remove(self.number);
     }

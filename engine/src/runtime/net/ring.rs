@@ -1,7 +1,7 @@
-//! Receives from, or sends to, many sockets with one call of the system.
+//! Receives from or sends to many sockets with one system call.
 //!
-//! No transfer waits for its socket, so all are over when [`Ring::transfer`] returns: the kernel never holds
-//! a buffer beyond that, and nothing has to be cancelled.
+//! Transfers never block, so all are complete when [`Ring::transfer`] returns. The kernel holds no
+//! buffer afterwards and nothing needs cancelling.
 
 #![allow(unsafe_code)] // io_uring takes addresses
 
@@ -15,17 +15,17 @@ use super::readiness::Direction;
 use crate::limits::SOCKETS_AT_ONCE;
 use crate::runtime::local::AbortOnPanic;
 
-/// Calls in a row that may fail: the kernel was interrupted, or short of memory.
+/// Maximum failed submissions, caused by signals or memory pressure.
 const ATTEMPTS: usize = 1000;
 
 /// One receive or send.
 pub(super) struct Transfer {
-    /// The caller's name for it.
+    /// The caller's socket number.
     pub(super) number: usize,
     pub(super) socket: RawFd,
-    /// What is received is appended, as far as there is capacity; what is sent is taken off the front.
+    /// Received bytes are appended up to the capacity; sent bytes are removed from the front.
     pub(super) bytes: BytesMut,
-    /// The system's number of the error, if it failed.
+    /// The errno, if the transfer failed.
     pub(super) error: Option<i32>,
 }
 
@@ -54,14 +54,15 @@ impl Transfer {
             (Ok(received), Direction::Read) => {
                 let length = self.bytes.len() + received;
                 assert!(length <= self.bytes.capacity());
-                // SAFETY: the kernel has written so many bytes at the beginning of the spare capacity.
+                // SAFETY: the kernel has initialized `received` bytes at the start of the spare
+                // capacity.
                 unsafe { self.bytes.set_len(length) };
             }
         }
     }
 }
 
-/// An io_uring of one core, empty between two calls.
+/// A core's io_uring, empty between calls.
 pub(in crate::runtime) struct Ring(IoUring);
 
 impl Ring {
@@ -69,14 +70,15 @@ impl Ring {
         IoUring::new(SOCKETS_AT_ONCE as u32).map(Ring)
     }
 
-    /// Carries out at most [`SOCKETS_AT_ONCE`] transfers.
+    /// Performs up to [`SOCKETS_AT_ONCE`] transfers.
     pub(super) fn transfer(&mut self, direction: Direction, transfers: &mut [Transfer]) {
-        // To unwind would free buffers whose addresses are in the ring.
+        // Unwinding would free buffers that the ring refers to.
         let _guard = AbortOnPanic;
         let mut queue = self.0.submission();
         for (place, transfer) in transfers.iter_mut().enumerate() {
             let entry = transfer.entry(direction).user_data(place as u64);
-            // SAFETY: the buffer is borrowed, and left alone, until the loop below has seen its completion.
+            // SAFETY: the buffer stays borrowed and untouched until the loop below has seen its
+            // completion.
             unsafe { queue.push(&entry) }.expect("the ring has room for one batch");
         }
         drop(queue);

@@ -1,4 +1,4 @@
-//! The kernel tells of each change of a socket once: none may be missed.
+//! Socket events are edge-triggered, so none may be missed.
 
 use std::io::Write as _;
 use std::net::{TcpListener, TcpStream};
@@ -12,11 +12,11 @@ use crate::limits::{BATCHED_BYTES, SENDS_AT_ONCE, SOCKETS_AT_ONCE};
 use crate::runtime::run_alone;
 
 const PATIENCE: Duration = Duration::from_secs(20);
-/// Long enough for the core to hear what the kernel has to tell.
+/// Long enough for the core to process pending events.
 const A_WHILE: Duration = Duration::from_millis(20);
 
 fn on_a_core<F: Future<Output = ()> + 'static>(test: fn() -> F) {
-    // The timer's wake-up must not stand in for the one that was lost.
+    // The timer's wake-up must not mask a lost one.
     let begun = std::time::Instant::now();
     run_alone(move || timer::timeout(PATIENCE, test())).unwrap();
     assert!(begun.elapsed() < PATIENCE, "a wake-up was lost");
@@ -100,7 +100,7 @@ fn held(stream: &Stream, direction: Direction) -> usize {
     stream.socket.with(direction, |side| side.bytes.len())
 }
 
-/// Writes while no other task has a turn; whether the bytes were taken.
+/// Writes without yielding and returns whether all bytes were accepted.
 fn stage(stream: &mut Stream, bytes: &[u8]) -> bool {
     stream.socket.sockets.begin_staging();
     stream.write(bytes).now_or_never().is_some_and(|written| written.unwrap() == bytes.len())

@@ -1,4 +1,4 @@
-//! Unix domain sockets: files that programs on the same machine connect to.
+//! Unix domain socket files.
 
 use std::fs::{self, File, Permissions, TryLockError};
 use std::os::unix::fs::{FileTypeExt, MetadataExt, PermissionsExt};
@@ -10,13 +10,13 @@ use socket2::{Domain, SockAddr, Socket, Type};
 
 use super::BACKLOG;
 
-/// From making a socket to listening on it, at most.
+/// Upper bound on the time between bind and listen.
 const MOMENT: Duration = Duration::from_millis(50);
 
-/// Moments that another process may take for its sockets in the same folder: five seconds.
+/// Attempts to lock the directory: five seconds in total.
 const LOCK_ATTEMPTS: usize = 100;
 
-/// A listening socket file. Taken away when it is dropped, if it still is the one that was made.
+/// A listening socket file. Dropping it removes the file, unless it was replaced.
 #[derive(Debug)]
 pub struct UnixSocket {
     socket: Socket,
@@ -25,11 +25,11 @@ pub struct UnixSocket {
 }
 
 impl UnixSocket {
-    /// Makes the file, with `mode` as its permissions (connecting takes the right to write), and
-    /// listens. A file that a process left behind which did not end well is replaced.
+    /// Creates the socket file with permissions `mode` (connecting needs write permission) and
+    /// listens. A stale socket file is replaced.
     ///
-    /// A socket that is made and does not listen yet looks as if it were left behind. So only one
-    /// process at a time does this in a folder, and who does not know of that has a moment.
+    /// A bound socket that is not listening yet looks stale. So Mainstay processes lock the
+    /// directory, and other programs get a grace period.
     pub fn bind(path: &Path, mode: u32) -> io::Result<UnixSocket> {
         let _alone = lock_folder(path)?;
         if check_free(path)? == Found::Stale {
@@ -40,7 +40,7 @@ impl UnixSocket {
         }
         let socket = Socket::new(Domain::UNIX, Type::STREAM, None)?;
         socket.bind(&SockAddr::unix(path)?)?;
-        // Before anybody can connect.
+        // Before any client can connect.
         fs::set_permissions(path, Permissions::from_mode(mode))?;
         let identity = identity(path)?;
         socket.listen(BACKLOG)?;
@@ -55,14 +55,14 @@ impl UnixSocket {
 impl Drop for UnixSocket {
     fn drop(&mut self) {
         if identity(&self.path).is_ok_and(|found| found == self.identity) {
-            // Who can't take it away leaves a stale one, which the next start replaces.
+            // If this fails, the next start replaces the stale file.
             let _left = fs::remove_file(&self.path);
         }
     }
 }
 
-/// Waits until no other process makes sockets in the folder of `path`; until the lock is dropped,
-/// none does. `None` for a folder that we may not read: nothing can be locked there.
+/// Locks the directory of `path` against other Mainstay processes. Returns `None` if the directory
+/// is not readable.
 fn lock_folder(path: &Path) -> io::Result<Option<File>> {
     let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
     let parent = parent.unwrap_or(Path::new("."));
@@ -85,16 +85,15 @@ fn identity(path: &Path) -> io::Result<(u64, u64)> {
     fs::symlink_metadata(path).map(|file| (file.dev(), file.ino()))
 }
 
-/// What is where a socket should be.
+/// What exists at a free socket path.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Found {
     Nothing,
-    /// A socket that nobody listens on any more.
+    /// A socket file without a listener.
     Stale,
 }
 
-/// Fails when somebody listens on `path`, or when there is something that is no socket: it may be
-/// dear to somebody.
+/// Fails if a process listens on `path`, or if it is not a socket and so must not be removed.
 pub fn check_free(path: &Path) -> io::Result<Found> {
     let address = SockAddr::unix(path)?;
     let found = match fs::symlink_metadata(path) {
@@ -106,7 +105,7 @@ pub fn check_free(path: &Path) -> io::Result<Found> {
         return Err(io::Error::new(io::ErrorKind::AlreadyExists, text));
     }
     let socket = Socket::new(Domain::UNIX, Type::STREAM, None)?;
-    // A listener that is too busy to accept would let us wait.
+    // A listener with a full backlog would block the connect.
     socket.set_nonblocking(true)?;
     match socket.connect(&address) {
         Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => Ok(Found::Stale),
@@ -159,7 +158,7 @@ mod tests {
         drop(listening.join());
         fs::remove_file(&path).expect("it was left alone");
 
-        // Another of us that is about to make a socket in the same folder.
+        // Another Mainstay process that is creating a socket in the same directory.
         let folder = path.with_extension("folder");
         fs::create_dir_all(&folder).expect("a folder");
         let path = folder.join("s");
@@ -183,7 +182,7 @@ mod tests {
         assert_eq!(check_free(&path).expect("stale"), Found::Stale);
         let socket = UnixSocket::bind(&path, 0o600).expect("the stale one is replaced");
 
-        // Somebody else's file in its place is left alone.
+        // A file that replaced the socket is not removed.
         fs::remove_file(&path).expect("it is there");
         fs::write(&path, "dear").expect("the place is free");
         drop(socket);

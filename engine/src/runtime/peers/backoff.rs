@@ -1,10 +1,10 @@
-//! Pauses between attempts: longer each time, and never the same for two.
+//! Exponential backoff with jitter.
 
 use std::time::Duration;
 
 use super::limits::{BACKOFF_FIRST, BACKOFF_MOST};
 
-/// The pauses of one who tries again and again.
+/// The state of one retry loop.
 #[derive(Debug)]
 pub(super) struct Backoff {
     attempts: u32,
@@ -12,17 +12,17 @@ pub(super) struct Backoff {
 }
 
 impl Backoff {
-    /// `seed` should be another one for everybody.
+    /// `seed` should differ between instances.
     pub(super) fn new(seed: u64) -> Backoff {
         Backoff { attempts: 0, random: seed | 1 }
     }
 
-    /// It worked: the next pause is short again.
+    /// Resets the delay after a success.
     pub(super) fn reset(&mut self) {
         self.attempts = 0;
     }
 
-    /// From half of what is due to all of it.
+    /// Returns between half and all of the current delay.
     pub(super) fn next_pause(&mut self) -> Duration {
         let due = BACKOFF_FIRST.saturating_mul(1 << self.attempts.min(16)).min(BACKOFF_MOST);
         self.attempts = self.attempts.saturating_add(1);

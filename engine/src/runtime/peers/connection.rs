@@ -1,4 +1,4 @@
-//! What both kinds of connections do alike: bytes from the socket to a session, and its words out.
+//! I/O shared by incoming and outgoing connections: moves bytes between a socket and a session.
 
 use std::io;
 
@@ -9,7 +9,7 @@ use super::network::BoxedStream;
 use crate::peer::{Event, PeerFacts, Roster, Session, SessionError};
 use crate::runtime::timer::timeout;
 
-/// Why a connection ended, or did not come about.
+/// Why a connection ended or could not be established.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Ended {
     #[error("{0}")]
@@ -20,12 +20,12 @@ pub(super) enum Ended {
     Closed(bool),
     #[error("{0}")]
     TooSlow(&'static str),
-    /// There is another one in its place, or no need for it any more.
+    /// The connection was replaced or is no longer needed.
     #[error("it is not needed any more")]
     Over,
 }
 
-/// Receives once. How many bytes there were.
+/// Reads once and returns the number of bytes.
 pub(super) async fn receive(
     stream: &mut (impl AsyncRead + Unpin),
     session: &mut Session,
@@ -38,7 +38,7 @@ pub(super) async fn receive(
     Ok(count)
 }
 
-/// Sends what the session has to say itself.
+/// Sends the session's pending output.
 pub(super) async fn send_output(
     stream: &mut (impl AsyncWrite + Unpin),
     session: &mut Session,
@@ -51,7 +51,7 @@ pub(super) async fn send_output(
     Ok(())
 }
 
-/// The greetings of both ends, within their time: who is at the other one.
+/// Performs the handshake, with a timeout, and returns the peer's identity.
 pub(super) async fn shake_hands(
     stream: &mut BoxedStream,
     session: &mut Session,
@@ -73,14 +73,14 @@ pub(super) async fn shake_hands(
         }
     };
     let greeted = timeout(HANDSHAKE_TIMEOUT, greetings).await;
-    let greeted = greeted.unwrap_or(Err(Ended::TooSlow("it does not say who it is")));
+    let greeted = greeted.unwrap_or(Err(Ended::TooSlow("handshake timed out")));
     if greeted.is_err() {
         say_goodbye(stream, session).await;
     }
     greeted
 }
 
-/// Tells the other end why, if it wants to hear it, and closes.
+/// Sends any pending refusal, with a timeout, and closes.
 pub(super) async fn say_goodbye(stream: &mut (impl AsyncWrite + Unpin), session: &mut Session) {
     let goodbye = async {
         let _gone = send_output(stream, session).await;

@@ -1,4 +1,4 @@
-//! The connections that other members have opened to this one, for what they have to say.
+//! Incoming peer connections, which carry the peers' messages.
 
 use std::cell::Cell;
 use std::pin::pin;
@@ -21,7 +21,7 @@ use crate::runtime::pacing::Pacing;
 use crate::runtime::spawn_local;
 use crate::runtime::timer::{monotonic_ms, sleep, timeout};
 
-/// One more who has not said who it is; until it is dropped.
+/// Counts a connection as unidentified until dropped.
 struct Stranger(Rc<Inner>);
 
 impl Stranger {
@@ -42,14 +42,14 @@ impl Drop for Stranger {
 }
 
 impl Inner {
-    /// Takes connections until the end.
+    /// Accepts connections until stopped.
     pub(super) async fn accept(self: Rc<Self>, listener: Box<dyn PeerListener>) {
         while !self.is_stopped.get() {
-            // Nobody tells when to stop: it looks.
+            // The timeout polls the stop flag.
             match timeout(PING_INTERVAL, listener.accept()).await {
                 None => {}
                 Some(Ok(incoming)) => {
-                    // Who comes when there are too many is cut off, and comes again.
+                    // Above the limit the connection is dropped, and the peer retries.
                     if let Some(stranger) = Stranger::new(&self) {
                         spawn_local(Rc::clone(&self).serve(incoming, stranger));
                     }
@@ -70,14 +70,14 @@ impl Inner {
             None => Err(Ended::TooSlow("its TLS handshake takes too long")),
         };
         match ended {
-            // Members come and go: the other direction says so.
+            // Normal disconnects are logged by the outgoing link.
             Ok(()) | Err(Ended::Over | Ended::Closed(false)) => {}
             Err(_) if self.is_stopped.get() => {}
             Err(ended) => eprintln!("warning: connection of a peer from {address}: {ended}"),
         }
     }
 
-    /// Finds out who is there, and hears what it has to say.
+    /// Identifies the peer and receives its messages.
     async fn meet(
         self: &Rc<Self>,
         mut stream: BoxedStream,
@@ -109,7 +109,7 @@ impl Inner {
         Err(ended)
     }
 
-    /// Hands on what comes, until something goes wrong.
+    /// Delivers messages to the handler until the connection fails.
     async fn hear(
         &self,
         link: &Link,
@@ -126,7 +126,7 @@ impl Inner {
                     return Ended::Over;
                 }
                 if monotonic_ms().saturating_sub(received_ms.get()) > IDLE_MS {
-                    return Ended::TooSlow("nothing is heard any more");
+                    return Ended::TooSlow("idle timeout");
                 }
             }
         });
@@ -147,7 +147,7 @@ impl Inner {
                 let received = {
                     let mut receiving = pin!(receive(stream, session));
                     match poll!(&mut receiving) {
-                        // Much may come in one go, and others have work, too.
+                        // Yield while data keeps arriving.
                         Poll::Ready(received) => {
                             pacing.pause().await;
                             received
@@ -171,10 +171,10 @@ impl Inner {
         }
     }
 
-    /// What was said in what has been received.
+    /// Decodes the received messages.
     fn events(&self, link: &Link, session: &mut Session) -> Result<Vec<PeerMessage>, Ended> {
         let mut messages = Vec::new();
-        // A replaced connection has nothing to say any more, least of all of answers.
+        // Responses to requests that are no longer pending are dropped.
         while let Some(event) = session.next_event(&self.roster.borrow())? {
             match event {
                 Event::Message(PeerMessage::Answer { number, .. }) if !link.answered(number) => {}
@@ -186,7 +186,7 @@ impl Inner {
         Ok(messages)
     }
 
-    /// Somebody who is no member asks who is one.
+    /// Serves a non-member's request for the member list.
     async fn answer_join(
         &self,
         mut stream: BoxedStream,
@@ -203,7 +203,7 @@ impl Inner {
             }
         };
         let question = timeout(HANDSHAKE_TIMEOUT, question).await;
-        let peer_urls = question.ok_or(Ended::TooSlow("it does not ask what it came for"))??;
+        let peer_urls = question.ok_or(Ended::TooSlow("timed out waiting for its join request"))??;
         let version = session.peer().map_or(crate::peer::NEWEST_VERSION, |peer| peer.version);
         let answer = self.handler.join(&peer_urls);
         match answer.and_then(|answer| wire::join_answer(&answer, version)) {
@@ -214,7 +214,7 @@ impl Inner {
                     stream.write_all(&bytes).await?;
                     stream.flush().await
                 };
-                let too_slow = Ended::TooSlow("it does not take the answer");
+                let too_slow = Ended::TooSlow("timed out sending the join response");
                 timeout(HANDSHAKE_TIMEOUT, written).await.ok_or(too_slow)??;
             }
             None => {

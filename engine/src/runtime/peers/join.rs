@@ -1,4 +1,4 @@
-//! Asks members of a cluster who is one, before there is anything of this one.
+//! Queries a cluster's members before this member starts.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::peer::{Event, JoinAnswer, PeerUrl, Roster, Session, wire};
 use crate::runtime::run_alone;
 use crate::runtime::timer::{monotonic_ms, sleep, timeout};
 
-/// Why nobody could be asked, or nobody knows this member.
+/// Why joining failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum JoinError {
     #[error(
@@ -25,8 +25,8 @@ pub enum JoinError {
     Executor(String),
 }
 
-/// Asks whoever answers first who is a member of the cluster, and which of them has one of
-/// `own_peer_urls`. Blocks for up to half a minute; called before any core runs.
+/// Gets the member list, and the id of the member with one of `own_peer_urls`, from the first peer
+/// that responds. Blocks for up to 30 seconds; call it before the cores start.
 pub fn ask_to_join(
     network: Arc<dyn PeerNetwork>,
     name: &str,
@@ -38,8 +38,8 @@ pub fn ask_to_join(
     run_alone(ask).unwrap_or_else(|error| Err(JoinError::Executor(error.to_string())))
 }
 
-/// Asks each of `peers` once whether it knows a cluster with this member, which is about to begin one
-/// with them. Blocks for a second for each that is silent.
+/// Queries each of `peers` once for an existing cluster, before bootstrapping one. Blocks for one
+/// second per unresponsive peer.
 pub fn ask_whether_known(
     network: Arc<dyn PeerNetwork>,
     name: &str,
@@ -73,7 +73,7 @@ async fn ask_all(
             let asked = timeout(JOIN_TIMEOUT, ask(network, name, url, own_peer_urls)).await;
             match asked.unwrap_or(Err(Ended::TooSlow("it does not answer"))) {
                 Ok(answer) if answer.member_id != 0 => return Ok(answer),
-                // It may not have heard of it yet.
+                // That peer may not have applied the addition yet.
                 Ok(_) => unknown = Some(JoinError::Unknown { own: own_peer_urls.join(",") }),
                 Err(ended) => reasons.push(format!("{url}: {ended}")),
             }

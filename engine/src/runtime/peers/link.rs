@@ -1,4 +1,4 @@
-//! The connection that this member has dialed to another one, for what it has to say.
+//! The outgoing connection to a peer, which carries this member's messages.
 
 use std::cell::{Cell, RefCell};
 use std::pin::pin;
@@ -25,17 +25,17 @@ use crate::runtime::pacing::Pacing;
 use crate::runtime::timer::{monotonic_ms, monotonic_us, sleep, timeout};
 use crate::runtime::{random, yield_now};
 
-/// One peer.
+/// The connection state of one peer.
 pub(super) struct Link {
     id: u64,
     urls: RefCell<Vec<PeerUrl>>,
     outbox: RefCell<Outbox>,
-    /// There is something to be sent, or the end has come.
+    /// Raised when there is output or the link ends.
     wake: Flag,
-    /// The peer has just been heard of: it can be dialed.
+    /// Raised when the peer connects, to skip the dial backoff.
     hurry: Flag,
     is_ended: Cell<bool>,
-    /// Counts the connections that the peer has opened, and whether the last one is open.
+    /// The number of incoming connections so far, and whether the last is open.
     heard: Cell<(u64, bool)>,
     counters: Arc<PeerCounters>,
 }
@@ -77,13 +77,13 @@ impl Link {
         pushed
     }
 
-    /// There are connections in both directions.
+    /// Whether connections are open in both directions.
     pub(super) fn is_whole(&self) -> bool {
         self.outbox.borrow().is_connected() && self.heard.get().1
     }
 
-    /// The peer has opened a connection. Gives its number, and the requests whose answers were lost
-    /// with the one before.
+    /// Records a new incoming connection. Returns its number, and the requests whose responses were
+    /// lost with the previous one.
     pub(super) fn heard(&self) -> (u64, Vec<u64>) {
         let (number, was_open) = self.heard.get();
         self.heard.set((number + 1, true));
@@ -94,17 +94,18 @@ impl Link {
         (number + 1, lost)
     }
 
-    /// The peer has a connection to here.
+    /// Whether an incoming connection is open.
     pub(super) fn is_heard(&self) -> bool {
         self.heard.get().1
     }
 
-    /// Whether the connection of this number is the newest one.
+    /// Whether incoming connection `number` is the newest.
     pub(super) fn is_heard_by(&self, number: u64) -> bool {
         self.heard.get().0 == number
     }
 
-    /// The connection of this number is over. Gives the requests whose answers were lost with it.
+    /// Records that incoming connection `number` closed. Returns the requests whose responses were
+    /// lost.
     pub(super) fn unheard(&self, number: u64) -> Vec<u64> {
         if !self.is_heard_by(number) {
             return Vec::new();
@@ -113,12 +114,12 @@ impl Link {
         self.outbox.borrow_mut().set_heard(false)
     }
 
-    /// Whether the request of this number is to be answered, and is from now on answered.
+    /// Marks request `number` as answered and returns whether it was pending.
     pub(super) fn answered(&self, number: u64) -> bool {
         self.outbox.borrow_mut().answered(number)
     }
 
-    /// There is nothing more to say to this peer, but why.
+    /// Ends the link, optionally telling the peer that it was removed.
     pub(super) fn end(&self, why: Option<String>) {
         self.is_ended.set(true);
         let mut outbox = self.outbox.borrow_mut();
@@ -135,18 +136,18 @@ impl Link {
     }
 }
 
-/// What a connection's tasks share.
+/// State shared by a connection's tasks.
 struct Progress {
     heard_ms: Cell<u64>,
-    /// When the write began that is under way.
+    /// When the current write started.
     writing_ms: Cell<Option<u64>>,
 }
 
 impl Inner {
-    /// Keeps a connection to this peer until it is no member any more.
+    /// Maintains a connection to the peer until the link ends.
     pub(super) async fn keep(self: Rc<Self>, link: Rc<Link>) {
-        // A task begins at once, and a connection on this machine is there at once: whoever has started this
-        // is still in the middle of telling who the members are.
+        // A spawned task runs immediately, and a local dial can complete at once. Let the caller
+        // finish updating the members first.
         yield_now().await;
         let mut backoff = Backoff::new(random().unwrap_or_default() ^ link.id);
         let mut said = String::new();
@@ -178,7 +179,7 @@ impl Inner {
             }
             let place = url.map_or_else(String::new, |url| format!(" at {url}"));
             let text = format!("member {:x}{place}: {ended}", link.id);
-            // Once, and not at each attempt.
+            // Log each distinct error once.
             if said != text {
                 let what = if was_open { "lost the connection to" } else { "can't reach" };
                 eprintln!("warning: {what} {text}");
@@ -189,13 +190,13 @@ impl Inner {
                 self.handler.removed(link.id);
             }
             let pause = if removed { REMOVED_PAUSE } else { backoff.next_pause() };
-            // What was heard before does not count.
+            // Ignore earlier incoming connections.
             link.hurry.lower();
             let _heard_of = timeout(pause, link.hurry.lowered()).await;
         }
     }
 
-    /// Takes note that there is no connection.
+    /// Records a disconnect and fails the pending requests.
     fn lost(self: &Rc<Self>, link: &Link) {
         link.counters.disconnected();
         let lost = link.outbox.borrow_mut().disconnect();
@@ -216,7 +217,7 @@ impl Inner {
         Ok((stream, session))
     }
 
-    /// Sends what there is, until something goes wrong.
+    /// Sends queued messages until the connection fails.
     async fn talk(&self, link: &Link, stream: BoxedStream, session: Session) -> Ended {
         let now_ms = monotonic_ms();
         let progress = Progress { heard_ms: Cell::new(now_ms), writing_ms: Cell::new(None) };
@@ -235,7 +236,7 @@ impl Inner {
     }
 }
 
-/// Writes whatever waits, all of it in one piece.
+/// Writes queued messages in batches.
 async fn write(link: &Link, writer: &mut (impl AsyncWrite + Unpin), progress: &Progress) -> Ended {
     let mut batch = Vec::with_capacity(limits::BATCH_BYTES);
     let mut pacing = Pacing::begin();
@@ -260,14 +261,14 @@ async fn write(link: &Link, writer: &mut (impl AsyncWrite + Unpin), progress: &P
         progress.writing_ms.set(None);
         link.counters.sent(batch.len());
         batch.clear();
-        // The socket may take everything at once, and others have work, too.
+        // Yield while the socket keeps accepting data.
         if !link.outbox.borrow().is_empty() {
             pacing.pause().await;
         }
     }
 }
 
-/// Hears what the other end has to say on this connection: that it is there, or why it is not.
+/// Reads pongs and refusals from an outgoing connection.
 async fn listen(
     link: &Link,
     mut reader: impl AsyncRead + Unpin,
@@ -297,7 +298,7 @@ async fn listen(
     }
 }
 
-/// Looks now and then whether the connection still leads somewhere.
+/// Sends pings and detects a dead connection.
 async fn watch(link: &Link, progress: &Progress) -> Ended {
     loop {
         let now_ms = monotonic_ms();
@@ -306,7 +307,7 @@ async fn watch(link: &Link, progress: &Progress) -> Ended {
         }
         let since = progress.writing_ms.get();
         if since.is_some_and(|since| now_ms.saturating_sub(since) > WRITE_MS) {
-            return Ended::TooSlow("it takes nothing of what is sent");
+            return Ended::TooSlow("write timed out");
         }
         let ping = wire::ping(Kind::Ping, crate::peer::NEWEST_VERSION, monotonic_us());
         link.outbox.borrow_mut().say(&ping);

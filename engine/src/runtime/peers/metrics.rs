@@ -1,4 +1,4 @@
-//! What goes between this member and others, counted.
+//! Peer traffic counters.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::durations::{DurationCounts, Durations};
 
-/// The counters of all peers. Core 0 counts, any core reads.
+/// The counters of all peers. Core 0 writes them and any core reads them.
 #[derive(Debug, Default)]
 pub struct PeerMetrics(Mutex<BTreeMap<u64, Arc<PeerCounters>>>);
 
@@ -22,19 +22,19 @@ pub struct PeerCounters {
     round_trips: Durations,
 }
 
-/// What was counted of one peer, since the start or since it became a member.
+/// One peer's counters since process start or since it was added.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct PeerCounts {
     pub id: u64,
-    /// There is a connection to it.
+    /// Whether the outgoing connection is open.
     pub is_active: bool,
-    /// Connections to it that were lost.
+    /// Outgoing connections that were lost.
     pub disconnects: u64,
     pub sent_bytes: u64,
     pub received_bytes: u64,
-    /// Messages that were not sent, as there was no connection or no room.
+    /// Messages dropped for lack of a connection or queue space.
     pub sent_failures: u64,
-    /// Connections from it that ended in the middle of something, or with nonsense.
+    /// Incoming connections that ended mid-message or with a protocol error.
     pub received_failures: u64,
     pub round_trips: DurationCounts,
 }
@@ -44,12 +44,12 @@ impl PeerMetrics {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The counters of a peer, from 0 if it is new.
+    /// Returns a peer's counters, creating them if necessary.
     pub(super) fn of(&self, id: u64) -> Arc<PeerCounters> {
         Arc::clone(self.lock().entry(id).or_default())
     }
 
-    /// A peer is no member any more.
+    /// Drops the counters of a removed peer.
     pub(super) fn forget(&self, id: u64) {
         self.lock().remove(&id);
     }

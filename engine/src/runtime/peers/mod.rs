@@ -1,8 +1,8 @@
-//! The connections of core 0 to other members.
+//! Core 0's connections to other members.
 //!
-//! `link` has the one that this member dialed to each of the others, for what it has to say;
-//! `incoming` those by which the others say something; `join` asks for a cluster before there is any.
-//! `network` is what a door's crate gives the engine, which knows of no TLS.
+//! `link` is the outgoing connection to each peer and `incoming` serves theirs. `join` queries a
+//! cluster before start-up. `network` is the transport trait, through which the server crate adds
+//! TLS.
 
 mod backoff;
 mod connection;
@@ -36,23 +36,24 @@ use crate::peer::outbox::Pushed;
 use crate::peer::session::removed;
 use crate::peer::{Identity, JoinAnswer, PeerMessage, PeerUrl, Roster};
 
-/// What the connections tell whoever owns them.
+/// Receives events from peer connections.
 pub trait Handler {
-    /// A member has said this, in this order. Of each request that was handed to [`Peers::send`]
-    /// comes exactly one answer, be it that nothing was sent.
+    /// Delivers a member's messages in order. Every request passed to [`Peers::send`] gets exactly
+    /// one response, even if it could not be sent.
     fn messages(&self, from: u64, messages: Vec<PeerMessage>);
 
-    /// Somebody with these peer URLs wants to join. `None` while nothing is known for certain.
+    /// Handles a join request from these peer URLs. Returns `None` while the membership is
+    /// uncertain.
     fn join(&self, peer_urls: &[String]) -> Option<JoinAnswer>;
 
-    /// A member says that this one was removed from the cluster.
+    /// Member `by` reports that this member was removed.
     fn removed(&self, by: u64);
 
-    /// The connection to this member broke.
+    /// The connection to `peer` was lost.
     fn lost(&self, _peer: u64) {}
 }
 
-/// The connections to all other members. They last until [`stop`](Peers::stop).
+/// Connections to all other members, open until [`stop`](Peers::stop).
 #[derive(Clone)]
 pub struct Peers(Rc<Inner>);
 
@@ -62,22 +63,23 @@ struct Inner {
     handler: Rc<dyn Handler>,
     metrics: Arc<PeerMetrics>,
     roster: RefCell<Roster>,
-    /// Where this member itself can be dialed.
+    /// This member's peer URLs.
     own_urls: RefCell<Vec<String>>,
     links: RefCell<BTreeMap<u64, Rc<Link>>>,
-    /// Answers of its own to requests that nobody is going to answer.
+    /// Locally generated error responses to undeliverable requests.
     bounced: RefCell<Vec<(u64, PeerMessage)>>,
     is_bouncing: Cell<bool>,
-    /// Connections whose other end is not known yet.
+    /// The number of connections that have not completed the handshake.
     strangers: Cell<usize>,
     is_stopped: Cell<bool>,
 }
 
 impl Peers {
-    /// Listens for other members, and dials those that it is told of.
+    /// Starts listening for peers. They are dialed once [`set_members`](Peers::set_members) names
+    /// them.
     ///
     /// # Errors
-    /// A port that can't be listened on.
+    /// A listener cannot be bound.
     pub fn start(
         own: Identity,
         network: Arc<dyn PeerNetwork>,
@@ -104,8 +106,7 @@ impl Peers {
         Ok(Peers(inner))
     }
 
-    /// Says this to a member. What is of raft and can't be sent is lost; of a request there is an
-    /// answer in any case.
+    /// Sends a message. An undeliverable Raft message is dropped; a request always gets a response.
     pub fn send(&self, to: u64, message: PeerMessage) {
         let link = self.0.links.borrow().get(&to).cloned();
         let pushed = match &link {
@@ -120,8 +121,7 @@ impl Peers {
         }
     }
 
-    /// These are the members now, this one among them. Others are dialed; those that are not there
-    /// any more are told that they were removed.
+    /// Sets the members, including this one. Dials new members and notifies removed ones.
     pub fn set_members(&self, members: &[MemberInfo]) {
         let inner = &self.0;
         let gone = inner.roster.borrow_mut().update(members.iter().map(|member| member.id));
@@ -145,12 +145,12 @@ impl Peers {
         }
     }
 
-    /// These were members, before this one started: they are told so when they come.
+    /// Records members removed before this process started, so that they are refused.
     pub fn note_removed(&self, ids: impl IntoIterator<Item = u64>) {
         self.0.roster.borrow_mut().note_removed(ids);
     }
 
-    /// Whether there is a connection to this member and one from it.
+    /// Whether connections to and from this member are open.
     pub fn is_connected(&self, id: u64) -> bool {
         self.0.links.borrow().get(&id).is_some_and(|link| link.is_whole())
     }
@@ -164,7 +164,7 @@ impl Peers {
     }
 }
 
-/// Where a member is to be dialed. What makes no sense is said and passed over.
+/// Parses a member's peer URLs, logging and skipping invalid ones.
 fn urls(id: u64, peer_urls: &[String]) -> Vec<PeerUrl> {
     let parse = |text: &String| match text.parse() {
         Ok(url) => Some(url),
@@ -188,8 +188,9 @@ impl Inner {
         link
     }
 
-    /// The link to a peer that has connected. Who is of the cluster and is not known yet is dialed,
-    /// too, as long as it is connected: there may be answers for it. There are not many of those.
+    /// Returns the link to a peer that connected. A peer of this cluster that is not yet a known
+    /// member is dialed too while it stays connected, because it may need responses. Their number
+    /// is bounded.
     fn link_of(self: &Rc<Self>, id: u64, peer_urls: &[String]) -> Option<Rc<Link>> {
         if let Some(link) = self.link(id) {
             return Some(link);
@@ -198,7 +199,7 @@ impl Inner {
         room.then(|| self.dial_from_now_on(id, urls(id, peer_urls)))
     }
 
-    /// A peer that has connected is gone. If it never became a member, it is not dialed any more.
+    /// Drops the link to a disconnected peer that never became a member.
     fn forget_guest(&self, link: &Rc<Link>) {
         let id = link.id();
         let is_current = self.link(id).is_some_and(|current| Rc::ptr_eq(&current, link));
@@ -209,8 +210,8 @@ impl Inner {
         }
     }
 
-    /// These requests to `peer` are not going to be answered by it: says so, a moment later, so that
-    /// whoever tries again at once does not go round in circles.
+    /// Fails requests that `peer` will not answer, after a delay that keeps immediate retries from
+    /// spinning.
     fn bounce(self: &Rc<Self>, peer: u64, numbers: Vec<u64>, error: &StoreError) {
         let answer = |number| PeerMessage::Answer { number, outcome: Err(error.clone()), index: 0 };
         let answers = numbers.into_iter().map(|number| (peer, answer(number)));

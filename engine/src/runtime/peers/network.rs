@@ -1,4 +1,4 @@
-//! What carries bytes between members: TCP, or what a door's crate makes of it.
+//! The peer transport: plain TCP, or TLS supplied by the server crate.
 
 use std::future::Future;
 use std::io;
@@ -11,7 +11,7 @@ use super::limits::DIAL_TIMEOUT;
 use crate::peer::PeerUrl;
 use crate::runtime::net::{Listener, Stream};
 
-/// A future of this core.
+/// A boxed future that stays on its core.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 
 /// A connection, encrypted or not.
@@ -21,33 +21,33 @@ impl<S: AsyncRead + AsyncWrite + Unpin> PeerStream for S {}
 
 pub type BoxedStream = Box<dyn PeerStream>;
 
-/// A connection that somebody has opened.
+/// An accepted connection.
 pub struct Incoming {
-    /// Where it comes from, for people.
+    /// The remote address, for log messages.
     pub address: String,
-    /// The connection, when it is good to use: TLS may have a handshake to do.
+    /// Resolves to the stream after any TLS handshake.
     pub stream: LocalFuture<'static, io::Result<BoxedStream>>,
 }
 
-/// Opens connections to peers, and is opened connections to. Used on one core.
+/// Dials and accepts peer connections. Used on one core.
 pub trait PeerNetwork: Send + Sync {
     /// Connects to a peer.
     fn dial(&self, url: &PeerUrl) -> LocalFuture<'static, io::Result<BoxedStream>>;
 
-    /// Listens wherever it is meant to.
+    /// Binds all configured listeners.
     fn listen(&self) -> io::Result<Vec<Box<dyn PeerListener>>>;
 }
 
-/// One place where peers connect to.
+/// One peer listener.
 pub trait PeerListener {
-    /// The next connection.
+    /// Accepts the next connection.
     fn accept(&self) -> LocalFuture<'_, io::Result<Incoming>>;
 }
 
-/// Members that trust the network between them: TCP, not encrypted.
+/// Unencrypted TCP, for trusted networks.
 #[derive(Debug, Clone, Default)]
 pub struct PlainNetwork {
-    /// Where to listen.
+    /// The listen addresses.
     pub addresses: Vec<SocketAddr>,
 }
 

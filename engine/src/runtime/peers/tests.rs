@@ -1,4 +1,4 @@
-//! Members on loopback: connections come about, break and come back; nonsense is refused.
+//! Tests of peer connections on loopback: connecting, reconnecting and malformed input.
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -16,17 +16,17 @@ use crate::runtime::timer::{monotonic_ms, monotonic_us};
 
 const CLUSTER: u64 = 9;
 
-/// Keeps what it is told.
+/// A handler that records its events.
 #[derive(Default)]
 struct Told {
     messages: RefCell<Vec<(u64, PeerMessage)>>,
-    /// When the last message about reading came.
+    /// When the last read request arrived.
     read_us: Cell<u64>,
-    /// Do not keep what is of snapshots.
+    /// Record only read requests.
     is_forgetful: Cell<bool>,
     removed_by: RefCell<Vec<u64>>,
     join: RefCell<Option<JoinAnswer>>,
-    /// Answers each request with `Done`, through these.
+    /// If set, every request is answered with `Done`.
     peers: RefCell<Option<Peers>>,
 }
 
@@ -106,7 +106,7 @@ async fn cluster(count: u64) -> Vec<Member> {
 fn stop(members: &[Member]) {
     for member in members {
         member.peers.stop();
-        // It holds its handler, which holds it.
+        // Break the reference cycle with the handler.
         *member.told.peers.borrow_mut() = None;
     }
 }
@@ -198,16 +198,16 @@ fn every_request_is_answered_once() {
         }
         until("answers", || answers(&one.told).len() == 50).await;
         assert_eq!(answers(&one.told), (0..50).map(|number| (number, Ok(()))).collect::<Vec<_>>());
-        // Nobody asked this.
+        // An unsolicited response.
         let unasked = PeerMessage::Answer { number: 7, outcome: Ok(Answer::Done), index: 1 };
         two.peers.send(1, unasked);
 
-        // Nobody of that id.
+        // An unknown member id.
         one.peers.send(5, request(51));
         until("a refusal", || answers(&one.told).len() == 51).await;
         assert_eq!(answers(&one.told)[50], (51, Err(StoreError::NoLeader)));
 
-        // Asked, and gone before the answer.
+        // The peer stops before it responds.
         *two.told.peers.borrow_mut() = None;
         one.peers.send(2, request(52));
         until("the question", || two.told.messages.borrow().len() == 51).await;
@@ -233,7 +233,7 @@ fn a_member_that_comes_back_is_found() {
         stop(&[two]);
         until("a loss", || members[0].metrics.counts()[0].disconnects == 1).await;
         assert!(!members[0].peers.is_connected(2));
-        // Its port is free once its listener has noticed.
+        // The port is free once the listener has seen the stop flag.
         sleep(Duration::from_millis(1500)).await;
         let two = start(CLUSTER, 2, address);
         two.peers.set_members(&infos);
@@ -256,7 +256,7 @@ fn members_that_are_removed_are_told_so() {
         until("the end", || !members[2].peers.is_connected(1)).await;
         assert!(!members[0].peers.is_connected(3));
         assert_eq!(members[0].metrics.counts().len(), 1, "forgotten");
-        // The other one has not heard of it yet.
+        // Member 2 has not applied the removal yet.
         assert!(members[2].peers.is_connected(2));
         members[1].peers.set_members(&rest);
         until("the news", || *members[2].told.removed_by.borrow() == [1, 2]).await;
@@ -269,7 +269,7 @@ fn one_that_is_new_is_talked_to_before_it_is_known() {
     run(|| async {
         let members = [start(CLUSTER, 1, free_address()), start(CLUSTER, 2, free_address())];
         let infos: Vec<MemberInfo> = members.iter().map(|member| member.info.clone()).collect();
-        // The other one knows itself alone, and dials who has dialed it.
+        // Member 1 knows only itself, and dials back the peer that dialed it.
         members[0].peers.set_members(&infos[..1]);
         members[1].peers.set_members(&infos);
         until("connections", || {
@@ -278,10 +278,10 @@ fn one_that_is_new_is_talked_to_before_it_is_known() {
         .await;
         members[0].peers.send(2, read(1, 2, 7));
         until("a message", || contexts(&members[1].told) == [(1, 7)]).await;
-        // When it goes without having become a member, it is forgotten.
+        // A peer that leaves without becoming a member is forgotten.
         members[1].peers.stop();
         until("the end", || members[0].metrics.counts().is_empty()).await;
-        // One that was removed before this one started is told so, and not talked to.
+        // A member removed before this process started is refused.
         members[0].peers.note_removed([3]);
         let removed = start(CLUSTER, 3, free_address());
         removed.peers.set_members(&[members[0].info.clone(), removed.info.clone()]);
@@ -309,7 +309,7 @@ fn another_cluster_is_not_talked_to() {
     });
 }
 
-/// What a stranger says, and what it is told before it is cut off; on a thread of its own.
+/// Sends raw bytes on another thread and returns what arrives before the connection closes.
 fn say(address: SocketAddr, bytes: Vec<u8>) -> std::thread::JoinHandle<Vec<u8>> {
     std::thread::spawn(move || {
         let mut stream = TcpStream::connect(address).expect("it listens");
@@ -322,7 +322,7 @@ fn say(address: SocketAddr, bytes: Vec<u8>) -> std::thread::JoinHandle<Vec<u8>> 
     })
 }
 
-/// The last refusal in what a stranger was told.
+/// The last refusal in the received bytes.
 fn refusal(told: &[u8]) -> Option<crate::peer::Refusal> {
     let mut reader = Reader::default();
     reader.agree(1);
@@ -380,7 +380,7 @@ fn nonsense_costs_a_connection_and_nothing_else() {
         }
         assert!(members[0].told.messages.borrow().is_empty());
         assert!(members[0].metrics.counts()[0].received_failures >= 4);
-        // The true member 2 was pushed aside, and the members get on again.
+        // The real member 2 was displaced and reconnects.
         until("connections", || {
             members[0].peers.is_connected(2) && members[1].peers.is_connected(1)
         })
@@ -407,7 +407,7 @@ fn who_wants_to_join_is_told_who_is_a_member() {
             let member = start(CLUSTER, 1, address);
             member.peers.set_members(std::slice::from_ref(&member.info));
             started.send(member.info.clone()).expect("the test waits");
-            // Not at once: it has to find out who is a member.
+            // The member is not ready to respond at first.
             sleep(Duration::from_millis(300)).await;
             let members = vec![member.info.clone(), MemberInfo { id: 2, ..MemberInfo::default() }];
             let answer = JoinAnswer { cluster_id: CLUSTER, member_id: 2, members };
@@ -467,8 +467,8 @@ fn entries_and_snapshots_arrive_whole() {
     });
 }
 
-/// How long something urgent takes while a snapshot goes the same way. Prints figures, for
-/// docs/performance.md: `cargo test --release -p mainstay-engine --lib urgent -- --nocapture`.
+/// Measures the latency of urgent messages during a snapshot transfer. To see the figures: `cargo
+/// test --release -p mainstay-engine --lib urgent -- --nocapture`.
 #[test]
 fn urgent_messages_pass_a_snapshot() {
     const BEATS: u64 = 200;
@@ -487,7 +487,7 @@ fn urgent_messages_pass_a_snapshot() {
             let mut waits_us = Vec::new();
             let (begun_ms, before) = (monotonic_ms(), one.metrics.counts()[0].sent_bytes);
             for beat in 0..BEATS {
-                // More parts than the peer takes: some wait all the time.
+                // Send more parts than the peer consumes, so that some are always queued.
                 for offset in 0..if with_snapshot { 8 } else { 0 } {
                     one.peers.send(2, part(beat * 8 + offset));
                 }

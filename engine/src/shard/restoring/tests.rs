@@ -1,4 +1,4 @@
-//! A shard restored in one go beside one that got every record by itself, as evaluation does it.
+//! Compares a bulk-restored shard with one that installed each record individually.
 
 use bytes::Bytes;
 
@@ -14,7 +14,7 @@ use crate::request::KeyRange;
 
 const LEASES: [LeaseId; 3] = [1, 2, 3];
 
-/// What happened, with the shards that followed it record by record.
+/// A history and the reference shards that applied it record by record.
 struct History {
     random: Random,
     keys: usize,
@@ -115,7 +115,7 @@ impl History {
         }
     }
 
-    /// What the log has.
+    /// Stands in for the WAL.
     fn look_up(&self, lookup: &Lookup) -> Option<Record> {
         let of_key = self.records.iter().rev().filter(|record| record.key() == &lookup.key[..]);
         let found = of_key.clone().find(|record| record.mod_revision() <= lookup.revision);
@@ -191,7 +191,7 @@ fn compare(history: &History, got: &Shard, expected: &Shard, context: &str) {
     }
 }
 
-/// Restores from a snapshot that began after `begun` batches and was complete after `ended`.
+/// Restores from a snapshot that started after `begun` batches.
 fn restore(history: &History, snapshot: Vec<Shard>, begun: usize) -> Vec<Shard> {
     let count = snapshot.len();
     let follow = |(number, shard)| {
@@ -222,7 +222,7 @@ fn what_is_restored_is_what_was_evaluated() {
                 compacted = history.compacted;
             }
             if number == ends && begins > 0 {
-                // It is fuzzy: keys are as they were at its end, all else as at its beginning.
+                // A fuzzy snapshot: keys as of its end, everything else as of its start.
                 let load = |shard| load(entries(shard), &known, compacted, history.revision);
                 snapshot = history.shards.iter().map(load).collect();
             }
@@ -238,7 +238,7 @@ fn what_is_restored_is_what_was_evaluated() {
                 compare(&history, got, expected, &context);
             }
         }
-        // Life goes on alike, with keys in between and rollbacks, and compactions find everything.
+        // Both must behave alike under further writes, rollbacks and compaction.
         let context = format!("{context}, later");
         let committed = history.revision;
         for _ in 0..20 {

@@ -1,53 +1,52 @@
-//! Mistakes that are planted around the members of a cluster: what a member would not check, a message
-//! is made to pass; what it would forget, its disk forgets; what it would show, it is made to show. The
-//! simulation has to notice each.
+//! Bugs planted around the members of a cluster, by altering messages, disk contents or responses.
+//! The simulation must detect each.
 
 use super::swarm::{Disasters, Swarm};
 
-/// What goes wrong on purpose.
+/// A planted bug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Bug {
-    /// A write counts as durable as soon as it was handed to the disk.
+    /// A submitted write counts as durable.
     AckBeforeSync,
-    /// A member answers linearizable reads from what it has.
+    /// A member serves linearizable reads from its local state.
     StaleRead,
-    /// A core takes it for confirmed that its member still leads.
+    /// A core skips the leadership confirmation.
     ConfirmSkipped,
-    /// A member votes for whoever asks, and its vote is not on the disk.
+    /// A member grants every vote and does not persist it.
     VoteTwice,
     /// An entry that replaces another one does not reach the disk.
     TruncationLost,
-    /// A changed byte of the log passes for what was written.
+    /// A corrupt byte in the log is accepted.
     ChecksumIgnored,
-    /// A watcher is told of a revision whose events it has not seen.
+    /// A watcher gets a progress notification ahead of its events.
     ProgressAhead,
     /// A watcher misses an event.
     EventLost,
     /// A watcher sees an event again.
     EventTwice,
-    /// A shard of a leader that was deposed keeps what was not committed.
+    /// A shard of a deposed leader keeps uncommitted changes.
     RollbackSkipped,
-    /// A leader's answer is shown before what it depends on is committed.
+    /// A leader responds before the commit that the response depends on.
     AnswerTooEarly,
-    /// A follower takes for committed what it has.
+    /// A follower treats all its entries as committed.
     UncommittedApplied,
     /// A follower's shard misses a change.
     ChangeNotReplicated,
-    /// A forwarded request is done twice.
+    /// A forwarded request is executed twice.
     ForwardedTwice,
-    /// A new leader goes on with the time that a lease had left long ago.
+    /// A new leader resumes a lease with an outdated remaining TTL.
     LeaseNotExtended,
     /// A start forgets the leases.
     LeasesForgotten,
-    /// A member that lost its disk comes back as if nothing had happened.
+    /// A member that lost its disk rejoins with its old incarnation.
     ComesBackAsItself,
-    /// A batch of the log is not applied at a start.
+    /// Recovery skips a batch.
     ReplaySkipsBatch,
     /// A snapshot lacks a key.
     SnapshotMissesKey,
     /// A snapshot is complete before the log holds its end.
     SnapshotTooEarly,
-    /// A start forgets that another member's snapshot was about to take the place of everything.
+    /// Recovery ignores an interrupted snapshot installation.
     InstallationForgotten,
 }
 
@@ -92,16 +91,16 @@ impl Bug {
         Bug::ALL.into_iter().find(|bug| bug.name() == name)
     }
 
-    /// Some mistakes show only when several things come together: the swarm is made so that they
-    /// do.
+    /// Tunes the swarm for bugs that show only when several conditions coincide.
     pub(super) fn provoke(self, swarm: &mut Swarm) {
-        // A member that is alone makes few of these mistakes.
+        // Few of these bugs affect a single node.
         swarm.members = swarm.members.max(3);
         let disasters = &mut swarm.disasters;
         disasters.mend = 3;
         disasters.nothing = 1;
         match self {
-            // Leaders that are cut off while clients write, whose entries others replace, and who crash soon after.
+            // Leaders are partitioned during writes, have their entries replaced, and crash soon
+            // after.
             Bug::TruncationLost => {
                 *disasters = Disasters {
                     crash: 8,

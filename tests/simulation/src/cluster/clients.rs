@@ -1,5 +1,5 @@
-//! Clients: each asks one thing after the other, of the member that answered last, and writes down what
-//! it was told.
+//! Simulated clients. Each sends one request at a time to the member that responded last, and
+//! records the response in the history.
 
 use mainstay_engine::StoreError;
 use mainstay_engine::message::{Answer, Outcome as Told, Request as Asked};
@@ -11,20 +11,20 @@ use super::translate;
 use super::world::{Asker, Event, World};
 use crate::linearizability::history::{Action, Operation, Outcome, Request, Transaction};
 
-/// What a client waits for.
+/// A client's pending request.
 struct Open {
     number: u64,
     wish: Wish,
     asked_us: u64,
-    /// Its place in the history, if it is part of that.
+    /// Its index in the history, if it is recorded there.
     place: Option<usize>,
 }
 
 pub(super) struct Client {
-    /// The member that it asks.
+    /// The member that it sends to.
     member: u64,
     open: Option<Open>,
-    /// It was answered, and not refused.
+    /// It has received a successful response.
     is_served: bool,
 }
 
@@ -33,7 +33,7 @@ impl Client {
         Client { member, open: None, is_served: false }
     }
 
-    /// Whether it was answered since it began.
+    /// Whether it has received a successful response.
     pub(super) fn is_served(&self) -> bool {
         self.is_served
     }
@@ -48,9 +48,9 @@ impl Client {
 }
 
 impl World {
-    /// A client thinks of something to ask.
+    /// A client draws its next request.
     pub(super) fn think(&mut self, client: usize) {
-        // In the end nothing new is asked.
+        // No new requests while the cluster heals.
         if self.healing || self.clients[client].open.is_some() {
             return;
         }
@@ -61,7 +61,7 @@ impl World {
         self.wish(client, wish);
     }
 
-    /// A client asks the member that it knows.
+    /// A client sends a request to its current member.
     pub(super) fn wish(&mut self, client: usize, wish: Wish) {
         self.next_number += 1;
         let number = self.next_number;
@@ -116,7 +116,7 @@ impl World {
         let mut asked = open.wish.asked();
         let plain = matches!(open.wish, Wish::Plain { .. });
         let Some(cores) = self.cores(member) else {
-            // Nobody listens: the client is told so by its own machine.
+            // The member is down: the connection is refused.
             return self.hang_up(client, number);
         };
         if let Asked::Range(range) = &mut asked {
@@ -128,7 +128,7 @@ impl World {
         self.ask(member, core, asked, Asker::Client { client, number });
     }
 
-    /// A member answered a client.
+    /// Sends a member's response to a client.
     pub(super) fn answered_by(&mut self, member: u64, asker: (usize, u64), told: Told) {
         let (client, number) = asker;
         let way = (End::Member(member), End::Clients);
@@ -144,7 +144,7 @@ impl World {
         open.is_some_and(|open| open.number == number)
     }
 
-    /// A client's connection broke with a request on it.
+    /// A client's connection broke with a request in flight.
     pub(super) fn hang_up(&mut self, client: usize, number: u64) {
         if self.waits(client, number) && self.random.chance(70) {
             self.clients[client].open = None;
@@ -167,7 +167,7 @@ impl World {
         self.at(delay_us, Event::Think { client });
     }
 
-    /// An answer reaches a client.
+    /// A response reaches a client.
     pub(super) fn answered(&mut self, client: usize, number: u64, told: Told) {
         if !self.waits(client, number) {
             return;
@@ -196,7 +196,7 @@ impl World {
                 assert!(explained(&error), "{asked:?} is refused: {error}");
             }
         }
-        // Whoever could not help is left alone for a while.
+        // After an error, usually switch to another member.
         if failed && self.random.chance(60) {
             self.choose_member(client);
         }
@@ -206,7 +206,7 @@ impl World {
     fn check_other(&mut self, asked: &Asked, answer: Answer, asked_us: u64) {
         match (asked, answer) {
             (Asked::LeaseGrant { id, ttl, .. }, Answer::LeaseGranted { id: got, ttl: granted }) => {
-                // No lease is shorter than what an election may take.
+                // The minimum TTL covers an election.
                 assert!(*id == got && *ttl <= granted, "lease {id} of {ttl} s has {granted} s");
                 assert!(self.truth.model.leases_ever.contains(id), "granted, and not committed");
             }
@@ -215,7 +215,7 @@ impl World {
             }
             (Asked::LeaseTimeToLive { id, .. }, Answer::LeaseStatus(status)) => {
                 assert_eq!(status.id, *id);
-                // A new leader adds what its election may have taken.
+                // A new leader extends leases by the election timeout.
                 assert!(status.remaining_ttl <= status.granted_ttl + 2, "{status:?}");
             }
             (Asked::LeaseRevoke { .. } | Asked::Compact { .. }, Answer::Revision(revision)) => {
@@ -228,7 +228,7 @@ impl World {
         }
     }
 
-    /// All members have one hash at a revision, if they forgot the same.
+    /// Members with the same compaction revision have the same hash at a revision.
     fn check_hash(&mut self, hash: &HashKv) {
         assert!(hash.revision <= self.truth.model.revision, "a hash of what never was");
         let known = self.hashes.entry(hash.revision).or_insert(hash.hash);
@@ -236,7 +236,7 @@ impl World {
         assert_eq!(*known, hash.hash, "two hashes of revision {}", hash.revision);
     }
 
-    /// What is known of everybody's wishes when the history ends.
+    /// Counts the outcomes and adds the lease expiries at the end of the history.
     pub(super) fn count_outcomes(&mut self) {
         for operation in &self.history.operations {
             match operation.outcome {
@@ -246,7 +246,7 @@ impl World {
             }
         }
         self.report.operations += self.history.operations.len();
-        // Leases end by themselves: nobody is answered.
+        // An expiry has no client and no response.
         for end in &self.truth.ended {
             let transaction = Transaction::of(Action::EndLease(end.id));
             self.history.operations.push(Operation {
@@ -259,7 +259,7 @@ impl World {
     }
 }
 
-/// Errors that a member may give to somebody who asks for nothing wrong.
+/// Errors that a valid request may get.
 fn explained(error: &StoreError) -> bool {
     nothing_was_done(error)
         || matches!(
@@ -268,7 +268,7 @@ fn explained(error: &StoreError) -> bool {
         )
 }
 
-/// Whether an error says that nothing was done, and nothing will be.
+/// Whether an error guarantees that the request had and will have no effect.
 fn nothing_was_done(error: &StoreError) -> bool {
     matches!(
         error,

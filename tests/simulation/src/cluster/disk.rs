@@ -1,18 +1,17 @@
-//! A member's disk: its log as bytes, and what is on its way there.
+//! A member's disk: its log as bytes, and the writes in flight.
 //!
-//! What is believed of it, and so what a member among others has to live with, is what is believed of
-//! any disk (`simulation::disk`): after a crash a write that was not reported may be there in whole, in part or
-//! not at all, sector by sector, and a later one without an earlier one; what was reported is durable; a disk
-//! may be slow, or have no room for the log to grow. And besides:
+//! The fault model is that of `simulation::disk`: after a crash, an unacknowledged write may be
+//! complete, partial (by sectors) or absent, in any order; an acknowledged write is durable; the
+//! disk may be slow or full. In addition:
 //!
-//! * Term and vote, entries, and copies of damaged entries that are handed over together are reported together,
-//!   when all of them are durable.
-//! * A bit may flip, and a frame may be written where another one was. It happens to what a later frame proves
-//!   to have been durable; the newest frames can't be told from ones that were never finished. A start
-//!   notices: it has others mend the payload of an entry, and refuses everything else. Then, as when a disk
-//!   is lost, its member comes back with an empty one.
-//! * All that strikes fewer than half of the voters at a time, and only when the others have everything
-//!   that was committed.
+//! * Hard state, entries and repairs that are submitted together are acknowledged together, once
+//!   all are durable.
+//! * A bit may flip, and a frame may be misdirected. This happens only to frames that a later frame
+//!   proves durable, because corruption of the newest frames looks like a torn write. Recovery
+//!   detects it: it has peers repair an entry's payload, and refuses to start otherwise. The member
+//!   then rejoins with an empty disk, as after a disk loss.
+//! * These faults affect fewer than half of the voters at a time, and only when the others have all
+//!   committed entries.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -35,7 +34,7 @@ use super::log::{Log, Opened};
 use super::report::Faults;
 use super::stored::{membership_of, owner};
 
-/// Handed over, and not reported.
+/// A submitted write that is not yet acknowledged.
 struct InFlight {
     number: u64,
     /// Frames of the log that have to be durable for it.
@@ -46,7 +45,7 @@ struct InFlight {
     parts: Vec<SnapshotPart>,
 }
 
-/// How the oldest write got on.
+/// The state of the oldest write.
 pub(super) enum Progress {
     /// It is durable: its number.
     Done(u64),
@@ -58,33 +57,33 @@ pub(super) enum Progress {
 #[derive(Default)]
 pub(super) struct Disk {
     pub(super) contents: Contents,
-    /// While its member runs.
+    /// Present while its member runs.
     pub(super) log: Option<Log>,
-    /// Durable, or on its way there: what the running member reads.
+    /// The durable and in-flight entries, as the running member reads them.
     pub(super) view: Entries,
-    /// Of those the ones that it can't read.
+    /// The indexes of corrupt entries in `view`.
     pub(super) damaged: BTreeSet<u64>,
     in_flight: VecDeque<InFlight>,
-    /// Whose it is.
+    /// The owner of its snapshots.
     pub(super) owner: Owner,
     pub(super) kept: Vec<Kept>,
-    /// Of another member's snapshot, as far as it was received.
+    /// The part of a peer's snapshot received so far.
     pub(super) partial: Option<(raft::Snapshot, Vec<u8>)>,
-    /// Everything up to here is durable, and reported.
+    /// All entries up to here are durable and acknowledged.
     durable_index: u64,
-    /// The log's when the newest snapshot began.
+    /// The log's byte count when the newest snapshot began.
     pub(super) bytes_before: u64,
-    /// There were other members.
+    /// The member has had peers.
     pub(super) has_company: bool,
-    /// Something was damaged since the last start.
+    /// Something was corrupted since the last start.
     pub(super) was_struck: bool,
 }
 
 impl Disk {
-    /// A member starts with what is there.
+    /// Recovers the disk's contents for a start.
     ///
     /// # Errors
-    /// It refuses to.
+    /// Recovery refuses the contents.
     pub(super) fn open(
         &mut self,
         mut voter: Voter,
@@ -109,8 +108,8 @@ impl Disk {
         if let Some(damage) = damaged {
             return Err(format!("{damage:?}: a snapshot that ends with {end} needs it"));
         }
-        // Between a snapshot from before the log's beginning and the log something is missing: nothing can be
-        // looked up in it.
+        // A snapshot older than the start of the log is separated from it by a gap, so it cannot
+        // serve history lookups.
         let cut_off = snapshots.iter().map(|one| one.layout.header.index);
         let cut_off: Vec<u64> = cut_off.filter(|index| *index < log.begins_after()).collect();
         cut_off.into_iter().for_each(|index| self.contents.delete_snapshot(index));
@@ -124,7 +123,8 @@ impl Disk {
         Ok(opened)
     }
 
-    /// Tells the log's owner what the snapshots know of it. Gives behind what the log is read.
+    /// Adds the snapshots' memberships and commit index to `voter`. Returns the position after
+    /// which the log is read.
     pub(super) fn inform(&self, voter: &mut Voter) -> Behind {
         let mut behind = Behind::default();
         for snapshot in self.snapshots() {
@@ -136,7 +136,7 @@ impl Disk {
         behind
     }
 
-    /// Hands a write over.
+    /// Submits a write.
     pub(super) fn submit(&mut self, write: LogWrite, random: &mut Random, bug: Option<Bug>) {
         let log = self.log.as_mut().expect("only a running member writes");
         let frames = log.append(&write, bug);
@@ -158,7 +158,7 @@ impl Disk {
         self.in_flight.is_empty()
     }
 
-    /// Whether nothing at all is on its way.
+    /// Flushes the log if no write is in flight. Returns whether everything is durable.
     pub(super) fn settle(&mut self, random: &mut Random) -> bool {
         let Some(log) = &mut self.log else { return true };
         self.in_flight.is_empty() && !self.contents.full && log.settle(&mut self.contents, random)
@@ -168,7 +168,7 @@ impl Disk {
         self.in_flight.iter().map(|write| write.number).collect()
     }
 
-    /// The oldest write ends, if there is room for it.
+    /// Completes the oldest write, if there is space for it.
     pub(super) fn complete(&mut self, random: &mut Random) -> Progress {
         let (Some(log), Some(first)) = (&mut self.log, self.in_flight.front()) else {
             return Progress::Idle;
@@ -190,7 +190,7 @@ impl Disk {
         Progress::Done(first.number)
     }
 
-    /// The power goes.
+    /// Simulates a power failure.
     pub(super) fn crash(&mut self, random: &mut Random, faults: &mut Faults, bug: Option<Bug>) {
         let Some(log) = self.log.take() else { return };
         let mut parts_done = true;
@@ -215,10 +215,10 @@ impl Disk {
         }
     }
 
-    /// Something that was durable is another thing now. Gives whether there was anything.
+    /// Corrupts durable data. Returns whether anything was corrupted.
     pub(super) fn strike(&mut self, random: &mut Random, faults: &mut Faults) -> bool {
         let mut kinds = report::Faults::default();
-        // What a snapshot holds, too, is not looked at by a start.
+        // Recovery does not read entries that a snapshot covers.
         let after = self.kept.last().map_or(0, |newest| newest.index) + 1;
         strike(&mut self.contents, after, random, &mut kinds);
         faults.bits_flipped += kinds.log_bits;
@@ -227,7 +227,7 @@ impl Disk {
         self.was_struck
     }
 
-    /// A planted mistake: a changed byte passes for what was written.
+    /// A planted bug: a corrupt byte is accepted.
     pub(super) fn change_newest(&mut self, batches: &mut [RawBatch]) {
         let changes = |batch: &&mut RawBatch| batch.revision_after() > batch.revision_before();
         let Some(batch) = batches.iter_mut().rev().find(changes) else { return };
@@ -257,13 +257,14 @@ impl Disk {
         self.durable_index
     }
 
-    /// What is durable of a log with entries up to `index`, some of which are to be replaced.
+    /// The durable index of a log that ends at `index`, given that in-flight writes may replace
+    /// entries.
     fn durable_up_to(&self, index: u64) -> u64 {
         let replaced = self.in_flight.iter().filter_map(|write| write.entries);
         replaced.map(|(first, _)| first - 1).min().map_or(index, |before| before.min(index))
     }
 
-    /// The log begins anew, and ends with this entry.
+    /// The log was restarted and ends with this entry.
     pub(super) fn note_installed(&mut self, index: u64) {
         self.durable_index = self.durable_index.max(index);
         self.note_kept();
@@ -273,7 +274,7 @@ impl Disk {
         self.running().begins_after()
     }
 
-    /// Gives up the log up to an entry, as far as whole segments go. Gives how many did.
+    /// Releases whole segments up to an entry. Returns their number.
     pub(super) fn release(&mut self, index: u64, random: &mut Random) -> usize {
         let log = self.log.as_mut().expect("its member runs");
         let released = log.release(index, &mut self.contents, random);
@@ -281,7 +282,7 @@ impl Disk {
         released
     }
 
-    /// Whether the log finds no room to grow.
+    /// Whether the disk is full.
     pub(super) fn is_full(&self) -> bool {
         self.contents.full
     }
@@ -290,7 +291,7 @@ impl Disk {
         self.contents.full = full;
     }
 
-    /// Everything is gone.
+    /// Loses all contents.
     pub(super) fn lose(&mut self) {
         *self = Disk::default();
     }

@@ -1,5 +1,5 @@
-//! The end of a history: everything heals, the cluster recovers within a bound of its time, and what
-//! everybody was told is checked.
+//! The end of a history: all faults heal, the cluster must recover within a time limit, and the
+//! recorded history is checked.
 
 use super::requests::Wish;
 use super::world::World;
@@ -7,19 +7,19 @@ use crate::linearizability::history::{Action, Keys, Read, Request, Transaction};
 use crate::linearizability::{self, Verdict};
 use crate::watch_history;
 
-/// How long a cluster may take to recover once nothing goes wrong any more.
+/// The time limit for recovery after the last fault.
 const RECOVERY_US: u64 = 60_000_000;
 
-/// Between two looks at whether it has. No whole second: a leader may log the time of its leases once a second, and
-/// each look would find that entry on its way.
+/// The interval between recovery checks. It is not a whole second, because a leader may checkpoint
+/// its leases every second, and each check would then find that entry in flight.
 const LOOK_US: u64 = 937_000;
 
-/// Steps of the search for who made the revisions that nobody was told of. What was committed is
-/// known here, so there is little to search.
+/// The step limit of the search for the writers of unacknowledged revisions. The committed history
+/// is known here, so the search is small.
 const STEPS_MAX: usize = 200_000;
 
 impl World {
-    /// A whole history.
+    /// Runs a whole history.
     pub(super) fn run(&mut self) {
         self.run_until(self.swarm.trouble_us);
         self.heal();
@@ -28,7 +28,7 @@ impl World {
         self.report.simulated_ms += (self.now_us / 1000) as usize;
     }
 
-    /// Nothing goes wrong any more, and everybody comes back.
+    /// Ends all faults and restarts all members.
     fn heal(&mut self) {
         self.log(|| "everything heals".to_owned());
         self.healing = true;
@@ -59,15 +59,15 @@ impl World {
         for id in self.up() {
             self.log(|| format!("{id}: {:?}", self.node(id)));
         }
-        panic!("Progress: not well {} s after the trouble: {complaint}", RECOVERY_US / 1_000_000);
+        panic!("Progress: not recovered {} s after the last fault: {complaint}", RECOVERY_US / 1_000_000);
     }
 
-    /// Whether the cluster has recovered: somebody leads, and every member has everything, and every
-    /// client has been answered who asked since.
+    /// Checks that there is a leader, every member has applied everything, and every final request
+    /// has succeeded.
     fn is_well(&mut self) -> Result<(), String> {
         let Some(leader) = self.leader() else { return Err("nobody leads".into()) };
         let membership = self.membership(leader);
-        // Who is no member any more is switched off, as an operator would, and who is one is not.
+        // Stop removed members and start current ones, as an operator would.
         let all: Vec<u64> = self.members.keys().copied().collect();
         for id in all {
             match membership.contains(id) {
@@ -75,10 +75,10 @@ impl World {
                 false => self.crash(id),
             }
         }
-        // A learner may refuse what clients ask.
+        // A learner may reject client requests.
         let voters = membership.members().into_iter().filter(|id| membership.is_voter(*id));
         if !self.ask_everybody(&voters.collect::<Vec<u64>>()) {
-            return Err("not every client was answered".into());
+            return Err("not every client got a response".into());
         }
         let newest = self.truth.newest_index();
         for id in membership.members() {
@@ -97,7 +97,7 @@ impl World {
         Ok(())
     }
 
-    /// Has a client ask each member for a write and a read. Gives whether all of that is answered.
+    /// Sends a write and a read to each member. Returns whether all have succeeded.
     fn ask_everybody(&mut self, members: &[u64]) -> bool {
         if !self.last_wishes_begun {
             self.last_wishes_begun = true;

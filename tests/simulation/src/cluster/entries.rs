@@ -7,18 +7,18 @@ use mainstay_engine::sequencer::LogEntry;
 use mainstay_engine::{Record, Revision};
 use mainstay_raft::{EntryKind, Membership};
 
-/// A log as it is read: entries by index, without a gap.
+/// A contiguous log, by index.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Entries(BTreeMap<u64, LogEntry>);
 
 impl Entries {
-    /// One that takes the place of another one takes that of all behind it, too.
+    /// Inserts an entry, truncating the log at its index first.
     pub(super) fn put(&mut self, entry: LogEntry) {
         self.0.split_off(&entry.index);
         self.0.insert(entry.index, entry);
     }
 
-    /// Nothing behind it changes.
+    /// Replaces an entry without truncation.
     pub(super) fn mend(&mut self, entry: LogEntry) {
         self.0.insert(entry.index, entry);
     }
@@ -54,14 +54,14 @@ impl Entries {
         None
     }
 
-    /// Some batches from the one that holds a revision on.
+    /// Up to `max` batches, starting with the one that holds `revision`.
     pub(super) fn read_from(&self, revision: Revision, max: usize) -> Vec<SharedBatch> {
         let entries = self.0.values().filter(|entry| entry.revision_after >= revision);
         let entries = entries.filter(|entry| entry.revision_after > entry.revision_before);
         entries.take(max).map(|entry| SharedBatch::new(batch_of(entry))).collect()
     }
 
-    /// Who was a member from which index on.
+    /// The membership entries, with their indexes.
     pub(super) fn memberships(&self) -> Vec<(u64, Membership)> {
         let entries = self.iter().filter(|entry| entry.kind == EntryKind::Membership);
         entries
@@ -70,7 +70,7 @@ impl Entries {
     }
 }
 
-/// What an entry holds.
+/// Decodes an entry's batch.
 pub(super) fn batch_of(entry: &LogEntry) -> Batch {
     entry.batch().expect("it was encoded")
 }

@@ -1,5 +1,5 @@
-//! Messages between members: raft's, of which any may be lost, and requests that one hands on to the
-//! leader, each of which is answered once or known to be broken off.
+//! Messages between members. Raft messages may be lost. A request forwarded to the leader gets one
+//! response, or its sender learns that the connection broke.
 
 use std::collections::BTreeMap;
 
@@ -11,10 +11,10 @@ use super::Bug;
 use super::network::End;
 use super::world::{Event, Life, World};
 
-/// How long until a broken connection is noticed, at most.
+/// The longest time until a broken connection is detected.
 const NOTICED_US: usize = 3_000_000;
 
-/// Requests on their way, or waiting for an answer: by asker, its life, and number.
+/// The destinations of pending forwarded requests, by sender, sender's life and request number.
 #[derive(Default)]
 pub(super) struct Forwards(BTreeMap<(u64, u32, u64), u64>);
 
@@ -57,7 +57,7 @@ impl World {
         self.at(delay_us, Event::Broken { from, number, was_sent });
     }
 
-    /// A message arrives, if somebody is there.
+    /// Delivers a message if its destination is up.
     pub(super) fn deliver(&mut self, from: Life, to: u64, message: PeerMessage) {
         let way = (End::Member(from.member), End::Member(to));
         let cut = self.network.is_cut(way.0, way.1);
@@ -74,7 +74,7 @@ impl World {
                 }
             }
             PeerMessage::Answer { number, .. } => {
-                // It goes to whoever asked, if that is still alive and its connection too.
+                // Deliver only if the sending process and its connection are still alive.
                 let life = self.members[&to].life;
                 let asked = (to, life, *number);
                 if self.forwards.0.get(&asked) != Some(&from.member) {
@@ -91,7 +91,7 @@ impl World {
         });
     }
 
-    /// A member learns that a request which it handed on will not be answered.
+    /// A member learns that a forwarded request will get no response.
     pub(super) fn broken(&mut self, from: Life, number: u64, was_sent: bool) {
         let known = self.forwards.0.remove(&(from.member, from.life, number));
         let Some(to) = known.filter(|_| self.is_up(from.member, from.life)) else { return };
@@ -102,7 +102,7 @@ impl World {
         });
     }
 
-    /// All connections of a member break: it is gone, or cut off.
+    /// Breaks all connections of a member that crashed or was partitioned.
     pub(super) fn break_connections(&mut self, member: u64) {
         let forwards = self.forwards.0.iter();
         let theirs = forwards.filter(|((from, ..), to)| **to == member || *from == member);

@@ -1,6 +1,6 @@
-//! How a member's disk takes another member's snapshot: parts arrive, all of it gets a name, the log begins anew,
-//! what was before goes. A crash leaves any part of that, and the next start brings it to its end, in the order in
-//! which `engine/src/runtime/restore.rs` does.
+//! Installs a peer's snapshot on a member's disk: the parts arrive, the snapshot is renamed into
+//! place, the log restarts, and older data is deleted. A crash may interrupt any step; the next
+//! start completes the installation in the same order as the engine's runtime.
 
 use std::sync::Arc;
 
@@ -21,11 +21,11 @@ use super::entries::Entries;
 use super::log::Log;
 use super::stored::{membership_of, reached_by, state_of};
 
-/// Everything that was received, as it was sent.
+/// A completely received snapshot transfer.
 struct Incoming {
     announced: raft::Snapshot,
     snapshot: Snapshot,
-    /// Behind its beginning, up to its end.
+    /// The entries from the snapshot's start to its end.
     entries: Vec<LogEntry>,
 }
 
@@ -49,7 +49,7 @@ fn read_entries(mut bytes: &[u8]) -> Option<Vec<LogEntry>> {
 }
 
 impl Disk {
-    /// Takes a part of another member's snapshot.
+    /// Stores a part of a peer's snapshot.
     pub(super) fn receive(&mut self, part: SnapshotPart) {
         let SnapshotPart { snapshot, offset, data, .. } = part;
         let before = self.partial.take().filter(|known| known.0 == snapshot && offset > 0);
@@ -60,8 +60,8 @@ impl Disk {
         self.partial = Some((snapshot, bytes));
     }
 
-    /// The power goes while a part is written: it is there up to some byte. What comes behind is missing, or the file
-    /// is longer than what reached it. Gives whether the next part could have come.
+    /// Simulates a power failure during the write of a part: only `length` bytes are stored,
+    /// possibly followed by zeros. Returns whether the part is complete.
     pub(super) fn receive_torn(&mut self, part: SnapshotPart, length: usize) -> bool {
         let whole = length == part.data.len();
         let mut data = part.data[..length].to_vec();
@@ -78,7 +78,7 @@ impl Disk {
         self.partial.as_ref().map(|(snapshot, bytes)| (snapshot.clone(), bytes.len() as u64))
     }
 
-    /// All that was received, if it is complete and nothing of it is damaged.
+    /// The received transfer, if it is complete and intact.
     fn incoming(&self) -> Option<Incoming> {
         let (announced, bytes) = self.partial.as_ref()?;
         let prologue = Prologue::decode(bytes)?;
@@ -96,7 +96,7 @@ impl Disk {
         Some(Incoming { announced: announced.clone(), snapshot, entries })
     }
 
-    /// Whether what was received can be used. If not it is forgotten.
+    /// Checks the received transfer, and discards it if it is unusable.
     pub(super) fn check_received(&mut self) -> bool {
         let is_whole = self.incoming().is_some();
         if !is_whole {
@@ -105,7 +105,7 @@ impl Disk {
         is_whole
     }
 
-    /// What was received takes the place of everything. Gives the state that it is.
+    /// Replaces the disk's contents with the received snapshot. Returns the resulting state.
     pub(super) fn install(
         &mut self,
         install: &Install,
@@ -129,7 +129,7 @@ impl Disk {
         (state_of(&incoming.snapshot, &incoming.entries, cores), reached)
     }
 
-    /// As before, up to some step. The member does not live to see the next one.
+    /// Performs a random prefix of an installation, before a crash.
     pub(super) fn install_in_part(&mut self, install: &Install, random: &mut Random) {
         let incoming = self.incoming().expect("it was checked");
         self.give_name(&incoming);
@@ -146,11 +146,11 @@ impl Disk {
         }
     }
 
-    /// A start finds an installation that was interrupted: its snapshot has the name, and all that was received is
-    /// there.
+    /// Completes an interrupted installation whose snapshot is in place and whose transfer is
+    /// complete.
     ///
     /// # Errors
-    /// The log can't be read.
+    /// The log cannot be read.
     pub(super) fn finish_installation(
         &mut self,
         mut voter: Voter,
@@ -165,8 +165,8 @@ impl Disk {
             return Ok(false);
         };
         self.inform(&mut voter);
-        // The newest one speaks of another log; of this one the snapshot before it tells. What was replaced before that
-        // is not looked at.
+        // The newest snapshot belongs to another log; this log follows the previous snapshot.
+        // Entries replaced before that are not read.
         let before =
             snapshots.last().map(|before| (before.layout.header, before.layout.footer.end.index));
         voter.commit = before.map_or(0, |(_, end)| end);
@@ -188,7 +188,7 @@ impl Disk {
         self.log = Some(log);
         let sent = &incoming.announced;
         if opened.replayed.terms.at(sent.index) == Some(sent.term) {
-            // The log has all of it: the snapshot took the place of what is damaged in it.
+            // The log has all entries: the snapshot was sent to repair corrupt ones.
             self.damaged = opened.replayed.damaged.iter().map(|damage| damage.index).collect();
             self.view = opened.entries;
             self.mend_with(&incoming.entries);
@@ -220,7 +220,7 @@ impl Disk {
         }
     }
 
-    /// The log goes on behind the snapshot's beginning, with so many of the entries that came with it.
+    /// Restarts the log at the snapshot's start, with the first `entries` of the transfer.
     fn begin_anew(&mut self, incoming: &Incoming, entries: usize, random: &mut Random) {
         let entries = &incoming.entries[..entries];
         let membership = membership_of(&incoming.snapshot);

@@ -1,4 +1,4 @@
-//! How members start, crash, and lose what they had.
+//! Starts, crashes and disk losses of members.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ use super::stored::follow_all;
 use super::world::{Asker, Event, Life, World};
 
 impl World {
-    /// A member starts, with what its disk holds and some number of cores.
+    /// Starts a member from its disk, with a random number of cores.
     pub(super) fn start(&mut self, id: u64) {
         if self.members[&id].machine.is_some() {
             return;
@@ -48,11 +48,11 @@ impl World {
         self.at(first_us, Event::RaftTick(life));
         self.at(first_us + 100_000, Event::Keep(life));
         self.at(first_us + 200_000, Event::Tick(life));
-        // Whatever there is to do at once.
+        // Run the work that is pending at start.
         self.drive(id, 0, |replica, now_ms, out| replica.resume(now_ms, out));
     }
 
-    /// Reads what a member's disk holds; `None` if that is refused.
+    /// Recovers a member's disk. Returns `None` if recovery refuses it.
     fn open_disk(&mut self, id: u64) -> Option<Opened> {
         let member = self.members.get_mut(&id).expect("every id is a member");
         let opened =
@@ -71,7 +71,7 @@ impl World {
         Some(opened)
     }
 
-    /// A new life of a member's process, and what raft goes on from in it.
+    /// Begins a new life of a member's process and returns Raft's initial state.
     fn restart(&mut self, id: u64, opened: &Opened) -> Restart {
         let own = opened.snapshot.as_ref().filter(|newest| !newest.layout.is_foreign());
         let known = own.map_or(HardState::default(), |newest| {
@@ -88,7 +88,7 @@ impl World {
         let life = (id, member.incarnation);
         let promised = opened.replayed.hard_state;
         let mut restart = Restart::behind(life, &opened.replayed, known, member.disk.received());
-        // Here somebody is number 1 who never was alone.
+        // In the simulation, member 1 has never been a single node.
         restart.config.hard_state.vote = if promised.term > 0 { promised } else { known }.vote;
         restart.config.seed = self.random.below(usize::MAX) as u64;
         restart.config.options = options;
@@ -140,7 +140,7 @@ impl World {
         self.truth.check_state(id, newest.cloned().collect(), revision);
     }
 
-    /// What a member's shards hold together is what lives.
+    /// Checks that a member's shards together hold exactly the live keys.
     pub(super) fn check_running(&mut self, id: u64) {
         let machine = self.machine(id);
         let revision = machine.shared.committed_revision();
@@ -151,7 +151,7 @@ impl World {
         self.truth.check_state(id, records, revision);
     }
 
-    /// A member stops in the midst of what it is at.
+    /// Crashes a member.
     pub(super) fn crash(&mut self, id: u64) {
         let bug = self.bug;
         let sends =
@@ -173,7 +173,7 @@ impl World {
         }
     }
 
-    /// A machine is replaced: what it had on its disk is gone.
+    /// Replaces a member's machine, which loses its disk.
     pub(super) fn lose_disk(&mut self) {
         let Some(id) = self.victim() else { return };
         self.crash(id);
@@ -188,7 +188,7 @@ impl World {
         let member = self.members.get_mut(&id).expect("every id is a member");
         member.disk.lose();
         member.lost = true;
-        // One that does not know what happened begins like the first time.
+        // With the planted bug, the member starts as it did the first time.
         if bug != Some(Bug::ComesBackAsItself) {
             member.incarnation += 1;
             member.initial = Membership::default();
@@ -197,14 +197,14 @@ impl World {
         self.at(delay_us, Event::Start { member: id });
     }
 
-    /// A log is damaged where nobody can mend it: its member does not start, and gets another disk.
+    /// Handles a log that cannot be repaired: the member refuses to start and gets a new disk.
     fn refuse(&mut self, id: u64, reason: &str) {
         self.faults.refused += 1;
         self.log(|| format!("{id} refuses to start: {reason}"));
         self.replace_disk(id);
     }
 
-    /// Something that a member had on its disk is another thing now.
+    /// Corrupts a member's disk.
     pub(super) fn damage_disk(&mut self) {
         let Some(id) = self.victim().filter(|id| self.members[id].disk.is_idle()) else { return };
         self.crash(id);
@@ -215,8 +215,8 @@ impl World {
         self.start(id);
     }
 
-    /// A voter that may be struck: fewer than half of them are then, no change of members is under
-    /// way, and nobody has an outdated idea of who they are.
+    /// Picks a voter for a disk fault, such that fewer than half of the voters are affected, no
+    /// membership change is in progress, and all members know the current membership.
     fn victim(&mut self) -> Option<u64> {
         let leader = self.leader()?;
         let membership = self.membership(leader);
@@ -249,7 +249,7 @@ impl World {
     }
 }
 
-/// The state that a disk holds.
+/// Rebuilds the state from a recovered disk.
 fn restore(opened: Opened, cores: usize, bug: Option<Bug>) -> State {
     let Opened { snapshot, mut batches, .. } = opened;
     if bug == Some(Bug::ReplaySkipsBatch) {

@@ -1,6 +1,5 @@
-//! A member's log as bytes on a disk. Frames have the places and headers that the engine's own [`Appender`]
-//! gives them, in the order in which its runtime writes them; a start reads them with the engine's own
-//! [`Replay`], and goes on where that says.
+//! A member's log as bytes on a disk. The engine's [`Appender`] lays out the frames, in the order
+//! in which its runtime writes them, and the engine's [`Replay`] reads them at a start.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -28,7 +27,7 @@ use super::entries::Entries;
 /// Frames in flight at once.
 const DEPTH: usize = 6;
 
-/// A frame that has no place yet.
+/// A frame that has no position yet.
 struct Waiting {
     meta: FrameMeta,
     payload: Bytes,
@@ -36,10 +35,10 @@ struct Waiting {
 }
 
 struct InFlight {
-    /// The disk's number.
+    /// The disk's write number.
     write: u64,
     position: u64,
-    /// Counted from the start; 0 for the beginning of a segment.
+    /// The frame's number since the start; 0 for a segment's first frame.
     number: u64,
     place: Place,
     promised: Option<HardState>,
@@ -50,37 +49,37 @@ pub(super) struct Log {
     segment_bytes: u64,
     waiting: VecDeque<Waiting>,
     in_flight: VecDeque<InFlight>,
-    /// Frames since the start: appended, handed to the disk, durable.
+    /// Counts of frames since the start: appended, submitted, durable.
     appended: u64,
     placed: u64,
     durable: u64,
     durable_position: u64,
-    /// Of each entry.
+    /// The position of each entry.
     places: BTreeMap<u64, Place>,
-    /// The segments that count, each with the first entry that may be in it.
+    /// The live segments, each with the first index that it may hold.
     segments: VecDeque<(u64, u64)>,
-    /// The newest that was appended, and that is durable.
+    /// The newest appended hard state, and the newest durable one.
     promised: HardState,
     durable_promise: HardState,
-    /// Of entries that became durable since the start.
+    /// Bytes of entries that became durable since the start.
     pub(super) bytes: u64,
-    /// The first segment since the start that took the place of what was before it.
+    /// The first segment since the start that replaced earlier entries.
     replaced_from: Option<u64>,
 }
 
-/// What a start finds.
+/// The result of recovery.
 pub(super) struct Opened {
     pub(super) replayed: Replayed,
-    /// What is committed, in order.
+    /// The committed batches, in order.
     pub(super) batches: Vec<RawBatch>,
     pub(super) entries: Entries,
-    /// What the state begins with.
+    /// The snapshot that the state starts from.
     pub(super) snapshot: Option<Snapshot>,
 }
 
 impl Log {
-    /// Reads what the disk holds and makes it ready for more. `company`: there are other members, or
-    /// were, and they have what is damaged here.
+    /// Recovers the log and prepares it for appends. With `clustered`, corrupt entries can be
+    /// repaired from peers.
     pub(super) fn open(
         disk: &mut Disk,
         voter: Voter,
@@ -95,7 +94,7 @@ impl Log {
         Log::go_on(disk, (batches, replayed), behind, segment_bytes)
     }
 
-    /// Likewise, for a log that is to begin anew: it need not go on behind any snapshot.
+    /// Like `open`, for a log that will be restarted and so need not continue any snapshot.
     pub(super) fn open_whatever_is_missing(
         disk: &mut Disk,
         voter: Voter,
@@ -136,7 +135,7 @@ impl Log {
         Ok((log, Opened { replayed, batches, entries, snapshot: None }))
     }
 
-    /// Appends what a write says. Gives how many frames have to be durable for it.
+    /// Appends a write. Returns the frame count that must be durable to acknowledge it.
     pub(super) fn append(&mut self, write: &LogWrite, bug: Option<Bug>) -> u64 {
         if let Some(mut state) = write.promised() {
             if bug == Some(Bug::VoteTwice) {
@@ -178,7 +177,7 @@ impl Log {
         self.appended += 1;
     }
 
-    /// Hands what waits to the disk, as far as it takes more and there is room.
+    /// Submits waiting frames, as far as queue depth and space allow.
     pub(super) fn submit(&mut self, disk: &mut Disk, random: &mut Random) {
         while self.in_flight.len() < DEPTH
             && let Some(first) = self.waiting.front()
@@ -199,7 +198,8 @@ impl Log {
         }
     }
 
-    /// The first frame of a segment. One that replaces entries says behind which it goes on.
+    /// Writes a segment's first frame. If the segment replaces entries, it names the entry that it
+    /// follows.
     fn start_segment(&mut self, replaced: Option<EntryMeta>, disk: &mut Disk) {
         let segment = self.appender.segment();
         if let Some(entry) = replaced {
@@ -241,7 +241,7 @@ impl Log {
         self.in_flight.push_back(InFlight { write, position, number, place, promised });
     }
 
-    /// Lets writes end until so many frames are durable. Gives whether there was room for them.
+    /// Completes writes until `frames` frames are durable. Returns false if the disk is full.
     pub(super) fn finish(&mut self, frames: u64, disk: &mut Disk, random: &mut Random) -> bool {
         while self.durable < frames {
             self.submit(disk, random);
@@ -262,23 +262,23 @@ impl Log {
         }
     }
 
-    /// Lets everything that was appended become durable. Gives whether there was room for it.
+    /// Makes all appended frames durable. Returns false if the disk is full.
     pub(super) fn settle(&mut self, disk: &mut Disk, random: &mut Random) -> bool {
         self.finish(self.appended, disk, random)
     }
 
-    /// What was promised durably.
+    /// The durable hard state.
     pub(super) fn hard_state(&self) -> HardState {
         self.durable_promise
     }
 
-    /// The entry before the first one that is there.
+    /// The index before the first entry in the log.
     pub(super) fn begins_after(&self) -> u64 {
         self.segments.front().map_or(0, |(_, first)| first - 1)
     }
 
-    /// Gives up the segments that hold nothing but entries up to `index`. What was promised is
-    /// written again before: it may be in one of them. Gives how many there were.
+    /// Releases the segments that hold only entries up to `index`, after rewriting the hard state,
+    /// which may be in one of them. Returns their number.
     pub(super) fn release(&mut self, index: u64, disk: &mut Disk, random: &mut Random) -> usize {
         let may_go = |second: &&(u64, u64)| second.1 <= index + 1;
         if self.segments.get(1).filter(may_go).is_none() {
@@ -299,7 +299,7 @@ impl Log {
         released
     }
 
-    /// Begins anew behind a snapshot of another member, with entries that came with it. All of that is on its way then.
+    /// Restarts the log after a peer's snapshot and submits the entries that came with it.
     pub(super) fn restart(
         &mut self,
         reached: Reached,
@@ -328,8 +328,8 @@ impl Log {
         self.submit(disk, random);
     }
 
-    /// Puts a copy in the place of an entry that can't be read: all of it, or so many blocks of 512
-    /// bytes. No effect when the entry is another one by now.
+    /// Overwrites a corrupt entry with a copy, wholly or only its first `sectors` sectors. Does
+    /// nothing if the entry has been replaced.
     pub(super) fn mend(&self, copy: &LogEntry, disk: &mut Disk, sectors: Option<usize>) {
         let place = self.places.get(&copy.index).filter(|place| place.term == copy.term);
         let Some(place) = place else { return };
@@ -346,7 +346,7 @@ impl Log {
         disk.put(place.segment, place.offset as usize, &frame[..length]);
     }
 
-    /// A planted mistake: what took the place of other entries is gone, and these are back.
+    /// A planted bug: replacements are lost, and the replaced entries reappear.
     pub(super) fn forget_replacements(&self, disk: &mut Disk) {
         let Some(first) = self.replaced_from else { return };
         let gone: Vec<u64> = disk.segments().filter(|segment| *segment >= first).collect();
@@ -354,7 +354,7 @@ impl Log {
     }
 }
 
-/// The segments that a start reads: the last entry of its snapshot is in the first one, if it is there.
+/// The segments that recovery reads, starting with the one that holds the snapshot's last entry.
 fn segments_to_read(disk: &Disk, behind: Behind) -> Result<Vec<SegmentImage<'_>>, String> {
     let mut images = disk.images();
     let mut first = images.len();
@@ -372,7 +372,8 @@ fn segments_to_read(disk: &Disk, behind: Behind) -> Result<Vec<SegmentImage<'_>>
     Ok(images)
 }
 
-/// What is committed, in order, everything else that the log tells, and the entry before the first one in it.
+/// Returns the committed batches, the rest of the replay's result, and the index before the first
+/// entry.
 fn replay(
     disk: &Disk,
     voter: Voter,
@@ -397,13 +398,13 @@ fn replay(
     Ok((batches, replayed, begins_after))
 }
 
-/// All that is there.
+/// Everything found in the log.
 #[derive(Default)]
 struct Found {
     entries: Entries,
     places: BTreeMap<u64, Place>,
     segments: VecDeque<(u64, u64)>,
-    /// Segments from before the log began anew.
+    /// Segments from before the log's restart.
     void: Vec<u64>,
 }
 
@@ -426,7 +427,7 @@ fn find_all(disk: &Disk, behind: Behind) -> Result<Found, String> {
             found.places.insert(index, place);
         }
         if frame.is_damaged && index <= behind.index {
-            // The snapshot has it; of the history before nothing is known any more.
+            // The snapshot covers it; earlier history is lost.
             found.entries.forget_before(index + 1);
         }
     }
@@ -447,7 +448,7 @@ fn place_of(frame: &ScannedFrame) -> Place {
     }
 }
 
-/// What the log has of an entry without anything in it is a batch without anything in it.
+/// An empty entry is logged as an empty batch.
 fn content(entry: &LogEntry) -> Bytes {
     match entry.payload.is_empty() {
         true => Bytes::from_static(&EMPTY_BATCH),

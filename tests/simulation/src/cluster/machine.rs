@@ -1,4 +1,4 @@
-//! A member's process: its cores, what they tell each other, and what they have to do.
+//! A member's process: its cores, the messages between them and their pending work.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -16,10 +16,10 @@ use super::entries::batch_of;
 use super::snapshots::Draft;
 use super::world::{Asker, Event, Life, World};
 
-/// Batches that may be on their way to the log, as in the real store.
+/// Batches in flight to the log, as in the real store.
 const DEPTH: usize = 4;
 
-/// What one core has been told to do soon.
+/// A core's pending work.
 #[derive(Default, Clone, Copy)]
 struct Flags {
     resume: bool,
@@ -30,28 +30,28 @@ struct Flags {
 pub(super) struct Machine {
     pub(super) replicas: Vec<Replica>,
     pub(super) shared: Arc<Shared>,
-    /// By origin and destination; in order.
+    /// FIFO queues by source and destination.
     queues: Vec<Vec<VecDeque<Message>>>,
     flags: Vec<Flags>,
     pump: bool,
     heavy: VecDeque<Heavy>,
-    /// Asked of the log, by core and number.
+    /// Pending history lookups, by core and number.
     lookups: Vec<(usize, u64, Vec<Lookup>)>,
     pub(super) asked: BTreeMap<(usize, Token), Asker>,
     pub(super) next_token: Token,
-    /// It has something to do, and is going to.
+    /// An `Act` event is scheduled.
     acting: bool,
     /// The disk is busy until then.
     disk_busy_until_us: u64,
     pub(super) led: bool,
-    /// A snapshot that is being taken; and somebody needs one.
+    /// The snapshot in progress, and whether a peer needs one.
     pub(super) draft: Option<Draft>,
     pub(super) snapshot_needed: bool,
-    /// For a planted mistake: with its next tick, when it has taken the lead.
+    /// For a planted bug: the clock jumps at the first tick as leader.
     clock_jumps: bool,
 }
 
-/// Something that a process can do.
+/// A unit of work of a process.
 enum Task {
     Deliver(usize, usize),
     Resume(usize),
@@ -69,7 +69,7 @@ impl Machine {
             replicas,
             shared,
             queues: (0..cores).map(|_| (0..cores).map(|_| VecDeque::new()).collect()).collect(),
-            // The log may have brought back what was compacted before.
+            // Replay may have restored versions that were compacted.
             flags: vec![Flags { compact: true, resume: true, work: false }; cores],
             pump: true,
             heavy: VecDeque::new(),
@@ -105,7 +105,7 @@ impl Machine {
 }
 
 impl World {
-    /// Lets a core act, and carries out what comes of it.
+    /// Runs `act` on a core and carries out its output.
     pub(super) fn drive<R>(
         &mut self,
         member: u64,
@@ -194,7 +194,7 @@ impl World {
         }
     }
 
-    /// A process does some of what it has to do, in any order.
+    /// Runs some of a process's pending work, in random order.
     pub(super) fn act(&mut self, life: Life) {
         if !self.is_up(life.member, life.life) {
             return;
@@ -252,7 +252,7 @@ impl World {
         }
     }
 
-    /// The log answers some core.
+    /// Completes a history lookup.
     fn look_up(&mut self, member: u64, place: usize) {
         let (core, id, lookups) = self.machine(member).lookups.swap_remove(place);
         let disk = &self.members[&member].disk;
@@ -263,12 +263,12 @@ impl World {
         });
     }
 
-    /// The version of a key at a revision, as a member's disk has it.
+    /// The version of a key at a revision, from a member's disk.
     pub(super) fn find(&self, member: u64, key: &[u8], revision: Revision) -> Option<Record> {
         self.members[&member].disk.find(key, revision)
     }
 
-    /// Some batches from the one that holds a revision on, as a member's disk has them.
+    /// Up to `max` batches from a member's disk, starting with the one that holds `revision`.
     pub(super) fn read_batches(
         &self,
         member: u64,
@@ -278,7 +278,7 @@ impl World {
         Some(self.members[&member].disk.view.read_from(revision, max))
     }
 
-    /// Something goes to a member's disk.
+    /// Submits a write to a member's disk.
     fn write(&mut self, life: Life, write: mainstay_engine::sequencer::LogWrite) {
         let number = write.number;
         let (bug, now_us) = (self.bug, self.now_us);
@@ -296,7 +296,7 @@ impl World {
         }
     }
 
-    /// The oldest write of a member ends.
+    /// Completes a member's oldest write.
     pub(super) fn written(&mut self, life: Life, number: u64) {
         if !self.is_up(life.member, life.life) {
             return;
@@ -314,7 +314,7 @@ impl World {
         }
     }
 
-    /// What a slow disk has yet to do is done soon.
+    /// Completes a slow disk's pending writes soon.
     pub(super) fn hurry_disk(&mut self, member: u64) {
         let life = self.life(member);
         let now_us = self.now_us;
@@ -359,7 +359,7 @@ impl World {
         self.drive(life.member, 0, |replica, now_ms, out| replica.raft_tick(now_ms, out));
     }
 
-    /// Old entries are read for somebody who lacks them.
+    /// Reads old entries for a peer that lacks them.
     pub(super) fn entries_read(&mut self, life: Life, wanted: EntriesWanted) {
         if !self.is_up(life.member, life.life) {
             return;
@@ -379,12 +379,12 @@ impl World {
         self.drive(life.member, 0, |replica, now_ms, out| match (entries.is_empty(), damage) {
             (false, _) => replica.entries_read(entries, now_ms, out),
             (true, Some(damage)) => replica.entry_damaged(damage, now_ms, out),
-            // Cut off meanwhile: whoever needed them asks anew.
+            // Compacted in the meantime; Raft will request them again.
             (true, None) => replica.entries_compacted(wanted.from, now_ms, out),
         });
     }
 
-    /// Mistakes between the cores of a member: what is delivered in place of a message.
+    /// Plants bugs in messages between cores. Returns the message to deliver.
     fn plant_in_core(
         &mut self,
         member: u64,
@@ -419,7 +419,7 @@ impl World {
         Some(message)
     }
 
-    /// Whether a member's log holds nothing that is not applied.
+    /// Whether a member has applied its whole log.
     pub(super) fn has_applied_all(&self, member: u64) -> bool {
         let member = &self.members[&member];
         let Some(machine) = &member.machine else { return false };
@@ -427,7 +427,8 @@ impl World {
         machine.shared.committed_index() >= last && member.disk.is_idle()
     }
 
-    /// What its log says was committed when it started, as nobody may have seen it.
+    /// Records the entries that a member recovered as committed, which nobody may have observed
+    /// yet.
     pub(super) fn commit_from_log(&mut self, member: u64, applied: u64) {
         let entries = self.members[&member].disk.view.iter();
         let batches = entries.take_while(|entry| entry.index <= applied).map(batch_of);

@@ -9,21 +9,21 @@ use super::machine::Machine;
 use super::swarm::Swarm;
 use super::world::World;
 
-/// A clock that runs a bit wrong, and begins anew with each start, as a machine's does.
+/// A drifting clock that gets a new origin at each start.
 #[derive(Debug, Clone, Copy, Default)]
 struct Clock {
     offset_us: u64,
-    /// Parts per million too fast; less than 0 for too slow.
+    /// Drift in parts per million; negative is slow.
     drift_ppm: i64,
     /// When it began.
     since_us: u64,
-    /// It stood still from then to then, at last; and for how long before.
+    /// The latest suspension, and the total length of earlier ones.
     still: (u64, u64),
     still_us: u64,
 }
 
 impl Clock {
-    /// How much time has passed for it.
+    /// The time elapsed on this clock.
     fn passed_us(&self, now_us: u64) -> u64 {
         let (from_us, until_us) = self.still;
         let still_us = self.still_us + now_us.clamp(from_us, until_us) - from_us;
@@ -34,25 +34,25 @@ impl Clock {
 pub(super) struct Member {
     pub(super) id: u64,
     pub(super) disk: Disk,
-    /// Which life of its disk this is, as raft has to know.
+    /// The incarnation of its disk, for Raft.
     pub(super) incarnation: u64,
-    /// Who was a member when the cluster began; nobody for one that joins.
+    /// The initial membership; empty for a member that joins later.
     pub(super) initial: Membership,
     pub(super) life: u32,
     pub(super) machine: Option<Machine>,
     clock: Clock,
     drift_ppm: usize,
-    /// Its clock does not run as fast as time does.
+    /// Its clock drifts.
     pub(super) drifts: bool,
     pub(super) paused_until_us: u64,
     pub(super) slow_disk: bool,
-    /// Operators took it out of the cluster, or tried to.
+    /// An operator removed it, or tried to.
     pub(super) was_removed: bool,
-    /// It belongs to the cluster since its beginning, or was added.
+    /// It is an initial member, or has been added.
     pub(super) has_begun: bool,
-    /// At its last start.
+    /// The number of cores at its last start.
     pub(super) cores_before: Option<usize>,
-    /// Its disk was lost, and it has not come back.
+    /// Its disk was lost, and it has not recovered yet.
     pub(super) lost: bool,
 }
 
@@ -79,13 +79,13 @@ impl Member {
         member
     }
 
-    /// Whose log its disk has.
+    /// The identity under which its log is replayed.
     pub(super) fn voter(&self) -> Voter {
         let memberships = vec![(0, self.initial.clone())];
         Voter { id: self.id, incarnation: self.incarnation, memberships, commit: 0 }
     }
 
-    /// A machine starts: nobody knows what its clock says.
+    /// Gives the clock a random origin and drift.
     pub(super) fn set_clock(&mut self, now_us: u64, random: &mut Random) {
         let drift_ppm = random.below(2 * self.drift_ppm + 1) as i64 - self.drift_ppm as i64;
         let offset_us = random.below(1_000_000_000) as u64;
@@ -93,26 +93,26 @@ impl Member {
         self.clock = Clock { offset_us, drift_ppm, since_us: now_us, ..Clock::default() };
     }
 
-    /// The machine is suspended: its clock stands still, and is behind when it goes on.
+    /// Suspends the machine: its clock stops and is behind afterwards.
     pub(super) fn stand_still(&mut self, now_us: u64, until_us: u64) {
         let (from_us, before_us) = self.clock.still;
         self.clock.still_us += now_us.clamp(from_us, before_us) - from_us;
         self.clock.still = (now_us, until_us);
     }
 
-    /// Its clock jumps ahead. That has to be noticed: leases end too early.
+    /// Advances its clock, which must be detected as leases expiring early.
     pub(super) fn jump_us(&mut self, jump_us: u64) {
         self.clock.offset_us += jump_us;
     }
 
-    /// What its clock says.
+    /// The reading of its clock.
     pub(super) fn now_ms(&self, now_us: u64) -> u64 {
         let passed = self.clock.passed_us(now_us);
         let scaled = i128::from(passed) * i128::from(1_000_000 + self.clock.drift_ppm) / 1_000_000;
         (self.clock.offset_us + u64::try_from(scaled).expect("time goes on")) / 1000
     }
 
-    /// How long one of its intervals takes in truth.
+    /// The true length of an interval on its clock.
     pub(super) fn interval_us(&self, interval_us: u64) -> u64 {
         let scaled =
             i128::from(interval_us) * 1_000_000 / i128::from(1_000_000 + self.clock.drift_ppm);
@@ -136,7 +136,7 @@ impl World {
         member.life == life && member.machine.is_some()
     }
 
-    /// Until when a member is stopped, if it is.
+    /// The end of a member's pause, if it is paused.
     pub(super) fn paused_until(&self, member: u64) -> Option<u64> {
         let until_us = self.members[&member].paused_until_us;
         (until_us > self.now_us).then_some(until_us)
@@ -156,7 +156,7 @@ impl World {
         self.members[&member].machine.as_ref().map(|machine| machine.replicas.len())
     }
 
-    /// Those that clients are told of.
+    /// The members that clients know of.
     pub(super) fn operators_members(&self) -> Vec<u64> {
         let members = self.members.values();
         let known = members.filter(|member| member.has_begun && !member.was_removed);
@@ -164,7 +164,7 @@ impl World {
         if known.is_empty() { self.members.keys().copied().collect() } else { known }
     }
 
-    /// The leader of the newest term, as far as anybody who is up knows.
+    /// The running leader with the newest term.
     pub(super) fn leader(&self) -> Option<u64> {
         let leaders = self.members.values().filter(|member| member.leads() == Some(true));
         let term = |id: u64| self.node(id).map_or(0, mainstay_raft::Node::term);
@@ -176,7 +176,7 @@ impl World {
         Some(machine.replicas[0].member()?.sequencer().node())
     }
 
-    /// Who is a member, as a member that is up knows.
+    /// The membership according to a running member.
     pub(super) fn membership(&self, member: u64) -> Membership {
         self.node(member).expect("it is up").membership().clone()
     }

@@ -1,11 +1,9 @@
-//! Clusters of members in a world that a seed decides: the production source of raft and of the engine (all
-//! but its `runtime`) on virtual cores, with clocks that run wrong, disks that lose what was not
-//! reported durable, a network that loses, repeats, delays and cuts off, and clients that write down
-//! what they were told.
+//! Deterministic simulation of clusters. The production code of Raft and the engine (except its
+//! `runtime`) runs on virtual cores, with drifting clocks, disks that lose unacknowledged writes, a
+//! network that drops, duplicates, delays and partitions, and clients that record their history.
 //!
-//! `network` and `disk` say what can go wrong; `truth`, `ending` and the checkers of histories say what may
-//! never happen; `bugs` are mistakes that are planted to see that they are noticed. `run` is a whole
-//! history.
+//! `network` and `disk` define the fault model. `truth`, `ending` and the history checkers define
+//! the invariants. `bugs` are planted to check that they are detected. `run` runs one history.
 
 mod bugs;
 mod clients;
@@ -42,14 +40,14 @@ use super::random::Random;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Scenario {
     pub seed: u64,
-    /// So many members at first, or as many as the seed draws.
+    /// The initial member count; drawn from the seed if absent.
     pub members: Option<usize>,
     pub bug: Option<Bug>,
-    /// Tell the story on standard error.
+    /// Trace events on standard error.
     pub trace: bool,
 }
 
-/// What went wrong, and how to see it again.
+/// A failed history and how to reproduce it.
 #[derive(Debug)]
 pub struct Failure {
     pub scenario: Scenario,
@@ -84,8 +82,8 @@ pub fn run(scenario: Scenario) -> Result<(Report, Faults), Failure> {
     caught(history).map_err(|reason| Failure { scenario, reason })
 }
 
-/// Plants a mistake in one history after the other: after how many it was noticed, and how. A cluster
-/// that only stands still has not shown the mistake, but what came of it.
+/// Plants a bug in successive histories. Returns how many it took to detect it, and the failure. A
+/// mere lack of progress does not count as detection.
 pub fn catch(bug: Bug, first: u64, seeds: u64) -> Option<(u64, Failure)> {
     (0..seeds).find_map(|number| {
         let scenario = Scenario { seed: first + number, bug: Some(bug), ..Scenario::default() };

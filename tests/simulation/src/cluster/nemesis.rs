@@ -1,4 +1,4 @@
-//! Who makes things go wrong, within what has to be survived.
+//! Injects faults that the cluster must survive.
 
 use mainstay_engine::cluster::MemberChange;
 use mainstay_engine::message::Request;
@@ -44,7 +44,7 @@ impl World {
         self.at(delay_us, Event::Start { member });
     }
 
-    /// The power goes, for all of them.
+    /// A power failure of all members.
     fn crash_all(&mut self) {
         for member in self.up() {
             self.crash(member);
@@ -70,7 +70,7 @@ impl World {
         self.log(|| format!("{id} is stopped until {until_us}"));
     }
 
-    /// Some are cut off from the others, for one direction or both.
+    /// Partitions the members, in one direction or both.
     fn partition(&mut self) {
         let one_way = self.random.chance(30);
         let all: Vec<u64> = self.members.keys().copied().collect();
@@ -135,7 +135,7 @@ impl World {
         self.ask(leader, 0, Request::MoveLeader { to }, Asker::Operator);
     }
 
-    /// An operator adds, promotes or removes a member, wherever it can.
+    /// An operator adds, promotes or removes a member.
     fn change_members(&mut self) {
         let Some(member) = self.leader().or_else(|| self.any_up()) else { return };
         if self.is_paused(member) {
@@ -159,13 +159,13 @@ impl World {
             MemberChange::Add { id, peer_urls, is_learner }
         };
         self.report.changes += 1;
-        self.log(|| format!("{member} is asked for {change:?}"));
+        self.log(|| format!("{member} receives {change:?}"));
         match change {
             MemberChange::Add { .. } => {
                 let delay_us = 1 + self.random.below(2_000_000) as u64;
                 self.at(delay_us, Event::Start { member: id });
             }
-            // One that was removed may learn of it, or not, and never comes back under its name.
+            // A removed member may not learn of its removal, and never rejoins under its ID.
             MemberChange::Remove { .. } => {
                 self.members.get_mut(&id).expect("it exists").was_removed = true;
             }

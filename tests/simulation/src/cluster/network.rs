@@ -1,41 +1,40 @@
-//! What lies between members, and between clients and members.
+//! The network between members, and between clients and members.
 //!
-//! What is believed of real networks, and so what a cluster has to live with:
+//! The fault model:
 //!
-//! * Any message between members may be lost, may arrive any number of times, after any time, and behind
-//!   messages that were sent later. Most take less than a few milliseconds, some take seconds.
-//! * What arrives is what was sent: frames carry checksums, and one that is damaged is dropped with
-//!   its connection. Nobody forges messages.
-//! * Anything may be cut off from anything else, for as long as it likes, in both directions or in one:
-//!   members from members, clients from members. Who is cut off is not told so.
-//! * Members forward requests over connections. A request arrives once or not at all; its answer comes
-//!   back once; and who waits for one learns that the connection broke, sooner or later. Whether the
-//!   request was done is unknown then.
-//! * A client's request arrives once or not at all, and its answer too. A client waits for an answer for as
-//!   long as it has patience, and then asks another member something else.
+//! * A message between members may be lost, duplicated, delayed without bound and reordered. Most
+//!   take a few milliseconds, some take seconds.
+//! * Messages are never altered or forged: frames carry checksums, and a corrupt one is dropped
+//!   with its connection.
+//! * Any members and clients may be partitioned for any time, in one direction or both, without
+//!   notification.
+//! * A forwarded request arrives at most once, and so does its response. A waiting sender
+//!   eventually learns that the connection broke; the request's outcome is then unknown.
+//! * A client's request and its response arrive at most once. After a timeout the client sends
+//!   another request to another member.
 //!
-//! At the end of a history the network heals: it loses nothing, and nobody is cut off.
+//! At the end of a history the network heals: no loss and no partitions.
 
 use std::collections::BTreeSet;
 
 use super::super::random::Random;
 use super::report::Faults;
 
-/// An end of a way through the network.
+/// An endpoint in the network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum End {
     Member(u64),
-    /// All of them: they sit beside each other.
+    /// All clients, which share one location.
     Clients,
 }
 
-/// How bad it is.
+/// Loss, duplication and delay rates.
 #[derive(Debug, Clone)]
 pub(super) struct Weather {
-    /// Of 1000 messages between members.
+    /// Per 1000 messages between members.
     pub(super) lost: usize,
     pub(super) repeated: usize,
-    /// Of 1000 messages; they take up to `slow_us`.
+    /// Per 1000 messages; they take up to `slow_us`.
     pub(super) slow: usize,
     pub(super) delay_us: usize,
     pub(super) slow_us: usize,
@@ -43,7 +42,7 @@ pub(super) struct Weather {
 
 pub(super) struct Network {
     pub(super) weather: Weather,
-    /// From and to.
+    /// The blocked directions: source and destination.
     cut: BTreeSet<(End, End)>,
     healed: bool,
 }
@@ -80,7 +79,7 @@ impl Network {
         (0..copies).map(|_| self.delay_us(random, faults)).collect()
     }
 
-    /// How long something takes that does arrive.
+    /// The delay of a message that arrives.
     pub(super) fn delay_us(&mut self, random: &mut Random, faults: &mut Faults) -> u64 {
         let slow = !self.healed && random.below(1000) < self.weather.slow;
         faults.messages_late += usize::from(slow);
@@ -92,8 +91,7 @@ impl Network {
         self.cut.contains(&(from, to))
     }
 
-    /// Cuts what is on one side off from what is on the other, for messages from the first to the second, or
-    /// in both directions.
+    /// Blocks messages from `side` to `other` and, unless `one_way`, the reverse.
     pub(super) fn cut(&mut self, side: &[End], other: &[End], one_way: bool) {
         for &left in side {
             for &right in other {
@@ -105,12 +103,12 @@ impl Network {
         }
     }
 
-    /// Nobody is cut off any more.
+    /// Removes all partitions.
     pub(super) fn mend(&mut self) {
         self.cut.clear();
     }
 
-    /// Nothing goes wrong any more.
+    /// Ends all network faults.
     pub(super) fn heal(&mut self) {
         self.mend();
         self.healed = true;

@@ -1,8 +1,8 @@
-//! What simulations of clusters did, in numbers.
+//! Counters of cluster simulations.
 
 use std::ops::AddAssign;
 
-/// Numbers that are summed up, each with a line of the table.
+/// Defines a struct of counters, each with its label in the table.
 macro_rules! counters {
     ($(#[$attribute:meta])* $name:ident { $($(#[$field_attribute:meta])* $field:ident: $text:literal,)* }) => {
         $(#[$attribute])*
@@ -18,7 +18,7 @@ macro_rules! counters {
         }
 
         impl $name {
-            /// Lines of a table: what, and how many.
+            /// The label and value of each counter.
             pub fn rows(&self) -> Vec<(&'static str, usize)> {
                 vec![$(($text, self.$field),)*]
             }
@@ -55,7 +55,7 @@ counters! {
         refused: "fault: damaged logs refused, members replaced",
         slow_disks: "fault: slow disks",
         full_disks: "fault: full disks",
-        impatient: "fault: clients that lost patience",
+        impatient: "fault: client timeouts",
     }
 }
 
@@ -84,7 +84,7 @@ counters! {
         snapshots: "snapshots taken",
         released: "segments of logs given up",
         installed: "snapshots installed from other members",
-        repaired: "damaged entries mended by others",
+        repaired: "corrupt entries repaired by peers",
         starts: "starts",
     }
 }

@@ -1,4 +1,4 @@
-//! What clients ask, drawn from a seed and shaped by its swarm.
+//! Client requests, drawn from the seed and weighted by its swarm.
 
 use bytes::Bytes;
 use mainstay_engine::message::Request as Asked;
@@ -10,14 +10,14 @@ use crate::linearizability::history::{
     Action, Compare, Keys, Order, Read, Request, Revision, Target, Transaction,
 };
 
-/// Ids of leases that are spoken of at a time. Old ones are never granted again, so that it is known
-/// which of them may end when.
+/// The number of lease IDs in use at a time. IDs are never granted twice, so the earliest expiry of
+/// each is known.
 const LEASES: i64 = 4;
 
-/// What a client wants.
+/// A request of a simulated client.
 #[derive(Debug, Clone)]
 pub(super) enum Wish {
-    /// Part of the history that has to be linearizable; with what was there before, or without.
+    /// Part of the history that must be linearizable. `previous` requests the previous values.
     Plain { request: Request, previous: bool },
     /// Everything else.
     Other(Asked),
@@ -32,7 +32,7 @@ impl Wish {
     }
 }
 
-/// Draws wishes of clients who know this.
+/// Draws requests, given the state that clients know.
 pub(super) struct Wishes<'a> {
     pub(super) random: &'a mut Random,
     pub(super) swarm: &'a Swarm,
@@ -40,7 +40,7 @@ pub(super) struct Wishes<'a> {
     pub(super) compacted: Revision,
     /// Makes values differ.
     pub(super) number: u64,
-    /// The newest id of a lease that anybody asked for.
+    /// The newest lease ID requested.
     pub(super) newest_lease: &'a mut i64,
 }
 

@@ -1,7 +1,7 @@
-//! Snapshots in a cluster: each member takes its own while everything goes on, gives up the log before them,
-//! sends them to members that need what is gone, and lets another one's take the place of all that it has.
+//! Snapshots in a cluster. Each member takes its own concurrently with requests, releases the log
+//! before them, sends them to peers that need released entries, and installs those of peers.
 //!
-//! What is written, and when, is the engine's own; `installing` has what another member's snapshot does to a disk.
+//! The engine decides what is written and when. `installing` has the disk steps of an installation.
 
 use bytes::Bytes;
 use mainstay_engine::message::{Answer, Outcome, Request};
@@ -16,22 +16,22 @@ use super::Bug;
 use super::stored::CLUSTER;
 use super::world::{Asker, Event, Life, World};
 
-/// Between two looks whether a snapshot is due.
+/// The interval between checks whether a snapshot is due.
 const LOOK_US: usize = 200_000;
 
-/// One that is being taken.
+/// A snapshot in progress.
 pub(super) struct Draft {
     number: u64,
     taking: Taking,
     encoder: Encoder,
     membership: Membership,
     run: u32,
-    /// A slice was asked for.
+    /// A slice has been requested.
     waiting: bool,
 }
 
 impl World {
-    /// Does what is next for a member's snapshots.
+    /// Performs a member's next snapshot step.
     pub(super) fn keep(&mut self, life: Life) {
         if !self.is_up(life.member, life.life) {
             return;
@@ -42,7 +42,7 @@ impl World {
         self.at(next_us, Event::Keep(life));
     }
 
-    /// Gives whether there is more to do soon.
+    /// Returns whether more work is pending.
     fn go_on_keeping(&mut self, id: u64) -> bool {
         self.give_up_what_is_old(id);
         let durable_index = match self.bug {
@@ -92,7 +92,7 @@ impl World {
         let header = machine.replicas[0].snapshot_header();
         let Some(header) = header.filter(|header| header.index > newest) else { return false };
         let membership = self.node(id).and_then(|node| node.membership_at(header.index)).cloned();
-        // One that joins does not know who its cluster was before the entry that it was added by.
+        // A joining member does not know the membership before the entry that added it.
         let Some(membership) = membership.filter(|known| !known.is_empty()) else { return false };
         let header = Header {
             cluster_id: CLUSTER,
@@ -112,7 +112,7 @@ impl World {
         true
     }
 
-    /// A slice is here.
+    /// Handles a snapshot slice.
     pub(super) fn slice_taken(&mut self, id: u64, number: u64, told: Outcome) {
         let missing = self.bug == Some(Bug::SnapshotMissesKey);
         let draft = self.machine(id).draft.as_mut().filter(|draft| draft.number == number);
@@ -135,8 +135,8 @@ impl World {
         }
     }
 
-    /// Snapshots and entries that this member does not need. Others may still need them, and get a snapshot
-    /// then: the real one keeps some for them, for a while.
+    /// Releases the snapshots and entries that this member no longer needs. Peers that need them
+    /// get a snapshot instead; the real store retains some entries for them.
     fn give_up_what_is_old(&mut self, id: u64) {
         let compacted = self.machine(id).shared.compacted_revision();
         let Retention { mut delete, base } = Retention::of(&self.members[&id].disk.kept, compacted);
@@ -152,7 +152,7 @@ impl World {
         delete.into_iter().for_each(|index| member.disk.delete_snapshot(index));
     }
 
-    /// Bytes of a snapshot are wanted for another member.
+    /// Reads part of a snapshot for a peer.
     pub(super) fn snapshot_read(&mut self, life: Life, wanted: &SnapshotWanted) {
         if !self.is_up(life.member, life.life) {
             return;
@@ -174,7 +174,7 @@ impl World {
         });
     }
 
-    /// The one that a transfer goes on with, or the oldest that is of use.
+    /// The snapshot that a transfer resumes, or the oldest usable one.
     fn outgoing(&self, id: u64, wanted: &SnapshotWanted) -> Option<((u64, u64), Bytes)> {
         let (node, disk) = (self.node(id)?, &self.members[&id].disk);
         let is_usable = |snapshot: &Snapshot| {
@@ -190,7 +190,7 @@ impl World {
         Some((chosen.name(), disk.transfer(chosen)?))
     }
 
-    /// A snapshot was received, and takes the place of everything.
+    /// Installs a received snapshot.
     pub(super) fn install(&mut self, life: Life, install: Box<Install>) {
         if !self.is_up(life.member, life.life) {
             return;
@@ -216,7 +216,7 @@ impl World {
         let (state, reached) = member.disk.install(&install, cores, &mut self.random);
         self.machine(id).draft = None;
         self.report.installed += 1;
-        // What happened at its end can't be watched there either.
+        // The events of its last revision cannot be watched on this member either.
         self.truth.installed = self.truth.installed.max(reached.revision + 1);
         self.log(|| format!("{id} goes on with a snapshot, at {reached:?}"));
         self.check_restored(id, &state, reached.revision);
@@ -226,8 +226,8 @@ impl World {
         });
     }
 
-    /// Whether the power goes in the midst of an installation. Drawn apart, so that histories in which it does not are
-    /// what they were.
+    /// Whether power fails during an installation. Uses a separate generator, so that other
+    /// histories keep their random sequence.
     fn is_interrupted(&self, install: &Install) -> bool {
         let mut own = Random::new(install.snapshot.fingerprint ^ self.now_us);
         let provoked = self.bug == Some(Bug::InstallationForgotten);

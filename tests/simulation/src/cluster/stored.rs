@@ -1,4 +1,4 @@
-//! Snapshots on a member's disk, and what of them travels to others.
+//! Snapshots on a member's disk, and their transfer encoding.
 
 use std::sync::Arc;
 
@@ -16,17 +16,17 @@ use super::super::log::SALT;
 use super::super::recovery::{Snapshot, load};
 use super::disk::Disk;
 
-/// All members are of this cluster.
+/// The cluster ID of all members.
 pub(super) const CLUSTER: u64 = 7;
 
-/// Whose a member's snapshots are: those of another one are known by that, and those of its own from before it lost
-/// its disk.
+/// The owner of a member's snapshots, which distinguishes them from those of peers and of its own
+/// earlier incarnations.
 pub(super) fn owner(member: u64, incarnation: u64) -> Owner {
     Owner { salt: SALT + member + (incarnation << 32), cluster_id: CLUSTER }
 }
 
 impl Disk {
-    /// By index.
+    /// The snapshots in index order.
     pub(super) fn snapshots(&self) -> impl Iterator<Item = Snapshot> {
         let open = |index| Snapshot::open_of(&self.contents, self.owner, index);
         let indexes = self.contents.snapshots();
@@ -51,8 +51,8 @@ impl Disk {
         self.kept = self.snapshots().map(|snapshot| snapshot.kept()).collect();
     }
 
-    /// The newest version of a key at or before a revision: in the log, or in the snapshot that stands
-    /// for what is gone of it.
+    /// The newest version of a key at or before a revision, from the log or from the oldest
+    /// snapshot.
     pub(super) fn find(&self, key: &[u8], revision: Revision) -> Option<Record> {
         self.view.find(key, revision).or_else(|| {
             let oldest = self.snapshots().next()?;
@@ -61,7 +61,8 @@ impl Disk {
         })
     }
 
-    /// A snapshot with the entries up to its end, as it travels; `None` if one of them can't be read.
+    /// Encodes a snapshot and the entries up to its end for transfer. Returns `None` if an entry is
+    /// unreadable.
     pub(super) fn transfer(&self, snapshot: &Snapshot) -> Option<Bytes> {
         let mut entries = Vec::new();
         for index in snapshot.layout.header.index + 1..=snapshot.layout.footer.end.index {
@@ -76,7 +77,7 @@ impl Disk {
     }
 }
 
-/// Who was a member where a snapshot begins.
+/// The membership at a snapshot's start.
 pub(super) fn membership_of(snapshot: &Snapshot) -> Membership {
     let membership = snapshot.layout.membership(&snapshot.image).expect("it is whole");
     membership.expect("it is a cluster's")
@@ -90,7 +91,7 @@ pub(super) fn reached_by(begins_with: Reached, entries: &[LogEntry]) -> Reached 
     entries.last().map_or(begins_with, reached)
 }
 
-/// A snapshot, and what came behind its beginning.
+/// The state of a snapshot with the following entries applied.
 pub(super) fn state_of(snapshot: &Snapshot, entries: &[LogEntry], cores: usize) -> State {
     let state = load(snapshot, cores).expect("it is whole");
     let batches = entries.iter().filter(|entry| entry.kind == EntryKind::Normal);

@@ -1,11 +1,11 @@
-//! Each seed's own mix: what clients ask, how bad network, disks and clocks are, and what else
-//! goes wrong.
+//! The parameters that each seed draws: request weights, and the fault rates of network, disks and
+//! clocks.
 
 use super::super::random::Random;
 use super::bugs::Bug;
 use super::network::Weather;
 
-/// What a nemesis may do, and how often: weights, 0 for never.
+/// The weight of each nemesis action; 0 disables it.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Disasters {
     pub(super) crash: usize,
@@ -49,49 +49,49 @@ pub(super) const KINDS: usize = 12;
 #[derive(Debug, Clone)]
 pub(super) struct Swarm {
     pub(super) members: usize,
-    /// Further ones, that may join.
+    /// Additional members that may join.
     pub(super) spares: usize,
     pub(super) cores_max: usize,
     pub(super) weather: Weather,
     pub(super) disasters: Disasters,
-    /// At most so long between two disasters.
+    /// The longest time between two faults.
     pub(super) calm_us: usize,
-    /// How long things go wrong.
+    /// The length of the fault phase.
     pub(super) trouble_us: u64,
     pub(super) clients: usize,
     pub(super) watchers: usize,
-    /// Between an answer and the next request, at most.
+    /// The longest time between a response and the next request.
     pub(super) think_us: usize,
     pub(super) patience_us: u64,
-    /// What is asked: see `requests`.
+    /// The weight of each request kind; see `requests`.
     pub(super) asked: [usize; KINDS],
     pub(super) keys: usize,
     pub(super) value_bytes: usize,
     pub(super) ttl_max: usize,
-    /// How long a write to a disk takes, at most; and while the disk is slow.
+    /// The longest disk write, normally and on a slow disk.
     pub(super) write_us: usize,
     pub(super) slow_write_us: usize,
-    /// How much faster or slower than the true time clocks run, in parts per million.
+    /// The largest clock drift, in parts per million.
     pub(super) drift_ppm: usize,
     pub(super) ring_bytes: usize,
     pub(super) checkpoint_seconds: i64,
-    /// What a process does in one go.
+    /// The most tasks that a process runs per event.
     pub(super) burst: usize,
     pub(super) pre_vote: bool,
     pub(super) lease_reads: bool,
-    /// Bounds of raft, small, so that they are met.
+    /// Raft's limits, small enough to be reached.
     pub(super) message_bytes: usize,
     pub(super) cache_bytes: usize,
     pub(super) part_bytes: usize,
     pub(super) inflight_messages: usize,
-    /// Of the log behind a snapshot, before another one is taken.
+    /// Log bytes after which another snapshot is taken.
     pub(super) snapshot_bytes: u64,
-    /// Of a log's segments.
+    /// The size of log segments.
     pub(super) segment_bytes: u64,
 }
 
 impl Swarm {
-    /// `members`: so many, or as many as the seed draws.
+    /// Draws the parameters. `members` fixes the member count.
     pub(super) fn draw(random: &mut Random, members: Option<usize>, bug: Option<Bug>) -> Swarm {
         let mut asked = [0; KINDS];
         for weight in &mut asked {
@@ -142,7 +142,7 @@ impl Swarm {
             bug.provoke(&mut swarm);
         }
         if swarm.lease_reads {
-            // A lease of leadership assumes that processes run, and clocks too.
+            // Leader leases assume that processes and clocks keep running.
             swarm.disasters.pause = 0;
         }
         swarm

@@ -1,4 +1,4 @@
-//! Between the plain words of histories and those of the engine.
+//! Converts between the types of histories and those of the engine.
 
 use bytes::Bytes;
 use mainstay_engine::Record;
@@ -14,7 +14,7 @@ use crate::linearizability::history::{
     Transaction, Version,
 };
 
-/// `previous`: whether to ask for what was there before.
+/// Converts a request. `previous` requests the previous values.
 pub(super) fn to_engine(request: &Request, previous: bool) -> Asked {
     match request {
         Request::Read(read) => Asked::Range(range_request(read)),
@@ -85,7 +85,7 @@ fn compare(compare: &Compare) -> request::Compare {
     }
 }
 
-/// The answer to a request that was made by [`to_engine`]; `None` for one to something else.
+/// Converts the response to a request from [`to_engine`]. Returns `None` for other responses.
 pub(super) fn response(answer: &Answer, previous: bool) -> Option<Response> {
     match answer {
         Answer::Range(found) => Some(Response::Read(Found {
@@ -142,7 +142,7 @@ pub(super) fn seen(record: &Record) -> Seen {
     }
 }
 
-/// What lived before a change, as it says.
+/// The previous version that a change reports.
 pub(super) fn before(change: &Change) -> Option<&Record> {
     change.previous.as_ref()
 }

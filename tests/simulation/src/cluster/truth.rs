@@ -1,5 +1,4 @@
-//! What the members agreed on, entry by entry: the first that shows an entry as committed says what it
-//! is, and every other one has to say the same.
+//! The committed log. The first member to commit an entry defines it, and all others must agree.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,24 +21,24 @@ struct Entry {
 pub(super) struct Truth {
     pub(super) model: Model,
     entries: BTreeMap<u64, Entry>,
-    /// What watchers have to see.
+    /// The events that watchers must receive.
     changes: BTreeMap<Number, Vec<Seen>>,
-    /// Clients asked for the end of these leases, first at this time.
+    /// The time of the first revoke request for each lease.
     pub(super) revokes: BTreeMap<LeaseId, u64>,
-    /// No lease ends earlier by itself, microseconds.
+    /// The earliest time at which each lease may expire, in microseconds.
     deadlines: BTreeMap<LeaseId, u64>,
     pub(super) ended: Vec<LeaseEnd>,
     pub(super) expired: usize,
     pub(super) compared: usize,
     pub(super) compactions: usize,
-    /// Where the newest snapshot ends that took the place of a member's state: that member may know
-    /// nothing of what was before, and says that it is compacted.
+    /// The end of the newest installed snapshot. The installing member may report earlier revisions
+    /// as compacted.
     pub(super) installed: Revision,
     /// Documents that were ever put.
     pub(super) documents: BTreeSet<Vec<u8>>,
 }
 
-/// A lease ended, for one reason or the other: not before this time.
+/// A revoked or expired lease, and the earliest time of its end.
 pub(super) struct LeaseEnd {
     pub(super) id: LeaseId,
     pub(super) since_us: u64,
@@ -54,7 +53,7 @@ impl Truth {
         self.model.revision
     }
 
-    /// A member shows a batch as committed. `drift_ppm`: by how much clocks run wrong.
+    /// Records a batch that a member committed. `drift_ppm` is the largest clock drift.
     pub(super) fn committed(&mut self, member: u64, batch: &Batch, now_us: u64, drift_ppm: u64) {
         let items = logged(batch);
         if self.entries.contains_key(&batch.index) {
@@ -68,7 +67,7 @@ impl Truth {
         self.note(batch, items, ended, now_us, drift_ppm);
     }
 
-    /// A member found in its log that this was committed. Perhaps nobody has shown it yet.
+    /// Records a batch that a member recovered as committed, possibly before anyone observed it.
     pub(super) fn recovered(&mut self, member: u64, batch: &Batch, now_us: u64, drift_ppm: u64) {
         let items = logged(batch);
         if self.entries.contains_key(&batch.index) {
@@ -116,7 +115,7 @@ impl Truth {
         ended.into_iter().for_each(|id| self.lease_ended(id, now_us));
     }
 
-    /// What a member says lived before each change is what lived.
+    /// Checks the previous version that a member reports for each change.
     fn check_previous(&self, member: u64, batch: &Batch) {
         for item in &batch.items {
             let Item::Effect(effect) = item else { continue };
@@ -151,7 +150,7 @@ impl Truth {
         }
     }
 
-    /// A client was told that a lease has this time from when it asked.
+    /// Records a keep-alive: the lease lasts at least `ttl` from when it was sent.
     pub(super) fn renewed(&mut self, id: LeaseId, asked_us: u64, ttl: i64, drift_ppm: u64) {
         let renewed = asked_us + lasting_us(ttl, drift_ppm);
         if let Some(deadline) = self.deadlines.get_mut(&id) {
@@ -175,7 +174,7 @@ impl Truth {
         self.ended.push(LeaseEnd { id, since_us });
     }
 
-    /// Whether a member's records are what lives at its revision.
+    /// Checks that a member's records are the live keys at its revision.
     pub(super) fn check_state(&self, member: u64, mut records: Vec<Record>, revision: Revision) {
         records.retain(|record| !record.is_tombstone());
         records.sort_by(|left, right| left.key().cmp(right.key()));
@@ -187,14 +186,14 @@ impl Truth {
         }
     }
 
-    /// For the check of watches.
+    /// The input of the watch checker.
     pub(super) fn of_watches(&self) -> watch_history::Truth {
         let changes = self.changes.clone();
         let compacted = self.model.compacted.max(self.installed);
         watch_history::Truth { changes, start: Vec::new(), compacted }
     }
 
-    /// For the check of operations.
+    /// The input of the linearizability checker.
     pub(super) fn seen(&self) -> Vec<(Number, Seen)> {
         let changes = self.changes.iter();
         changes.flat_map(|(at, all)| all.iter().map(|seen| (*at, seen.clone()))).collect()
@@ -205,14 +204,14 @@ impl Truth {
     }
 }
 
-/// How long a lease lasts at least, however wrong a leader's clock runs.
+/// The shortest true duration of a TTL, given the clock drift.
 fn lasting_us(ttl: i64, drift_ppm: u64) -> u64 {
     let ttl_us = u64::try_from(ttl).unwrap_or(0) * 1_000_000;
     // Clocks count whole milliseconds.
     (ttl_us * 1_000_000 / (1_000_000 + drift_ppm)).saturating_sub(2_000)
 }
 
-/// Deletions come back as the effects that they stand for, by key.
+/// Compares entries. A deletion is recovered as its effects, in key order.
 fn same(found: &[Logged], expected: &[Logged]) -> bool {
     let sorted = |records: &[Record]| {
         let mut records = records.to_vec();

@@ -1,5 +1,4 @@
-//! Watchers: clients that write down what they see, and go on at another member when theirs is
-//! gone.
+//! Simulated watchers, which record their events and resume on another member when theirs fails.
 
 use bytes::Bytes;
 use mainstay_engine::StoreError;
@@ -29,9 +28,9 @@ struct Place {
 pub(super) struct Watcher {
     watch: Watch,
     place: Option<Place>,
-    /// The first revision that it was not told of.
+    /// The first revision that it has not received.
     next: Revision,
-    /// It was woken, or never told to wait.
+    /// It may have events to poll.
     awake: bool,
     ended: bool,
 }
@@ -55,7 +54,7 @@ impl World {
         }
     }
 
-    /// A watcher has its turn.
+    /// Runs one step of a watcher.
     pub(super) fn watch(&mut self, watcher: usize) {
         if self.watchers[watcher].ended {
             return;
@@ -74,13 +73,13 @@ impl World {
             }
             self.poll(watcher, place);
         }
-        // Nobody wakes it for what it does not want to see: it asks how far it is.
+        // Filtered events do not wake it, so it requests progress.
         if !self.watchers[watcher].ended {
             self.take_progress(watcher, place);
         }
     }
 
-    /// Begins, or goes on, at some member.
+    /// Starts or resumes the watch on a random member.
     fn subscribe(&mut self, number: usize, old: Option<Place>) {
         if let Some(Place { member, core, id, .. }) = old {
             self.machine(member).replicas[core].unsubscribe(id);
@@ -123,7 +122,7 @@ impl World {
         }
     }
 
-    /// Takes what there is for a watcher.
+    /// Polls a watcher's next message.
     fn poll(&mut self, number: usize, place: Place) {
         let max_bytes = [1, 300, 100_000][self.random.below(3)];
         let Place { member, core, id, .. } = place;
@@ -151,7 +150,7 @@ impl World {
         }
     }
 
-    /// Looks up which versions lived before.
+    /// Looks up the previous versions.
     fn complete(&mut self, member: u64, from_log: FromLog) -> WatchBatch {
         let FromLog { mut batch, previous_missing } = from_log;
         let compacted = self.machine(member).shared.compacted_revision().max(1);
@@ -195,7 +194,7 @@ impl World {
         watcher.next = watcher.next.max(batch.revision + 1);
     }
 
-    /// What a watcher may be told to have seen.
+    /// Records a progress notification.
     fn take_progress(&mut self, number: usize, place: Place) {
         let Place { member, core, id, .. } = place;
         let Some(mut synced) = self.machine(member).replicas[core].hub().synced_revision(id) else {
@@ -220,7 +219,7 @@ impl World {
         }
     }
 
-    /// What those lack who have not seen everything.
+    /// Describes the watchers that lag behind.
     pub(super) fn complain_of_watchers(&mut self) -> String {
         let newest = self.truth.revision();
         let behind = self.watchers.iter().filter(|one| !one.ended && one.next <= newest);
@@ -234,7 +233,7 @@ impl World {
         behind.map(tell).collect::<Vec<String>>().join("; ")
     }
 
-    /// Whether everybody who watches has seen everything.
+    /// Whether all watchers have received all events.
     pub(super) fn watchers_are_done(&self) -> bool {
         let newest = self.truth.revision();
         self.watchers.iter().all(|watcher| watcher.ended || watcher.next > newest)

@@ -1,4 +1,4 @@
-//! Members, their clients and time, in one thread: a queue of events, drawn in order.
+//! The simulated cluster: members, clients and time, driven by one event queue.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -19,25 +19,25 @@ use super::truth::Truth;
 use super::watchers::Watcher;
 use crate::linearizability::History;
 
-/// A process: it is gone when its member has had another life.
+/// Identifies one run of a member's process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Life {
     pub(super) member: u64,
     pub(super) life: u32,
 }
 
-/// What happens next.
+/// A scheduled event.
 pub(super) enum Event {
-    /// A process does some of what it has to do.
+    /// A process runs some of its pending work.
     Act(Life),
-    /// Its timers: half a second, and raft's.
+    /// The half-second tick, and Raft's tick.
     Tick(Life),
     RaftTick(Life),
-    /// A write to its disk ends.
+    /// A disk write completes.
     Written(Life, u64),
     EntriesRead(Life, EntriesWanted),
     SnapshotRead(Life, Box<SnapshotWanted>),
-    /// It looks after its snapshots.
+    /// The next snapshot step.
     Keep(Life),
     Install(Life, Box<Install>),
     Start {
@@ -48,7 +48,7 @@ pub(super) enum Event {
         to: u64,
         message: Box<PeerMessage>,
     },
-    /// Whoever waits for the answer to a forwarded request is told that there will be none.
+    /// The sender of a forwarded request learns that it will get no response.
     Broken {
         from: Life,
         number: u64,
@@ -78,7 +78,7 @@ pub(super) enum Event {
 }
 
 impl Event {
-    /// The process that has to run for this to happen.
+    /// The member that must be running for this event.
     fn subject(&self) -> Option<u64> {
         match self {
             Event::Act(life)
@@ -97,18 +97,18 @@ impl Event {
     }
 }
 
-/// Who asked a member's core something.
+/// The sender of a request to a core.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Asker {
     Client {
         client: usize,
         number: u64,
     },
-    /// Whoever takes a snapshot.
+    /// The snapshot writer.
     Keeper {
         draft: u64,
     },
-    /// Whoever makes things go wrong, or operates the cluster. Does not wait.
+    /// The nemesis or an operator. It does not wait for the response.
     Operator,
 }
 
@@ -126,7 +126,7 @@ pub(super) struct World {
     pub(super) watchers: Vec<Watcher>,
     pub(super) history: History,
     pub(super) truth: Truth,
-    /// The hash of each revision, as the first member said that was asked.
+    /// The first hash reported for each revision.
     pub(super) hashes: HashMap<Revision, u64>,
     pub(super) next_number: u64,
     pub(super) next_value: u64,
@@ -203,7 +203,7 @@ impl World {
         self.queue.insert((self.now_us + delay_us, self.sequence), event);
     }
 
-    /// Lets everything happen that happens before a time.
+    /// Runs all events up to `until_us`.
     pub(super) fn run_until(&mut self, until_us: u64) {
         while self.queue.first_key_value().is_some_and(|((at, _), _)| *at <= until_us) {
             self.run_one();
@@ -241,7 +241,7 @@ impl World {
         }
     }
 
-    /// A core answers somebody.
+    /// Routes a core's response to its requester.
     pub(super) fn answer(&mut self, member: u64, core: usize, token: Token, told: Outcome) {
         let asker = self.machine(member).asked.remove(&(core, token));
         match asker {
@@ -250,11 +250,11 @@ impl World {
             }
             Some(Asker::Keeper { draft }) => self.slice_taken(member, draft, told),
             Some(Asker::Operator) => self.log(|| format!("{member} answers an operator: {told:?}")),
-            None => panic!("nobody asked, and {told:?} is the answer"),
+            None => panic!("response without a request: {told:?}"),
         }
     }
 
-    /// Asks a core of a member that is up.
+    /// Sends a request to a core of a running member.
     pub(super) fn ask(&mut self, member: u64, core: usize, request: Request, asker: Asker) {
         let machine = self.machine(member);
         let token = machine.next_token;

@@ -1,5 +1,5 @@
-//! What answers and watchers betray of revisions whose makers are not known: the search for these
-//! tries little that could not be.
+//! What responses and watch events reveal about revisions with unknown writers. It prunes the
+//! search for those writers.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -12,7 +12,7 @@ use super::state::State;
 #[derive(Debug, Default)]
 pub(super) struct Evidence {
     changes: BTreeMap<Revision, Vec<Seen>>,
-    /// By key: behind the first and up to the second revision nothing changed it.
+    /// Per key, the ranges `(from, to]` of revisions in which it did not change.
     quiet: HashMap<Bytes, Vec<(Revision, Revision)>>,
 }
 
@@ -43,7 +43,7 @@ impl Evidence {
                     Effect::Deleted { previous: Some(versions), .. } => versions,
                     _ => &[],
                 });
-                // What an earlier action of the same transaction put has its own revision.
+                // A version written earlier in the same transaction has the transaction's revision.
                 let versions = versions.filter(|version| version.mod_revision <= before);
                 versions.for_each(|version| self.lived(version, before));
             }
@@ -51,7 +51,7 @@ impl Evidence {
         }
     }
 
-    /// Somebody saw this version at a revision.
+    /// Records that this version was live at revision `at`.
     fn lived(&mut self, version: &Version, at: Revision) {
         self.change(version.mod_revision, Seen::Put(version.clone()));
         let quiet = self.quiet.entry(version.key.clone()).or_default();
@@ -69,16 +69,15 @@ impl Evidence {
         }
     }
 
-    /// The newest revision that anybody saw.
+    /// The newest observed revision.
     pub(super) fn newest(&self) -> Revision {
         self.changes.last_key_value().map_or(0, |(revision, _)| *revision)
     }
 
-    /// Whether nothing speaks against these keys having changed at a revision, after which the store
-    /// is in this state.
+    /// Checks that a change of these keys at `revision`, resulting in `state`, fits the evidence.
     ///
     /// # Errors
-    /// What does.
+    /// The contradicting observation.
     pub(super) fn allows(
         &self,
         revision: Revision,

@@ -1,8 +1,9 @@
-//! Keys that nothing changes together, each group by itself: a history can have an order only if that of every
-//! group has one (Herlihy and Wing, "Linearizability", on locality). One of few keys is searched to its end where
-//! the whole has too many orders to try.
+//! Splits a history into groups of keys that no transaction connects. A history is linearizable
+//! only if each group is (locality; Herlihy and Wing, "Linearizability"). A small group can be
+//! searched exhaustively where the whole history has too many orders.
 //!
-//! A transaction joins all of its keys. A read joins none: it saw one revision, and so did each part of it.
+//! A transaction connects all its keys. A read connects none, because each part of it saw the same
+//! revision.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +14,7 @@ use super::history::{
     Transaction,
 };
 
-/// What is known of some keys, with the floor of each operation.
+/// The history of some keys, with the floor of each operation.
 #[derive(Debug, Default)]
 pub(super) struct Group {
     pub(super) keys: BTreeSet<Bytes>,
@@ -21,7 +22,7 @@ pub(super) struct Group {
     pub(super) floors: Vec<Revision>,
 }
 
-/// Which keys belong together: each has another one of its group, or itself.
+/// Disjoint sets of keys: each key maps to another of its set, or to itself.
 struct Joined {
     of: BTreeMap<Bytes, Bytes>,
 }
@@ -44,7 +45,7 @@ impl Joined {
     }
 }
 
-/// Every key that a history speaks of by its name, with the leases that it had.
+/// Every key that the history names, with the leases that it had.
 fn known_keys(history: &History) -> BTreeMap<Bytes, BTreeSet<i64>> {
     let mut known: BTreeMap<Bytes, BTreeSet<i64>> = BTreeMap::new();
     let mut note = |key: &Bytes, lease: i64| {
@@ -81,7 +82,7 @@ fn known_keys(history: &History) -> BTreeMap<Bytes, BTreeSet<i64>> {
     known
 }
 
-/// All keys that a transaction may look at or change.
+/// All keys that a transaction may read or change.
 fn touched(transaction: &Transaction, known: &BTreeMap<Bytes, BTreeSet<i64>>) -> BTreeSet<Bytes> {
     let mut touched: BTreeSet<Bytes> =
         transaction.compares.iter().map(|compare| compare.key.clone()).collect();
@@ -97,7 +98,7 @@ fn touched(transaction: &Transaction, known: &BTreeMap<Bytes, BTreeSet<i64>>) ->
     touched
 }
 
-/// The part of an answer that is about some keys; `None` where a part says nothing.
+/// Restricts a read's response to `keys`. Returns `None` if the restriction carries no information.
 fn part(operation: &Operation, read: &Read, keys: &BTreeSet<Bytes>) -> Option<Operation> {
     let Outcome::Answered { returned, response: Response::Read(found) } = &operation.outcome else {
         return None;
@@ -156,7 +157,7 @@ pub(super) fn groups(history: &History, floors: &[Revision]) -> Vec<Group> {
     groups.into_values().collect()
 }
 
-/// The revisions of which it is known who made them.
+/// The revisions with a known writer.
 pub(super) fn claimed(history: &History) -> BTreeSet<Revision> {
     let written = history.operations.iter().filter_map(|operation| match &operation.outcome {
         Outcome::Answered { response, .. } if response.wrote() => Some(response.revision()),

@@ -1,4 +1,4 @@
-//! What clients asked of a store, when, and what they were told: plain data.
+//! The history of a store's clients as plain data: requests, responses and their times.
 
 use bytes::Bytes;
 
@@ -11,7 +11,7 @@ pub type Lease = i64;
 /// One request of one client.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Operation {
-    /// For the reader of a complaint alone.
+    /// Used only in violation messages.
     pub client: u64,
     /// When it was sent, in any unit that all operations of a history share.
     pub invoked: u64,
@@ -22,22 +22,22 @@ pub struct Operation {
 /// How an operation ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
-    /// `returned`: when, no earlier than it was invoked.
+    /// `returned` is the time of the response, no earlier than `invoked`.
     Answered { returned: u64, response: Response },
-    /// It may have been done, may be done later, or never.
+    /// It may have taken effect, may do so later, or never.
     Unknown,
-    /// The store said that it did nothing.
+    /// The store reported that it had no effect.
     Refused,
 }
 
-/// What was asked.
+/// A request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Request {
     Read(Read),
     Transact(Transaction),
 }
 
-/// A read of its own.
+/// A read outside a transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Read {
     pub keys: Keys,
@@ -45,7 +45,7 @@ pub struct Read {
     pub revision: Revision,
     /// At most so many versions; 0 for all.
     pub limit: usize,
-    /// The answer has no versions, their number alone.
+    /// Return only the number of keys.
     pub count_only: bool,
     /// May be stale.
     pub serializable: bool,
@@ -109,12 +109,12 @@ pub enum Action {
         lease: Lease,
     },
     Delete(Keys),
-    /// The lease ends, and all that is attached to it.
+    /// Ends a lease and deletes its keys.
     EndLease(Lease),
 }
 
-/// A condition on one key. One that does not exist counts as version, revisions and lease 0, and
-/// has no value that any comparison holds for.
+/// A condition on one key. For a missing key, version, revisions and lease are 0, and every value
+/// comparison fails.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Compare {
     pub key: Bytes,
@@ -139,7 +139,7 @@ pub enum Target {
     Lease(Lease),
 }
 
-/// What came back.
+/// A response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Response {
     Read(Found),
@@ -147,7 +147,7 @@ pub enum Response {
 }
 
 impl Response {
-    /// The store's revision as the answer says.
+    /// The store's revision in the response header.
     pub fn revision(&self) -> Revision {
         match self {
             Response::Read(found) => found.revision,
@@ -155,7 +155,7 @@ impl Response {
         }
     }
 
-    /// Whether it says that something changed: `revision` is that change's own, then.
+    /// Whether it reports a change. If so, `revision` is the revision of that change.
     pub fn wrote(&self) -> bool {
         let Response::Transact(done) = self else { return false };
         done.results.iter().any(|result| match result {
@@ -169,9 +169,9 @@ impl Response {
 /// What a read found.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Found {
-    /// The store's, not the one that was asked for.
+    /// The store's revision, not the requested one.
     pub revision: Revision,
-    /// By key.
+    /// In key order.
     pub versions: Vec<Version>,
     /// How many there are without the limit.
     pub count: usize,
@@ -191,7 +191,7 @@ pub enum Effect {
     Got {
         versions: Vec<Version>,
     },
-    /// `previous`: what was there before, if the client wanted to know.
+    /// `previous` is the previous version, if it was requested.
     Put {
         previous: Option<Option<Version>>,
     },
@@ -213,22 +213,23 @@ pub struct Version {
     pub lease: Lease,
 }
 
-/// What watchers saw of a revision. It need not be all of it.
+/// A change that a watcher observed. A revision may have further changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Seen {
     Put(Version),
     Deleted(Bytes),
 }
 
-/// Everything that is known of a stretch of a store's life.
+/// Everything recorded about a store during some period.
 #[derive(Debug, Clone, Default)]
 pub struct History {
     /// In any order.
     pub operations: Vec<Operation>,
     /// The store's revision before any of them: 1 for a new one.
     pub start_revision: Revision,
-    /// What lived there.
+    /// The live keys at that revision.
     pub start: Vec<Version>,
-    /// What watchers saw, by revision. Not needed, but it decides what answers leave open.
+    /// Changes observed by watchers, by revision. Optional; they resolve what responses leave
+    /// ambiguous.
     pub seen: Vec<(Revision, Seen)>,
 }

@@ -1,12 +1,10 @@
-//! Whether a history of requests and answers could come from one store that does one thing after the
-//! other, each between its question and its answer. Plain data in, a verdict out: simulations and tests
-//! of real processes use the same.
+//! A linearizability checker over plain data, shared by simulations and tests of real processes.
 //!
-//! Every change has a revision of its own, and every answer names one. So the order is known, except for
-//! operations without an answer: each revision that nobody claims must have been made by one of
-//! these, and a search with remembered dead ends (Wing and Gong, "Testing and verifying concurrent
-//! objects"; Lowe, "Testing for linearizability") finds by which. When that has too many orders to try, keys
-//! that no transaction joins are looked at apart.
+//! Every change has its own revision, and every response names one. So the order is known except
+//! for operations without a response: each unclaimed revision must have been written by one of
+//! them. A search with memoized dead ends finds the assignment (Wing and Gong, "Testing and
+//! verifying concurrent objects"; Lowe, "Testing for linearizability"). If there are too many
+//! orders, groups of keys that no transaction connects are checked separately.
 
 mod evidence;
 mod groups;
@@ -21,20 +19,21 @@ pub use history::History;
 use history::Revision;
 use replay::Replay;
 
-/// What came out.
+/// The result of a check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
     Linearizable,
-    /// No order explains every answer: this is in the way.
+    /// No order explains every response, for this reason.
     Violation(String),
-    /// The search was given up.
+    /// The search reached its step limit.
     Undecided(String),
 }
 
-/// Steps that are enough for everything but histories in which hardly anything was answered.
+/// A step limit that suffices unless almost no operation got a response.
 pub const STEPS_MAX: usize = 1_000_000;
 
-/// Checks a history, in no more than so many steps of a search: one of the whole, and if need be one of each group of keys.
+/// Checks a history. `steps_max` limits the search of the whole and, if needed, of each group of
+/// keys.
 pub fn check(history: &History, steps_max: usize) -> Verdict {
     let floors = match order::floors(history) {
         Ok(floors) => floors,

@@ -1,13 +1,12 @@
-//! What revisions and times say without looking at any content: who was told of a revision before
-//! somebody else asked.
+//! Real-time order checks that use only revisions and times.
 
 use super::history::{History, Operation, Outcome, Request, Revision};
 
-/// The greatest revision that somebody had been told of when each operation was sent, in the order of
-/// the history. What changes something has to come behind it, what reads may not be before it.
+/// For each operation, the greatest revision returned to any client before it was sent. A write
+/// must have a greater revision, a linearizable read at least this one.
 ///
 /// # Errors
-/// Two changes have one revision, or an answer is older than one that was there before it was asked.
+/// Two writes have the same revision, or a response is stale.
 pub(super) fn floors(history: &History) -> Result<Vec<Revision>, String> {
     unique(history)?;
     let operations = &history.operations;

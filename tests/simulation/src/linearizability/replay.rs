@@ -1,5 +1,5 @@
-//! Does a history once more, revision by revision. Which operation made a revision is mostly known
-//! from its answer; what is left are those without an answer, among which a search finds.
+//! Replays a history revision by revision. Responses identify the writers of most revisions; a
+//! search assigns the rest to operations without a response.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
@@ -8,10 +8,10 @@ use super::evidence::Evidence;
 use super::history::{History, Operation, Outcome, Request, Revision};
 use super::state::State;
 
-/// What is known to belong to a revision.
+/// The operations known to belong to a revision.
 #[derive(Default)]
 struct Slot {
-    /// The operation whose answer says that it made this revision.
+    /// The operation whose response claims this revision.
     write: Option<usize>,
     /// Those that saw the store at this revision.
     reads: Vec<usize>,
@@ -24,11 +24,11 @@ struct Choice {
     used: Used,
     /// Operations that were not tried yet.
     left: Vec<usize>,
-    /// It was not tried yet that somebody else made it, who is not in this history.
+    /// Attributing it to a writer outside this history is still untried.
     may_be_of_others: bool,
 }
 
-/// Which of the operations without an answer have had their place.
+/// The set of operations without a response that have been assigned a revision.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Default)]
 struct Used(Vec<u64>);
 
@@ -50,14 +50,14 @@ pub(super) struct Replay<'a> {
     floors: &'a [Revision],
     evidence: Evidence,
     slots: BTreeMap<Revision, Slot>,
-    /// Operations without an answer.
+    /// Operations without a response.
     unknown: Vec<usize>,
-    /// Of a history that is part of another one: the revisions of which that one knows who made them.
+    /// For a partial history, the revisions with a known writer in the whole one.
     claimed: Option<&'a BTreeSet<Revision>>,
     state: State,
     used: Used,
     choices: Vec<Choice>,
-    /// From where no way led to the end.
+    /// Memoized dead ends.
     failed: HashSet<(Revision, Used, State)>,
     steps_left: usize,
     /// The newest revision that could not be explained, and why.
@@ -107,12 +107,12 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// Others changed other keys meanwhile, at these revisions and perhaps at some that nobody claims.
+    /// Allows for writes to other keys, at the `claimed` revisions and possibly at unclaimed ones.
     pub(super) fn among_others(self, claimed: &'a BTreeSet<Revision>) -> Replay<'a> {
         Replay { claimed: Some(claimed), ..self }
     }
 
-    /// Looks for an order of everything that explains every answer.
+    /// Searches for an order that explains every response.
     pub(super) fn run(mut self) -> Verdict {
         let start = self.history.start_revision;
         let newest = self.slots.last_key_value().map_or(start, |(revision, _)| *revision);
@@ -151,7 +151,7 @@ impl<'a> Replay<'a> {
         Verdict::Linearizable
     }
 
-    /// The state moves on by an operation whose answer is known.
+    /// Applies an operation with a known response.
     fn known(&mut self, number: usize, revision: Revision) -> Result<(), String> {
         let operation = &self.history.operations[number];
         let Outcome::Answered { response, .. } = &operation.outcome else {
@@ -166,7 +166,7 @@ impl<'a> Replay<'a> {
             .map_err(|wrong| format!("{wrong}, and it was made by {operation:?}"))
     }
 
-    /// The state moves on by the first operation without an answer that could have made a revision.
+    /// Applies the first operation without a response that could have written `revision`.
     fn choose(&mut self, revision: Revision) -> Result<(), String> {
         let key = (revision, self.used.clone(), self.state.clone());
         if self.failed.contains(&key) {
@@ -215,7 +215,7 @@ impl<'a> Replay<'a> {
         Err(why)
     }
 
-    /// Takes the newest choice that can be made in another way. Gives the revision to go on with.
+    /// Backtracks to the newest choice with an alternative. Returns the revision to continue at.
     fn back(&mut self) -> Option<Revision> {
         while let Some(choice) = self.choices.last() {
             let revision = choice.revision;
@@ -236,13 +236,13 @@ impl<'a> Replay<'a> {
         None
     }
 
-    /// Whether everything that saw this revision saw this state.
+    /// Checks every read of this revision against the current state.
     fn check_reads(&mut self, revision: Revision) -> Result<(), String> {
         let Some(slot) = self.slots.get(&revision) else { return Ok(()) };
         for &number in &slot.reads {
             let operation = &self.history.operations[number];
             let Outcome::Answered { response, .. } = &operation.outcome else { continue };
-            // It changes nothing, or the answer is wrong.
+            // A read leaves the state unchanged, or its response is wrong.
             let step = self.state.step(&operation.request, response, revision);
             step.map_err(|wrong| format!("{wrong}\nat revision {revision}: {operation:?}"))?;
         }

@@ -1,4 +1,4 @@
-//! The store as one map: what an operation does to it, in the plainest way.
+//! A naive model of the store as one map.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -10,7 +10,7 @@ use super::history::{
     Target, Transaction, Version,
 };
 
-/// What lives.
+/// The live keys.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Default)]
 pub(super) struct State {
     versions: BTreeMap<Bytes, Version>,
@@ -26,7 +26,7 @@ impl State {
         self.versions.get(key)
     }
 
-    /// All that live of these keys, by key.
+    /// The live versions of these keys, in key order.
     pub(super) fn find(&self, keys: &Keys) -> Vec<Version> {
         self.in_range(keys).cloned().collect()
     }
@@ -43,11 +43,11 @@ impl State {
         self.versions.range::<Bytes, _>(range).map(|(_, version)| version).filter(move |_| !empty)
     }
 
-    /// Does a request, `revision` being its own if it changes anything, and checks the answer to it.
-    /// Gives the keys that changed.
+    /// Applies a request, at `revision` if it writes, and checks its response. Returns the changed
+    /// keys.
     ///
     /// # Errors
-    /// What the answer should have been.
+    /// Describes the expected response.
     pub(super) fn step(
         &mut self,
         request: &Request,
@@ -86,10 +86,10 @@ impl State {
         (holds, if holds { success } else { failure })
     }
 
-    /// Checks what a read found, if this is the state that it asked for.
+    /// Checks a read's result against this state.
     ///
     /// # Errors
-    /// What it should have found.
+    /// Describes the expected result.
     pub(super) fn check_read(&self, read: &Read, found: &Found) -> Result<(), String> {
         let lived: Vec<&Version> = self.in_range(&read.keys).collect();
         if found.count != lived.len() {
@@ -102,7 +102,7 @@ impl State {
         same_versions(&found.versions, &lived[..lived.len().min(limit)])
     }
 
-    /// Does a transaction. Gives the keys that it changed, and the answer to it.
+    /// Applies a transaction. Returns the changed keys and the response.
     pub(super) fn transact(
         &mut self,
         transaction: &Transaction,
@@ -187,7 +187,7 @@ impl State {
     }
 }
 
-/// Whether an answer is the one that it should be, as far as it says anything.
+/// Checks a response against the expected one, ignoring what it omits.
 fn same_done(done: &Done, expected: &Done) -> Result<(), String> {
     if done.succeeded != expected.succeeded {
         return Err(format!("whether it succeeded: it should be {}", expected.succeeded));

@@ -1,4 +1,4 @@
-//! Histories of a store that does what it should pass; each kind of mistake is found.
+//! Histories of a correct store pass, and each kind of anomaly is detected.
 
 use bytes::Bytes;
 
@@ -12,7 +12,7 @@ use crate::random::Random;
 
 const KEYS: usize = 4;
 
-/// A store of our own that does one thing after the other, and its clients.
+/// A sequential reference store with its clients.
 struct Store {
     random: Random,
     state: State,
@@ -28,16 +28,16 @@ struct Store {
 enum Mistake {
     None,
     StaleRead,
-    /// As before, but with the newest revision in its header.
+    /// A stale read with the newest revision in its header.
     ForgedRead,
     LostWrite,
     SameRevision,
-    /// A write whose client was not answered is seen, and gone later.
+    /// An unacknowledged write is observed and later disappears.
     SeenAndGone,
-    /// A write whose client was not answered is done twice.
+    /// An unacknowledged write is applied twice.
     DoneTwice,
     RefusedAndDone,
-    /// A transaction answers as if its compare had held.
+    /// A transaction succeeds although its compare fails.
     CompareIgnored,
     RevisionSkipped,
 }
@@ -114,7 +114,7 @@ impl Store {
         }
     }
 
-    /// Does it now. Gives the answer.
+    /// Applies a request and returns its response.
     fn act(&mut self, request: &Request) -> Response {
         match request {
             Request::Read(read) => {
@@ -143,7 +143,7 @@ impl Store {
         }
     }
 
-    /// Nothing was done at the newest revision, after all.
+    /// Undoes the newest revision.
     fn undo(&mut self) {
         self.states.pop();
         self.state = self.states.last().expect("the first state stays").clone();
@@ -158,7 +158,7 @@ impl Store {
         Outcome::Answered { returned: self.now + 1, response }
     }
 
-    /// One client asks and is answered; others asked before and are answered later.
+    /// Runs one operation whose interval overlaps those of others.
     fn step(&mut self) {
         let request = self.request();
         self.now += 5;
@@ -177,7 +177,7 @@ impl Store {
         self.note(invoked, request, Outcome::Answered { returned, response });
     }
 
-    /// A quiet moment: everything before is answered, and nothing after has begun.
+    /// Advances time so that earlier and later operations do not overlap.
     fn pause(&mut self) {
         self.now += 100;
     }
@@ -295,7 +295,7 @@ fn every_kind_of_mistake_is_found() {
         Mistake::SameRevision,
         Mistake::CompareIgnored,
     ];
-    // Another operation without an answer may explain these, as far as clients can know.
+    // Another operation without a response can sometimes explain these.
     let mostly = [
         (Mistake::SeenAndGone, 90),
         (Mistake::DoneTwice, 90),
@@ -328,8 +328,8 @@ fn a_search_is_given_up_when_it_takes_too_long() {
     let results = vec![Effect::Put { previous: Some(None) }];
     let done = Done { revision: 22, succeeded: true, results };
     let response = Response::Transact(done);
-    // One of the twenty wrote this key already, so the answer is wrong; any order of them has to be
-    // tried to know that.
+    // One of the twenty wrote this key already, so the response is wrong, but proving it takes
+    // every order of them.
     history.operations.push(put(7, Outcome::Answered { returned: 9, response }));
     assert!(matches!(check(&history, 2_000), Verdict::Undecided(_)));
     history.operations.truncate(20);
@@ -370,7 +370,7 @@ fn what_watchers_saw_decides_what_answers_leave_open() {
     }
 }
 
-/// Neither key alone shows that something is wrong, and there are too many orders of all the others to try.
+/// Neither key alone shows the violation, and the other keys have too many orders to try.
 #[test]
 fn half_a_transaction_is_found_across_two_keys() {
     const OTHERS: i64 = 20;

@@ -1,6 +1,6 @@
-//! Whether watchers saw what they had to: plain data in, a complaint out. In order, nothing twice, nothing
-//! left out, the changes of one revision together, the version before as it was, and never told to
-//! have seen what they have not. Simulations and tests of real processes use the same.
+//! Checks watch streams over plain data, for simulations and tests of real processes: events are
+//! ordered, complete, not duplicated, grouped by revision and carry the right previous version, and
+//! progress notifications are never ahead.
 
 #[cfg(test)]
 mod tests;
@@ -11,41 +11,41 @@ use bytes::Bytes;
 
 use crate::linearizability::history::{Keys, Revision, Seen, Version};
 
-/// What was changed at each revision, by whatever is trusted most: a log, or a watcher of everything.
+/// The changes at each revision, from the most trusted source: a log, or a watcher of all keys.
 #[derive(Debug, Clone, Default)]
 pub struct Truth {
     /// The changes of a revision in their order.
     pub changes: BTreeMap<Revision, Vec<Seen>>,
-    /// What lived before the first of these.
+    /// The live keys before the first change.
     pub start: Vec<Version>,
-    /// Up to where history was forgotten in the end; 0 for not at all.
+    /// The final compaction revision, or 0.
     pub compacted: Revision,
 }
 
-/// What one client wanted to see, and what it was told, in order.
+/// One client's watch request and the messages that it received, in order.
 #[derive(Debug, Clone)]
 pub struct Watch {
     pub keys: Keys,
-    /// The first revision that it wanted to see.
+    /// The first requested revision.
     pub start_revision: Revision,
-    /// It wanted to know what was there before.
+    /// Previous versions were requested.
     pub previous: bool,
     pub no_put: bool,
     pub no_delete: bool,
     pub told: Vec<Told>,
 }
 
-/// What a watcher is told in one message.
+/// One message of a watch stream.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Told {
     Events(Vec<Event>),
     /// It has seen everything up to this revision.
     Progress(Revision),
-    /// Its connection broke, and it began again from this revision on, perhaps at another member.
+    /// The connection broke, and the client resumed from this revision, possibly on another member.
     Again {
         from: Revision,
     },
-    /// What it wants to see next was forgotten. It sees nothing more.
+    /// The next revision was compacted. The stream ends.
     Compacted(Revision),
 }
 
@@ -56,18 +56,18 @@ pub struct Event {
     pub previous: Option<Version>,
 }
 
-/// Checks what a watcher was told. `until`: it was given time to see everything up to here.
+/// Checks one watch stream. With `until`, it must be complete up to that revision.
 ///
 /// # Errors
-/// What was wrong first.
+/// The first violation.
 pub fn check(watch: &Watch, truth: &Truth, until: Option<Revision>) -> Result<(), String> {
     check_all(std::slice::from_ref(watch), truth, until)
 }
 
-/// Checks many watchers.
+/// Checks many watch streams.
 ///
 /// # Errors
-/// What was wrong first.
+/// The first violation.
 pub fn check_all(watches: &[Watch], truth: &Truth, until: Option<Revision>) -> Result<(), String> {
     let history = Versions::of(truth);
     for (number, watch) in watches.iter().enumerate() {
@@ -79,7 +79,7 @@ pub fn check_all(watches: &[Watch], truth: &Truth, until: Option<Revision>) -> R
     Ok(())
 }
 
-/// All versions of every key, oldest first; `None` for its end.
+/// All versions of every key, oldest first; `None` is a deletion.
 struct Versions(HashMap<Bytes, Vec<(Revision, Option<Version>)>>);
 
 impl Versions {
@@ -101,7 +101,7 @@ impl Versions {
         Versions(keys)
     }
 
-    /// What lived right before a revision.
+    /// The version that was live just before a revision.
     fn before(&self, key: &[u8], revision: Revision) -> Option<&Version> {
         let versions = self.0.get(key)?;
         let after = versions.partition_point(|(at, _)| *at < revision);
@@ -113,7 +113,7 @@ struct Cursor<'a> {
     watch: &'a Watch,
     truth: &'a Truth,
     history: &'a Versions,
-    /// The first revision that it was not told of.
+    /// The first revision that it has not received.
     next: Revision,
 }
 
@@ -126,7 +126,7 @@ impl Cursor<'_> {
                 Told::Again { from } if *from > self.next => {
                     return Err(format!("the client left out {} to {from}", self.next));
                 }
-                // What it saw already it sees again, if that is what it asks for.
+                // A client may resume at an earlier revision and receive events again.
                 Told::Again { from } => self.next = *from,
                 Told::Compacted(compacted) => {
                     let last = number + 1 == self.watch.told.len();

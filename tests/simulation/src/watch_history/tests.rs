@@ -1,4 +1,4 @@
-//! A short life of a store, and everything that a watcher of it may and may not be told.
+//! Valid and invalid watch streams for a short history.
 
 use super::*;
 
@@ -12,7 +12,7 @@ fn put(key: &str, create: Revision, at: Revision, count: i64) -> Seen {
     Seen::Put(version(key, create, at, count))
 }
 
-/// a at 2, b at 3, both at 4, b's end at 5, c at 6.
+/// Puts a at 2, b at 3 and both at 4; deletes b at 5; puts c at 6.
 fn truth() -> Truth {
     let changes = [
         (2, vec![put("a", 2, 2, 1)]),
@@ -55,7 +55,7 @@ fn what_a_watcher_may_be_told() {
         (vec![Told::Events(vec![at(2, 0), at(4, 0), at(4, 1)])], None, false),
         (vec![Told::Events(vec![at(2, 0), at(3, 0), at(4, 0)])], None, false),
         (vec![Told::Events(vec![at(2, 0), at(3, 0), at(4, 1)])], None, false),
-        // Out of order, twice, apart, or invented.
+        // Reordered, duplicated, split or invented events.
         (vec![Told::Events(vec![at(3, 0), at(2, 0)])], None, false),
         (vec![Told::Events(vec![at(2, 0), at(2, 0)])], None, false),
         (vec![Told::Events(vec![at(2, 0)]), Told::Events(vec![at(2, 0)])], None, false),
@@ -70,7 +70,7 @@ fn what_a_watcher_may_be_told() {
         (vec![Told::Events(all()[..2].to_vec()), Told::Progress(3)], None, true),
         (vec![Told::Events(all()[..2].to_vec()), Told::Progress(4)], None, false),
         (vec![Told::Events(all()), Told::Progress(9), Told::Progress(6)], None, true),
-        // A client begins again where it was, or before, and never behind.
+        // A client may resume at or before its position, never after it.
         (
             vec![
                 Told::Events(all()[..2].to_vec()),

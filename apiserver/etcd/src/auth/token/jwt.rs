@@ -1,7 +1,7 @@
-//! Signed tokens (RFC 7519): whoever has the public key knows whom they name.
+//! JSON Web Tokens (RFC 7519), which anyone with the public key can verify.
 //!
-//! The cryptography is a library's; what is done here is the frame around it: three parts in base64,
-//! of which the first must name the method that was configured, and no other.
+//! A library does the cryptography. This file handles the three base64 parts, and requires the
+//! header to name exactly the configured algorithm.
 
 use std::fmt;
 use std::time::Duration;
@@ -15,10 +15,10 @@ use super::keys::Keys;
 use crate::errors;
 use crate::errors::EtcdError;
 
-/// Bytes of a token that is looked at: a header of HTTP/2 may be longer.
+/// The maximum token length; an HTTP/2 header may be longer.
 const TOKEN_BYTES: usize = 8 << 10;
 
-/// Makes and checks signed tokens of one method.
+/// Issues and verifies tokens with one algorithm.
 pub(in crate::auth) struct Jwt {
     method: String,
     keys: Keys,
@@ -26,7 +26,7 @@ pub(in crate::auth) struct Jwt {
 }
 
 impl fmt::Debug for Jwt {
-    /// Without the keys.
+    /// Omits the keys.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("Jwt").field("method", &self.method).finish_non_exhaustive()
     }
@@ -49,7 +49,7 @@ struct Claims {
 }
 
 impl Jwt {
-    /// Keys are the contents of files, see [`Keys::new`]. `ttl` counts from a token's making.
+    /// The keys are file contents; see [`Keys::new`]. `ttl` counts from issuance.
     pub(super) fn new(
         method: &str,
         public: Option<&[u8]>,
@@ -155,7 +155,7 @@ mod tests {
         }
     }
 
-    /// The example of RFC 7515, appendix A.1: made elsewhere, and without etcd's claims.
+    /// The example of RFC 7515, appendix A.1, which lacks etcd's claims.
     #[test]
     fn a_known_signature_is_a_good_one() {
         let secret = BASE64

@@ -1,4 +1,4 @@
-//! Keys of signed tokens: which algorithm goes with which key, and what PEM files they come from.
+//! JWT signing algorithms and their keys, loaded from PEM.
 
 use aws_lc_rs::encoding::{AsDer, PublicKeyX509Der};
 use aws_lc_rs::hmac;
@@ -10,7 +10,7 @@ use aws_lc_rs::signature::{
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, SubjectPublicKeyInfoDer};
 
-/// How a method signs.
+/// A signing algorithm.
 enum Algorithm {
     Hmac(hmac::Algorithm),
     Rsa(&'static dyn VerificationAlgorithm, &'static dyn RsaEncoding),
@@ -18,7 +18,7 @@ enum Algorithm {
     Ed25519,
 }
 
-/// By the names of RFC 7518 and RFC 8037. The method `none` is none.
+/// Parses the names of RFC 7518 and RFC 8037. `none` is not accepted.
 fn algorithm(method: &str) -> Option<Algorithm> {
     use Algorithm::{Ecdsa, Hmac, Rsa};
     Some(match method {
@@ -51,18 +51,18 @@ pub(super) enum Signer {
     Ed25519(Ed25519KeyPair),
 }
 
-/// The key or keys of one method.
+/// The keys of one algorithm.
 pub(super) enum Keys {
     Secret(Box<hmac::Key>),
     Pair {
-        /// `None` for a server that checks tokens and makes none.
+        /// `None` on a server that only verifies tokens.
         signer: Option<Signer>,
         verifier: UnparsedPublicKey<Vec<u8>>,
     },
 }
 
 impl Keys {
-    /// From the contents of key files: PEM, but for HMAC's secret, which is taken as it is.
+    /// From the contents of key files: PEM, except that an HMAC secret is used verbatim.
     pub(super) fn new(
         method: &str,
         public: Option<&[u8]>,
@@ -109,7 +109,7 @@ impl Keys {
         Ok(Keys::Pair { signer, verifier: UnparsedPublicKey::new(verification, public) })
     }
 
-    /// `None` for who may not sign.
+    /// `None` without a private key.
     pub(super) fn sign(&self, message: &[u8]) -> Option<Vec<u8>> {
         match self {
             Keys::Secret(key) => Some(hmac::sign(key, message).as_ref().to_vec()),
@@ -126,7 +126,7 @@ impl Keys {
 }
 
 impl Signer {
-    /// As the `SubjectPublicKeyInfo` of X.509.
+    /// As an X.509 `SubjectPublicKeyInfo`.
     fn public_key(&self) -> Result<Vec<u8>, String> {
         let encoded: Result<PublicKeyX509Der<'_>, _> = match self {
             Signer::Rsa(pair, _) => pair.public_key().as_der(),
@@ -179,11 +179,11 @@ fn ecdsa(pem: &[u8], signing: &'static EcdsaSigningAlgorithm) -> Result<EcdsaKey
 }
 
 fn ed25519(pem: &[u8]) -> Result<Ed25519KeyPair, String> {
-    // Without the check: the older form of such files has no public key to hold it against.
+    // Unchecked, because PKCS#8 v1 files contain no public key to check against.
     Ed25519KeyPair::from_pkcs8_maybe_unchecked(private_key(pem)?.secret_der()).map_err(unusable)
 }
 
-/// A public key, by itself or in a certificate, as the `SubjectPublicKeyInfo` of X.509.
+/// Extracts the X.509 `SubjectPublicKeyInfo` from a public key or a certificate.
 fn public_key(pem: &[u8]) -> Result<Vec<u8>, String> {
     if let Ok(key) = SubjectPublicKeyInfoDer::from_pem_slice(pem) {
         return Ok(key.as_ref().to_vec());

@@ -1,7 +1,7 @@
-//! Tokens: what a user is given for a password, and shows with each request.
+//! Auth tokens, issued at login and sent with each request.
 //!
-//! [`simple`] ones are random and remembered in memory, [`jwt`] ones are signed and remembered by
-//! nobody. Which of the two is `--auth-token`'s business.
+//! [`simple`] tokens are random and held in memory; [`jwt`] tokens are signed and stateless.
+//! `--auth-token` selects the kind.
 
 mod jwt;
 mod keys;
@@ -22,21 +22,21 @@ use self::simple::SimpleTokens;
 use crate::errors::EtcdError;
 use crate::{errors, limits};
 
-/// How long a signed token is good, unless `ttl=` says otherwise: etcd's default.
+/// The default of the `ttl=` option, as in etcd.
 const JWT_TTL: Duration = Duration::from_secs(300);
 
-/// Whom a token names.
+/// The identity in a valid token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Shown {
     pub(super) user: Arc<str>,
-    /// The auth revision at which it was made.
+    /// The auth revision at issuance.
     pub(super) made_at: u64,
-    /// Changes of rights since then are known to this server. Otherwise, as in etcd, the client has
-    /// to get a new one after each.
+    /// The token stays valid across permission changes. Otherwise, as in etcd, the client needs a
+    /// new one after each.
     pub(super) speaks_for_now: bool,
 }
 
-/// The maker of tokens, shared by all cores.
+/// The token provider, shared by all cores.
 #[derive(Debug)]
 pub(super) enum Tokens {
     Simple(SimpleTokens),
@@ -44,7 +44,7 @@ pub(super) enum Tokens {
 }
 
 impl Tokens {
-    /// From `--auth-token` and, for simple ones, `--auth-token-ttl`. Reads the files of keys.
+    /// From `--auth-token` and, for simple tokens, `--auth-token-ttl`. Reads the key files.
     pub(super) fn new(flag: &str, simple_ttl: Duration) -> Result<Tokens, String> {
         let (kind, options) = flag.split_once(',').unwrap_or((flag, ""));
         let options = parse_options(options)?;
@@ -58,7 +58,7 @@ impl Tokens {
         }
     }
 
-    /// Whether members have to share a secret to know each other's tokens, and it is not known yet.
+    /// Whether the provider needs the cluster's shared secret and does not have it yet.
     pub(super) fn lack_secret(&self) -> bool {
         match self {
             Tokens::Simple(tokens) => !tokens.seal().is_known(),
@@ -83,8 +83,8 @@ impl Tokens {
         }
     }
 
-    /// A new token for `user`, who has shown the password that was good at `revision`. Signing may
-    /// take a millisecond.
+    /// Issues a token for `user`, whose password was verified at `revision`. Signing can take a
+    /// millisecond.
     pub(super) fn make(&self, user: &str, revision: u64) -> Result<String, EtcdError> {
         match self {
             Tokens::Simple(tokens) => {
@@ -102,7 +102,7 @@ fn wall_seconds() -> u64 {
     timer::wall_clock().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())
 }
 
-/// `name=value` pairs, each name once.
+/// Parses `name=value` pairs; each name may occur once.
 fn parse_options(text: &str) -> Result<BTreeMap<&str, &str>, String> {
     let mut options = BTreeMap::new();
     for pair in text.split(',').filter(|_| !text.is_empty()) {

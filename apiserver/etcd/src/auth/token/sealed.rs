@@ -1,5 +1,5 @@
-//! Simple tokens that say whose they are, sealed with a secret that all members of a cluster have: each
-//! knows those that another one has given out, and nobody else can make one.
+//! Simple tokens that carry their identity and an HMAC with a cluster-wide secret, so that every
+//! member accepts the others' tokens.
 
 use std::sync::{Arc, OnceLock};
 
@@ -7,20 +7,20 @@ use aws_lc_rs::hmac;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 
-/// Bytes of the secret.
+/// The length of the secret.
 pub(in crate::auth) const SECRET_BYTES: usize = 32;
 
-/// What a sealed token says.
+/// The content of a sealed token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Said {
     pub(super) user: Arc<str>,
-    /// The auth revision at which it was made.
+    /// The auth revision at issuance.
     pub(super) made_at: u64,
-    /// When, by the clock on the wall, seconds.
+    /// The wall-clock time of issuance, in seconds.
     pub(super) issued_s: u64,
 }
 
-/// The secret, once it is known.
+/// The HMAC key, once the secret is known.
 #[derive(Debug, Default)]
 pub(super) struct Seal(OnceLock<Box<hmac::Key>>);
 
@@ -29,13 +29,12 @@ impl Seal {
         self.0.get().is_some()
     }
 
-    /// There is one secret for the whole life of a cluster: the first one stays.
+    /// A cluster has one secret for its lifetime, so the first one set stays.
     pub(super) fn set(&self, secret: &[u8]) {
         self.0.get_or_init(|| Box::new(hmac::Key::new(hmac::HMAC_SHA256, secret)));
     }
 
-    /// The token that begins with `number`, which is another one each time, and says this; `None`
-    /// without a secret.
+    /// Builds a token from the unique `number` and the claims; `None` without a secret.
     pub(super) fn seal(&self, number: &str, said: &Said) -> Option<String> {
         let key = self.0.get()?;
         let Said { user, made_at, issued_s } = said;
@@ -47,7 +46,7 @@ impl Seal {
         Some(format!("{head}.{}", BASE64.encode(seal)))
     }
 
-    /// What a token says, if some member has sealed it.
+    /// The claims of a token with a valid HMAC.
     pub(super) fn open(&self, token: &str) -> Option<Said> {
         let key = self.0.get()?;
         let (head, seal) = token.rsplit_once('.')?;
@@ -85,7 +84,7 @@ mod tests {
             let mut bytes = token.clone().into_bytes();
             bytes[position] = if bytes[position] == b'A' { b'B' } else { b'A' };
             let changed = String::from_utf8(bytes).expect("text");
-            // The last letter of base64 has bits that mean nothing.
+            // The last base64 character has unused bits.
             assert!(two.open(&changed).is_none() || position + 1 == token.len(), "{changed}");
         }
         for token in ["", ".", "..", "x.1", "x.1.AAAA.AAAA"] {

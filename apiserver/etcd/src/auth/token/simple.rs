@@ -1,5 +1,5 @@
-//! Random tokens that this server remembers: good until nobody has used them for a while. Those of
-//! other members of a cluster it knows by their seal.
+//! Random tokens held in memory, which expire when unused. Other members' tokens are recognized by
+//! their HMAC.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,20 +9,20 @@ use std::time::Duration;
 use super::Shown;
 use super::sealed::{Said, Seal};
 
-/// Letters in a token: 91 bits of chance.
+/// The random letters in a token: 91 bits.
 pub(super) const LETTERS: usize = 16;
 
 const ALPHABET: &[u8; 52] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
-/// Tokens of all cores. Whoever was given one can use it on any of them at once.
+/// The tokens of all cores. A new token is valid on every core at once.
 #[derive(Debug)]
 pub(in crate::auth) struct SimpleTokens {
     ttl_ms: u64,
     most: usize,
     table: RwLock<HashMap<String, Entry>>,
-    /// Of tokens made so far: makes each another one even if chance did not.
+    /// Counts issued tokens, which makes each one unique.
     made: AtomicU64,
-    /// By which other members know tokens of this one, and it knows theirs.
+    /// Signs this member's tokens and verifies those of others.
     seal: Seal,
 }
 
@@ -30,12 +30,12 @@ pub(in crate::auth) struct SimpleTokens {
 struct Entry {
     user: Arc<str>,
     made_at: u64,
-    /// Later with each use.
+    /// Extended by each use.
     expires_ms: AtomicU64,
 }
 
 impl SimpleTokens {
-    /// Each token is good for `ttl` after its last use; at most `most` are remembered.
+    /// Each token is valid for `ttl` after its last use. At most `most` are stored.
     pub(super) fn new(ttl: Duration, most: usize) -> SimpleTokens {
         let ttl_ms = u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX).max(1);
         let (table, made, seal) = (RwLock::default(), AtomicU64::new(0), Seal::default());
@@ -56,8 +56,8 @@ impl SimpleTokens {
         Some(Shown { user: entry.user.clone(), made_at: entry.made_at, speaks_for_now: true })
     }
 
-    /// As [`find`](SimpleTokens::find), of a token that another member may have made: for as long
-    /// after that as one is good that nobody uses, as only its maker knows of uses elsewhere.
+    /// Like [`find`](SimpleTokens::find), for a token from another member. It is accepted for one
+    /// TTL after issuance, because its uses elsewhere are unknown.
     pub(super) fn adopt(&self, token: &str, now_ms: u64, now_s: u64) -> Option<Shown> {
         let Said { user, made_at, issued_s } = self.seal.open(token)?;
         if now_s.saturating_sub(issued_s).saturating_mul(1_000) >= self.ttl_ms {
@@ -74,7 +74,7 @@ impl SimpleTokens {
         random: [u8; LETTERS],
         (now_ms, now_s): (u64, u64),
     ) -> String {
-        // A letter that is a little likelier than another costs a fraction of a bit.
+        // The modulo bias costs a fraction of a bit.
         let letters = random.map(|byte| ALPHABET[usize::from(byte) % ALPHABET.len()]);
         let number = self.made.fetch_add(1, Ordering::Relaxed);
         let token = format!("{}.{number}", String::from_utf8_lossy(&letters));
@@ -95,8 +95,8 @@ impl SimpleTokens {
     }
 }
 
-/// Forgets those that have run out; if all are good, the sixteenth that was not used for longest, so
-/// that this is not done again for each.
+/// Evicts expired tokens. If there are none, evicts the least recently used sixteenth, to amortize
+/// the cost.
 fn make_room(table: &mut HashMap<String, Entry>, now_ms: u64) {
     let before = table.len();
     table.retain(|_, entry| *entry.expires_ms.get_mut() > now_ms);
@@ -155,7 +155,7 @@ mod tests {
         let shown = Shown { user: "u".into(), made_at: 7, speaks_for_now: true };
         assert_eq!(two.find(&token, 9), None, "never seen");
         assert_eq!(two.adopt(&token, 9, 1_300), None, "too old to be known by its seal");
-        // Clocks of members differ.
+        // Members' clocks differ.
         for now_s in [1_299, 1_000, 900] {
             assert_eq!(two.adopt(&token, 9, now_s), Some(shown.clone()), "at {now_s}");
         }
@@ -174,7 +174,7 @@ mod tests {
         let good = |token: &String| tokens.find(token, 60).is_some();
         assert!(good(&newest) && good(&made[0]) && good(&made[31]));
         assert!(!good(&made[1]), "made room");
-        // All have run out but the newest ones.
+        // All but the newest have expired.
         for number in 0..100 {
             tokens.make("u", 1, random(number), (500, 0));
         }

@@ -1,4 +1,4 @@
-//! Services Lease, Cluster, Maintenance, Lock, Election and Auth.
+//! Descriptors for the Lease, Cluster, Maintenance, Lock, Election and Auth services.
 
 use super::HEADER;
 use super::kv::KEY_VALUE;

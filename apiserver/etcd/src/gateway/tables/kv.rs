@@ -1,4 +1,4 @@
-//! Services KV and Watch.
+//! Descriptors for the KV and Watch services.
 
 use super::HEADER;
 use crate::gateway::shape::{Names, Shape, bool, bytes, int64, message, names, string};

@@ -1,7 +1,7 @@
-//! Every message that the gateway knows, as a table of its fields.
+//! The descriptors of all gateway messages.
 //!
-//! The numbers and names are those of etcd's published API (3.6); a test holds them against the
-//! prost types that the services use. [`kv`] has keys, transactions and watches, [`admin`] the rest.
+//! Numbers and names follow etcd 3.6's published API, and a test compares them with the prost
+//! types. [`kv`] covers keys, transactions and watches, and [`admin`] the rest.
 
 pub(super) mod admin;
 pub(super) mod kv;
@@ -20,5 +20,5 @@ pub(super) static HEADER: Shape = Shape(&[
 /// A request without fields.
 pub(super) static EMPTY: Shape = Shape(&[]);
 
-/// An answer that says nothing but that it was done.
+/// A response with only a header.
 pub(super) static DONE: Shape = Shape(&[message(1, "header", &HEADER)]);

@@ -1,5 +1,4 @@
-//! Holds the tables against the prost types: each field must survive the type, and each field of
-//! the type must be in the table.
+//! Checks that the descriptors and the prost types have the same fields.
 
 use mainstay_proto::{auth, cluster, election, kv, lease, lock, maintenance, watch};
 use prost::Message;
@@ -8,7 +7,7 @@ use prost::encoding::{WireType, encode_key, encode_varint};
 use super::{DONE, EMPTY, admin, kv as tables};
 use crate::gateway::shape::{Kind, Shape};
 
-/// A message with all fields set, of each group the member `choice`.
+/// A message with every field set, and member `choice` of each oneof.
 fn sample(shape: &Shape, choice: usize, depth: usize) -> Vec<u8> {
     let mut out = Vec::new();
     let members = shape.0.iter().filter(|field| field.oneof.is_some()).count();
@@ -45,7 +44,7 @@ fn check<M: Message + Default + std::fmt::Debug>(shape: &Shape) {
         for missing in [": None", ": 0,", ": 0 ", ": \"\"", ": b\"\"", ": []", ": false"] {
             assert!(!shown.contains(missing), "a field is not in the table: {shown}");
         }
-        // Repeated numbers are packed by the type: their length tells nothing.
+        // prost packs repeated numbers, so those bytes differ.
         if !shown.contains("filters") {
             let again = decoded.encode_to_vec();
             assert_eq!(again, bytes, "a field is not in the type: {shown}");

@@ -1,4 +1,4 @@
-//! A request as webhooks and policies see it.
+//! The admission attributes of a request, as webhooks and policies see them.
 
 use std::cell::OnceCell;
 use std::rc::Rc;
@@ -20,7 +20,7 @@ pub const NAMESPACES: Named<'static> = Named { group: "", kind: "namespaces" };
 
 const BAD_MANAGERS: &str = ".metadata.managedFields was in an invalid state after admission; this could be caused by an outdated mutating admission controller; please fix your requests: ";
 
-/// What is done to an object.
+/// The admission operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Operation {
     Create,
@@ -41,12 +41,12 @@ impl Operation {
     }
 }
 
-/// Everything about a request but its objects.
+/// The attributes of a request, except for its objects.
 pub struct Attributes<'a> {
     pub registry: &'a Registry,
     pub operation: Operation,
     pub target: &'a Target,
-    /// As the client gave it: empty where the server makes up a name.
+    /// The name in the request; empty when the server generates it.
     pub name: String,
     pub user: &'a User,
     /// Warnings for the client and annotations for the audit log.
@@ -58,14 +58,14 @@ pub struct Attributes<'a> {
     namespace: OnceCell<Rc<Object>>,
 }
 
-/// The object that is written (none when one is deleted), and the one that is stored.
+/// The incoming object (`None` for a delete) and the stored one.
 #[derive(Clone, Copy)]
 pub struct Objects<'a> {
     pub new: Option<&'a Object>,
     pub old: Option<&'a Object>,
 }
 
-/// Objects in the version that somebody wants to see them in.
+/// The objects converted to the version that a webhook or policy matches.
 #[derive(Clone)]
 pub struct Shown {
     pub entry: Rc<Entry>,
@@ -104,20 +104,20 @@ impl<'a> Attributes<'a> {
         row.group.is_empty() && row.plural == "namespaces"
     }
 
-    /// A namespace is taken to be in itself.
+    /// The request's namespace. For a Namespace object, this is its own name.
     pub fn namespace(&self) -> &str {
         if self.is_of_namespace() { &self.name } else { &self.target.namespace }
     }
 
-    /// The kind of the request's object in this version of the resource: a subresource may have one
-    /// of its own.
+    /// The kind of the request's object in the version of `entry`. A subresource may have its own
+    /// kind.
     pub fn kind_in(&self, entry: &Entry) -> GroupVersionKind {
         let parts = &entry.resource.subresources;
         let part = parts.iter().find(|part| part.name == self.target.subresource);
         part.map_or_else(|| entry.gvk(), |part| part.kind.clone())
     }
 
-    /// Other versions of the resource, in which it is the same objects.
+    /// The other versions of the resource, which serve the same objects.
     pub fn equivalents(&self) -> &[Rc<Entry>] {
         self.equivalents.get_or_init(|| {
             let part = &self.target.subresource;
@@ -127,7 +127,7 @@ impl<'a> Attributes<'a> {
         })
     }
 
-    /// The name that refusals give: that of the object, or what its name will begin with.
+    /// The name used in errors: the object's name, or else its `generateName`.
     pub fn shown_name(&self, new: Option<&Object>) -> String {
         let own = new.map_or("", object::name);
         let prefix = new.map_or("", |new| object::meta_text(new, "generateName"));
@@ -135,8 +135,7 @@ impl<'a> Attributes<'a> {
         names.into_iter().find(|name| !name.is_empty()).unwrap_or_default().to_owned()
     }
 
-    /// The namespace that the request's object is in; none for objects outside of all, and for
-    /// namespaces themselves.
+    /// The Namespace that contains the object; `None` for cluster-scoped objects and Namespaces.
     pub async fn namespace_object(&self) -> Result<Option<Rc<Object>>, ApiError> {
         if self.is_of_namespace() || self.target.namespace.is_empty() {
             return Ok(None);
@@ -158,7 +157,7 @@ impl<'a> Attributes<'a> {
         Ok(self.namespace.get_or_init(|| found).clone())
     }
 
-    /// The labels that a `namespaceSelector` looks at; `None` where there is nothing to select by.
+    /// The labels that a `namespaceSelector` matches; `None` for cluster-scoped objects.
     pub async fn namespace_labels(&self, objects: Objects<'_>) -> Result<Option<Object>, ApiError> {
         let namespace = self.namespace();
         if namespace.is_empty() && !self.is_of_namespace() {
@@ -173,7 +172,7 @@ impl<'a> Attributes<'a> {
         Ok(Some(object::labels(&found).cloned().unwrap_or_default()))
     }
 
-    /// The request's objects in another version of its resource.
+    /// Converts the request's objects to the version of `entry`.
     pub async fn show(&self, entry: &Rc<Entry>, objects: Objects<'_>) -> Result<Shown, ApiError> {
         let shown = async |object: Option<&Object>| match object {
             Some(object) => self.convert(&self.target.entry, entry, object.clone()).await.map(Some),
@@ -183,7 +182,7 @@ impl<'a> Attributes<'a> {
         Ok(Shown { entry: entry.clone(), new, old })
     }
 
-    /// An object from one version to another. Kinds of subresources are alike in all.
+    /// Converts an object between versions. A subresource's own kind is the same in all versions.
     pub async fn convert(
         &self,
         from: &Rc<Entry>,
@@ -197,7 +196,7 @@ impl<'a> Attributes<'a> {
         }
     }
 
-    /// Reads what somebody made of `before`, the request's object, as if a client had sent it.
+    /// Decodes and defaults `changed`, a mutation of `before`, as if a client had sent it.
     pub fn read_changed(
         &self,
         entry: &Entry,
@@ -217,8 +216,7 @@ impl<'a> Attributes<'a> {
         Ok(changed)
     }
 
-    /// The request as `AdmissionRequest` of `admission.k8s.io` tells it, without its objects: in the
-    /// version of `entry`.
+    /// The `admission.k8s.io` `AdmissionRequest` in the version of `entry`, without its objects.
     pub fn request(&self, entry: &Entry) -> Object {
         let own = &self.target.entry;
         let part = &self.target.subresource;

@@ -10,7 +10,7 @@ use super::scene::{Facts, Scene};
 #[derive(Debug, Default)]
 pub struct Conditions {
     expressions: Vec<Expression>,
-    /// What can't be evaluated refuses the request; else the webhook or policy is left out.
+    /// Whether an evaluation error rejects the request. Otherwise the webhook or policy is skipped.
     fails: bool,
 }
 
@@ -25,10 +25,10 @@ impl Conditions {
         self.expressions.is_empty()
     }
 
-    /// Whether all of them are true.
+    /// Whether all conditions are true.
     ///
     /// # Errors
-    /// One can't be evaluated, none is false, and that is to refuse the request.
+    /// A condition cannot be evaluated, none is false, and the failure policy is `Fail`.
     pub fn hold(
         &self,
         facts: &Facts<'_>,

@@ -1,5 +1,5 @@
-//! Webhooks and policies as they change. They are few, and change rarely: with each change, all of a
-//! kind are taken anew.
+//! Keeps the webhook and policy configuration current. The objects are few and change rarely, so
+//! each change rebuilds everything of its kind.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -22,7 +22,7 @@ const PLURALS: [&str; 6] = [
     "validatingwebhookconfigurations",
 ];
 
-/// Follows everything that is configured until shutdown.
+/// Watches the configuration until shutdown.
 pub async fn run(registry: &Registry, shutdown: &Shutdown) {
     // By resource and name.
     let known = RefCell::<BTreeMap<String, BTreeMap<String, Object>>>::default();
@@ -39,7 +39,7 @@ pub async fn run(registry: &Registry, shutdown: &Shutdown) {
             Change::Set(object) => drop(known.insert(name(object), object.clone())),
             Change::Removed(object) => drop(known.remove(object::name(object))),
             Change::Only(names) => known.retain(|name, _| {
-                // They have no namespace.
+                // These objects are cluster-scoped.
                 names.contains(&(String::new(), name.clone()))
             }),
         }

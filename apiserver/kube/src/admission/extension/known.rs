@@ -1,4 +1,4 @@
-//! What is configured, as one core knows it.
+//! One core's cache of the webhook and policy configuration.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -13,15 +13,15 @@ use mainstay_machinery::status::ApiError;
 use super::attributes::Attributes;
 use crate::admission::policy::definition::{Bound, Policy, bind};
 
-/// How long a request waits for what is configured to be read after a start, as kube-apiserver does.
+/// How long a request waits for the initial sync, as in kube-apiserver.
 const READY_WAIT: Duration = Duration::from_secs(10);
 const READY_STEP: Duration = Duration::from_millis(10);
 
-/// Everything of one kind.
+/// All configuration objects of one kind.
 #[derive(Debug)]
 pub(super) struct Known<T> {
     all: RefCell<Rc<[T]>>,
-    /// Somebody reads it, but has not read it yet.
+    /// The informer has started but has not synced yet.
     is_awaited: Cell<bool>,
 }
 
@@ -45,12 +45,12 @@ impl<T> Known<T> {
         self.has_none(|_| true)
     }
 
-    /// Whether it is known that there is no such one.
+    /// Whether the cache is synced and no entry satisfies the predicate.
     pub(super) fn has_none(&self, is_such: impl FnMut(&T) -> bool) -> bool {
         !self.is_awaited.get() && !self.all.borrow().iter().any(is_such)
     }
 
-    /// What is configured. Nothing passes by it only because the server has just started.
+    /// The configuration. Waits for the initial sync, so that no request bypasses it at startup.
     pub(super) async fn get(&self, request: &Attributes<'_>) -> Result<Rc<[T]>, ApiError> {
         let steps = READY_WAIT.as_millis() / READY_STEP.as_millis();
         for _ in 0..steps {
@@ -64,20 +64,20 @@ impl<T> Known<T> {
     }
 }
 
-/// Policies by name, each with the version that was compiled.
+/// Compiled policies by name, each with its resource version.
 type Compiled = BTreeMap<String, (String, Rc<Policy>)>;
 
-/// Policies of one kind with what binds them, which are objects of their own.
+/// The policies of one kind, joined with their bindings.
 #[derive(Debug, Default)]
 pub(super) struct Policies {
     pub(super) bound: Known<Bound>,
-    /// None before they were read.
+    /// `None` before the initial sync.
     policies: RefCell<Option<Compiled>>,
     bindings: RefCell<Option<Vec<Object>>>,
 }
 
 impl Policies {
-    /// Takes these policies for all there are. Those that are as before are not compiled again.
+    /// Replaces all policies. Unchanged ones are not recompiled.
     pub(super) fn set_policies(&self, policies: &[Object]) {
         let mut before = self.policies.take().unwrap_or_default();
         let mut all = BTreeMap::new();

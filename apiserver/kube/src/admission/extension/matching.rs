@@ -1,4 +1,4 @@
-//! Which requests a webhook or a policy is called for.
+//! Matches requests against the rules and selectors of a webhook or policy.
 
 use std::rc::Rc;
 
@@ -12,16 +12,16 @@ use mainstay_resources::selector_matches;
 use super::attributes::{Attributes, Objects};
 use crate::registry::catalog::Entry;
 
-/// What is matched by: `rules` and selectors of a webhook, or `matchConstraints` and
-/// `matchResources` of policies and bindings.
+/// The `rules` and selectors of a webhook, or the `matchConstraints` or `matchResources` of a
+/// policy or binding.
 #[derive(Debug, Clone, Default)]
 pub struct Matching {
     rules: Vec<Rule>,
-    /// What is taken out again.
+    /// `excludeResourceRules`.
     excluded: Vec<Rule>,
-    /// No rules at all mean everything.
+    /// There are no rules, which matches every request.
     everything: bool,
-    /// A rule for one version of a resource counts for the others.
+    /// `matchPolicy: Equivalent`: a rule for one version of a resource also matches the others.
     equivalent: bool,
     namespaces: Selector,
     objects: Selector,
@@ -33,10 +33,10 @@ struct Rule {
     operations: Vec<String>,
     groups: Vec<String>,
     versions: Vec<String>,
-    /// Each with its subresource, empty for the resource itself.
+    /// Resource and subresource; the subresource is empty for the resource itself.
     resources: Vec<(String, String)>,
     scope: Scope,
-    /// Only objects of these names, if there are any.
+    /// `resourceNames`; empty matches any name.
     names: Vec<String>,
 }
 
@@ -78,8 +78,8 @@ impl Matching {
         }
     }
 
-    /// The version of the resource in which the request is to be shown; `None` when it is none of
-    /// the rules. This is all that most requests cost.
+    /// The version of the resource that the rules match; `None` if no rule matches. Most requests
+    /// go no further than this check.
     pub fn entry(&self, request: &Attributes<'_>) -> Option<Rc<Entry>> {
         if self.find(&self.excluded, request).is_some() {
             return None;
@@ -107,7 +107,7 @@ impl Matching {
         })
     }
 
-    /// Whether the selectors select the request.
+    /// Whether the namespace and object selectors match the request.
     pub async fn selects(
         &self,
         request: &Attributes<'_>,

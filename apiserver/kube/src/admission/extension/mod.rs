@@ -1,5 +1,5 @@
-//! What people add to admission: webhooks and policies. Every core holds what is configured, and
-//! this file is the order in which it is asked.
+//! Dynamic admission: webhooks and policies. Each core caches their configuration; this module
+//! calls them in order.
 
 pub mod attributes;
 pub mod conditions;
@@ -23,7 +23,7 @@ use super::{policy, webhook};
 
 pub const GROUP: &str = "admissionregistration.k8s.io";
 
-/// All webhooks and policies, as one core knows them.
+/// One core's cache of all webhooks and policies.
 #[derive(Debug, Default)]
 pub struct Extensions {
     mutating_policies: Policies,
@@ -33,7 +33,7 @@ pub struct Extensions {
 }
 
 impl Extensions {
-    /// Makes requests wait until everything was read once.
+    /// Makes requests wait for the initial sync.
     pub fn expect(&self) {
         self.mutating_policies.bound.expect();
         self.mutating_webhooks.expect();
@@ -41,7 +41,7 @@ impl Extensions {
         self.validating_webhooks.expect();
     }
 
-    /// Takes these objects, which are in the order of their names, for all there are of a resource.
+    /// Replaces all objects of a resource. `objects` must be sorted by name.
     pub(crate) fn set(&self, plural: &str, objects: &[Object]) {
         let hooks = || objects.iter().flat_map(Hook::read_all).collect();
         match plural {
@@ -51,21 +51,21 @@ impl Extensions {
             "validatingadmissionpolicies" => self.validating_policies.set_policies(objects),
             "validatingadmissionpolicybindings" => self.validating_policies.set_bindings(objects),
             "validatingwebhookconfigurations" => self.validating_webhooks.set(hooks()),
-            _ => unreachable!("only these are followed"),
+            _ => unreachable!("only these resources are watched"),
         }
     }
 
-    /// Whether nobody has configured anything that changes objects.
+    /// Whether there are no mutating webhooks or policies.
     pub fn changes_nothing(&self) -> bool {
         self.mutating_policies.bound.is_empty() && self.mutating_webhooks.is_empty()
     }
 
-    /// Whether nobody has configured anything that refuses objects.
+    /// Whether there are no validating webhooks or policies.
     pub fn refuses_nothing(&self) -> bool {
         self.validating_policies.bound.is_empty() && self.validating_webhooks.is_empty()
     }
 
-    /// Whether no rule names this request, whatever its objects are.
+    /// Whether no rule matches this request, regardless of its objects.
     pub fn ignore(&self, request: &Attributes<'_>) -> bool {
         let policies = [&self.mutating_policies.bound, &self.validating_policies.bound];
         let hooks = [&self.mutating_webhooks, &self.validating_webhooks];
@@ -77,7 +77,7 @@ impl Extensions {
                 .all(|known| known.has_none(|hook| hook.matching.entry(request).is_some()))
     }
 
-    /// Lets all who may change an object do so, once; gives whether it changed.
+    /// Runs one round of mutating policies and webhooks. Returns whether the object changed.
     pub async fn change(
         &self,
         request: &Attributes<'_>,
@@ -100,7 +100,7 @@ impl Extensions {
         Ok(has_changed)
     }
 
-    /// Asks all who may refuse a request.
+    /// Runs the validating policies and webhooks.
     pub async fn check(
         &self,
         request: &Attributes<'_>,
@@ -125,7 +125,8 @@ fn is_on(request: &Attributes<'_>, plugin: Plugin) -> bool {
     request.registry.admission.enabled.has(plugin)
 }
 
-/// Nobody is asked about their own configuration: a broken one could never be mended.
+/// Requests for the admission configuration itself are exempt, so that a broken one can be
+/// repaired.
 fn is_exempt(request: &Attributes<'_>) -> bool {
     request.target.entry.resource.group == GROUP
 }

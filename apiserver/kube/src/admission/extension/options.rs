@@ -17,7 +17,7 @@ fn of_kind(kind: &str, dry_run: bool) -> Object {
     options
 }
 
-/// `CreateOptions` or `UpdateOptions`; a patch is one of them, too.
+/// `CreateOptions` or `UpdateOptions`. A patch is reported as one of these.
 pub fn of_write(operation: Operation, options: &WriteOptions) -> Value {
     let kind = if operation == Operation::Create { "CreateOptions" } else { "UpdateOptions" };
     let mut value = of_kind(kind, options.dry_run);
@@ -27,7 +27,7 @@ pub fn of_write(operation: Operation, options: &WriteOptions) -> Value {
     let validation = match options.field_validation {
         FieldValidation::Ignore => "Ignore",
         FieldValidation::Strict => "Strict",
-        // The server's default, which it does not write out.
+        // The default is omitted.
         FieldValidation::Warn => return Value::Object(value),
     };
     value.insert("fieldValidation", validation.into());
@@ -59,8 +59,8 @@ pub fn of_deletion(options: &DeleteOptions) -> Value {
     Value::Object(value)
 }
 
-/// What a client wants of a connection, as an object of the subresource's own kind (`PodExecOptions` and
-/// the like).
+/// The options of a CONNECT request, as an object of the subresource's kind, such as
+/// `PodExecOptions`.
 pub fn of_connection(kind: &str, subresource: &str, query: &Query, path: &str) -> Object {
     let mut wish = into_object(json!({"kind": kind, "apiVersion": "v1"}));
     let (flags, texts): (&[&str], &[&str]) = match subresource {

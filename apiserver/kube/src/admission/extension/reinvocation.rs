@@ -1,10 +1,11 @@
-//! Who is asked a second time because the object changed after the first.
+//! Tracks which mutating webhooks and policies are reinvoked because the object changed after their
+//! call.
 
 use std::collections::BTreeSet;
 
 use mainstay_machinery::object::Object;
 
-/// The second round of everybody who changes an object. There is no third.
+/// The reinvocation state of a request. There are at most two rounds.
 #[derive(Debug, Default)]
 pub struct Rounds {
     pub is_second: bool,
@@ -13,26 +14,26 @@ pub struct Rounds {
     pub policies: Reinvocation,
 }
 
-/// What one plugin remembers from its first round.
+/// The state that one plugin keeps from the first round.
 #[derive(Debug, Default)]
 pub struct Reinvocation {
-    /// Called so far, and ready to be called again.
+    /// Already called, with `reinvocationPolicy: IfNeeded`.
     called: BTreeSet<String>,
-    /// To be called again: the object changed after they saw it.
+    /// To be reinvoked, because the object changed after their call.
     due: BTreeSet<String>,
-    /// The object as the last of them left it.
+    /// The object at the end of the plugin's round.
     left: Option<Object>,
 }
 
 impl Reinvocation {
-    /// Begins the second round: others may have changed the object meanwhile.
+    /// Begins the second round. Other plugins may have changed the object since the first.
     pub fn begin_second(&mut self, object: Option<&Object>) {
         if self.left.as_ref() != object {
             self.changed();
         }
     }
 
-    /// The object changed: whoever saw it before sees it again.
+    /// Marks all earlier calls for reinvocation.
     pub fn changed(&mut self) {
         self.due.append(&mut self.called);
     }

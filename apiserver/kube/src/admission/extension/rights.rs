@@ -1,8 +1,8 @@
-//! `authorizer` in expressions: what the user of a request, or a service account, may do.
+//! The `authorizer` variable of CEL expressions.
 //!
-//! The same authorizers are asked as for requests. Expressions can't wait, and some authorizers take
-//! time: they look a node's pods up, or ask another server. A question to these ends the evaluation;
-//! it is answered, and the expressions are evaluated once more.
+//! It uses the same authorizers as requests do. Evaluation is synchronous, but the Node and webhook
+//! authorizers are not. A check that needs them is recorded and resolved after the evaluation,
+//! which is then repeated.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -15,7 +15,7 @@ use crate::authz::authorizers::{decide, decide_at_once};
 use crate::authz::{Attributes, authorizers};
 use crate::registry::Registry;
 
-/// Questions that are waited for, for one object and one policy: what their cost allows, and more.
+/// Asynchronous checks for one object and one policy. More than the cost budget allows.
 const QUESTIONS: usize = 100;
 
 #[derive(Clone)]
@@ -25,15 +25,15 @@ pub(super) struct Rights<'a> {
     told: Rc<RefCell<Told>>,
 }
 
-/// What had to be waited for.
+/// The checks that needed an asynchronous authorizer.
 #[derive(Debug, Default)]
 struct Told {
     answers: BTreeMap<Asked, Decision>,
-    /// The first question without an answer.
+    /// The first unresolved check.
     open: Option<Asked>,
 }
 
-/// A question that outlives the evaluation.
+/// An owned copy of an authorization check.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Asked {
     account: Option<(String, String)>,
@@ -75,7 +75,7 @@ impl Asked {
             verb: &self.verb,
             path: &self.path,
             group,
-            // As kube-apiserver asks.
+            // As in kube-apiserver.
             version: if self.path.is_empty() { "*" } else { "" },
             resource,
             subresource,
@@ -86,7 +86,7 @@ impl Asked {
         }
     }
 
-    /// The service account that is asked about, if it is one.
+    /// The service account that the check is for, if any.
     fn account(&self) -> Option<User> {
         let (namespace, name) = self.account.as_ref()?;
         let user = User {
@@ -117,7 +117,7 @@ impl<'a> Rights<'a> {
         Rights { registry, user, told: Rc::default() }
     }
 
-    /// Evaluates until every question has its answer.
+    /// Repeats the evaluation until all of its checks are resolved.
     pub(super) async fn settle<T>(&self, evaluate: impl Fn() -> T) -> T {
         loop {
             let made = evaluate();
@@ -143,11 +143,11 @@ impl Authorizer for Rights<'_> {
             return decision.clone();
         }
         if known.answers.len() >= QUESTIONS {
-            let error = Some("too many questions to authorizers that take time".to_owned());
+            let error = Some("too many checks that need the Node or webhook authorizer".to_owned());
             return Decision { error, ..Decision::default() };
         }
         known.open.get_or_insert(asked);
-        // Nobody sees what comes of this.
+        // The result of this evaluation is discarded.
         Decision::default()
     }
 }

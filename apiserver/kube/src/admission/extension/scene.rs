@@ -1,4 +1,4 @@
-//! What expressions see of a request, and how they are evaluated.
+//! Binds a request to the variables of CEL expressions, and evaluates them.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ use mainstay_resources::expressions::{Expression, Problem, REQUEST_RESOURCE};
 use super::attributes::{Attributes, Shown};
 use super::rights::Rights;
 
-/// Everything about a request that expressions can ask for.
+/// The values that expressions can read from a request.
 #[derive(Debug)]
 pub struct Facts<'a> {
     pub object: Option<&'a Object>,
@@ -25,7 +25,7 @@ pub struct Facts<'a> {
     of_request: ResourceQuestion<'a>,
 }
 
-/// What of a namespace's metadata expressions don't see.
+/// The metadata fields that `namespaceObject` omits.
 const HIDDEN_METADATA: [&str; 3] = ["managedFields", "ownerReferences", "selfLink"];
 
 impl<'a> Facts<'a> {
@@ -59,7 +59,8 @@ impl<'a> Facts<'a> {
         }
     }
 
-    /// Evaluates expressions that see these facts: again when they ask what has to be waited for.
+    /// Runs `evaluate`, and repeats it while it makes authorization checks that are not resolved
+    /// yet.
     pub async fn settle<T>(&self, evaluate: impl Fn() -> T) -> T {
         self.rights.settle(evaluate).await
     }
@@ -81,7 +82,7 @@ impl<'a> Facts<'a> {
     }
 }
 
-/// The facts, with a policy's own variables.
+/// The inputs together with a policy's own variables.
 #[derive(Debug)]
 pub struct Scene<'a>(Rc<Shared<'a>>);
 
@@ -89,9 +90,9 @@ pub struct Scene<'a>(Rc<Shared<'a>>);
 struct Shared<'a> {
     facts: Variables<'a>,
     definitions: &'a [(String, Expression)],
-    /// The variables that were asked for so far.
+    /// The variables evaluated so far.
     known: RefCell<BTreeMap<&'a str, Outcome<'a>>>,
-    /// What working them out cost since somebody paid for it.
+    /// The cost of evaluating variables that has not been charged to a budget yet.
     spent: Cell<u64>,
 }
 
@@ -105,7 +106,7 @@ impl<'a> Scene<'a> {
         }))
     }
 
-    /// The value of an expression, paid for from `budget`.
+    /// Evaluates an expression and charges its cost to `budget`.
     pub fn evaluate(
         &self,
         expression: &'a Expression,
@@ -130,7 +131,7 @@ impl<'a> Scene<'a> {
 
 impl Drop for Scene<'_> {
     fn drop(&mut self) {
-        // A variable may hold all variables, and so itself.
+        // Breaks a reference cycle: a variable may hold `variables` itself.
         self.0.known.borrow_mut().clear();
     }
 }
@@ -142,7 +143,7 @@ impl<'a> Shared<'a> {
     }
 }
 
-/// `variables`: each is worked out when it is first asked for.
+/// `variables`: each is evaluated on first use.
 #[derive(Debug)]
 struct Own<'a>(Rc<Shared<'a>>);
 

@@ -1,4 +1,5 @@
-//! EventRateLimit: how many events per second are taken, from all, by namespace, by user, or about one object.
+//! The EventRateLimit plugin: token buckets for events per server, namespace, user, or source and
+//! object.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -10,7 +11,7 @@ use mainstay_machinery::status::ApiError;
 
 use super::super::attempt::Attempt;
 
-/// Buckets that are kept of one limit unless its configuration says otherwise, and the most.
+/// The default and the maximum `cacheSize` of a limit.
 const BUCKETS: usize = 4096;
 const BUCKETS_MAX: usize = 1 << 20;
 
@@ -38,14 +39,14 @@ struct Limit {
     buckets: usize,
 }
 
-/// What is left of one key, and when that was so.
+/// The tokens of one key at a point in time.
 #[derive(Debug, Clone, Copy)]
 struct Bucket {
     left: f64,
     at_ms: u64,
 }
 
-/// The limits, with what is left of them on all cores.
+/// The limits and their buckets, shared by all cores.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct EventRates {
     limits: Vec<Limit>,
@@ -70,7 +71,7 @@ impl EventRates {
         let limits: Result<Vec<Limit>, String> =
             object::list(document, "limits").iter().enumerate().map(read).collect();
         match limits? {
-            limits if limits.is_empty() => Err("limits: there must be one".to_owned()),
+            limits if limits.is_empty() => Err("limits: must not be empty".to_owned()),
             limits => {
                 let buckets = Arc::new(Mutex::new(vec![HashMap::new(); limits.len()]));
                 Ok(EventRates { limits, buckets })
@@ -78,7 +79,7 @@ impl EventRates {
         }
     }
 
-    /// Takes one from a limit; gives whether there was one left.
+    /// Takes a token. Returns whether one was available.
     fn take(&self, index: usize, key: &str, now_ms: u64) -> bool {
         let limit = &self.limits[index];
         let mut all = self.buckets.lock().unwrap_or_else(PoisonError::into_inner);
@@ -88,7 +89,7 @@ impl EventRates {
             (one.left + seconds * limit.per_second).min(limit.burst)
         };
         if !buckets.contains_key(key) && buckets.len() >= limit.buckets {
-            // Those that are full again say nothing; if none is, all begin anew.
+            // Full buckets carry no information. If none is full, all are reset.
             buckets.retain(|_, one| full(one) < limit.burst);
             if buckets.len() >= limit.buckets {
                 buckets.clear();

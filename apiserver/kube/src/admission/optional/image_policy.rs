@@ -1,4 +1,4 @@
-//! ImagePolicyWebhook: another server says whether the images of a pod may run here, by an `ImageReview`.
+//! The ImagePolicyWebhook plugin: a backend decides on a pod's images through an `ImageReview`.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,28 +14,28 @@ use super::super::attempt::Attempt;
 use crate::authz::configuration;
 use crate::outside::{Remembered, Reviewer};
 
-/// How long one answer is waited for: kube-apiserver's time.
+/// The request timeout, as in kube-apiserver.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// Answers that are remembered, twice over.
+/// Entries in each of the cache's two generations.
 const ANSWERS: usize = 1024;
-/// Only these annotations of a pod are for the server.
+/// Only annotations that contain this are sent to the backend.
 const ANNOTATIONS: &str = ".image-policy.k8s.io/";
 const AUDITED: &str = "imagepolicywebhook.image-policy.k8s.io";
 
-/// An answer, and until when it counts.
+/// A review's status and its expiry.
 #[derive(Clone)]
 struct Told {
     status: Value,
     until_ms: u64,
 }
 
-/// The server, and what it said to all cores.
+/// The backend, and a cache of its responses that all cores share.
 #[derive(Clone)]
 pub(crate) struct ImagePolicy {
     server: Reviewer,
     allowed_for: Duration,
     refused_for: Duration,
-    /// What is not answered is allowed.
+    /// `defaultAllow`: admit the pod when the backend fails.
     fails_open: bool,
     answers: Arc<Mutex<Remembered<Told>>>,
 }
@@ -46,7 +46,7 @@ impl std::fmt::Debug for ImagePolicy {
     }
 }
 
-/// A time of the configuration: 0 is the usual one, -1 is none.
+/// Reads a duration from the configuration: 0 selects the default, -1 means zero.
 fn duration(
     config: &Value,
     name: &str,
@@ -101,7 +101,7 @@ impl ImagePolicy {
     }
 }
 
-/// What is asked about a pod. Of an update of ephemeral containers only these count.
+/// The review's spec. For the `ephemeralcontainers` subresource it lists only those containers.
 fn spec(pod: &Object, namespace: &str, of_ephemeral: bool) -> Value {
     let lists: &[&str] =
         if of_ephemeral { &["ephemeralContainers"] } else { &["containers", "initContainers"] };

@@ -1,4 +1,4 @@
-//! PodNodeSelector: the pods of a namespace go to nodes with the labels that the namespace names.
+//! The PodNodeSelector plugin: adds a namespace's node selector to its pods.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use super::super::attempt::Attempt;
 const ANNOTATION: &str = "scheduler.alpha.kubernetes.io/node-selector";
 const DEFAULT: &str = "clusterDefaultNodeSelector";
 
-/// Labels by namespace, as in `a=b,c=d`; and those for namespaces that name none.
+/// The configured selectors (`a=b,c=d`) by namespace, and the cluster default.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct NodeSelectors(BTreeMap<String, BTreeMap<String, String>>);
 

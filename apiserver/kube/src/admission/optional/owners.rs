@@ -1,5 +1,5 @@
-//! OwnerReferencesPermissionEnforcement: who makes an object belong to another one must be allowed to delete the
-//! first, and to hold up the deletion of the second if that is asked for.
+//! The OwnerReferencesPermissionEnforcement plugin. Changing owner references requires `delete` on
+//! the object; setting `blockOwnerDeletion` requires `update` on the owner's `finalizers`.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;

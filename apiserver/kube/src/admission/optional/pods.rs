@@ -15,7 +15,7 @@ const HOST: &str = "kubernetes.io/hostname";
 const DEFAULT_TOLERATIONS: &str = "scheduler.alpha.kubernetes.io/defaultTolerations";
 const ALLOWED_TOLERATIONS: &str = "scheduler.alpha.kubernetes.io/tolerationsWhitelist";
 
-/// What `PodTolerationRestriction` says for namespaces that say nothing.
+/// The cluster-wide defaults of PodTolerationRestriction.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Tolerations {
     default: Vec<Value>,
@@ -34,7 +34,7 @@ fn containers(pod: &Object) -> impl Iterator<Item = &Value> {
     fields.flat_map(|field| object::list_at(pod, &["spec", field]))
 }
 
-/// AlwaysPullImages: who may not pull an image must not get it from a node that has it.
+/// AlwaysPullImages: a pod must not use a cached image that it has no credentials to pull.
 pub(in super::super) fn pull_always(attempt: Attempt<'_>, pod: &mut Object) {
     let images = |pod: &Object| -> BTreeSet<String> {
         containers(pod).map(|one| one["image"].as_str().unwrap_or("").to_owned()).collect()
@@ -56,7 +56,7 @@ pub(in super::super) fn pull_always(attempt: Attempt<'_>, pod: &mut Object) {
     }
 }
 
-/// ExtendedResourceToleration: who asks for a device may go where only such pods may.
+/// ExtendedResourceToleration: a pod tolerates the taint of each extended resource it requests.
 pub(in super::super) fn tolerate_devices(attempt: Attempt<'_>, pod: &mut Object) {
     if !attempt.is_of("", "pods") {
         return;
@@ -81,7 +81,7 @@ pub(in super::super) fn tolerate_devices(attempt: Attempt<'_>, pod: &mut Object)
     spec.insert("tolerations", own.into());
 }
 
-/// LimitPodHardAntiAffinityTopology: nobody keeps others off more than a node.
+/// LimitPodHardAntiAffinityTopology: required anti-affinity may only use the hostname key.
 pub(in super::super) fn check_affinity(attempt: Attempt<'_>, pod: &Object) -> Result<(), ApiError> {
     const TERMS: [&str; 4] =
         ["spec", "affinity", "podAntiAffinity", "requiredDuringSchedulingIgnoredDuringExecution"];
@@ -98,20 +98,20 @@ pub(in super::super) fn check_affinity(attempt: Attempt<'_>, pod: &Object) -> Re
     }
 }
 
-/// The tolerations in an annotation of a namespace; none when it has no such annotation.
+/// Parses the tolerations in a namespace annotation; `None` if it is absent.
 fn annotated(namespace: &Object, name: &str) -> Result<Option<Vec<Value>>, ApiError> {
     match object::at(namespace, &["metadata", "annotations", name]).and_then(Value::as_str) {
         None => Ok(None),
         Some("") => Ok(Some(Vec::new())),
         Some(text) => match serde_json::from_str(text) {
             Ok(Value::Array(list)) => Ok(Some(list)),
-            Ok(_) => Err(ApiError::internal(format!("annotation {name} is no list"))),
+            Ok(_) => Err(ApiError::internal(format!("annotation {name} is not a list"))),
             Err(error) => Err(ApiError::internal(error.to_string())),
         },
     }
 }
 
-/// PodTolerationRestriction: a namespace adds tolerations to its pods, and says which they may have.
+/// PodTolerationRestriction: adds the namespace's default tolerations and enforces its allow list.
 pub(in super::super) async fn restrict_tolerations(
     attempt: Attempt<'_>,
     pod: &mut Object,

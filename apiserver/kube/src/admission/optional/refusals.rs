@@ -19,7 +19,7 @@ pub(in super::super) fn everything(attempt: Attempt<'_>, object: &Object) -> Res
     Err(attempt.forbidden(object, "admission control is denying all modifications"))
 }
 
-/// An address that a service had before stays.
+/// DenyServiceExternalIPs. Addresses that the Service already has are allowed.
 pub(in super::super) fn external_addresses(
     attempt: Attempt<'_>,
     service: &Object,
@@ -47,7 +47,7 @@ pub(in super::super) async fn absent_namespace(attempt: Attempt<'_>) -> Result<(
 
 type Creating<'a> = Pin<Box<dyn Future<Output = Result<Saved, ApiError>> + 'a>>;
 
-/// Makes the namespace of a new object if there is none.
+/// NamespaceAutoProvision: creates the object's namespace if it does not exist.
 pub(in super::super) async fn make_namespace(attempt: Attempt<'_>) -> Result<(), ApiError> {
     let name = &attempt.target.namespace;
     let catalog = &attempt.registry.catalog;
@@ -73,7 +73,7 @@ pub(in super::super) async fn make_namespace(attempt: Attempt<'_>) -> Result<(),
     };
     let namespace =
         into_object(json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}));
-    // Boxed, since this is a write within a write.
+    // Boxed because the create is recursive.
     let creating: Creating<'_> = Box::pin(attempt.registry.create(&target, namespace, &context));
     match creating.await {
         Err(error) if error.status().reason != "AlreadyExists" => Err(error),

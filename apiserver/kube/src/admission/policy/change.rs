@@ -1,4 +1,4 @@
-//! One change that a policy makes: an apply configuration that is merged, or a JSON patch.
+//! Applies one mutation of a policy: an apply configuration or a JSON patch.
 
 use mainstay_cel::{Budget, Value as CelValue, limits};
 use mainstay_json::{Value, json};
@@ -13,15 +13,15 @@ use crate::admission::extension::attributes::Attributes;
 use crate::admission::extension::scene::{Facts, Scene};
 use crate::registry::catalog::Entry;
 
-/// Why there is no change.
+/// Why a mutation was not applied.
 #[derive(Debug)]
 pub(super) enum Refusal {
-    /// What that means is the failure policy's to say.
+    /// The failure policy decides the outcome.
     Failed(String),
     Rejected(ApiError),
 }
 
-/// The object after a change; `None` when it is as before.
+/// The mutated object; `None` if it is unchanged.
 pub(super) fn change(
     policy: &Policy,
     mutation: &Mutation,
@@ -51,7 +51,7 @@ pub(super) fn change(
     Ok((changed != *object).then_some(changed))
 }
 
-/// Names of types must be the paths of the fields that they stand in: `Object.spec{}` in `spec`.
+/// A type's name must be the path of its field: `Object.spec{}` in `spec`.
 fn check_names(value: &CelValue<'_>, path: &str) -> Result<(), String> {
     match value {
         CelValue::Structure(made) if made.name() != path => Err(format!(
@@ -97,7 +97,7 @@ fn apply(
         .map_err(|why| failed(format!("error applying patch: {why}")))
 }
 
-/// The object after the operations; `None` when a `test` among them says that it is not to change.
+/// The patched object; `None` if a `test` operation failed.
 fn patch(object: &Object, made: &CelValue<'_>) -> Result<Option<Value>, Refusal> {
     let failed = |why: String| Refusal::Failed(why);
     let CelValue::List(list) = made else {

@@ -1,4 +1,4 @@
-//! A policy with its bindings, as they are configured, ready to be evaluated.
+//! Compiled admission policies and their bindings.
 
 use std::rc::Rc;
 
@@ -16,10 +16,10 @@ pub struct Policy {
     pub name: String,
     pub matching: Matching,
     pub params: Option<ParamKind>,
-    /// What can't be evaluated refuses the request, unless this is set.
+    /// `failurePolicy: Ignore`: an evaluation error does not reject the request.
     pub fails_open: bool,
     pub conditions: Conditions,
-    /// Each with its name, in the order in which they may use each other.
+    /// Named variables. Each may refer to the ones before it.
     pub variables: Vec<(String, Expression)>,
     pub validations: Vec<Validation>,
     pub annotations: Vec<(String, Expression)>,
@@ -27,14 +27,14 @@ pub struct Policy {
     pub is_reinvoked: bool,
 }
 
-/// The kind of objects that a policy takes its parameters from.
+/// The kind of a policy's parameter objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ParamKind {
     pub api_version: String,
     pub kind: String,
 }
 
-/// One rule, and what is said when it is broken.
+/// One validation rule and its failure message.
 #[derive(Debug)]
 pub struct Validation {
     pub rule: Expression,
@@ -43,14 +43,14 @@ pub struct Validation {
     pub reason: String,
 }
 
-/// One change.
+/// One mutation.
 #[derive(Debug)]
 pub enum Mutation {
     Apply(Expression),
     JsonPatch(Expression),
 }
 
-/// Where a policy counts.
+/// A binding: the requests and parameters that a policy is applied to.
 #[derive(Debug)]
 pub struct Binding {
     pub name: String,
@@ -59,18 +59,18 @@ pub struct Binding {
     pub actions: Vec<Action>,
 }
 
-/// Which objects are the parameters.
+/// Selects the parameter objects.
 #[derive(Debug)]
 pub struct ParamRef {
     pub name: String,
     pub namespace: String,
     /// Set when there is no name.
     pub selector: Option<Object>,
-    /// A request is refused when there are none.
+    /// `parameterNotFoundAction: Deny`.
     pub denies_without: bool,
 }
 
-/// What a broken rule leads to.
+/// The action taken when a validation fails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Action {
     Deny,
@@ -88,7 +88,7 @@ impl Action {
     }
 }
 
-/// A policy and everything that binds it. Without a binding it counts for nothing.
+/// A policy with its bindings. A policy without a binding has no effect.
 #[derive(Debug, Clone)]
 pub struct Bound {
     pub policy: Rc<Policy>,
@@ -203,7 +203,7 @@ impl Binding {
     }
 }
 
-/// Joins policies with what binds them, in the order of their names.
+/// Joins policies with their bindings, in name order.
 pub fn bind(policies: &[Rc<Policy>], bindings: &[Object]) -> Vec<Bound> {
     let bound = policies.iter().filter_map(|policy| {
         let own = bindings

@@ -1,4 +1,4 @@
-//! What a policy makes of one object.
+//! Evaluates a validating policy against one object.
 
 use mainstay_cel::{Budget, Value, limits};
 use mainstay_resources::expressions::Problem;
@@ -6,10 +6,10 @@ use mainstay_resources::expressions::Problem;
 use super::definition::{Policy, Validation};
 use crate::admission::extension::scene::{Facts, Scene};
 
-/// What the message of an expression may be long, bytes.
+/// The maximum length of an evaluated message, in bytes.
 const MESSAGE_BYTES: usize = 5 * 1024;
 
-/// What became of one rule.
+/// The result of one validation.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Decision {
     Allowed,
@@ -20,7 +20,7 @@ pub(super) enum Decision {
     },
 }
 
-/// What became of one annotation for the audit log.
+/// The result of one audit annotation.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Annotation {
     Nothing,
@@ -35,13 +35,13 @@ pub(super) struct Results {
 }
 
 impl Results {
-    /// All that is known is that something went wrong.
+    /// The results when the policy as a whole could not be evaluated.
     fn failed(policy: &Policy, why: String) -> Results {
         Results { decisions: vec![broken(policy, why)], annotations: Vec::new() }
     }
 }
 
-/// A rule that can't be evaluated.
+/// The decision for an evaluation error, according to the failure policy.
 fn broken(policy: &Policy, why: String) -> Decision {
     match policy.fails_open {
         true => Decision::Allowed,
@@ -67,8 +67,8 @@ pub(super) fn evaluate(policy: &Policy, facts: &Facts<'_>) -> Results {
             outcome => outcomes.push(outcome),
         }
     }
-    // Messages are worked out for all rules, and count: as in kube-apiserver, one that costs too much
-    // fails the rules that it belongs to.
+    // As in kube-apiserver, message expressions are evaluated for all validations and share their
+    // budget; exhausting it fails the validations.
     let mut messages = Vec::new();
     let mut is_out_of_budget = false;
     for validation in &policy.validations {
@@ -119,7 +119,8 @@ fn annotate<'a>(policy: &'a Policy, scene: &Scene<'a>, decisions: Vec<Decision>)
     Results { decisions, annotations }
 }
 
-/// What is said of a broken rule: what its expression makes, its message, or the rule itself.
+/// The message of a failed validation: its message expression's result, its message, or the
+/// expression itself.
 fn message_of(validation: &Validation, made: Option<Value<'_>>) -> String {
     let made = made.as_ref().and_then(Value::as_str).map(str::trim).unwrap_or_default();
     if !made.is_empty() && made.len() <= MESSAGE_BYTES && !made.contains('\n') {

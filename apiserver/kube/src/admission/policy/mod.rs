@@ -1,5 +1,4 @@
-//! Policies: rules and changes that people write as expressions (`ValidatingAdmissionPolicy`,
-//! `MutatingAdmissionPolicy`), and where they count (their bindings).
+//! `ValidatingAdmissionPolicy` and `MutatingAdmissionPolicy`, with their bindings.
 
 mod change;
 pub mod definition;

@@ -1,4 +1,4 @@
-//! Policies that change objects. Each sees what those before it did.
+//! Runs mutating policies in order. Each sees the result of the previous one.
 
 use std::rc::Rc;
 
@@ -15,11 +15,11 @@ use crate::admission::extension::reinvocation::Rounds;
 use crate::admission::extension::scene::Facts;
 use crate::registry::catalog::Entry;
 
-/// One policy that is to change the object, with one object of parameters.
+/// One policy with one binding and one parameter object.
 struct Invocation<'a> {
     policy: &'a Policy,
     binding: &'a Binding,
-    /// The version in which it sees the object.
+    /// The version of the resource that the policy matched.
     entry: Rc<Entry>,
     param: Option<Object>,
 }
@@ -33,7 +33,7 @@ impl Invocation<'_> {
     }
 }
 
-/// Lets all policies change an object; gives whether it changed.
+/// Runs all matching policies. Returns whether the object changed.
 pub async fn run(
     policies: &[Bound],
     request: &Attributes<'_>,
@@ -41,7 +41,7 @@ pub async fn run(
     old: Option<&Object>,
     rounds: &mut Rounds,
 ) -> Result<bool, ApiError> {
-    // There is nothing to change in a deletion.
+    // A delete has no object to mutate.
     if policies.is_empty() || object.is_none() {
         return Ok(false);
     }
@@ -64,10 +64,10 @@ pub async fn run(
     }
 }
 
-/// Why a policy could not do its work.
+/// A policy's failure.
 struct Failure {
     message: String,
-    /// `Forbidden` unless something else is known.
+    /// The Status reason; `Forbidden` by default.
     reason: &'static str,
 }
 

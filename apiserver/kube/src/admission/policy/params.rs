@@ -1,5 +1,5 @@
-//! The objects that a policy takes its parameters from. They are read anew for each request, so that
-//! none is ever out of date.
+//! Reads the parameter objects of a policy. They are read for each request, so they are never
+//! stale.
 
 use std::rc::Rc;
 
@@ -12,22 +12,22 @@ use crate::admission::extension::attributes::{Attributes, Objects};
 use crate::registry::catalog::Entry;
 use crate::registry::{Registry, Target, storage_error};
 
-/// Objects that one binding may select as parameters: each is one more evaluation.
+/// The most parameter objects that one binding may select. Each costs one evaluation.
 const MOST_PARAMS: usize = 1000;
-/// Objects that are read at a time.
+/// Objects read per page.
 const CHUNK: usize = 500;
 
-/// What a policy is to a request.
+/// Whether a policy applies to a request.
 pub(super) enum Concern {
     Nothing,
-    /// Its business, with the resource that its parameters are of, if it takes any.
+    /// It applies. Holds the resource of its parameters, if it takes any.
     Business(Option<Rc<Entry>>),
 }
 
-/// Whether a policy whose rules fit selects a request.
+/// Checks the selectors of a policy whose rules match the request.
 ///
 /// # Errors
-/// Something is wrong with the policy; the text says what.
+/// The policy is misconfigured.
 pub(super) async fn concern(
     policy: &Policy,
     request: &Attributes<'_>,
@@ -42,7 +42,7 @@ pub(super) async fn concern(
     Ok(Concern::Business(source.transpose().map_err(configured)?))
 }
 
-/// The resource of a kind of parameters.
+/// The resource that serves a `paramKind`.
 fn resource(registry: &Registry, kind: &ParamKind) -> Result<Rc<Entry>, String> {
     let all = registry.catalog.all();
     let is_it = |entry: &&Rc<Entry>| {
@@ -58,10 +58,10 @@ fn resource(registry: &Registry, kind: &ParamKind) -> Result<Rc<Entry>, String> 
     })
 }
 
-/// The parameters that a binding gives its policy for a request; none when it is not about it.
+/// The parameters that a binding selects for a request; empty if the binding does not match.
 ///
 /// # Errors
-/// Something is wrong with the binding; the text says what.
+/// The binding is misconfigured.
 pub(super) async fn of_binding(
     binding: &Binding,
     request: &Attributes<'_>,
@@ -81,8 +81,8 @@ pub(super) async fn of_binding(
     collect(request, source, binding.params.as_ref()).await.map_err(configured)
 }
 
-/// The parameters of a binding for a request: a policy is evaluated once for each. One that takes
-/// none is evaluated once, too.
+/// The parameter objects; the policy is evaluated once for each. A policy without parameters gets
+/// one `None`.
 async fn collect(
     request: &Attributes<'_>,
     entry: Option<&Rc<Entry>>,

@@ -1,5 +1,5 @@
-//! Whether the expressions of a validating policy fit the objects that its rules are about. What does not
-//! is told in the policy's status and changes nothing else.
+//! Type-checks a validating policy's expressions against the kinds that it matches. The result goes
+//! to the policy's status and has no other effect.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -14,7 +14,7 @@ use mainstay_resources::expressions::{Language, Wanted};
 
 use crate::registry::catalog::{Catalog, Entry};
 
-/// Kinds that one policy is checked for.
+/// The most kinds that one policy is checked against.
 const MOST_KINDS: usize = 10;
 const OBJECT_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 
@@ -73,7 +73,7 @@ fn with_variables(mut language: Language, spec: &Object) -> Language {
     language
 }
 
-/// The resources that the rules name: none for a rule with a `*`, which says nothing of types.
+/// The resources that the rules name. A rule with a wildcard names none.
 fn kinds(catalog: &Catalog, spec: &Object) -> Vec<Rc<Entry>> {
     let rules = object::at(spec, &["matchConstraints", "resourceRules"]);
     let mut found: BTreeMap<(String, String, String), Rc<Entry>> = BTreeMap::new();
@@ -102,7 +102,7 @@ fn kinds(catalog: &Catalog, spec: &Object) -> Vec<Rc<Entry>> {
     found.into_values().take(MOST_KINDS).collect()
 }
 
-/// The type of a resource's objects.
+/// The CEL type of a resource's objects.
 fn declared(entry: &Entry) -> Option<Arc<Declared>> {
     let builtin = Schema::builtin();
     let schema = match &entry.custom {
@@ -119,13 +119,13 @@ fn declared(entry: &Entry) -> Option<Arc<Declared>> {
     Declared::from_schema(&schema, &entry.resource.kind, false).map(Arc::new)
 }
 
-/// Something that can be anything.
+/// A schema for a value of any type.
 fn anything() -> Value {
     json!({"x-kubernetes-int-or-string": true})
 }
 
-/// A type of the table as an OpenAPI schema. `above` are the types that it is part of: one that holds
-/// itself is anything there.
+/// Converts a type of the schema table to an OpenAPI schema. A type that recurs in `ancestors`
+/// becomes dynamic.
 fn of_type(schema: &Schema, id: TypeId, above: &mut Vec<TypeId>) -> Value {
     if above.contains(&id) {
         return anything();

@@ -1,4 +1,4 @@
-//! Policies that say yes or no.
+//! Runs validating policies.
 
 use std::collections::BTreeMap;
 
@@ -11,17 +11,17 @@ use super::params::{self, Concern};
 use crate::admission::extension::attributes::{Attributes, Objects};
 use crate::admission::extension::scene::Facts;
 
-/// What an audit annotation may hold, bytes.
+/// The maximum length of an audit annotation, in bytes.
 const ANNOTATION_BYTES: usize = 10 * 1024;
 
-/// A reason to refuse the request.
+/// A reason to reject the request.
 struct Denial {
-    /// Starts with who denies it.
+    /// Begins with the names of the policy and binding.
     message: String,
     reason: String,
 }
 
-/// Asks all policies about a request.
+/// Evaluates all policies against a request.
 pub async fn run(
     policies: &[Bound],
     request: &Attributes<'_>,
@@ -106,7 +106,7 @@ async fn one(
     Ok(())
 }
 
-/// Something is wrong with the policy itself: what that means is the failure policy's to say.
+/// Applies the failure policy to a misconfigured policy or binding.
 fn misconfigured(policy: &Policy, binding: Option<&Binding>, why: &str, denials: &mut Vec<Denial>) {
     if !policy.fails_open {
         let message = denied_by(policy, binding, why);
@@ -125,7 +125,7 @@ fn denied_by(policy: &Policy, binding: Option<&Binding>, why: &str) -> String {
     }
 }
 
-/// Does what a binding wants to be done about a broken rule.
+/// Takes the binding's validation actions for a failed validation.
 fn act(
     policy: &Policy,
     binding: &Binding,

@@ -1,9 +1,8 @@
-//! Charges whose objects are not stored yet. Quotas are charged first, so a count that is made in between would
-//! miss an object, and let in one too many.
+//! Tracks quota charges whose objects are not stored yet. A quota is charged before the object is
+//! written, so a recount in between would miss the object and admit one too many.
 //!
-//! Of its own charges a process knows when they are settled. Where other processes write to the same store, a
-//! quota that one of them has written may stand for an object that is still on its way: nothing is
-//! counted until that has had its time.
+//! A process knows when its own charges have settled. A quota revision written by another process
+//! may stand for an object that is still being written, so a recount waits for a grace period.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -12,18 +11,18 @@ use std::time::Duration;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::status::ApiError;
 
-/// How often it is looked whether other charges are settled, and for how long: a write that takes longer is
-/// waiting for more than the disk.
+/// The interval and number of polls for other charges to settle. A longer write is waiting for more
+/// than the disk.
 const LOOK_INTERVAL: Duration = Duration::from_millis(1);
 const LOOKS: usize = 5000;
 
-/// The time that other processes have from a charge until its object is stored.
+/// The grace period for another process to store the object that it charged.
 const OTHERS_MS: u64 = 5000;
 
-/// Quotas of which it is remembered who wrote them. What is forgotten was written by others.
+/// The most quotas whose last writer is tracked. An untracked revision is assumed to be foreign.
 const REMEMBERED: usize = 10_000;
 
-/// The charges of all cores, by the quota's key.
+/// The pending charges of all cores, by quota key.
 #[derive(Debug, Clone, Default)]
 pub struct Charges(Arc<Mutex<Open>>);
 
@@ -36,17 +35,17 @@ struct Open {
     writers: HashMap<String, Writers>,
 }
 
-/// Who wrote a quota.
+/// The last writers of a quota.
 #[derive(Debug, Default)]
 struct Writers {
     /// The last revision that this process wrote.
     own: i64,
-    /// The last one that is not its own, and when it was first seen.
+    /// The last foreign revision, and when it was first observed.
     others: i64,
     seen_ms: u64,
 }
 
-/// A charge; it is settled when this is dropped, after its object was stored or refused.
+/// A pending charge. Dropping it settles it, after its object was stored or rejected.
 #[derive(Debug)]
 #[must_use]
 pub struct Charge {
@@ -57,16 +56,16 @@ pub struct Charge {
 
 impl Charges {
     fn open(&self) -> MutexGuard<'_, Open> {
-        // Nothing that is done under the lock can leave it half done.
+        // No operation under the lock can leave the state inconsistent.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// From now on other processes are taken into account.
+    /// Declares that other processes write to the same store.
     pub fn expect_others(&self) {
         self.open().has_others = true;
     }
 
-    /// This process has written a quota, knowing all revisions before.
+    /// Records that this process wrote `revision`, having read all earlier ones.
     pub fn wrote(&self, quota: &str, revision: i64) {
         let mut open = self.open();
         if open.has_others
@@ -76,7 +75,7 @@ impl Charges {
         }
     }
 
-    /// Whether all objects are stored that other processes have charged a quota for, as it is at a revision.
+    /// Whether the grace period for foreign charges of the quota at `revision` has passed.
     pub fn is_quiet(&self, quota: &str, revision: i64, now_ms: u64) -> bool {
         let mut open = self.open();
         if !open.has_others {
@@ -92,7 +91,7 @@ impl Charges {
         now_ms >= writers.seen_ms + OTHERS_MS
     }
 
-    /// Begins a charge: before it can be seen in the quota.
+    /// Registers a charge. Call this before the quota is written.
     pub fn begin(&self, quota: &str) -> Charge {
         let mut open = self.open();
         let number = open.next_number;
@@ -102,8 +101,8 @@ impl Charges {
         Charge { charges: self.clone(), quota: quota.to_owned(), number }
     }
 
-    /// Waits until all charges of a quota that were begun before are settled. Who waits has charged no
-    /// quota that comes later in order than this one, so nobody waits for each other.
+    /// Waits until all earlier charges of a quota have settled. Quotas are charged in key order, so
+    /// this cannot deadlock.
     pub async fn settled(&self, quota: &str) -> Result<(), ApiError> {
         let before = self.open().next_number;
         let has_older = || {
@@ -152,7 +151,7 @@ mod tests {
             (0, 5, 6000, true),
             (7, 7, 6001, true),
             (0, 8, 7000, false),
-            // An own write does not settle what others did just before.
+            // A local write does not end the grace period of a foreign one.
             (9, 9, 8000, false),
             (0, 9, 12_000, true),
         ] {

@@ -1,6 +1,6 @@
-//! ResourceQuota: what a namespace may use together. The amounts in use stand in each quota's
-//! status, which is written only as it was read, so that several processes count as one. Before a write is
-//! refused by them they are counted anew, since nobody else may have taken out what is gone.
+//! The ResourceQuota plugin. Usage is kept in each quota's status and updated with a
+//! compare-and-swap, so several API servers can share it. Usage is recounted before a write is
+//! rejected, because no controller may be running to release it.
 
 pub mod charges;
 mod usage;
@@ -27,13 +27,13 @@ use crate::registry::context::WriteContext;
 use crate::registry::update::Saved;
 use crate::registry::{Registry, Target, storage_error};
 
-/// Who writes the amounts in use.
+/// The field manager of usage updates.
 const MANAGER: &str = "kube-apiserver";
-/// Objects that are counted at a time.
+/// Objects read per page.
 const CHUNK: usize = 500;
 
-/// Takes what a new object uses (or a changed one uses more than before) from all quotas that count
-/// it, or refuses it. The charges are to be kept until the object is stored.
+/// Charges the object's new usage to every matching quota, or rejects it. The caller holds the
+/// charges until the object is stored.
 pub(super) async fn charge(
     registry: &Registry,
     target: &Target,
@@ -75,8 +75,8 @@ pub(super) async fn charge(
     Ok(charges)
 }
 
-/// Counts anew what is in use, and writes it down if that is something else than before. Gives `false` when
-/// it is too early to count.
+/// Recounts a quota's usage and stores it if it changed. Returns `false` during the grace period of
+/// a foreign charge.
 pub async fn recount(registry: &Registry, quota: &Target) -> Result<bool, ApiError> {
     let of_quota = Target { subresource: "status".into(), ..quota.clone() };
     for _ in 0..UPDATE_TRIES {
@@ -110,7 +110,7 @@ fn counts(target: &Target, quota: &Object, object: &Object) -> bool {
     !has_scopes(quota) || (is_pod(target) && is_in_scope(quota, object))
 }
 
-/// What the write uses more than before, of what the quota limits.
+/// The increase in usage, for the resources that the quota limits.
 fn delta(target: &Target, quota: &Object, new: &Object, old: Option<&Object>) -> Amounts {
     let row = &target.entry.resource;
     let before = old.map(|old| usage(row, old)).unwrap_or_default();
@@ -141,7 +141,7 @@ fn read(amounts: Option<&Value>) -> Amounts {
         .collect()
 }
 
-/// Charges one quota. Others write it at the same time: who is not the first to do so reads it again.
+/// Charges one quota, retrying on a conflict.
 async fn charge_one(
     registry: &Registry,
     target: &Target,
@@ -161,7 +161,7 @@ async fn charge_one(
             let counted = count(registry, &quota, of_quota).await?;
             match is_quiet {
                 true => used = counted,
-                // What others have written down counts; what is new to the quota, nobody has.
+                // Keep the recorded usage, and count only resources that the status lacks.
                 false => counted.into_iter().for_each(|(name, amount)| {
                     used.entry(name).or_insert(amount);
                 }),
@@ -186,7 +186,7 @@ async fn charge_one(
     Err(ApiError::modified(of_quota.resource(), &of_quota.name))
 }
 
-/// The names of what would be more than is allowed.
+/// The resources whose limit would be exceeded.
 fn exceeded_of(delta: &Amounts, used: &Amounts, hard: &Amounts) -> Vec<String> {
     let exceeds = |(name, amount): &(&String, &Quantity)| {
         let after = match used.get(*name) {
@@ -224,8 +224,8 @@ fn refusal(
     )
 }
 
-/// Counts what is in use of all that a quota limits: right for the quota as it was read, since whoever
-/// charges it later has it changed.
+/// Counts the usage of every resource that a quota limits. The result is valid for the revision
+/// that was read, because any later charge changes the quota.
 async fn count(
     registry: &Registry,
     quota: &Object,
@@ -276,7 +276,7 @@ async fn count(
 
 type Saving<'a> = Pin<Box<dyn Future<Output = Result<Saved, ApiError>> + 'a>>;
 
-/// Writes the amounts in use; `false` when somebody else has changed the quota.
+/// Stores the usage. Returns `false` on a conflict.
 async fn save(
     registry: &Registry,
     of_quota: &Target,
@@ -296,7 +296,7 @@ async fn save(
         warnings: Default::default(),
         user: User::server().into(),
     };
-    // Boxed, since writing the quota is a write like that which it is for.
+    // Boxed because the update is recursive.
     let saving: Saving<'_> = Box::pin(registry.update(of_quota, quota, &context));
     match saving.await {
         Err(error) if error.status().reason == "Conflict" => Ok(false),

@@ -1,4 +1,4 @@
-//! How much of what a quota counts one object uses.
+//! Computes the quota usage of one object.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -9,7 +9,7 @@ use mainstay_machinery::schema::quantity::Quantity;
 use super::super::requests::of_pod;
 pub(super) use super::super::requests::{Amounts, add};
 
-/// What an object uses.
+/// The usage of an object.
 pub(super) fn usage(row: &Resource, object: &Object) -> Amounts {
     let mut amounts = Amounts::new();
     let counted = match row.group.as_str() {
@@ -40,7 +40,7 @@ fn whole(number: usize) -> Quantity {
     Quantity::parse(&number.to_string()).expect("a whole number is a quantity")
 }
 
-/// Whether a pod has ended: then it uses nothing any more.
+/// A pod in a terminal phase uses no compute resources.
 fn has_ended(pod: &Object) -> bool {
     matches!(object::text_at(pod, &["status", "phase"]), "Succeeded" | "Failed")
 }
@@ -61,8 +61,8 @@ fn pod(pod: &Object, amounts: &mut Amounts) {
     }
 }
 
-/// What containers must say for a quota and don't, each with their names. Only of processors and memory: that
-/// this is asked at all is an old mistake, kept for who relies on it.
+/// The limited resources that containers do not specify, with the containers' names. As in
+/// kube-apiserver, this applies to CPU and memory only.
 pub(super) fn unsaid(hard: &Amounts, pod: &Object) -> Option<String> {
     let of_all = object::at(pod, &["spec", "resources"]);
     if !object::same(of_all, None) {
@@ -119,7 +119,7 @@ fn claim(claim: &Object, amounts: &mut Amounts) {
     }
 }
 
-/// Whether a quota with these scopes counts a pod.
+/// Whether a pod matches the quota's scopes.
 pub(super) fn is_in_scope(quota: &Object, pod: &Object) -> bool {
     let is_best_effort = mainstay_resources::quality_of_service(pod) == "BestEffort";
     let ends = object::at(pod, &["spec", "activeDeadlineSeconds"]).is_some();
@@ -149,7 +149,7 @@ pub(super) fn is_in_scope(quota: &Object, pod: &Object) -> bool {
         })
 }
 
-/// Whether a quota counts pods of some kinds only.
+/// Whether a quota has scopes.
 pub(super) fn has_scopes(quota: &Object) -> bool {
     !object::list_at(quota, &["spec", "scopes"]).is_empty()
         || !object::list_at(quota, &["spec", "scopeSelector", "matchExpressions"]).is_empty()

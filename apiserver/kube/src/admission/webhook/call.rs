@@ -1,4 +1,4 @@
-//! One question to one webhook.
+//! Calls one webhook.
 
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::status::{ApiError, quoted};
@@ -9,12 +9,12 @@ use super::review::{self, Verdict};
 use crate::admission::extension::attributes::{Attributes, Objects, Shown};
 use crate::admission::extension::scene::Facts;
 
-/// Why a webhook did not let a request pass.
+/// Why a webhook did not admit a request.
 #[derive(Debug)]
 pub(super) enum Refusal {
-    /// It could not be asked, or its answer is none. What that means is the failure policy's to say.
+    /// The call failed or its response was invalid. The failure policy decides the outcome.
     Failed(String),
-    /// It said no, or must not be asked.
+    /// The webhook denied the request, or does not support dry runs.
     Rejected(ApiError),
 }
 
@@ -24,7 +24,7 @@ impl Refusal {
     }
 }
 
-/// What a request is to a webhook; `None` when it is none of its business.
+/// The objects in the version that the webhook matches; `None` if it does not match.
 pub(super) async fn shown_to(
     hook: &Hook,
     request: &Attributes<'_>,
@@ -38,7 +38,7 @@ pub(super) async fn shown_to(
     if hook.conditions.is_empty() {
         return Ok(Some(shown));
     }
-    // Webhooks have neither parameters nor variables, and see nothing of the namespace.
+    // A webhook's conditions have no parameters, variables or namespace object.
     let facts = Facts::new(request, &shown, None, None);
     match facts.settle(|| hook.conditions.hold(&facts, &[])).await {
         Ok(true) => Ok(Some(shown)),
@@ -50,7 +50,7 @@ pub(super) async fn shown_to(
     }
 }
 
-/// Asks a webhook. It has allowed the request when there is a verdict.
+/// Calls a webhook. `Ok` means that it allowed the request.
 pub(super) async fn ask(
     hook: &Hook,
     kind: Kind,

@@ -1,4 +1,4 @@
-//! One webhook as its configuration describes it.
+//! The configuration of one webhook.
 
 use std::time::Duration;
 
@@ -11,14 +11,14 @@ use crate::admission::extension::conditions::Conditions;
 use crate::admission::extension::matching::Matching;
 use crate::callout::Callee;
 
-/// Whether a webhook changes objects or only refuses them.
+/// Whether a webhook is mutating or validating.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     Mutating,
     Validating,
 }
 
-/// The versions of `AdmissionReview` that a webhook may be asked in.
+/// The supported versions of `AdmissionReview`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ReviewVersion {
     V1,
@@ -30,24 +30,24 @@ pub enum ReviewVersion {
 pub struct Hook {
     pub configuration: String,
     pub name: String,
-    /// Tells it from all others, those of the same name included.
+    /// Unique among all webhooks, even those with the same name.
     pub id: String,
     pub callee: Callee,
     pub matching: Matching,
     pub conditions: Conditions,
-    /// A webhook that can't be asked refuses the request, unless this is set.
+    /// `failurePolicy: Ignore`: a failed call does not reject the request.
     pub fails_open: bool,
-    /// It may be asked about dry runs.
+    /// Its side effects allow dry runs.
     pub takes_dry_runs: bool,
     pub timeout: Duration,
-    /// The first one that it takes and that this server knows.
+    /// The first of its `admissionReviewVersions` that this server supports.
     pub version: Option<ReviewVersion>,
-    /// It wants to see an object again that changed after it was asked.
+    /// `reinvocationPolicy: IfNeeded`.
     pub is_reinvoked: bool,
 }
 
 impl Hook {
-    /// The webhooks of a configuration, in its order.
+    /// The webhooks of a configuration, in order.
     pub fn read_all(configuration: &Object) -> Vec<Hook> {
         let hooks = object::list(configuration, "webhooks").iter().filter_map(Value::as_object);
         hooks.enumerate().map(|(index, hook)| Hook::read(configuration, index, hook)).collect()

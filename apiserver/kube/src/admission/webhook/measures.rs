@@ -1,19 +1,19 @@
-//! How often webhooks were asked, what they said and how long they took, in kube-apiserver's words.
-//! A question takes a connection: all cores can share one table.
+//! Metrics of webhook calls, with kube-apiserver's names. A call costs far more than a lock, so all
+//! cores share one table.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use super::hook::{Hook, Kind};
 
-/// The ends of the histogram's buckets.
+/// The upper bounds of the histogram's buckets.
 const BUCKETS_MS: [u32; 8] = [5, 25, 100, 500, 1000, 2500, 10_000, 25_000];
-/// Webhooks that are measured apart. What comes when so many are known is not counted.
+/// The most series that are kept. Further ones are not counted.
 const SERIES: usize = 1024;
-/// The code of a question that had no answer.
+/// The code recorded for a failed call.
 const NO_ANSWER: u16 = 503;
 
-/// How a question ended.
+/// The outcome of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum End {
     Allowed,
@@ -36,7 +36,7 @@ struct Counts {
     sum_us: u64,
     /// By status code.
     codes: BTreeMap<u16, u64>,
-    /// Of those that were rejected, how many had no answer.
+    /// The rejections that were failed calls.
     failed: u64,
     failed_open: u64,
 }
@@ -71,7 +71,7 @@ pub(super) fn asked(hook: &Hook, kind: Kind, operation: &'static str, end: End, 
     counts.failed_open += u64::from(fails_open);
 }
 
-/// This part of the metrics page.
+/// Appends these metrics to the page.
 pub fn render(page: &mut String) {
     let table = TABLE.lock().unwrap_or_else(PoisonError::into_inner);
     if !table.is_empty() {
@@ -106,7 +106,7 @@ fn render_table(table: &BTreeMap<Series, Counts>, page: &mut String) {
         line(format!("{name}_bucket{{{labels},le=\"+Inf\"}} {count}"));
         line(format!("{name}_sum{{{labels}}} {sum}\n{name}_count{{{labels}}} {count}"));
     }
-    line(about("request_total", "counter", "Questions to webhooks, by how they ended."));
+    line(about("request_total", "counter", "Webhook calls, by outcome."));
     for (series, counts) in table {
         for (code, count) in &counts.codes {
             let (labels, rejected) = (of(series), series.rejected);
@@ -122,7 +122,7 @@ fn render_table(table: &BTreeMap<Series, Counts>, page: &mut String) {
     ));
     for (series, counts) in table.iter().filter(|(series, _)| series.rejected) {
         for (code, count) in &counts.codes {
-            // An answer with the code of no answer is told with those: they are rare.
+            // A webhook's own 503 is counted with the failed calls; it is rare.
             let has_failed = *code == NO_ANSWER && counts.failed > 0;
             let error = if has_failed { "calling_webhook_error" } else { "no_error" };
             let labels = of(series);

@@ -1,5 +1,4 @@
-//! Webhooks that are asked about writes: `MutatingWebhookConfiguration` and
-//! `ValidatingWebhookConfiguration`.
+//! Admission webhooks: `MutatingWebhookConfiguration` and `ValidatingWebhookConfiguration`.
 
 mod call;
 pub mod hook;

@@ -1,5 +1,5 @@
-//! Webhooks that change objects. They are asked one after the other, by the names of their
-//! configurations, and each sees what those before it did.
+//! Calls mutating webhooks one at a time, ordered by configuration name. Each sees the result of
+//! the previous one.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::Object;
@@ -14,8 +14,8 @@ use super::review::Patch;
 use crate::admission::extension::attributes::{Attributes, Objects, Shown};
 use crate::admission::extension::reinvocation::Rounds;
 
-/// Asks every webhook that the request is a matter of; gives whether the object changed. `object` is
-/// none when one is deleted.
+/// Calls every matching webhook. Returns whether the object changed. `object` is `None` for a
+/// delete.
 pub async fn run(
     hooks: &[Hook],
     request: &Attributes<'_>,
@@ -56,14 +56,14 @@ pub async fn run(
     Ok(has_changed)
 }
 
-/// Asks one webhook; gives the object that it makes, if that is another one.
+/// Calls one webhook. Returns the patched object if it differs.
 async fn one(
     hook: &Hook,
     request: &Attributes<'_>,
     shown: &Shown,
     place: &str,
 ) -> Result<Option<Object>, ApiError> {
-    // Boxed: a question holds a lot while it waits.
+    // Boxed because the call's future is large.
     let answer = Box::pin(ask(hook, Kind::Mutating, request, shown)).await;
     let patched = answer.and_then(|verdict| match verdict.patch {
         Some(patch) => patched(hook, request, shown, &patch, place),
@@ -73,7 +73,7 @@ async fn one(
         Ok(changed) => Ok(changed),
         Err(Refusal::Rejected(error)) => Err(error),
         Err(Refusal::Failed(why)) if hook.fails_open => {
-            log::write(LogLevel::Warn, format_args!("{why}; the request goes on without it"));
+            log::write(LogLevel::Warn, format_args!("{why}; failing open"));
             let key = format!("failed-open.mutation.webhook.admission.k8s.io/{place}");
             request.notes.annotate(key, hook.name.as_str());
             Ok(None)
@@ -128,7 +128,7 @@ fn patched(
         "configuration": hook.configuration, "webhook": hook.name, "patch": operations,
         "patchType": patch.kind,
     });
-    // Only where whole requests are logged: a patch may hold what is secret.
+    // Logged only at the Request audit level and above, because a patch may contain secrets.
     request
         .notes
         .annotate_request(format!("patch.webhook.admission.k8s.io/{place}"), note.to_string());

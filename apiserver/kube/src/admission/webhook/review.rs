@@ -1,4 +1,4 @@
-//! `AdmissionReview`: the question, and what may be made of the answer.
+//! Builds an `AdmissionReview` request and validates its response.
 
 use std::collections::BTreeMap;
 
@@ -13,22 +13,22 @@ use super::hook::{Kind, ReviewVersion};
 use crate::admission::extension::attributes::{Attributes, Shown};
 
 const KIND: &str = "AdmissionReview";
-/// What kube-apiserver calls the kinds that it knows here.
+/// The name of the scheme in kube-apiserver's decoding errors.
 const SCHEME: &str = r#""k8s.io/apiserver/pkg/util/webhook/client.go:71""#;
 
-/// What a webhook answered.
+/// A webhook's response.
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Verdict {
     pub allowed: bool,
-    /// A `Status`: why not.
+    /// The `Status` of a denial.
     pub result: Option<Object>,
-    /// A JSON patch, as it came.
+    /// The JSON patch, not yet parsed.
     pub patch: Option<Patch>,
     pub warnings: Vec<String>,
     pub annotations: BTreeMap<String, String>,
 }
 
-/// A patch and the type that the webhook says it has.
+/// A patch and its declared type.
 #[derive(Debug, PartialEq)]
 pub(super) struct Patch {
     pub kind: String,
@@ -44,7 +44,7 @@ impl ReviewVersion {
     }
 }
 
-/// The question, with `uid` to know its answer by.
+/// The review to send. The response must repeat `uid`.
 pub(super) fn question(
     version: ReviewVersion,
     uid: &str,
@@ -60,7 +60,7 @@ pub(super) fn question(
     json!({"kind": KIND, "apiVersion": version.text(), "request": asked})
 }
 
-/// Why an answer is no review that Go's client could read.
+/// The error that Go's client would report when decoding this response, if any.
 pub(super) fn unreadable(version: ReviewVersion, review: &Value) -> Option<String> {
     let text = |value: &Value, field: &str| value[field].as_str().unwrap_or_default().to_owned();
     let (own, kind) = (text(review, "apiVersion"), text(review, "kind"));
@@ -91,7 +91,7 @@ pub(super) fn unreadable(version: ReviewVersion, review: &Value) -> Option<Strin
     Some(format!("illegal base64 data at input byte {place}"))
 }
 
-/// Reads an answer; the error says what is wrong with it.
+/// Validates and reads a response.
 pub(super) fn verdict(
     kind: Kind,
     version: ReviewVersion,
@@ -106,7 +106,7 @@ pub(super) fn verdict(
     }
     let patch = match version {
         ReviewVersion::V1 => patch_of(kind, response)?,
-        // Nobody minded types when there was only one.
+        // v1beta1 does not require `patchType`.
         ReviewVersion::V1Beta1 if kind == Kind::Mutating => {
             let bytes = patch_bytes(response)?;
             (!bytes.is_empty()).then(|| Patch { kind: "JSONPatch".to_owned(), bytes })
@@ -126,7 +126,7 @@ pub(super) fn verdict(
     })
 }
 
-/// The answer must be one to this question.
+/// Checks that the response belongs to the request.
 fn check_identity(uid: &str, review: &Value, response: &Object) -> Result<(), String> {
     let own = object::text(response, "uid");
     if own != uid {
@@ -165,8 +165,8 @@ fn patch_of(kind: Kind, response: &Object) -> Result<Option<Patch>, String> {
     Err(problem.to_owned())
 }
 
-/// The answer to a client whose request was denied. A webhook may say which code and reason, but
-/// never that all is well.
+/// The error for a denied request. The webhook chooses the reason and the code, which is at least
+/// 400.
 pub(super) fn denial(hook: &str, result: Option<&Object>) -> ApiError {
     let denied = format!("admission webhook {} denied the request", quoted(hook));
     let empty = Object::new();

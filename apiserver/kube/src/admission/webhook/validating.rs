@@ -1,4 +1,4 @@
-//! Webhooks that only say yes or no. All are asked at once.
+//! Calls validating webhooks concurrently.
 
 use futures_util::future::join_all;
 use mainstay_machinery::status::ApiError;
@@ -9,7 +9,7 @@ use super::call::{Refusal, ask, shown_to};
 use super::hook::{Hook, Kind};
 use crate::admission::extension::attributes::{Attributes, Objects, Shown};
 
-/// Asks every webhook that the request is a matter of.
+/// Calls every matching webhook.
 pub async fn run(
     hooks: &[Hook],
     request: &Attributes<'_>,
@@ -22,7 +22,7 @@ pub async fn run(
         }
     }
     let asking = asked.iter().enumerate().map(|(index, (hook, shown))| {
-        // Boxed: a question holds a lot while it waits.
+        // Boxed because the call's future is large.
         Box::pin(one(index, hook, request, shown))
     });
     join_all(asking).await.into_iter().collect()
@@ -38,7 +38,7 @@ async fn one(
         Ok(_) => Ok(()),
         Err(Refusal::Rejected(error)) => Err(error),
         Err(Refusal::Failed(why)) if hook.fails_open => {
-            log::write(LogLevel::Warn, format_args!("{why}; the request goes on without it"));
+            log::write(LogLevel::Warn, format_args!("{why}; failing open"));
             let key =
                 format!("failed-open.validating.webhook.admission.k8s.io/round_0_index_{index}");
             request.notes.annotate(key, hook.name.as_str());

@@ -1,5 +1,4 @@
-//! Who belongs to whom, as far as garbage collection needs to know: only objects that name an owner are in
-//! here, and those owners.
+//! The ownership graph. It holds only objects with owner references, and their owners.
 
 use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
@@ -8,24 +7,25 @@ use mainstay_machinery::metadata::{FOREGROUND_FINALIZER, ORPHAN_FINALIZER};
 
 use super::super::seen::{Metadata, OwnerReference};
 
-/// What has to be looked at after a change.
+/// A check that a change makes necessary.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Look {
     /// Whether the owner with this uid exists.
     Owner(String),
-    /// Whether the object with this key still belongs to somebody.
+    /// Whether the object with this key still has an owner.
     Dependent(String),
-    /// The object with this key is being deleted, and its dependents come first.
+    /// The object with this key is terminating and waits for its dependents to be deleted or
+    /// orphaned.
     Leaving(String),
 }
 
-/// An owner as its dependents speak of it.
+/// An owner as its dependents refer to it.
 #[derive(Debug)]
 struct Owner {
     reference: OwnerReference,
-    /// Where a dependent is, and so the owner, if it is in a namespace at all.
+    /// A dependent's namespace, which is the owner's too if that is namespaced.
     namespace: String,
-    /// By key; whether the owner has to wait for it.
+    /// By key: whether the dependent blocks the owner's deletion.
     dependents: BTreeMap<Rc<str>, bool>,
 }
 
@@ -49,7 +49,7 @@ impl Graph {
         self.owners.is_empty() && self.waiting.is_empty()
     }
 
-    /// An object is there, or has changed.
+    /// Records a new or changed object.
     pub fn put(&mut self, key: &str, namespace: &str, metadata: &Metadata) -> Vec<Look> {
         let mut looks = Vec::new();
         let key: Rc<str> = key.into();
@@ -111,7 +111,7 @@ impl Graph {
         looks
     }
 
-    /// An object does not belong to an owner any more.
+    /// Removes the edge between an owner and a dependent.
     fn part(&mut self, uid: &str, key: &str, looks: &mut Vec<Look>) {
         let Some(owner) = self.owners.get_mut(uid) else { return };
         owner.dependents.remove(key);
@@ -125,17 +125,17 @@ impl Graph {
         looks.extend(self.waiting.get(uid).map(|key| Look::Leaving(key.to_string())));
     }
 
-    /// The uid as it is known, so that each is in memory once.
+    /// Interns a UID.
     fn owner_uid(&self, uid: &str) -> Rc<str> {
         self.owners.get_key_value(uid).map_or_else(|| uid.into(), |(known, _)| known.clone())
     }
 
-    /// An owner as its dependents speak of it, and the namespace that they do so in.
+    /// An owner's reference and its dependents' namespace.
     pub fn owner(&self, uid: &str) -> Option<(OwnerReference, String)> {
         self.owners.get(uid).map(|owner| (owner.reference.clone(), owner.namespace.clone()))
     }
 
-    /// The keys of what belongs to an owner.
+    /// The keys of an owner's dependents.
     pub fn dependents_of(&self, uid: &str) -> Vec<String> {
         let owner = self.owners.get(uid);
         owner.map_or_else(Vec::new, |owner| {

@@ -1,5 +1,5 @@
-//! Garbage collection: objects name their owners (`ownerReferences`), and go when the last of these is gone.
-//! An owner may go first (background), last (foreground), or leave its dependents behind (orphan).
+//! The garbage collector deletes objects whose `ownerReferences` are all gone. An owner is deleted
+//! before its dependents (background), after them (foreground) or without them (orphan).
 
 pub mod graph;
 
@@ -18,7 +18,7 @@ use super::seen::{Metadata, OwnerReference, Seen, may_have};
 use super::write;
 use crate::registry::{Registry, Target};
 
-/// Takes note of a change; gives what has to be looked at because of it.
+/// Updates the graph and returns the resulting tasks.
 pub(super) fn notice(desk: &Desk, seen: &Seen<'_>) -> Vec<Task> {
     let mut graph = desk.graph.borrow_mut();
     let looks = match seen.new {
@@ -67,7 +67,7 @@ pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
     }
 }
 
-/// What has become of somebody's owner.
+/// The state of an owner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Owner {
     There,
@@ -76,7 +76,7 @@ enum Owner {
     Absent,
 }
 
-/// Finds an owner where its dependents say that it is: in their namespace, or in none.
+/// Looks up an owner in its dependents' namespace, or at cluster scope.
 async fn find_owner(
     registry: &Registry,
     reference: &OwnerReference,
@@ -89,14 +89,14 @@ async fn find_owner(
             && entry.resource.stored
     };
     let Some(entry) = all.iter().find(is_it) else {
-        // Perhaps its definition comes later. What nobody knows is not deleted.
+        // The kind may be defined later, so its dependents are not deleted.
         return Err(ApiError::internal(format!(
-            "there is no kind {} in {}, of which an owner is said to be",
+            "an owner reference names the unknown kind {} in {}",
             reference.kind, reference.api_version
         )));
     };
     if entry.resource.namespaced && namespace.is_empty() {
-        // An object of the whole cluster can't belong to one of a namespace. It is left alone.
+        // A cluster-scoped object cannot have a namespaced owner and is never collected.
         return Ok(Owner::There);
     }
     let target = Target {
@@ -114,7 +114,7 @@ async fn find_owner(
     Ok(if waits { Owner::Waiting } else { Owner::There })
 }
 
-/// Looks at all dependents of an owner that is gone, or about to go.
+/// Queues all dependents of an absent or waiting owner.
 async fn look_for_owner(desk: &Desk, uid: &str) -> Result<Next, ApiError> {
     let known = desk.graph.borrow().owner(uid);
     let Some((reference, namespace)) = known else { return Ok(Next::Done) };
@@ -125,7 +125,7 @@ async fn look_for_owner(desk: &Desk, uid: &str) -> Result<Next, ApiError> {
     Ok(Next::Done)
 }
 
-/// Deletes an object all of whose owners are gone, and has others forget owners that are.
+/// Deletes an object whose owners are all gone, or else removes its dangling references.
 async fn look_at_dependent(desk: &Desk, key: &str) -> Result<Next, ApiError> {
     let registry = &desk.registry;
     let Some((target, object)) = load(registry, key).await? else { return Ok(Next::Done) };
@@ -153,7 +153,7 @@ async fn look_at_dependent(desk: &Desk, key: &str) -> Result<Next, ApiError> {
     let own = desk.graph.borrow().dependents_of(object::uid(&object));
     let has_waiting_dependents = waiting > 0 && !own.is_empty();
     if has_waiting_dependents && desk.graph.borrow().any_waits(&own) && blocks(&object) {
-        // Each would wait for the other for ever.
+        // Break the cycle, or each would wait for the other forever.
         return release_owners(registry, &target, object).await;
     }
     let propagation = match () {
@@ -172,7 +172,7 @@ async fn look_at_dependent(desk: &Desk, key: &str) -> Result<Next, ApiError> {
     Ok(Next::Done)
 }
 
-/// Works on the dependents of an object that is being deleted, then takes away what holds it.
+/// Orphans or deletes a terminating object's dependents, then removes its finalizer.
 async fn look_at_leaving(desk: &Desk, key: &str) -> Result<Next, ApiError> {
     let registry = &desk.registry;
     let Some((target, object)) = load(registry, key).await? else { return Ok(Next::Done) };
@@ -216,7 +216,7 @@ fn blocks(object: &Object) -> bool {
     owners.iter().any(|owner| owner["blockOwnerDeletion"] == true)
 }
 
-/// Writes an object with those of its owners that are to stay.
+/// Keeps only the owner references for which `stays` is true.
 async fn save_owners(
     registry: &Registry,
     target: &Target,
@@ -238,7 +238,7 @@ async fn save_owners(
     Ok(Next::Done)
 }
 
-/// No owner has to wait for this object any more.
+/// Clears `blockOwnerDeletion` on all owner references.
 async fn release_owners(
     registry: &Registry,
     target: &Target,

@@ -1,4 +1,4 @@
-//! What a namespace that is being deleted says about what is left in it: the conditions that kubectl shows.
+//! The status conditions of a terminating namespace.
 
 use std::collections::BTreeMap;
 
@@ -93,7 +93,7 @@ impl Remaining {
         ]
     }
 
-    /// Has a namespace say what is left; gives whether it said something else before.
+    /// Sets a namespace's conditions and returns whether they changed.
     pub fn tell(&self, namespace: &mut Object, now: &str) -> bool {
         let status = object::map_mut(namespace, "status");
         let before = object::list(status, "conditions").to_vec();

@@ -1,4 +1,4 @@
-//! Empties namespaces that are being deleted, then lets them go.
+//! Empties terminating namespaces and then removes their finalizer.
 
 pub mod conditions;
 
@@ -23,10 +23,10 @@ use crate::registry::context::Warnings;
 use crate::registry::{Registry, Target, storage_error};
 
 const FINALIZER: &str = "kubernetes";
-/// A namespace in which something is left is looked at again after this.
+/// The recheck interval of a namespace that is not yet empty.
 const RETRY_MS: u64 = 1000;
-/// How long a namespace must have been empty before it goes: longer than a write is under way that was
-/// admitted just before the deletion.
+/// How long a namespace must stay empty: longer than a write that was admitted just before the
+/// deletion can take.
 const EMPTY_FOR_MS: u64 = 2000;
 /// Remaining objects of one kind whose finalizers are counted.
 const LOOKED_AT: usize = 500;
@@ -61,8 +61,8 @@ pub(super) async fn work(desk: &Desk, name: &str) -> Result<Next, ApiError> {
     Ok(Next::Done)
 }
 
-/// Deletes what is in a namespace and tells what is left. A kind that can't be deleted does not hold up
-/// the others.
+/// Deletes a namespace's contents and returns what remains. A failure of one kind does not stop the
+/// others.
 async fn empty(registry: &Rc<Registry>, name: &str) -> Remaining {
     let mut remaining = Remaining::default();
     for entry in &registry.catalog.all() {

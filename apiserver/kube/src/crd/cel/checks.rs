@@ -1,5 +1,5 @@
-//! Rules held against their schema when a definition is written: they must be right, and an object of
-//! the largest size must not make them cost too much.
+//! Validation of a CRD's CEL rules: they must compile against their schema and stay within the cost
+//! limits for the largest possible object.
 
 use std::sync::Arc;
 
@@ -11,17 +11,17 @@ use mainstay_resources::rules::place::{Errors, Place};
 use super::{ROOT_TYPE, Rule, field_path};
 use crate::crd::{flag, word};
 
-/// What one rule may cost for a whole object.
+/// The limit on the estimated cost of one rule over a whole object.
 const COST_PER_RULE: u64 = 10_000_000;
-/// What all rules of a schema may cost together.
+/// The limit on the estimated cost of all rules of a schema.
 const COST_PER_SCHEMA: u64 = 100_000_000;
-/// So many of the most expensive rules are named when all together cost too much.
+/// How many of the most expensive rules are reported when the schema's limit is exceeded.
 const NAMED_RULES: usize = 4;
 
 const REASONS: [&str; 4] =
     ["FieldValueDuplicate", "FieldValueForbidden", "FieldValueInvalid", "FieldValueRequired"];
 
-/// What can be said of a rule without reading its expression.
+/// Validates the fields of each rule without compiling its expressions.
 pub fn texts(schema: &Place<'_>, errors: &mut Errors) {
     for rule in schema.child("x-kubernetes-validations").items() {
         let (text, message) = (rule.child("rule"), rule.child("message"));
@@ -60,7 +60,7 @@ pub fn texts(schema: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// The expressions of a whole schema that is right otherwise.
+/// Compiles all rules of an otherwise valid schema and checks their estimated cost.
 pub fn expressions(schema: &Place<'_>, errors: &mut Errors) {
     if !super::has_rules(schema.value()) {
         return;
@@ -81,12 +81,13 @@ pub fn expressions(schema: &Place<'_>, errors: &mut Errors) {
     errors.push(schema.forbidden(too_expensive(what, total, COST_PER_SCHEMA)));
 }
 
-/// What lies around a schema.
+/// What a schema node inherits from its ancestors.
 #[derive(Clone)]
 struct Surroundings {
-    /// How many such values an object can have; `None` when only its size limits them.
+    /// The maximum number of such values in one object; `None` if only the request size bounds it.
     count: Option<u64>,
-    /// The list whose elements have no keys, so that nobody knows which was which.
+    /// The path of the outermost enclosing list without keys, whose items cannot be correlated with
+    /// old ones.
     uncorrelated: Option<String>,
 }
 
@@ -126,7 +127,8 @@ impl Checks<'_> {
         self.rules(schema, declared, around);
     }
 
-    /// What the schema above says nothing of is looked at by itself.
+    /// Checks a child node. Its CEL type is derived from its own schema if the parent's type omits
+    /// it.
     fn child(&mut self, schema: &Place<'_>, known: Option<&Declared>, around: &Surroundings) {
         if !super::has_rules(schema.value()) {
             return;
@@ -192,7 +194,7 @@ impl Checks<'_> {
             self.errors.push(place.forbidden(too_expensive(what, cost, COST_PER_RULE)));
         }
         self.total = self.total.saturating_add(cost);
-        // Who costs less than a hundredth of what all may cost is not to blame.
+        // Rules below 1% of the schema's limit are not reported as contributors.
         if cost >= COST_PER_SCHEMA / 100 {
             self.expensive.push((cost, place.path().to_owned()));
         }
@@ -211,7 +213,7 @@ fn too_expensive(what: &str, cost: u64, limit: u64) -> String {
     )
 }
 
-/// A rule as messages show it: by the names that Go has for its fields.
+/// Formats a rule as JSON with Go's field names, as upstream's messages do.
 fn shown(rule: &Value) -> String {
     let text = |name: &str| Value::from(word(rule, name));
     let or_null = |name: &str| rule.get(name).unwrap_or(&Value::Null);
@@ -224,6 +226,6 @@ fn shown(rule: &Value) -> String {
         text("fieldPath"),
         or_null("optionalOldSelf"),
     );
-    // Go's JSON can stand in a page of HTML.
+    // Go's JSON encoder escapes HTML characters.
     shown.replace('<', "\\u003c").replace('>', "\\u003e").replace('&', "\\u0026")
 }

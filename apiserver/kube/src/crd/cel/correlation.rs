@@ -1,5 +1,5 @@
-//! Which old value a new one comes from, and whether something changed at all: errors about what was
-//! stored before and stays as it is are only warnings (ratcheting, KEP-4008).
+//! Correlates new values with old ones, for `oldSelf` and for validation ratcheting (KEP-4008),
+//! which does not reject unchanged values.
 
 use std::collections::HashMap;
 
@@ -7,7 +7,7 @@ use mainstay_json::{Text, Value};
 
 use crate::crd::word;
 
-/// A new value with the one that it comes from.
+/// A new value and the old value it corresponds to.
 #[derive(Debug, Clone, Copy)]
 pub struct Pair<'a> {
     pub new: &'a Value,
@@ -16,7 +16,7 @@ pub struct Pair<'a> {
 }
 
 impl<'a> Pair<'a> {
-    /// The pair of a field that both have and the schema knows.
+    /// The pair for a field that is in both values and in the schema.
     pub fn field(self, name: &str) -> Option<Pair<'a>> {
         let (new, old) = (self.new.get(name)?, self.old.get(name)?);
         let property = self.schema.get("properties").and_then(|own| own.get(name));
@@ -24,13 +24,13 @@ impl<'a> Pair<'a> {
         Some(Pair { new, old, schema: property.or_else(values)? })
     }
 
-    /// The pair of an element of a list whose elements have keys.
+    /// The pair for an item of a map list.
     pub fn element(self, index: usize, old: &OldElements<'a>) -> Option<Pair<'a>> {
         let new = self.new.as_array()?.get(index)?;
         Some(Pair { new, old: old.of(new)?, schema: self.schema.get("items")? })
     }
 
-    /// Whether nothing changed, as far as the schema tells what belongs together.
+    /// Whether both values are equal, matching the items of map lists by key.
     pub fn is_unchanged(self) -> bool {
         match (self.new, self.old) {
             (Value::Array(new), Value::Array(old)) => {
@@ -51,7 +51,7 @@ impl<'a> Pair<'a> {
     }
 }
 
-/// The elements of an old list by their keys; none when its schema names no keys.
+/// The items of an old map list, indexed by key. Empty for other list types.
 pub struct OldElements<'a> {
     keys: Vec<&'a str>,
     elements: HashMap<String, &'a Value>,
@@ -77,13 +77,13 @@ impl<'a> OldElements<'a> {
         !self.keys.is_empty()
     }
 
-    /// The one with the same keys.
+    /// The old item with the same keys as `new`.
     pub fn of(&self, new: &Value) -> Option<&'a Value> {
         self.elements.get(&key(new, &self.keys)?).copied()
     }
 }
 
-/// The values of the keys as one text; `None` when one is missing or no simple value.
+/// Joins the key values of an item; `None` if one is missing or not a scalar.
 fn key(element: &Value, keys: &[&str]) -> Option<String> {
     let mut text = String::new();
     for key in keys {
@@ -115,7 +115,7 @@ mod tests {
             let pair = Pair { new: &new, old: &old, schema: &schema };
             pair.field(field).map(Pair::is_unchanged)
         };
-        // Elements with keys may change places, others may not.
+        // Reordering changes a plain list but not a map list.
         assert_eq!(is_unchanged(json!({"list": [two, one]}), "list"), Some(true));
         assert_eq!(is_unchanged(json!({"list": [one]}), "list"), Some(false));
         assert_eq!(is_unchanged(json!({"plain": [1, 2]}), "plain"), Some(true));

@@ -1,4 +1,4 @@
-//! Objects held against the rules of their schema.
+//! Evaluates the CEL rules of a schema against an object.
 
 use mainstay_cel::{Budget, EvaluationError, Value, Variables, limits, value};
 use mainstay_json::Value as Json;
@@ -7,31 +7,31 @@ use mainstay_machinery::status::FieldError;
 use super::correlation::{OldElements, Pair};
 use super::{Rule, Rules};
 
-/// What became of the rules.
+/// The result of evaluating all rules.
 #[derive(Debug, Default)]
 pub struct Outcome {
     pub errors: Vec<FieldError>,
-    /// Rules that are broken by what was stored before and stays as it is.
+    /// Violations by unchanged values, which ratcheting turns into warnings.
     pub warnings: Vec<String>,
 }
 
-/// The longest text that a `messageExpression` may give.
+/// The maximum length of the result of a `messageExpression`.
 const MESSAGE_BYTES: usize = 5 * 1024;
 const NO_BUDGET: &str =
     "validation failed due to running out of cost budget, no further validation rules will be run";
 
-/// Holds an object, and the one that it replaces, against all rules.
+/// Evaluates all rules against `new`, with `old` as the source of `oldSelf`.
 pub fn evaluate(rules: &Rules, schema: &Json, new: &Json, old: Option<&Json>) -> Outcome {
     let budget = Budget::new(limits::COST_PER_OBJECT);
     let mut evaluation = Evaluation { outcome: Outcome::default(), budget };
     let change = Change { pair: old.map(|old| Pair { new, old, schema }), parent: None };
     let place = Place { path: "", schema, new, old };
-    // Who stops has told why.
+    // The reason for a stop is already in the outcome.
     let _ = evaluation.value(rules, place, change);
     evaluation.outcome
 }
 
-/// No rule is evaluated any more.
+/// Ends the evaluation of all remaining rules.
 struct Stop;
 
 struct Evaluation {
@@ -41,16 +41,16 @@ struct Evaluation {
 
 #[derive(Clone, Copy)]
 struct Place<'a> {
-    /// Empty for the object itself.
+    /// Empty at the root.
     path: &'a str,
     schema: &'a Json,
     new: &'a Json,
-    /// What `oldSelf` is.
+    /// The value of `oldSelf`.
     old: Option<&'a Json>,
 }
 
-/// What tells whether something changed: the value with its old one or, when nobody can say which
-/// that is, what it lies in.
+/// The pair that decides whether a value changed: its own, or that of its nearest correlated
+/// ancestor.
 #[derive(Clone, Copy)]
 struct Change<'a> {
     pair: Option<Pair<'a>>,
@@ -115,7 +115,7 @@ impl Evaluation {
         Ok(())
     }
 
-    /// The rules of one value.
+    /// Evaluates the rules declared on this node.
     fn own(&mut self, rules: &Rules, place: Place<'_>, change: Change<'_>) -> Result<(), Stop> {
         if rules.own.is_empty() {
             return Ok(());
@@ -209,7 +209,7 @@ impl Evaluation {
         if stops { Err(Stop) } else { Ok(()) }
     }
 
-    /// What a broken rule says. An error ends everything.
+    /// The message of a violated rule. An error stops the evaluation.
     fn message<'a>(&mut self, rule: &'a Rule, variables: &Variables<'a>) -> Result<String, String> {
         let otherwise = || match rule.message.is_empty() {
             true => format!("failed rule: {}", rule.shown()),
@@ -232,14 +232,14 @@ impl Evaluation {
         }
     }
 
-    /// A rule could not be evaluated.
+    /// Records that a rule could not be evaluated.
     fn failed(&mut self, rules: &Rules, place: Place<'_>, why: String) {
         let path = if place.path.is_empty() { "<nil>" } else { place.path };
         self.outcome.errors.push(FieldError::invalid(path, rules.type_name.as_str(), why));
     }
 }
 
-/// The error of a broken rule. Objects and lists are not shown.
+/// The field error of a violated rule. Objects and lists are omitted from it.
 fn broken(path: &str, value: &Json, message: &str, reason: Option<&str>) -> FieldError {
     let is_shown = !value.is_object() && !value.is_array();
     match reason {

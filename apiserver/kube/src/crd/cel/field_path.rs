@@ -1,8 +1,8 @@
-//! Where a rule wants its errors told: `.spec.replicas` or `['a-b']`, a simple JSON path.
+//! The `fieldPath` of a CEL rule: a simple JSON path such as `.spec.replicas` or `['a-b']`.
 
 use mainstay_json::Value;
 
-/// The path as errors show it, if it leads to something that the schema knows.
+/// Formats the path for field errors. Fails if the schema has no such field.
 pub(super) fn normalized(path: &str, schema: &Value) -> Result<String, ()> {
     let mut shown = String::new();
     let (mut rest, mut schema) = (path, schema);
@@ -23,7 +23,7 @@ pub(super) fn normalized(path: &str, schema: &Value) -> Result<String, ()> {
     if shown.is_empty() { Err(()) } else { Ok(shown) }
 }
 
-/// The next name, and what follows it.
+/// Splits off the first field name.
 fn step(path: &str) -> Result<(String, &str), ()> {
     if let Some(rest) = path.strip_prefix('.') {
         let end = rest.find(['.', '[', ']']).unwrap_or(rest.len());

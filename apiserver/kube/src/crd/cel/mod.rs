@@ -1,5 +1,5 @@
-//! The rules in CEL that a schema carries (`x-kubernetes-validations`, KEP-2876): `checks` holds them
-//! against their schema when a definition is written, `evaluate` holds objects against them.
+//! CEL validation rules (`x-kubernetes-validations`, KEP-2876). `checks` validates them when a CRD
+//! is written; `evaluate` runs them on custom objects.
 
 pub mod checks;
 pub mod correlation;
@@ -13,38 +13,38 @@ use mainstay_json::{Text, Value};
 
 use super::{flag, word};
 
-/// The rules of a value and of everything in it.
+/// The compiled rules of a schema node and its descendants.
 #[derive(Debug)]
 pub struct Rules {
     declared: Arc<Declared>,
-    /// What messages call the type.
+    /// The schema's `type`, for error messages.
     type_name: String,
     own: Vec<Rule>,
     properties: Vec<(Text, Rules)>,
-    /// Of a list or a map.
+    /// The rules for list items or map values.
     elements: Option<Box<Rules>>,
 }
 
-/// One rule.
+/// A compiled rule.
 #[derive(Debug)]
 struct Rule {
     text: String,
     message: String,
     reason: Option<String>,
-    /// Where errors are told, below the value.
+    /// The path, relative to the node, at which violations are reported.
     field_path: Option<String>,
-    /// `oldSelf` is an optional, and the rule holds for new values, too.
+    /// `oldSelf` is an optional, and the rule also runs when there is no old value.
     is_old_optional: bool,
     uses_old: bool,
-    /// The program, or what is wrong with it.
+    /// The program or its compilation error.
     program: Result<Program, String>,
     message_expression: Option<Result<Program, String>>,
 }
 
-/// The type of a whole object.
+/// The CEL type name of the root object.
 const ROOT_TYPE: &str = "selfType";
 
-/// All rules of a schema; `None` when there are none.
+/// Compiles all rules of a schema; `None` if it has none.
 pub(super) fn rules(schema: &Value) -> Option<Rules> {
     if !has_rules(schema) {
         return None;
@@ -110,7 +110,7 @@ impl Rule {
         }
     }
 
-    /// What messages call it.
+    /// The text that identifies the rule in errors: its message, or else its expression.
     fn shown(&self) -> &str {
         match self.message.is_empty() {
             true => self.text.trim(),
@@ -119,8 +119,8 @@ impl Rule {
     }
 }
 
-/// What is said when an expression has mistakes, when a constant in it fails, and when its value is
-/// of another type.
+/// The error texts for an expression that does not compile, has a failing constant, or has the
+/// wrong result type.
 struct Words {
     compilation: &'static str,
     instantiation: &'static str,

@@ -1,10 +1,10 @@
-//! Objects, their schemas, and the errors that kube-apiserver 1.36.2 has for them (`cases.jsonl`).
+//! Compares rule errors with those recorded from kube-apiserver 1.36.2 (`cases.jsonl`).
 
 use mainstay_json::Value;
 
 use super::{evaluate, rules};
 
-/// What is told of an object, warnings too: the recorded validator was asked without ratcheting.
+/// All errors and warnings of a case. The recordings were made without ratcheting.
 fn told(case: &Value) -> Vec<String> {
     let schema = &case["schema"];
     let Some(rules) = rules(schema) else { return Vec::new() };

@@ -1,12 +1,12 @@
-//! The paths of connections to a pod, service or node (exec, attach, port forwarding, proxy), and of a
-//! pod's log, whose answers are no objects.
+//! The OpenAPI paths of subresources that do not return objects: exec, attach, port forwarding,
+//! proxy and pod logs.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::schema::{Resource, Subresource};
 
 use super::paths::{ANSWER_TYPES, Names, answer, capital, query};
 
-/// Whether a subresource is a connection: its kind holds the options of one.
+/// Whether a subresource is a connect endpoint, whose kind is an options type.
 pub(super) fn is_connection(sub: &Subresource) -> bool {
     sub.kind.kind.ends_with("Options")
 }
@@ -57,7 +57,7 @@ fn scope(row: &Resource) -> &'static str {
     if row.namespaced { "Namespaced" } else { "" }
 }
 
-/// A proxy passes on whatever it is sent.
+/// A proxy forwards all methods.
 fn methods(sub: &Subresource) -> &'static [&'static str] {
     match sub.name.as_str() {
         "proxy" => &["delete", "get", "head", "options", "patch", "post", "put"],
@@ -65,7 +65,7 @@ fn methods(sub: &Subresource) -> &'static [&'static str] {
     }
 }
 
-/// What a connection can be told in its query.
+/// The query parameters of a connect endpoint.
 fn parameters(kind: &str) -> &'static [&'static str] {
     match kind {
         "PodExecOptions" => &["command", "container", "stderr", "stdin", "stdout", "tty"],

@@ -1,6 +1,7 @@
-//! The documents of custom resources: made from their definitions, which come and go.
+//! The OpenAPI documents of custom resources.
 //!
-//! That of v2 has all of them in one, which takes seconds when they are a thousand: another thread makes it.
+//! The v2 document covers all CRDs and takes seconds for a thousand of them, so it is built on
+//! another thread.
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,7 +28,7 @@ pub struct CustomOpenApi {
     swagger_protobuf: Making,
 }
 
-/// A document that is made when somebody asks for it; who asks meanwhile waits for the same.
+/// A document built on first request. Concurrent requests share one build.
 #[derive(Default)]
 struct Making(RefCell<Option<Shared<LocalBoxFuture<'static, Arc<Document>>>>>);
 
@@ -53,7 +54,7 @@ enum Content {
 }
 
 impl Content {
-    /// Whether it is the same, and not only alike.
+    /// Whether both are built from the same allocations.
     fn is(&self, other: &Content) -> bool {
         match (self, other) {
             (Content::Group(own), Content::Group(other)) => own == other,
@@ -75,7 +76,7 @@ struct CustomRow {
 }
 
 impl CustomOpenApi {
-    /// The documents of these resources and their schemas. What is as before is taken over.
+    /// The documents of these resources and schemas, reusing unchanged ones.
     pub fn after<'a>(
         &self,
         rows: impl Iterator<Item = (&'a Arc<Resource>, &'a Packed)>,
@@ -102,7 +103,7 @@ impl CustomOpenApi {
         CustomOpenApi { entries, ..CustomOpenApi::default() }
     }
 
-    /// The same with the documents of groups that other servers serve.
+    /// Adds the documents of aggregated API servers.
     pub fn with_remotes(mut self, remotes: &[Arc<Remote>]) -> CustomOpenApi {
         for remote in remotes {
             let described = remote.described.as_ref();
@@ -122,7 +123,7 @@ impl CustomOpenApi {
         self.entries.iter().map(|(path, entry)| (path.clone(), entry.hash.clone())).collect()
     }
 
-    /// What changes when the document of this path does.
+    /// The hash of the document at this path.
     pub fn hash(&self, path: &str) -> Option<&str> {
         self.entries.get(path.trim_matches('/')).map(|entry| entry.hash.as_str())
     }
@@ -152,7 +153,7 @@ impl CustomOpenApi {
             self.entries.values().map(|entry| entry.content.clone()).collect();
         let work = move || {
             let document = swagger(&contents, builtin, form);
-            // Nearly everybody wants it so, and it takes as long again.
+            // Nearly all clients accept gzip, and compression takes as long as the build.
             document.compressed();
             Arc::new(document)
         };
@@ -226,7 +227,7 @@ fn with_schemas(paths: Value, own: Map) -> Value {
     document(paths, all)
 }
 
-/// The type whose `apiVersion`, `kind` and `metadata` are described as those of every object.
+/// The type that supplies the descriptions of `apiVersion`, `kind` and `metadata`.
 const ANY_OBJECT: &str = "io.k8s.api.core.v1.ConfigMap";
 
 fn described(mut schema: Value, field: &str) -> Value {
@@ -236,7 +237,7 @@ fn described(mut schema: Value, field: &str) -> Value {
     schema
 }
 
-/// The schema of an object: what its definition says, and what all objects have.
+/// The published schema of a kind: the CRD's schema plus type and object metadata.
 fn object_schema(kind: &GroupVersionKind, schema: &Value, for_v2: bool) -> Value {
     let mut schema = match for_v2 {
         true => without_what_v2_lacks(schema),
@@ -280,7 +281,7 @@ fn list_schema(kind: &GroupVersionKind, plural: &str, name: &str) -> Value {
     })
 }
 
-/// What v2 has no words for is left out; a value that may be null or of several types is any value.
+/// Removes what OpenAPI v2 cannot express. Nullable and int-or-string values become untyped.
 fn without_what_v2_lacks(schema: &Value) -> Value {
     const LACKING: [&str; 7] = ["oneOf", "anyOf", "allOf", "not", "nullable", "default", "example"];
     let Value::Object(members) = schema else { return schema.clone() };

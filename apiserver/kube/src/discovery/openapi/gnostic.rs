@@ -1,11 +1,11 @@
-//! OpenAPI v2 in protobuf, in the messages of the gnostic project (`openapi.v2.Document`): what
-//! clients ask for that compare or merge objects by their schemas, and older kubectls.
+//! Encodes OpenAPI v2 as gnostic protobuf (`openapi.v2.Document`), which older kubectl versions and
+//! schema-aware clients request.
 
 use mainstay_json::Value;
 use mainstay_machinery::codec::protobuf::wire::{put_bytes, put_varint};
 use mainstay_machinery::codec::yaml_text;
 
-/// The content types by which the form is asked for; the second one is that of the answer.
+/// The accepted media types. Responses use the second.
 pub const CONTENT_TYPES: [&str; 2] = [
     "application/com.github.proto-openapi.spec.v2@v1.0+protobuf",
     "application/com.github.proto-openapi.spec.v2.v1.0+protobuf",
@@ -168,10 +168,10 @@ fn put_message(message: &Message, value: &Value, out: &mut Vec<u8>) {
     }
 }
 
-/// Of an entry of a map.
+/// Field numbers of a map entry.
 const NAME: u32 = 1;
 const VALUE: u32 = 2;
-/// Of a value of any kind.
+/// The field of `Any` that holds its YAML.
 const YAML: u32 = 2;
 
 /// Writes what `write` writes as a message in messages of these numbers, the outermost first.
@@ -219,7 +219,7 @@ fn put_member(kind: &Kind, number: u32, value: &Value, out: &mut Vec<u8>) {
     }
 }
 
-/// A parameter is one of several messages, by where it is.
+/// The message type of a parameter depends on its location.
 fn put_parameter(number: u32, parameter: &Value, out: &mut Vec<u8>) {
     let (numbers, message): (&[u32], _) = match parameter.get("in").and_then(Value::as_str) {
         Some("body") => (&[1, 1], &BODY_PARAMETER),

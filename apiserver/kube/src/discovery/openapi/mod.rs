@@ -1,6 +1,5 @@
-//! OpenAPI v3: the index at `/openapi/v3` and one document for each group version, made from the
-//! table when first asked for: enough for `kubectl explain`, validation and generated clients. The
-//! one document of v2 is made from them.
+//! OpenAPI v3: the index at `/openapi/v3` and one document per group version, built from the schema
+//! table on first request. The v2 document is derived from them.
 
 mod connect;
 mod custom;
@@ -46,7 +45,7 @@ enum Content {
         group: String,
         version: String,
     },
-    /// A path that only answers GET with an object of this type.
+    /// A path that only serves GET, with a response of this type.
     Single {
         path: String,
         operation: String,
@@ -55,7 +54,7 @@ enum Content {
     },
 }
 
-/// What answers a GET and is no resource: its path, the operation's name and tag, the answer's type.
+/// Non-resource GET endpoints: path, operation ID, tag and response type.
 const SINGLE_DOCUMENTS: [(&str, &str, &str, &str); 5] = [
     (
         ".well-known/openid-configuration",
@@ -78,7 +77,7 @@ impl OpenApi {
         &BUILTIN
     }
 
-    /// What is served of the table.
+    /// The documents of the served resources of a table.
     pub fn new(schema: &'static Schema) -> OpenApi {
         let served = served(schema);
         let served_text = format!("{served:?}");
@@ -129,7 +128,7 @@ impl OpenApi {
         Some(entry.document.get_or_init(|| Document::json(&self.make(&entry.content))))
     }
 
-    /// What changes when the document of this path does.
+    /// The hash of the document at this path.
     pub fn hash(&self, path: &str) -> Option<&str> {
         self.entries.get(path.trim_matches('/')).map(|entry| entry.hash.as_str())
     }

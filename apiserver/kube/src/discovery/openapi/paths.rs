@@ -1,5 +1,5 @@
-//! The `paths` of a document: what can be done with each served resource, and with which
-//! parameters. kubectl looks here whether a PATCH knows `fieldValidation`.
+//! The `paths` of an OpenAPI document: the operations and parameters of each served resource.
+//! kubectl reads them to learn whether PATCH supports `fieldValidation`.
 
 use std::collections::BTreeSet;
 
@@ -40,7 +40,7 @@ pub(super) fn referenced_types(value: &Value) -> BTreeSet<String> {
     names
 }
 
-/// A GET of this name that answers with an object of this type, or with anything.
+/// A GET operation that returns this type, or an unspecified body.
 pub(super) fn plain_get(operation: &str, tag: &str, type_name: Option<&str>) -> Value {
     json!({
         "operationId": operation, "tags": [tag],
@@ -129,7 +129,7 @@ struct Writer<'a> {
 struct Operation<'a> {
     /// `create`, the first word of its name
     verb: &'a str,
-    /// `post`, told as `x-kubernetes-action`
+    /// The value of `x-kubernetes-action`, such as `post`.
     action: &'a str,
     suffix: &'a str,
     kind: &'a GroupVersionKind,
@@ -377,7 +377,7 @@ fn watch_paths(root: &str, row: &Resource) -> [Option<String>; 3] {
     [Some(everywhere), Some(collection), Some(item)]
 }
 
-/// An answer with content of this schema.
+/// A response with content of this schema.
 pub(super) fn answer(text: &str, schema: Option<&Value>, media_types: &[&str]) -> Value {
     let mut value = json!({"description": text});
     if let Some(schema) = schema {

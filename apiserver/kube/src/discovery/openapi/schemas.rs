@@ -88,7 +88,7 @@ fn describe(value: &mut Value, text: Option<&str>) {
 fn property(schema: &Schema, owner: &TypeDef, field: &Field) -> Value {
     let mut value = kind_schema(schema, owner, &field.kind);
     if value.get("$ref").is_some() {
-        // Nothing may stand beside a reference: descriptions and defaults need an object around it.
+        // A reference can have no siblings, so descriptions and defaults need a wrapper.
         let mut around = json!({"allOf": [value]});
         if field.by_value && matches!(field.kind, FieldKind::Struct(_)) {
             around["default"] = json!({});
@@ -153,7 +153,7 @@ fn kind_schema(schema: &Schema, owner: &TypeDef, kind: &FieldKind) -> Value {
     }
 }
 
-/// What is referred to but is no structure.
+/// The schema of a referenced type that is not a struct.
 fn leaf(name: &str) -> Value {
     match name.rsplit('.').next().unwrap_or("") {
         "Time" | "MicroTime" => json!({"type": "string", "format": "date-time"}),

@@ -1,4 +1,4 @@
-//! The documents against those of Kubernetes, up to differences that are listed here.
+//! Compares the documents with those of Kubernetes, apart from the differences listed here.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ fn openapi() -> OpenApi {
     OpenApi::new(Schema::builtin())
 }
 
-/// As if everything had working behaviour: what the table holds, not what is switched on.
+/// The documents with every resource of the table served.
 fn everything() -> OpenApi {
     let schema = Schema::builtin();
     let rows = schema.resources().iter().map(|row| {
@@ -73,7 +73,7 @@ fn types_and_fields_are_described() {
     assert!(described * 100 > fields * 90, "{described} of {fields}");
 }
 
-/// Takes away what is told differently on purpose: descriptions, and the object around a reference.
+/// Removes the intended differences: descriptions, and the wrapper around a reference.
 fn plain(value: &Value) -> Value {
     match value {
         Value::Object(map) => {
@@ -122,7 +122,7 @@ fn schemas_are_those_of_kubernetes() {
             let (mine, theirs) = (plain(schema), plain(expected));
             for (field, value) in mine["properties"].as_object().into_iter().flatten() {
                 let mut expected = theirs["properties"][field].clone();
-                // Told as what it means: a list without a type is atomic, a map granular.
+                // Our documents make the defaults explicit: lists are atomic and maps granular.
                 if value["type"] == "array" && expected["x-kubernetes-list-type"].is_null() {
                     expected["x-kubernetes-list-type"] = json!("atomic");
                 }
@@ -143,7 +143,7 @@ fn schemas_are_those_of_kubernetes() {
         }
     }
     let differences: Vec<&String> = differences.keys().collect();
-    // The table knows bytes, not that they are a list of them.
+    // The table does not treat `[]byte` as a list.
     let known = "io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceSpec: \
                  caBundle.x-kubernetes-list-type: lacks \"atomic\"";
     assert_eq!(differences, [known]);

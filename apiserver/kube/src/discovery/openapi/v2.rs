@@ -1,8 +1,8 @@
-//! OpenAPI v2 (Swagger) in one document, from those of v3: references point elsewhere, bodies are
-//! parameters, and a reference needs no object around it.
+//! Converts the v3 documents into the single OpenAPI v2 (Swagger) document: references are
+//! rewritten and unwrapped, and bodies become parameters.
 //!
-//! With a thousand custom resources it has tens of megabytes, and a tree of it ten times as many. So it is written
-//! a document of v3 at a time.
+//! With a thousand CRDs it has tens of megabytes, and ten times that as a tree, so it is written
+//! one v3 document at a time.
 
 use std::collections::HashSet;
 use std::fmt::Write as _;
@@ -26,7 +26,7 @@ impl Form {
         let parts = documents.map(|document| part(document, &mut known));
         match self {
             Form::Json => json_text(parts).into_bytes(),
-            // A message that comes in parts is what all of them say.
+            // Concatenated protobuf messages merge into one.
             Form::Protobuf => {
                 let frame = std::iter::once(frame());
                 frame.chain(parts).flat_map(|part| gnostic::encode(&part)).collect()
@@ -59,13 +59,13 @@ fn json_text(parts: impl Iterator<Item = Value>) -> String {
     text + ",\"paths\":{" + &paths + "},\"definitions\":{" + &definitions + "}}"
 }
 
-/// Writes the members of an object behind those of others.
+/// Appends the members of an object to a comma-separated list.
 fn add_members(text: &mut String, object: &Value) {
     for (name, value) in object.as_object().into_iter().flatten() {
         if !text.is_empty() {
             text.push(',');
         }
-        // Writing to a text works.
+        // Writing to a String cannot fail.
         let _written = write!(text, "{}:{value}", Value::from(name.as_str()));
     }
 }

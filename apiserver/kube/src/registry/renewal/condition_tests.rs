@@ -1,5 +1,4 @@
-//! Patches that renew conditions against ordinary patches of the same nodes: what is stored must be the same,
-//! byte for byte.
+//! Checks that the fast path for node conditions stores the same bytes as an ordinary patch.
 
 use std::rc::Rc;
 
@@ -59,7 +58,7 @@ impl Node {
         Node { world, target, seconds: 0 }
     }
 
-    /// One whose kubelet has told all its times before.
+    /// A node whose kubelet already owns all its timestamps.
     fn settled() -> Node {
         let mut node = Node::new(NODE);
         assert!(
@@ -80,7 +79,7 @@ impl Node {
         context
     }
 
-    /// What an ordinary patch stores, and of what it warns.
+    /// The bytes and warnings of an ordinary patch.
     fn ordinary(&self, body: &str, context: WriteContext) -> Result<(Bytes, Vec<String>), String> {
         let patch =
             self.world.0.patch(&self.target, PatchKind::Strategic, body.as_bytes(), &context);
@@ -90,7 +89,7 @@ impl Node {
         }
     }
 
-    /// Sends a patch, a second after the last one; gives whether it was a renewal.
+    /// Sends a patch one second after the last. Returns whether it took the fast path.
     fn patch(&mut self, manager: &str, body: &str) -> bool {
         self.patch_as(body, |node| node.context(manager))
     }
@@ -139,7 +138,7 @@ fn new_times_are_renewals() {
         let mut node = Node::settled();
         assert!(node.patch("kubelet", body), "{body}");
         assert!(node.patch("kubelet", body), "nothing is new: {body}");
-        // What stands there now can be renewed again.
+        // The result qualifies for the fast path again.
         assert!(node.patch("kubelet", &of_all(r#""lastHeartbeatTime":OLD"#)), "{body}");
     }
 }
@@ -159,7 +158,7 @@ fn what_says_nothing_new_is_not_written() {
     }
 }
 
-/// The first moment stands for none in Go, the others are the last and the first that can be written.
+/// Go's zero time, and the last and first representable times.
 #[test]
 fn odd_times_are_stored_alike() {
     for time in ["0001-01-01T00:00:00Z", "9999-12-31T23:59:59Z", "0000-01-01T00:00:00Z"] {
@@ -170,14 +169,14 @@ fn odd_times_are_stored_alike() {
 #[test]
 fn all_else_is_ordinary() {
     let conditions = [
-        // Nothing, or more than times.
+        // Changes other than times.
         r#"{"lastHeartbeatTime":NEW,"type":"Ready","status":"False"}"#,
         r#"{"lastHeartbeatTime":NEW,"type":"Ready","status":true}"#,
         r#"{"lastHeartbeatTime":NEW,"type":"Ready","reason":"Other"}"#,
         r#"{"lastHeartbeatTime":NEW,"type":"DiskPressure","reason":"New"}"#,
         r#"{"lastHeartbeatTime":NEW,"type":"Ready","unknown":"1"}"#,
         r#"{"lastHeartbeatTime":NEW,"type":"Ready","reason":null}"#,
-        // Times that are none, or not as they are stored.
+        // Invalid or non-canonical times.
         r#"{"lastHeartbeatTime":null,"type":"Ready"}"#,
         r#"{"lastHeartbeatTime":1700000000,"type":"Ready"}"#,
         r#"{"lastHeartbeatTime":"","type":"Ready"}"#,
@@ -186,7 +185,7 @@ fn all_else_is_ordinary() {
         r#"{"lastHeartbeatTime":"2023-11-14T22:20:00.5Z","type":"Ready"}"#,
         r#"{"lastHeartbeatTime":"2023-11-14T23:20:00+01:00","type":"Ready"}"#,
         r#"{"lastHeartbeatTime":"2023-11-14T22:20:0\u0030Z","type":"Ready"}"#,
-        // Conditions that are not there, or there twice, or elsewhere.
+        // Missing, repeated or reordered conditions.
         r#"{"lastHeartbeatTime":NEW,"type":"Other"}"#,
         r#"{"lastHeartbeatTime":NEW,"type":"Read\u0079"}"#,
         r#"{"lastHeartbeatTime":NEW,"type":null}"#,
@@ -195,7 +194,7 @@ fn all_else_is_ordinary() {
         r#"{"lastHeartbeatTime":NEW,"type":"Ready"},{"lastHeartbeatTime":NEW,"type":"DiskPressure"}"#,
         r#"{"lastHeartbeatTime":NEW,"type":"Ready"},null"#,
         r#""Ready""#,
-        // Said twice.
+        // Duplicate fields.
         r#"{"lastHeartbeatTime":NEW,"lastHeartbeatTime":NEW,"type":"Ready"}"#,
         r#"{"lastHeartbeatTime":NEW,"type":"Ready","type":"Ready"}"#,
         r#"{"lastHeartbeatTime":NEW,"type":"DiskPressure","type":"Ready"}"#,
@@ -266,20 +265,20 @@ fn times_belong_to_who_writes_them() {
     };
     let all = |time: &str| of_all(&format!(r#""lastHeartbeatTime":{time}"#));
     assert!(node.patch("kubelet", &all("NEW")));
-    // Another one takes a time, and then it is his.
+    // Another manager takes over a time.
     assert!(!node.patch("other", &ready("OLD")));
     assert!(node.patch("other", &ready("NEW")));
-    // His entry is the last one now, until the other writes again.
+    // Its entry is last until the kubelet writes again.
     let disk = |time: &str| ready(time).replace("Ready", "DiskPressure");
     assert!(!node.patch("kubelet", &disk("OLD")));
     assert!(node.patch("kubelet", &disk("NEW")));
     assert!(!node.patch("kubelet", &all("OLD")), "one of them is the other's");
     assert!(node.patch("kubelet", &all("NEW")));
-    // Who made the node has an entry for that, too.
+    // The node's creator has a separate entry for the main resource.
     let mut node = Node::settled();
     assert!(!node.patch("test", &all("NEW")));
     assert!(node.patch("test", &all("OLD")));
-    // Who applies what is there owns it, too.
+    // Applying the current value shares ownership.
     let mut node = Node::settled();
     let mut applying = node.context("applier");
     applying.options.force = true;
@@ -292,7 +291,7 @@ fn times_belong_to_who_writes_them() {
     assert!(node.patch("kubelet", &ready("NEW")));
 }
 
-/// A node of a name and a status: who makes it owns nothing of it, and nobody ever will.
+/// A node with only a name and a status, which gets no managed fields.
 fn without_owners(node: &str) -> String {
     let (_, status) = node.split_once(r#""status": "#).unwrap();
     format!(r#"{{"metadata": {{"name": "x"}}, "status": {status}"#)
@@ -313,13 +312,13 @@ fn only_what_an_ordinary_patch_left_is_renewed() {
     let all = |time: &str| of_all(&format!(r#""lastHeartbeatTime":{time}"#));
     let mut node = Node::settled();
     assert!(node.patch("kubelet", &all("NEW")));
-    // Somebody writes past this door.
+    // A write directly to storage.
     let Stored { key, value, revision, .. } = node.stored();
     let write = Write { key, expected_revision: revision, value: Some(value), ttl_seconds: 0 };
     done(node.world.0.storage.write(write)).unwrap();
     assert!(!node.patch("kubelet", &all("OLD")));
     assert!(node.patch("kubelet", &all("NEW")));
-    // An update of the rest says nothing of the status.
+    // An update of the main resource does not validate the status.
     let whole = Target { subresource: "".into(), ..node.target.clone() };
     let label = br#"{"metadata":{"labels":{"new":"1"}}}"#;
     let other = node.context("kubectl");
@@ -342,7 +341,7 @@ fn odd_nodes_are_not_renewed() {
             assert_eq!(node.patch("kubelet", &all("NEW")), expected, "{text}");
         }
     }
-    // One that is on its way out.
+    // A terminating node.
     let held = NODE.replace(r#""name": "x","#, r#""name": "x", "finalizers": ["a.b/c"],"#);
     let mut node = Node::new(&held);
     let whole = Target { subresource: "".into(), ..node.target.clone() };
@@ -377,7 +376,7 @@ fn who_has_a_word_to_say_is_asked() {
     assert!(!node.patch("kubelet", &body));
 }
 
-/// Other ways to write say something else with the same body, or nothing.
+/// Other patch types and verbs give the same body another meaning.
 #[test]
 fn other_writes_are_no_renewals() {
     let node = Node::settled();
@@ -400,7 +399,7 @@ fn other_writes_are_no_renewals() {
     }
 }
 
-/// What vouches for an object does not tell which part of it was written.
+/// A validated revision does not record which subresource was written.
 #[test]
 fn a_resource_has_renewals_of_one_kind() {
     for resource in Schema::builtin().resources() {

@@ -1,5 +1,5 @@
-//! Heartbeats that come as patches: a kubelet tells the conditions of its node again, and nothing of them
-//! is new but times. What the patch says is held against the stored conditions, both as they are written.
+//! The fast path for node status patches in which only condition timestamps change. The patch is
+//! compared with the stored conditions as JSON text.
 
 use std::borrow::Cow;
 
@@ -14,17 +14,17 @@ use super::owner::{Step, Writer};
 
 const ORDER: &str = "$setElementOrder/conditions";
 
-/// Conditions of one object that are compared with each other; nodes have four, and some more by others.
+/// The most conditions compared pairwise. Nodes have four, and add-ons contribute a few more.
 const MOST_CONDITIONS: usize = 32;
 
-/// What a strategic merge patch says, if it speaks of conditions and of nothing else.
+/// A strategic merge patch that touches only `status.conditions`.
 pub(super) struct Patch<'n, 'a> {
     conditions: &'n [Node<'a>],
-    /// The types of all conditions, as clients send them that have made the patch of two objects.
+    /// The `$setElementOrder` directive that two-way merge patches carry.
     order: Option<&'n [Node<'a>]>,
 }
 
-/// What there is to know of the write.
+/// The context of the write.
 pub(super) struct Renewal<'a> {
     /// See [`Strategy`](mainstay_resources::Strategy).
     pub renewed: &'static [&'static str],
@@ -38,9 +38,9 @@ struct Change<'n, 's> {
     before: &'n Cow<'s, str>,
 }
 
-/// The parts of a stored object that count here.
+/// The relevant parts of a stored object.
 struct Stored<'a> {
-    /// None when nobody keeps track of who owns what.
+    /// `None` if the object has no managed fields.
     managers: Option<Vec<Node<'a>>>,
     conditions: Vec<Node<'a>>,
 }
@@ -67,7 +67,7 @@ impl<'n, 'a> Patch<'n, 'a> {
 }
 
 impl Renewal<'_> {
-    /// `None` when the patch changes anything but times, or says it in a way that has rules of its own.
+    /// Returns `None` if the patch changes anything but times or uses other directives.
     pub(super) fn applied(&self, patch: &Patch<'_, '_>, stored: &[u8]) -> Option<Outcome> {
         let Stored { managers, conditions } = Stored::read(stored)?;
         let types = distinct_types(&conditions)?;
@@ -75,9 +75,9 @@ impl Renewal<'_> {
             return None;
         }
         let (mut edits, mut changed) = (Vec::new(), Vec::new());
-        // Most conditions are told at the same moment.
+        // Most conditions carry the same time.
         let mut known_time = None;
-        // What a patch names in another order than it is stored in comes to stand in that one.
+        // A patch that lists conditions in another order reorders them.
         let mut behind = types.iter().zip(&conditions);
         for condition in patch.conditions {
             let name = plain_text(condition.member("type")?)?;
@@ -126,8 +126,8 @@ impl Renewal<'_> {
 }
 
 impl<'a> Stored<'a> {
-    /// Passes over all that does not count, which is most of a node. `None` for an object that is being
-    /// deleted, too.
+    /// Skips the irrelevant parts, which are most of a node. Returns `None` for a terminating
+    /// object.
     fn read(object: &'a [u8]) -> Option<Stored<'a>> {
         let (mut managers, mut conditions) = (None, None);
         each_member(&mut Parser::new(object), |name, parser| match name {
@@ -142,7 +142,7 @@ impl<'a> Stored<'a> {
     }
 }
 
-/// Reads metadata for its `managedFields`; `None` for an object that is being deleted, too.
+/// Reads `managedFields` from metadata. Returns `None` for a terminating object.
 pub(super) fn read_managers<'a>(
     parser: &mut Parser<'a>,
     managers: &mut Option<Vec<Node<'a>>>,
@@ -154,7 +154,7 @@ pub(super) fn read_managers<'a>(
     })
 }
 
-/// Reads an object; `read` is told the name of each member, and has to read or to pass over its value.
+/// Calls `read` with each member's name. It must read or skip the value.
 pub(super) fn each_member<'a>(
     parser: &mut Parser<'a>,
     mut read: impl FnMut(&str, &mut Parser<'a>) -> Option<()>,
@@ -175,7 +175,7 @@ fn list<'a>(parser: &mut Parser<'a>) -> Option<Vec<Node<'a>>> {
     }
 }
 
-/// The types of stored conditions, if they tell them apart.
+/// The types of the stored conditions, if they are distinct.
 fn distinct_types<'n>(conditions: &'n [Node<'_>]) -> Option<Vec<&'n str>> {
     if conditions.len() > MOST_CONDITIONS {
         return None;
@@ -191,7 +191,7 @@ fn distinct_types<'n>(conditions: &'n [Node<'_>]) -> Option<Vec<&'n str>> {
     Some(types)
 }
 
-/// Whether a patch wants the conditions in the order that they have.
+/// Whether the requested order equals the stored one.
 fn is_order(order: &[Node<'_>], types: &[&str]) -> bool {
     let is_it = |(wanted, name): (&Node<'_>, &&str)| match wanted {
         Node::Object(members) => {
@@ -202,7 +202,7 @@ fn is_order(order: &[Node<'_>], types: &[&str]) -> bool {
     order.len() == types.len() && order.iter().zip(types).all(is_it)
 }
 
-/// A text that is written as it reads.
+/// A string without escapes.
 fn plain_text<'n>(node: &'n Node<'_>) -> Option<&'n str> {
     match node {
         Node::String(Cow::Borrowed(text)) => Some(text),
@@ -210,7 +210,7 @@ fn plain_text<'n>(node: &'n Node<'_>) -> Option<&'n str> {
     }
 }
 
-/// Whether a time is written as it is stored: in UTC, and in whole seconds.
+/// Whether a time is in canonical form: UTC and whole seconds.
 pub(super) fn is_written_time(text: &str) -> bool {
     Timestamp::parse_written(text, Precision::Seconds).is_some()
 }

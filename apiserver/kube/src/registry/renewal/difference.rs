@@ -1,4 +1,4 @@
-//! What a client sends, held against what is stored, both as they are written.
+//! Compares a request body with the stored object, both as JSON text.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -15,7 +15,7 @@ use super::owner::{Step, Writer};
 
 type Members<'a> = [(Cow<'a, str>, Node<'a>)];
 
-/// What there is to know of the write.
+/// The context of the write.
 pub(super) struct Difference<'a> {
     pub schema: &'a Schema,
     pub type_id: TypeId,
@@ -24,16 +24,16 @@ pub(super) struct Difference<'a> {
     pub writer: Writer<'a>,
 }
 
-/// Text of the stored object that becomes another one; both are JSON values, strings with their quotes.
+/// Replaces one JSON value in the stored text. Strings include their quotes.
 pub(super) struct Edit {
     place: Range<usize>,
     text: String,
 }
 
-/// What a renewal makes of the stored object.
+/// The edited object.
 pub(super) struct Renewed {
     pub value: Bytes,
-    /// Where its times lie, when they are all that has changed and will be there again next time.
+    /// The offsets of its timestamps, if only they changed and their lengths did not.
     pub places: Option<Places>,
 }
 
@@ -43,11 +43,12 @@ pub(super) fn revision(object: &Node<'_>) -> Option<i64> {
 }
 
 impl Difference<'_> {
-    /// The stored object with the values that are sent; `None` when anything else differs, or nothing.
+    /// Applies the sent values to the stored object. Returns `None` if nothing differs, or anything
+    /// that the fast path may not change.
     pub(super) fn applied(&self, sent: &Node<'_>, stored: &[u8]) -> Option<Renewed> {
         let before = mainstay_json::parser::parse(stored).ok()?;
         let (Node::Object(sent), Node::Object(before)) = (sent, &before) else { return None };
-        // An object that says so has rules for every change.
+        // `immutable` makes every change subject to validation.
         if member(before, "immutable").is_some() {
             return None;
         }
@@ -100,7 +101,7 @@ impl Difference<'_> {
         member.is_some_and(|member| member.kind == FieldKind::MicroTime)
     }
 
-    /// The one form of a text or time that may be renewed.
+    /// The canonical form of a string or time, if the fast path may change the field.
     fn renewed<'t>(&self, field: &str, member: &str, text: &'t str) -> Option<Cow<'t, str>> {
         let is_it = |[one, other]: &[&str; 2]| *one == field && (*other == member || *other == "*");
         if !self.renewed.iter().any(is_it) {
@@ -128,8 +129,8 @@ impl Edit {
         Edit { place: start..start + old.len(), text }
     }
 
-    /// `None` when the old text is not written as it reads: nothing says where it lies then.
-    #[allow(clippy::ptr_arg)] // whether it is borrowed is the question
+    /// Returns `None` if the old string has escapes, because its position is then unknown.
+    #[allow(clippy::ptr_arg)] // the function tests whether it is borrowed
     pub(super) fn new(stored: &[u8], old: &Cow<'_, str>, new: &str) -> Option<Edit> {
         let Cow::Borrowed(old) = old else { return None };
         let start = (old.as_ptr() as usize).checked_sub(stored.as_ptr() as usize + 1)?;
@@ -143,7 +144,7 @@ impl Edit {
     }
 }
 
-/// Where the texts of two edits lie, the renewed one first, if they are as long as those before them.
+/// The offsets of two edits, the renewed time first, if neither changes the length.
 fn places(edits: &[Edit]) -> Option<Places> {
     let place = |edit: &Edit| {
         let stays = edit.text.len() == edit.place.len();
@@ -153,7 +154,7 @@ fn places(edits: &[Edit]) -> Option<Places> {
     Some(Places { renewed: place(renewed)?, managed: place(managed)? })
 }
 
-/// Changes a text in some places.
+/// Applies edits to the stored text.
 pub(super) fn write(stored: &[u8], mut edits: Vec<Edit>) -> Option<Bytes> {
     edits.sort_unstable_by_key(|edit| edit.place.start);
     let added: usize = edits.iter().map(|edit| edit.text.len()).sum();
@@ -182,8 +183,8 @@ fn member<'n, 's>(members: &'n Members<'s>, name: &str) -> Option<&'n Node<'s>> 
     members.iter().find(|(key, _)| key == name).map(|(_, node)| node)
 }
 
-/// The members of two objects by name: what is sent, and what is stored; `None` when one has a name that
-/// the other has not. Of the stored one no name comes twice.
+/// Pairs the sent and stored members by name. Returns `None` if the names differ. Stored names are
+/// unique.
 fn pairs<'n, 's, 't>(
     sent: &'n Members<'s>,
     stored: &'n Members<'t>,
@@ -197,7 +198,7 @@ fn pairs<'n, 's, 't>(
     stored.iter().enumerate().map(pair).collect()
 }
 
-/// The member of this name, which mostly stands where the other object has it.
+/// Finds a member by name, trying the other object's position first.
 fn at<'n, 's>(members: &'n Members<'s>, place: usize, name: &str) -> Option<&'n Node<'s>> {
     match members.get(place) {
         Some((key, node)) if key == name => Some(node),
@@ -205,7 +206,7 @@ fn at<'n, 's>(members: &'n Members<'s>, place: usize, name: &str) -> Option<&'n 
     }
 }
 
-/// Whether what is sent says what is stored, its members in whatever order.
+/// Compares two values, ignoring member order.
 fn same(sent: &Node<'_>, stored: &Node<'_>) -> bool {
     match (sent, stored) {
         (Node::Object(sent), Node::Object(stored)) => {
@@ -223,7 +224,7 @@ fn same(sent: &Node<'_>, stored: &Node<'_>) -> bool {
     }
 }
 
-/// Metadata is sent with a resourceVersion and stored without, and clients may leave out who manages it.
+/// Sent metadata has a resourceVersion that stored metadata lacks, and may omit `managedFields`.
 fn is_same_metadata(sent: &Members<'_>, stored: &Members<'_>) -> bool {
     let managers_are_sent = member(sent, "managedFields").is_some();
     let compared = |name: &str| name != "managedFields" || managers_are_sent;

@@ -1,6 +1,6 @@
-//! Heartbeats whose form is known. A client writes its object always in the same way: once a body was read
-//! and found to say what is stored but for the renewed time, the next one of the same form says so, too,
-//! and need not be read.
+//! Recognizes heartbeats by fingerprint. A client always serializes its object the same way. Once
+//! one body is found to equal the stored object except for the renewed time, the next body with the
+//! same fingerprint need not be parsed.
 
 use std::borrow::Cow;
 use std::ptr;
@@ -21,16 +21,16 @@ use super::difference::text;
 const TIME_BYTES: usize = "2006-01-02T15:04:05Z".len();
 const MICRO_TIME_BYTES: usize = "2006-01-02T15:04:05.000000Z".len();
 
-/// How the parts that change are found in the heartbeats of a resource.
+/// Locates the fields that change in a resource's heartbeats.
 pub struct Pulse {
-    /// In JSON: the names of the revision, of the time that is renewed, and of the one in `managedFields`.
+    /// JSON names of the resourceVersion, the renewed time and the `managedFields` time.
     names: [Finder<'static>; 3],
-    /// In protobuf: the numbers of the time that is renewed.
+    /// Protobuf field numbers of the renewed time.
     numbers: [u32; 2],
 }
 
 impl Pulse {
-    /// `None` unless one member of a structure is all that is `renewed`.
+    /// Returns `None` unless `renewed` is exactly one member of a struct.
     pub(in crate::registry) fn of(
         schema: &Schema,
         type_id: TypeId,
@@ -45,7 +45,7 @@ impl Pulse {
     }
 }
 
-/// Where the times lie in a stored object that change with every heartbeat: their first digits.
+/// The offsets of the first digits of the stored timestamps that every heartbeat changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Places {
     pub renewed: u16,
@@ -53,21 +53,21 @@ pub(super) struct Places {
     pub managed: u16,
 }
 
-/// A body, as far as it is looked at.
+/// The variable parts of a request body.
 pub(super) struct Heartbeat<'a> {
-    /// A number for all that is not told below, and for who writes.
+    /// A hash of the writer and of everything except the fields below.
     pub form: u64,
     pub revision: i64,
     revision_text: &'a str,
     renewed: Cow<'a, str>,
     managed: Option<Cow<'a, str>>,
-    /// Of protobuf, whose parts were found by their numbers and not by what their names look like.
+    /// Set for protobuf, where fields are found by number rather than by text search.
     message: Option<Sent<'a>>,
 }
 
 impl<'a> Heartbeat<'a> {
-    /// Looks for the parts of a JSON object that change. Whether they are what they look like is for
-    /// [`is_read_right`](Self::is_read_right) to say.
+    /// Finds the variable parts of a JSON body by text search.
+    /// [`is_read_right`](Self::is_read_right) verifies the matches.
     pub(super) fn in_json(body: &'a [u8], pulse: &Pulse, writer: u64) -> Option<Heartbeat<'a>> {
         let [revision_text, renewed, managed] =
             pulse.names.each_ref().map(|name| member(body, name));
@@ -90,7 +90,7 @@ impl<'a> Heartbeat<'a> {
         })
     }
 
-    /// The same for protobuf.
+    /// Finds the variable parts of a protobuf body.
     pub(super) fn in_protobuf(body: &'a [u8], pulse: &Pulse, writer: u64) -> Option<Heartbeat<'a>> {
         let mut form = writer;
         let Parts { revision, renewed, managed, sent } =
@@ -105,9 +105,9 @@ impl<'a> Heartbeat<'a> {
         })
     }
 
-    /// Whether the parts are those of the object that the body holds.
+    /// Whether the parts found are the right fields of the parsed object.
     pub(super) fn is_read_right(&self, object: &Node<'_>, [field, member]: [&str; 2]) -> bool {
-        // Another text may read the same: it must be this one, where it lies.
+        // Another string may be equal, so JSON parts are compared by address.
         let is_it = |part: &str, found: &str| match self.message.is_some() {
             true => part == found,
             false => ptr::eq(part, found),
@@ -125,7 +125,8 @@ impl<'a> Heartbeat<'a> {
             }
     }
 
-    /// The stored object with the new times; `None` when this is no heartbeat that follows the last one.
+    /// The stored object with the new times, or `None` if this heartbeat does not follow the last
+    /// one.
     pub(super) fn applied(&self, stored: &[u8], places: Places, now: &str) -> Option<Bytes> {
         let renewed = text_at(stored, places.renewed, MICRO_TIME_BYTES)?;
         let managed = text_at(stored, places.managed, TIME_BYTES)?;
@@ -144,20 +145,20 @@ impl<'a> Heartbeat<'a> {
         Some(Bytes::from(value))
     }
 
-    /// What was sent in protobuf, as it is when it was stored at this time.
+    /// The protobuf request as it would be stored at `now`, for use as the response.
     pub(super) fn echo(&self, now: Now) -> Option<Echo> {
         self.message.as_ref()?.echo(Timestamp { seconds: now.unix_seconds(), nanos: 0 })
     }
 }
 
-/// A text of so many bytes with its quotes around it.
+/// The string of this length at an offset, if it is enclosed in quotes.
 fn text_at(stored: &[u8], place: u16, length: usize) -> Option<&[u8]> {
     let start = usize::from(place);
     let quoted = stored.get(start.checked_sub(1)?..start + length + 1)?;
     quoted.strip_prefix(b"\"")?.strip_suffix(b"\"")
 }
 
-/// The text behind the first name that looks like this one; one that is written as it reads.
+/// The string after the first occurrence of a name, if it has no escapes.
 fn member<'a>(body: &'a [u8], name: &Finder<'_>) -> Option<&'a str> {
     let behind = &body[name.find(body)? + name.needle().len()..];
     let text = behind.strip_prefix(b" ").unwrap_or(behind).strip_prefix(b"\"")?;

@@ -1,12 +1,12 @@
-//! Renewals: an object is sent back as it was, but for a few values that no rule looks at. That is what
-//! most writes of a large cluster are: the heartbeats of its nodes.
+//! The fast path for heartbeats: writes that change only a few values that no rule checks. They are
+//! most of a large cluster's writes.
 //!
-//! What is stored is changed where it lies, as text. This is no second set of rules: the object that is
-//! there must have come out of an ordinary update on this core ([`Vouched`]), so that all that an ordinary
-//! update would look at was looked at and is the same again. What a client sends is held against what is
-//! stored (`difference`), but for those that send the same as before with another time (`heartbeat`). Patches
-//! say only what is to change: times in a status (`conditions`), or how often an Event has happened (`repeat`).
-//! Whatever differs in more takes the ordinary road, and the tests hold them all against each other.
+//! The stored JSON is edited as text. There is no second set of rules: the stored revision must be
+//! the result of an ordinary update on this core ([`ValidatedRevisions`]), so everything that
+//! validation checks has passed and is unchanged. A body is compared with the stored object
+//! (`difference`), unless it differs from the previous body only in its time (`fingerprint`).
+//! Patches may change condition times (`conditions`) or an Event's count (`repeat`). Anything else
+//! takes the ordinary path, and the tests compare the two paths.
 
 #[cfg(test)]
 mod condition_tests;
@@ -42,7 +42,7 @@ use crate::{admission, encoding};
 /// A new version of an object that is yet to be stored.
 pub struct Renewal {
     key: Bytes,
-    /// Of the version that it was made of.
+    /// The revision that it replaces.
     revision: i64,
     value: Bytes,
     form: Option<Form>,
@@ -56,15 +56,16 @@ impl Renewal {
 
 /// What a patch makes of an object.
 enum Outcome {
-    /// It says nothing new, and nothing is to be written.
+    /// The patch changes nothing, so nothing is written.
     Same,
     /// The object with the values of the patch.
     Renewed(Bytes),
 }
 
 impl Registry {
-    /// What is to be stored for an update that is a heartbeat in the form of the one before it, and its answer in
-    /// protobuf, where that can be had for a copy. For other updates [`renew`](Registry::renew) is to be asked.
+    /// Recognizes a heartbeat with the previous one's fingerprint. Returns the write, and the
+    /// protobuf response if it can be copied from the request. Other updates go to
+    /// [`renew`](Registry::renew).
     pub async fn recognize(
         &self,
         target: &Target,
@@ -115,7 +116,7 @@ impl Registry {
         }
     }
 
-    /// Stores what `edit` makes of the newest version, if that is vouched for.
+    /// Stores the result of `edit` on the latest revision, if that revision is validated.
     async fn edit(
         &self,
         target: &Target,
@@ -134,7 +135,7 @@ impl Registry {
         }
     }
 
-    /// Whether a write to this place can be a renewal at all.
+    /// Whether a write to this target can take the fast path.
     fn may_renew(&self, target: &Target, context: &WriteContext) -> bool {
         target.entry.strategy.has_renewals(&target.subresource)
             && target.entry.splice.is_some()
@@ -159,8 +160,8 @@ impl Registry {
         }
     }
 
-    /// Stores what an update sends, and gives what is stored now, if the update is a renewal. Otherwise
-    /// nothing has happened, and the ordinary road is to be taken.
+    /// Stores an update on the fast path and returns the new record. `None` means that nothing was
+    /// written and the ordinary path applies.
     pub async fn renew(
         &self,
         target: &Target,
@@ -211,19 +212,20 @@ impl Registry {
         self.store_renewal(entry, &Renewal::of(found, value, form)).await
     }
 
-    /// The number of the form in which this server writes an object in protobuf.
+    /// The fingerprint of this server's own protobuf encoding of an object.
     fn own_form(&self, target: &Target, stored: &Stored, context: &WriteContext) -> Option<u64> {
         let own = encoding::stored_as_protobuf(&target.entry, &stored.value, stored.revision)?;
         Some(self.heartbeat(target, Format::Protobuf, &own, context)?.form)
     }
 
-    /// This version of an object, unless a newer one is known. That there is none is for the write to find out.
+    /// This revision of an object, unless a newer one is known. The write detects any other
+    /// conflict.
     async fn version(&self, key: &[u8], revision: i64) -> Result<Option<Stored>, ApiError> {
         let (found, _) = self.storage.get_recent(key).await.map_err(storage_error)?;
         Ok(found.filter(|found| found.revision == revision && !found.stale))
     }
 
-    /// Gives what is stored now; `None` when somebody else was faster. May be dropped at any time.
+    /// Returns the new record, or `None` on a conflict. Safe to cancel.
     pub async fn store_renewal(
         &self,
         entry: &Entry,
@@ -244,7 +246,7 @@ impl Registry {
     }
 }
 
-/// Who writes, as `managedFields` has it.
+/// The writer's identity in `managedFields`.
 fn writer<'a>(target: &'a Target, context: &'a WriteContext, now: &'a str) -> Writer<'a> {
     Writer {
         manager: &context.field_manager,

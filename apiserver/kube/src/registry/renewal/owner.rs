@@ -1,4 +1,4 @@
-//! `managedFields` of a stored object, as far as a renewal touches them: the time in the writer's entry.
+//! The part of `managedFields` that the fast path changes: the time of the writer's entry.
 
 use std::borrow::Cow;
 
@@ -15,7 +15,7 @@ pub(super) struct Writer<'a> {
     pub now: &'a str,
 }
 
-/// A part of the way to a field that has changed.
+/// One step of the path to a changed field.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Step<'a> {
     Field(&'a str),
@@ -24,7 +24,7 @@ pub(super) enum Step<'a> {
 }
 
 impl Step<'_> {
-    /// Whether `fieldsV1` calls it so. What would be escaped there is not found, and nobody's.
+    /// Whether a `fieldsV1` key names this step. Names that need escaping never match.
     fn is_called(self, key: &str) -> bool {
         let inner = |before, after| key.strip_prefix(before)?.strip_suffix(after);
         match self {
@@ -35,8 +35,8 @@ impl Step<'_> {
 }
 
 impl Writer<'_> {
-    /// The time in the writer's entry, if the writer owned all that changed and nobody else did: then
-    /// nothing else becomes of the entries.
+    /// The time of the writer's entry, if the writer is the sole owner of all changed fields.
+    /// Nothing else in the entries changes then.
     pub(super) fn own_time<'m, 's, const STEPS: usize>(
         &self,
         entries: &'m [Node<'s>],
@@ -51,7 +51,7 @@ impl Writer<'_> {
         if !settled || updaters > MAX_UPDATE_MANAGERS {
             return None;
         }
-        // They are in order of their times: the entry must stay where it is.
+        // Entries are sorted by time, and this one must keep its position.
         let key = |entry: &'m Node<'s>| sort_key(entry, text(entry, "time"));
         let new_key = sort_key(&entries[own], self.now);
         let in_order = entries[..own].last().is_none_or(|before| key(before) < new_key)
@@ -80,7 +80,7 @@ fn sort_key<'n>(entry: &'n Node<'_>, time: &'n str) -> [&'n str; 5] {
     [text("operation"), time, text("manager"), text("apiVersion"), text("subresource")]
 }
 
-/// Whether an entry has a field.
+/// Whether an entry owns a field.
 fn owns(entry: &Node<'_>, path: &[Step<'_>]) -> bool {
     let Some(fields) = entry.member("fieldsV1") else { return false };
     let found = path.iter().try_fold(fields, |fields, step| {

@@ -1,5 +1,5 @@
-//! What has happened once more: client-go's recorder patches the Event that is there with a new `count` and a
-//! new `lastTimestamp`, and says its `message` again.
+//! The fast path for repeated Events. client-go's recorder patches `count` and `lastTimestamp` and
+//! resends `message`.
 
 use std::borrow::Cow;
 
@@ -14,10 +14,10 @@ use super::difference::{Edit, write};
 use super::owner::{Step, Writer};
 use crate::registry::catalog::Entry;
 
-/// Members of one patch, which are compared with each other; the recorder sends three.
+/// The most patch members compared. The recorder sends three.
 const MOST_MEMBERS: usize = 8;
 
-/// A strategic merge patch of nothing but texts and numbers at the top of an object.
+/// A strategic merge patch of only top-level strings and numbers.
 pub(super) struct Patch<'a> {
     entry: &'a Entry,
     members: Vec<(Cow<'a, str>, Node<'a>)>,
@@ -34,7 +34,7 @@ impl<'a> Patch<'a> {
         (is_flat && members.len() <= MOST_MEMBERS).then_some(Patch { entry, members })
     }
 
-    /// `None` when the patch changes anything that a rule looks at, or adds a field.
+    /// Returns `None` if the patch adds a field or changes one that validation checks.
     pub(super) fn applied(&self, stored: &[u8], writer: &Writer<'_>) -> Option<Outcome> {
         let (mut edits, mut changed) = (Vec::new(), Vec::new());
         let (mut managers, mut met) = (None, 0);
@@ -53,7 +53,7 @@ impl<'a> Patch<'a> {
             }
             Some(())
         })?;
-        // Others are new, or said twice.
+        // The unmatched members are new or duplicates.
         if met != self.members.len() {
             return None;
         }
@@ -66,7 +66,7 @@ impl<'a> Patch<'a> {
         write(stored, edits).map(Outcome::Renewed)
     }
 
-    /// The new value of a field as it is stored, if it may be renewed.
+    /// The stored form of a new value, if the fast path may change the field.
     fn written(&self, name: &str, value: &Node<'_>) -> Option<String> {
         if !self.entry.strategy.repeated.contains(&name) {
             return None;
@@ -105,7 +105,8 @@ mod tests {
         world
     }
 
-    /// Whether a node's patch was a renewal, which has to store what the ordinary road would.
+    /// Sends a node's patch and returns whether it took the fast path, which must store the same
+    /// bytes as the ordinary path.
     fn patch(world: &World, manager: &str, seconds: u64, body: &str) -> bool {
         let (registry, target) = (&world.0, world.target("", "events", "e"));
         let context = |dry_run| {
@@ -133,7 +134,7 @@ mod tests {
         true
     }
 
-    /// Members of patches, and whether each one alone is a renewal.
+    /// Patch members, and whether each one alone takes the fast path.
     const MEMBERS: [(&str, bool); 18] = [
         (
             r#""count":3,"lastTimestamp":"2023-11-14T22:14:00Z","message":"a \"b\" \u003cc\u003e""#,

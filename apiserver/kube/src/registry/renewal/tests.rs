@@ -1,4 +1,4 @@
-//! Renewals against ordinary updates of the same objects: what is stored must be the same, byte for byte.
+//! Checks that the fast path stores the same bytes as an ordinary update.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::codec::{Format, json_text, protobuf};
@@ -18,7 +18,7 @@ const LEASE: &str = r#"{"metadata": {"name": "x", "labels": {"b": "2", "a": "1"}
 const CONFIG_MAP: &str = r#"{"metadata": {"name": "x", "annotations": {"a.b/c": "<&>\n"}},
     "data": {"a": "1", "b": "two\nlines", "c": ""}, "binaryData": {"d": "AAAA"}}"#;
 
-/// A way in which what a client sends differs from what it was answered.
+/// A change that a client makes to the last response before sending it back.
 #[derive(Debug, Clone)]
 enum Change {
     /// A member of `spec` or `data` becomes this text.
@@ -75,7 +75,7 @@ fn change() -> impl Strategy<Value = Change> {
     ]
 }
 
-/// The body that a client sends, given what it was answered last.
+/// The request body built from the last response.
 fn body(target: &Target, answered: &Value, changes: &[Change]) -> String {
     let mut object = answered.clone();
     let (mut in_go_order, mut twice) = (false, "");
@@ -119,9 +119,9 @@ struct Renewing {
     target: Target,
     format: Format,
     renewed: usize,
-    /// Those of them whose form was known.
+    /// Fast-path updates recognized by fingerprint.
     known: usize,
-    /// Those of these whose answer was made of what they sent.
+    /// Recognized updates whose response was copied from the request.
     echoed: usize,
     /// What follows each body in protobuf.
     behind: &'static [u8],
@@ -206,14 +206,15 @@ fn heartbeats_are_renewals() {
         for seconds in 0..10 {
             node.send("kubelet", seconds, &[lease(seconds), vec![Change::InGoOrder]].concat());
         }
-        // Nobody vouches for the first, and the second puts the writer behind who made the object.
+        // The first update is not yet validated, and the second moves the writer's entry after the
+        // creator's.
         assert_eq!(node.renewed, 8);
-        // Another writer takes the field over, and then it is his.
+        // Another manager takes over the field.
         for seconds in 10..20 {
             node.send("other", seconds, &lease(seconds));
         }
         assert_eq!(node.renewed, 17);
-        // As long as there are two writers each heartbeat is read.
+        // With two managers, every heartbeat is parsed.
         assert_eq!(node.known, 0);
     }
     let mut map = Renewing::new("", "configmaps", CONFIG_MAP, Format::Json);
@@ -228,13 +229,13 @@ fn heartbeats_of_a_known_form_are_not_read() {
     let time =
         |seconds: u64| Change::Text("renewTime", format!("2023-11-14T22:14:{seconds:02}.000000Z"));
     for format in [Format::Json, Format::Protobuf] {
-        // Who makes the object is its only writer.
+        // The creator is the only manager.
         let mut node = Renewing::new("coordination.k8s.io", "leases", LEASE, format);
         for seconds in 0..10 {
             node.send("test", seconds, &[time(seconds)]);
         }
         assert_eq!((node.renewed, node.known), (9, 8), "{format:?}");
-        // Another form is read once.
+        // A new fingerprint is parsed once.
         for seconds in 10..20 {
             node.send(
                 "test",
@@ -243,7 +244,7 @@ fn heartbeats_of_a_known_form_are_not_read() {
             );
         }
         assert_eq!((node.renewed, node.known), (19, 17), "{format:?}");
-        // What says more than a new time is no renewal, whatever its form.
+        // A change beyond the time takes the ordinary path.
         let holder = Change::Text("holderIdentity", "m".to_owned());
         node.send("test", 20, &[time(20), holder]);
         assert_eq!((node.renewed, node.known), (19, 17), "{format:?}");
@@ -252,7 +253,8 @@ fn heartbeats_of_a_known_form_are_not_read() {
 
 #[test]
 fn only_what_is_written_as_here_is_sent_back() {
-    // Not the first two, nor the one whose revision has a digit more; none with a field that nobody knows.
+    // Not echoed: the first two, the one whose revision gains a digit, and any with an unknown
+    // field.
     for (behind, echoed) in [(&[][..], 17), (&[15 << 3, 1][..], 0)] {
         let node = Renewing::new("coordination.k8s.io", "leases", LEASE, Format::Protobuf);
         let mut node = Renewing { behind, ..node };
@@ -303,7 +305,7 @@ fn what_looks_like_a_time_is_none() {
     let mut node = Renewing::new("coordination.k8s.io", "leases", decoy, Format::Json);
     for seconds in 0..5 {
         let time = json!(format!("2023-11-14T22:14:{seconds:02}.000000Z"));
-        // First both change alike, then one of them alone.
+        // Both change together at first, then only one.
         let both = [
             Change::Any("/metadata/annotations/renewTime", time.clone()),
             Change::Any("/spec/renewTime", time.clone()),

@@ -1,5 +1,5 @@
-//! Which versions of objects are the outcome of an ordinary update on this core, and in which form their
-//! writers send them.
+//! Records which revisions came from an ordinary update on this core, and the fingerprint of their
+//! writer's requests.
 
 use std::cell::RefCell;
 use std::hash::{BuildHasher, RandomState};
@@ -10,36 +10,35 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::heartbeat::Places;
 
-/// Each grows alone and is forgotten alone, so that neither is felt.
+/// Each table grows and is cleared separately, to keep pauses short.
 const TABLES: usize = 256;
 
-/// The newest version of an object that is vouched for.
+/// The latest validated revision of an object.
 #[derive(Debug, Clone, Copy)]
 struct Version {
     key_hash: u64,
-    /// The lower half.
+    /// The low 32 bits.
     revision: u32,
     places: Places,
-    /// The number of a form, zero for none, with `is_own` for its last bit.
+    /// The fingerprint with `is_own` in its lowest bit, or zero for none.
     form: u64,
 }
 
-/// How the last heartbeat was sent.
+/// The fingerprint and layout of the last heartbeat.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Form {
     pub number: u64,
     pub places: Places,
-    /// It is the very form in which this server writes the object in protobuf.
+    /// Whether it matches this server's own protobuf encoding.
     pub is_own: bool,
 }
 
-/// A bounded set that forgets; who is forgotten takes the ordinary road once more. Keys are known by their
-/// hashes: should a version ever be taken for another one, an object that somebody has put into the store past
-/// this door is renewed without its rules being looked at.
+/// A bounded set. An evicted object takes the ordinary path once more. Keys are stored as hashes:
+/// on a collision, an object written directly to the store could be renewed without validation.
 #[derive(Debug)]
 pub struct Vouched {
     tables: RefCell<Vec<HashTable<Version>>>,
-    /// Another one in each process.
+    /// Random per process.
     seed: u64,
 }
 
@@ -53,13 +52,13 @@ impl Default for Vouched {
 }
 
 impl Vouched {
-    /// A number for who writes, from which the numbers of his forms begin.
+    /// The writer's hash, which seeds its fingerprints.
     pub(super) fn writer(&self, manager: &str, api_version: &str) -> u64 {
         let manager = xxh3_64_with_seed(manager.as_bytes(), self.seed);
         xxh3_64_with_seed(api_version.as_bytes(), manager)
     }
 
-    /// A key's table and hash. The table itself goes by the lowest and the highest bits.
+    /// A key's table and hash. The table itself uses the lowest and highest bits.
     fn place(&self, key: &[u8]) -> (usize, u64) {
         let key_hash = xxh3_64_with_seed(key, self.seed);
         ((key_hash >> 32) as usize % TABLES, key_hash)
@@ -76,14 +75,14 @@ impl Vouched {
         self.version(key, revision).is_some()
     }
 
-    /// The form in which this version was sent, if it has this number.
+    /// The recorded fingerprint of this revision, if it equals `number`.
     pub(super) fn form(&self, key: &[u8], revision: i64, number: u64) -> Option<Form> {
         let Version { places, form: known, .. } = self.version(key, revision)?;
         let is_it = known != 0 && known >> 1 == number >> 1;
         is_it.then_some(Form { number, places, is_own: known & 1 == 1 })
     }
 
-    /// Vouches for a version in the place of the one before it.
+    /// Records a revision as validated, replacing the previous one.
     pub(super) fn replace(&self, key: &[u8], revision: i64, form: Option<Form>) {
         let (table, key_hash) = self.place(key);
         let version = Version {
@@ -97,14 +96,14 @@ impl Vouched {
             *before = version;
             return;
         }
-        // That is also how objects go that are no more.
+        // Clearing also drops deleted objects.
         if table.len() >= VOUCHED_OBJECTS / TABLES {
             *table = HashTable::new();
         }
         table.insert_unique(key_hash, version, |known| known.key_hash);
     }
 
-    /// The same for an ordinary update.
+    /// Records the result of an ordinary update.
     pub fn vouch(&self, key: &[u8], revision: i64) {
         self.replace(key, revision, None);
     }

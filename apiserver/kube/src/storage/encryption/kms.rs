@@ -1,7 +1,7 @@
-//! Talks to key management services: KMS v2, gRPC over a Unix socket.
+//! A KMS v2 client: gRPC over a Unix socket.
 //!
-//! A service is asked once a minute whether it works, and rarely for more. So each question has a
-//! connection of its own, on a thread that may wait.
+//! A plugin is probed once a minute and rarely called otherwise, so each call opens its own
+//! connection on a blocking thread.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -84,7 +84,7 @@ async fn ask<A: Message + Default>(
     A::decode(&answer.map_err(failed)?[..]).map_err(|error| failed(error.to_string()))
 }
 
-/// Asks for the key of a value.
+/// Has the plugin decrypt a value's data encryption key.
 pub(super) async fn learn(
     service: &Service,
     question: Question,
@@ -102,7 +102,7 @@ pub(super) async fn learn(
     service.kms.learn(question, &answer.plaintext)
 }
 
-/// How a service is; asks it unless that was done a moment ago.
+/// A plugin's health. Probes it unless a recent result is cached.
 pub(super) async fn health(service: &Service, random: &Random) -> Result<(), CipherError> {
     let patience_ms = 2 * TIMEOUT.as_millis() as u64;
     match service.kms.health(timer::monotonic_ms(), patience_ms) {
@@ -111,7 +111,7 @@ pub(super) async fn health(service: &Service, random: &Random) -> Result<(), Cip
     }
 }
 
-/// Finds out whether a service works; has it encrypt a new seed when its key is another one.
+/// Probes a plugin, and has it encrypt a new seed if its key ID has changed.
 pub(super) async fn look_after(service: &Service, random: &Random) -> Result<(), CipherError> {
     let name = &service.kms.name;
     let result = match ask(service, "Status", &StatusRequest {}).await {

@@ -1,7 +1,7 @@
-//! Storage whose values are encrypted, as `--encryption-provider-config` says.
+//! Encryption at rest, configured by `--encryption-provider-config`.
 //!
-//! The ciphers are in the crate `mainstay-encryption`. Here values meet their keys in the store, and key
-//! management services are asked.
+//! The ciphers are in the `mainstay-encryption` crate. This module selects them by storage key and
+//! calls KMS plugins.
 
 mod kms;
 pub mod reload;
@@ -23,10 +23,10 @@ use super::{
 };
 use crate::random::Random;
 
-/// Times that a value may need another key before it can be read: one, when nothing is wrong.
+/// Attempts to decrypt a value. The first may have to fetch its key from the KMS plugin.
 const QUESTIONS: usize = 2;
 
-/// What is encrypted how; shared by all cores, and replaced when the file changes.
+/// The current encryption plan. Shared by all cores and replaced when the file changes.
 #[derive(Debug, Default)]
 pub struct Encryption(Mutex<Arc<Plan>>);
 
@@ -44,7 +44,7 @@ impl Encryption {
     }
 }
 
-/// Which resource a folder of keys belongs to: `secrets` is "" and `secrets`.
+/// Maps a key prefix to its group and resource.
 #[derive(Debug)]
 struct Folders(BTreeMap<String, (String, String)>);
 
@@ -52,7 +52,8 @@ impl Folders {
     fn new(schema: &Schema) -> Folders {
         let mut folders = BTreeMap::new();
         for row in schema.resources().iter().filter(|row| row.stored) {
-            // Of several groups that are stored alike, the configuration names the one that is stored.
+            // Where several groups share a prefix, the configuration names the storage version's
+            // group.
             let is_own = row.group == row.stored_as.group;
             if is_own || !folders.contains_key(&row.storage_prefix) {
                 let resource = (row.group.clone(), row.plural.clone());
@@ -76,13 +77,13 @@ impl Folders {
     }
 }
 
-/// Another storage, with encrypted values.
+/// Wraps a storage and encrypts its values.
 pub struct Encrypted {
     inner: Rc<dyn Storage>,
     vault: Rc<Vault>,
 }
 
-/// What turns values into stored bytes and back, on one core.
+/// Encrypts and decrypts values on one core.
 struct Vault {
     encryption: Arc<Encryption>,
     folders: Folders,
@@ -126,7 +127,7 @@ impl Vault {
         Ok(sealed.map_or(value, Bytes::from))
     }
 
-    /// Gives the value, and whether it should be written anew.
+    /// Decrypts a value and returns whether it is stale and should be rewritten.
     async fn open(&self, key: &[u8], stored: Bytes) -> Result<(Bytes, bool), StorageError> {
         let plan = self.encryption.plan();
         let providers = self.providers(&plan, key).unwrap_or_default();
@@ -135,7 +136,7 @@ impl Vault {
                 Opened::AsStored { stale } => return Ok((stored, stale)),
                 Opened::Value { value, stale } => return Ok((value.into(), stale)),
                 Opened::Asks(question) => {
-                    let kms = providers.kms(&stored).expect("who asks is a provider");
+                    let kms = providers.kms(&stored).expect("only a KMS provider requests a key");
                     let is_it = |service: &&Service| Arc::ptr_eq(&service.kms, kms);
                     let service = plan.services.iter().find(is_it).expect("it is configured");
                     kms::learn(service, question, &self.random)
@@ -145,7 +146,7 @@ impl Vault {
             }
         }
         let error =
-            CipherError("the key of this value is forgotten as soon as it is known".to_owned());
+            CipherError("the value's data encryption key was evicted from the cache before it could be used".to_owned());
         Err(refusal(key, &error))
     }
 
@@ -232,7 +233,7 @@ impl Storage for Encrypted {
     }
 }
 
-/// Changes that are decrypted one by one. Whoever stops waiting in the middle finds the rest again.
+/// A stream that decrypts changes one by one. A cancelled call resumes where it stopped.
 struct OpenedChanges {
     inner: Box<dyn ChangeStream>,
     vault: Rc<Vault>,

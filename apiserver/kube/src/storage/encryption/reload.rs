@@ -1,4 +1,4 @@
-//! The configuration file, as it is now, and the services that it names.
+//! Reloads the encryption configuration and probes its KMS plugins.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,10 +14,10 @@ use mainstay_net::log::LogLevel;
 use super::{Encryption, kms};
 use crate::random::Random;
 
-/// How often services that work are asked, and those that don't.
+/// Probe intervals for healthy and unhealthy plugins.
 const HEALTHY_INTERVAL_MS: u64 = 60_000;
 const UNHEALTHY_INTERVAL_MS: u64 = 10_000;
-/// How often the file is read: it is small, and in the system's memory.
+/// How often the file is read. It is small and in the page cache.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A configuration that is in use, and its file.
@@ -31,15 +31,15 @@ pub struct Configured {
 
 impl Configured {
     /// # Errors
-    /// What is wrong with the file, and where.
+    /// The file is unreadable or invalid.
     pub fn read(path: &Path, reloads: bool) -> Result<Configured, String> {
         let (plan, text) = read(path)?;
         let encryption = Arc::new(Encryption::new(plan));
         Ok(Configured { encryption, path: path.to_owned(), text, reloads })
     }
 
-    /// How the services are, by the names of kube-apiserver's checks: one for all when the file may
-    /// change, one for each otherwise.
+    /// The plugins' health under kube-apiserver's check names: one check for all with reloading,
+    /// otherwise one each.
     pub async fn health(&self, random: &Random) -> Vec<(String, Result<(), String>)> {
         let plan = self.encryption.plan();
         let asked = plan.services.iter().map(|service| kms::health(service, random));
@@ -69,7 +69,7 @@ fn parse(text: &str) -> Result<Plan, String> {
     configuration.plan()
 }
 
-/// Asks all services, so that values can be written.
+/// Probes all plugins, which also prepares their keys for writing.
 async fn look_after_all(plan: &Plan, random: &Random) -> bool {
     let looked = plan.services.iter().map(|service| async move {
         let result = kms::look_after(service, random).await;
@@ -81,13 +81,13 @@ async fn look_after_all(plan: &Plan, random: &Random) -> bool {
     join_all(looked).await.into_iter().all(|works| works)
 }
 
-/// Keeps services and, with `reloads`, the file in view until shutdown. On one core.
+/// Probes the plugins and, if enabled, reloads the file until shutdown. Runs on one core.
 pub async fn run(configured: &Configured, shutdown: &Shutdown) {
     let Configured { encryption, path, text, reloads } = configured;
     let mut known = text.clone();
     let random = Random::default();
     let (mut ask_at_ms, mut replace_at_ms) = (0, 0);
-    // What was said of the file, so that it is said once.
+    // The last error logged, so that it is logged once.
     let mut told = String::new();
     loop {
         let now_ms = timer::monotonic_ms();
@@ -95,7 +95,7 @@ pub async fn run(configured: &Configured, shutdown: &Shutdown) {
             let file = path.clone();
             match blocking(move || read(&file)).await {
                 Ok((plan, text)) if text != known => {
-                    // New services first: nothing could be written otherwise.
+                    // New plugins must be healthy first, or writes would fail.
                     if look_after_all(&plan, &random).await {
                         known = text;
                         told.clear();
@@ -103,7 +103,7 @@ pub async fn run(configured: &Configured, shutdown: &Shutdown) {
                         let path = path.display();
                         log::write(
                             LogLevel::Info,
-                            format_args!("{path}: encrypting anew from now on"),
+                            format_args!("{path}: encryption configuration reloaded"),
                         );
                     } else {
                         replace_at_ms = now_ms + UNHEALTHY_INTERVAL_MS;
@@ -113,7 +113,7 @@ pub async fn run(configured: &Configured, shutdown: &Shutdown) {
                 Err(why) if why != told => {
                     log::write(
                         LogLevel::Error,
-                        format_args!("{why}; what was read before counts on"),
+                        format_args!("{why}; reload failed, keeping the previous configuration"),
                     );
                     told = why;
                 }

@@ -1,4 +1,4 @@
-//! A watch of keys at an etcd, resumed by itself when its connection breaks.
+//! A watch on an external etcd that resumes after a broken connection.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -21,20 +21,20 @@ use prost::Message as _;
 use super::{passes, refusal, see};
 use crate::storage::{Change, ChangeStream, Changes, LocalFuture, StorageError};
 
-/// One key, or all up to another.
+/// One key or a key range.
 pub(super) struct Watched {
     pub(super) key: Bytes,
     /// Empty for one key.
     pub(super) range_end: Bytes,
 }
 
-/// The watch, and where it goes on.
+/// A watch and its resume position.
 pub(super) struct RemoteChanges {
     calls: Calls,
-    /// The newest revision that an answer told of.
+    /// The latest revision reported by any response.
     seen: Rc<Cell<i64>>,
     watched: Watched,
-    /// The first revision not yet handed out.
+    /// The first revision not yet delivered.
     next: i64,
     replies: Option<Replies>,
     /// Changes of one revision may come in several messages.
@@ -43,7 +43,7 @@ pub(super) struct RemoteChanges {
 }
 
 impl RemoteChanges {
-    /// Begins at `start_revision`, or with what comes when that is 0.
+    /// Starts at `start_revision`, or at the next revision if that is 0.
     pub(super) async fn open(
         calls: Calls,
         seen: Rc<Cell<i64>>,
@@ -57,7 +57,7 @@ impl RemoteChanges {
         Ok(changes)
     }
 
-    /// Opens the watch, again and again while the cluster is on its way to a leader.
+    /// Opens the watch, retrying while the cluster has no leader.
     async fn begin(&mut self) -> Result<(), StorageError> {
         let mut tries = 0;
         loop {
@@ -95,7 +95,7 @@ impl RemoteChanges {
         Ok(replies)
     }
 
-    /// What one message brings: `None` when more of the same revision follows.
+    /// Processes one message. Returns `None` for a fragment or a progress notification.
     fn take(&mut self, message: WatchResponse) -> Result<Option<Changes>, Status> {
         check(&message)?;
         let revision = see(&self.seen, message.header.as_ref());
@@ -136,7 +136,8 @@ impl ChangeStream for RemoteChanges {
                     Ok(Some(changes)) => return Ok(changes),
                     Ok(None) => {}
                     Err(status) if passes(&status) => {
-                        // Begun again behind what was handed out: nothing is lost, nothing comes twice.
+                        // Resume after the last delivered revision, so that nothing is lost or
+                        // repeated.
                         self.replies = None;
                         self.partial.clear();
                     }
@@ -151,8 +152,7 @@ impl ChangeStream for RemoteChanges {
     }
 }
 
-/// What is sent on the stream of a watch: its creation, then questions for its progress, which is what
-/// bookmarks tell.
+/// The watch's request stream: its creation, then periodic progress requests for bookmarks.
 fn questions(create: WatchCreateRequest) -> BoxedBody {
     let messages = stream::unfold(Some(create), |create| async move {
         let union = match create {
@@ -171,7 +171,7 @@ fn decode(message: Bytes) -> Result<WatchResponse, Status> {
     WatchResponse::decode(message).map_err(|error| Status::new(Code::Internal, error.to_string()))
 }
 
-/// Whether the watch goes on.
+/// Fails if the watch was cancelled or compacted.
 fn check(message: &WatchResponse) -> Result<(), Status> {
     match message {
         WatchResponse { compact_revision: 1.., .. } => {
@@ -184,7 +184,7 @@ fn check(message: &WatchResponse) -> Result<(), Status> {
     }
 }
 
-/// A change is nothing without what was there before; when that is compacted, the watch is, too.
+/// Selectors need the previous value. If it was compacted, the watch fails as compacted.
 fn change(event: Event) -> Result<Change, Status> {
     let is_delete = event.kind == i32::from(EventType::Delete);
     let pair = event.kv.ok_or_else(|| Status::new(Code::Internal, "an event without a key"))?;

@@ -1,5 +1,5 @@
-//! An etcd cluster (or another Mainstay's store) as storage, over its gRPC API. Any number of API
-//! servers may share one: all that they agree on is there.
+//! [`Storage`] on an external etcd or Mainstay cluster, over gRPC. Any number of API servers may
+//! share it, since it holds all their shared state.
 
 mod changes;
 
@@ -23,7 +23,7 @@ use self::changes::{RemoteChanges, Watched};
 use super::leases::{SharedLease, granted_seconds};
 use super::{ChangeStream, LocalFuture, Page, Storage, StorageError, Stored, Write, Written};
 
-/// What etcd says of a revision that is not there any more, or not yet.
+/// etcd's error messages.
 const COMPACTED: &str = "etcdserver: mvcc: required revision has been compacted";
 const FUTURE: &str = "etcdserver: mvcc: required revision is a future revision";
 const LEASE_NOT_FOUND: &str = "etcdserver: requested lease not found";
@@ -31,7 +31,7 @@ const LEASE_NOT_FOUND: &str = "etcdserver: requested lease not found";
 /// This core's connection to the cluster.
 pub struct Remote {
     calls: Calls,
-    /// The newest revision that an answer told of; watches tell it, too.
+    /// The latest revision reported by any response, including those of watches.
     seen: Rc<Cell<i64>>,
     shared_lease: RefCell<SharedLease>,
 }
@@ -45,7 +45,7 @@ impl Remote {
         see(&self.seen, header)
     }
 
-    /// Reads; asks again when a member went away, or there is no leader for a moment.
+    /// Reads a range, retrying while a member is unreachable or there is no leader.
     async fn read(&self, request: &RangeRequest) -> Result<RangeResponse, StorageError> {
         let mut tries = 0;
         loop {
@@ -65,7 +65,7 @@ impl Remote {
         }
     }
 
-    /// The lease that an object of so many seconds is attached to; a new one at most once a minute.
+    /// The shared lease for an object with this TTL. A new one is granted about once a minute.
     async fn lease_for(&self, ttl_seconds: i64) -> Result<i64, Status> {
         let now_ms = timer::monotonic_ms();
         if let Some(id) = self.shared_lease.borrow_mut().attach(ttl_seconds, now_ms) {
@@ -78,7 +78,8 @@ impl Remote {
         Ok(granted.id)
     }
 
-    /// A write is sent once. When its fate is unknown, its caller is told so, as kube-apiserver does.
+    /// Sends a write at most once. If its outcome is unknown the caller gets an error, as with
+    /// kube-apiserver.
     async fn transact(&self, write: &Write, lease: i64) -> Result<TxnResponse, Status> {
         let mut tries = 0;
         loop {
@@ -86,7 +87,7 @@ impl Remote {
             let asked = self.calls.ask("/etcdserverpb.KV/Txn", &request, REMOTE_PATIENCE).await;
             tries += 1;
             match asked {
-                // Nobody could be asked, so nothing has happened.
+                // No member was reached, so the write had no effect.
                 Err(status) if was_not_asked(&status) && tries < REMOTE_READ_TRIES => {
                     timer::sleep(REMOTE_RETRY_INTERVAL).await;
                 }
@@ -101,7 +102,7 @@ impl Remote {
         }
         let lease = self.lease_for(write.ttl_seconds).await?;
         match self.transact(write, lease).await {
-            // Somebody revoked it.
+            // The lease was revoked.
             Err(status) if status.message == LEASE_NOT_FOUND => {
                 self.shared_lease.borrow_mut().forget(lease);
                 let lease = self.lease_for(write.ttl_seconds).await?;
@@ -195,14 +196,14 @@ impl Storage for Remote {
     }
 }
 
-/// Remembers the newest revision that a header tells of; gives the header's.
+/// Records a header's revision and returns it.
 fn see(seen: &Cell<i64>, header: Option<&ResponseHeader>) -> i64 {
     let revision = header.map_or(0, |header| header.revision);
     seen.set(seen.get().max(revision));
     revision
 }
 
-/// The first key behind all that begin with `prefix`; a zero byte means the end of all keys.
+/// The range end of a prefix. A zero byte means the end of the key space.
 fn end_of(prefix: &[u8]) -> Bytes {
     let mut end = prefix.to_vec();
     while let Some(last) = end.pop() {
@@ -224,7 +225,7 @@ fn stored(pair: KeyValue) -> Stored {
     }
 }
 
-/// Write if the key still has the expected revision, else read what is there.
+/// A compare-and-swap that reads the current value on failure.
 fn transaction(write: &Write, lease: i64) -> TxnRequest {
     let key = write.key.clone();
     let operation = |request| RequestOp { request: Some(request) };
@@ -262,14 +263,13 @@ fn written(answer: TxnResponse, revision: i64) -> Written {
     Written::Lost(found)
 }
 
-/// Whether another try may well be answered: a member went away, in the middle of an answer or
-/// before, or the cluster has no leader.
+/// Whether a retry may succeed: a member failed, or the cluster has no leader.
 fn passes(status: &Status) -> bool {
     use Code::{Canceled, DeadlineExceeded, Unavailable, Unknown};
     matches!(status.code, Canceled | DeadlineExceeded | Unavailable | Unknown)
 }
 
-/// Whether the question surely had no effect: no server was reached.
+/// Whether the request certainly had no effect, because no server was reached.
 fn was_not_asked(status: &Status) -> bool {
     status.code == Code::Unavailable && status.message.starts_with("connection error: ")
 }

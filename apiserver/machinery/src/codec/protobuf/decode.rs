@@ -1,4 +1,4 @@
-//! A message to an object.
+//! Decodes protobuf messages into objects.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -158,7 +158,7 @@ impl Decoder<'_> {
         Ok(Value::Array(list))
     }
 
-    /// Only what goes deeper stands here: the less stack a level needs, the better.
+    /// Only the recursive cases are here, to keep the stack frame small.
     fn value(&mut self, kind: &FieldKind, wire: Wire<'_>) -> Result<Value, DecodeError> {
         match kind {
             FieldKind::SchemaOr(or, id) => self.schema_or(*or, *id, wire.bytes()?),
@@ -226,8 +226,8 @@ fn scalar(kind: &FieldKind, wire: Wire<'_>) -> Result<Value, DecodeError> {
     })
 }
 
-/// Zero is no time at all. A second has as many nanoseconds as it likes, also less than none: Go's
-/// `time.Unix` carries them over, and so does this.
+/// Decodes a timestamp; zero is null. Nanoseconds outside 0..1e9 carry into the seconds, as in Go's
+/// `time.Unix`.
 fn timestamp(message: &[u8], precision: Precision) -> Result<Value, DecodeError> {
     let moment = moment(message, precision)?;
     Ok(moment.map_or(Value::Null, |moment| Value::String(moment.format(precision).into())))
@@ -250,7 +250,7 @@ pub(super) fn moment(
     if (seconds, nanos) == (0, 0) {
         return Ok(None);
     }
-    // What is less than can be told goes first, towards zero.
+    // First truncate to the precision, towards zero.
     nanos = match precision {
         Precision::Seconds => 0,
         Precision::Micros => nanos / 1000 * 1000,
@@ -260,7 +260,7 @@ pub(super) fn moment(
     Ok(Some(Timestamp { seconds, nanos }))
 }
 
-/// It must be one, and gets the form in which kube-apiserver keeps it.
+/// Decodes and validates a quantity, and returns its canonical form.
 fn quantity(message: &[u8]) -> Result<String, DecodeError> {
     let mut text = "0".to_owned();
     for field in fields("Quantity", message) {

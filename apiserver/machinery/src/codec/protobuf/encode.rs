@@ -1,5 +1,5 @@
-//! An object to a message: fields in the order of their numbers. What is held by value is written
-//! even when it is zero, as the generated Go code does.
+//! Encodes objects as protobuf messages, with fields in numeric order. Non-pointer fields are
+//! written even when zero, as in the generated Go code.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -17,7 +17,7 @@ pub fn encode_message(schema: &Schema, type_id: TypeId, object: &Value) -> Vec<u
     out
 }
 
-/// What stands for a field that nobody set.
+/// The encoding of an absent field.
 pub(super) fn encode_absent(schema: &Schema, field: &Field) -> Vec<u8> {
     let mut out = Vec::new();
     Encoder { schema }.field(field, None, &mut out);
@@ -178,14 +178,14 @@ pub(super) fn path(field: &Field) -> Vec<u32> {
     path
 }
 
-/// The message of a time; `None` when the text is none.
+/// The message of a timestamp; `None` if the text is invalid.
 pub(super) fn time_message(text: &str, precision: Precision) -> Option<wire::Short> {
     let time = Timestamp::parse(text, precision).ok()?;
     let nanos = if precision == Precision::Micros { time.nanos } else { 0 };
     Some(moment_message(Timestamp { nanos, ..time }))
 }
 
-/// The same of a time that is read already.
+/// The message of a parsed timestamp.
 pub(super) fn moment_message(time: Timestamp) -> wire::Short {
     let mut message = wire::Short::default();
     message.put_varint(special::SECONDS, time.seconds as u64);
@@ -193,7 +193,7 @@ pub(super) fn moment_message(time: Timestamp) -> wire::Short {
     message
 }
 
-/// No time at all is an empty message.
+/// A null timestamp is an empty message.
 fn timestamp(value: &Value, precision: Precision, message: &mut Vec<u8>) {
     if let Some(time) = value.as_str().and_then(|text| time_message(text, precision)) {
         message.extend_from_slice(time.bytes());

@@ -1,4 +1,5 @@
-//! What changes of an object from one heartbeat to the next, without reading the rest.
+//! Extracts the fields that change between heartbeats from a protobuf object, without decoding the
+//! rest.
 
 use std::ops::Range;
 
@@ -8,40 +9,40 @@ use super::wire::{around, fields};
 use super::{PREFIX, unknown};
 use crate::schema::timestamp::{Precision, Timestamp};
 
-/// Numbers of every object, of its `ObjectMeta`, and of that one's `managedFields`.
+/// Field numbers in objects, in `ObjectMeta`, and in a `managedFields` entry.
 const METADATA: u32 = 1;
 const RESOURCE_VERSION: u32 = 6;
 const MANAGED_FIELDS: u32 = 17;
 const MANAGED_TIME: u32 = 4;
 
-/// The parts that change; times as JSON has them.
+/// The fields that change, with times in their JSON form.
 pub struct Parts<'a> {
     pub revision: &'a str,
     /// A MicroTime.
     pub renewed: String,
-    /// Of the only entry of `managedFields`, if there is one.
+    /// The time of the only `managedFields` entry, if there is one.
     pub managed: Option<String>,
     pub sent: Sent<'a>,
 }
 
-/// An object as it was sent, and where those parts lie in it.
+/// The request body and the positions of those fields in it.
 pub struct Sent<'a> {
     body: &'a [u8],
     revision: &'a [u8],
-    /// With what it says.
+    /// The encoded field and its value.
     renewed: (&'a [u8], Timestamp),
     managed: Option<&'a [u8]>,
 }
 
-/// The answer to a heartbeat but for its revision.
+/// The response to a heartbeat, complete except for its revision.
 pub struct Echo {
     body: Vec<u8>,
     revision: Range<usize>,
 }
 
 impl Sent<'_> {
-    /// The object with another time in `managedFields`, and the renewed one as it is written here. `None` when
-    /// one of them would not be as long as it is.
+    /// The object with a new `managedFields` time and a re-encoded renew time. `None` if either
+    /// would change its length.
     pub fn echo(&self, managed: Timestamp) -> Option<Echo> {
         let place = |part: &[u8]| {
             let start = part.as_ptr().addr() - self.body.as_ptr().addr();
@@ -56,7 +57,7 @@ impl Sent<'_> {
 }
 
 impl Echo {
-    /// `None` when the revision has got another digit.
+    /// Fills in the revision; `None` if it has more digits than the old one.
     pub fn at(mut self, revision: i64) -> Option<Vec<u8>> {
         replace(&mut self.body[self.revision], itoa::Buffer::new().format(revision).as_bytes())?;
         Some(self.body)
@@ -67,8 +68,8 @@ fn replace(old: &mut [u8], new: &[u8]) -> Option<()> {
     (old.len() == new.len()).then(|| old.copy_from_slice(new))
 }
 
-/// Takes an object apart; `path` are the numbers of the time that is renewed. `rest` is given all else, always
-/// in the same order. `None` when a part is missing or is there twice.
+/// Splits an object. `path` holds the field numbers of the renew time. `rest` receives all other
+/// bytes in a fixed order. `None` if a field is missing or repeated.
 pub fn parts<'a>(
     body: &'a [u8],
     path: [u32; 2],

@@ -1,4 +1,4 @@
-//! Lists, item by item.
+//! Encodes lists item by item.
 
 use bytes::BytesMut;
 use mainstay_json::Value;
@@ -6,15 +6,16 @@ use mainstay_json::Value;
 use super::{TypeMeta, encode_message, put_before_message, put_behind_message, wire};
 use crate::schema::{Schema, TypeId};
 
-/// Numbers that all lists of objects have in common.
+/// Field numbers shared by all list types.
 pub(super) const METADATA: u32 = 1;
 pub(super) const ITEMS: u32 = 2;
 
-/// The pieces of a list. One behind the other they are what [`encode_object`](super::encode_object) would write.
+/// Encodes the parts of a list. Concatenated, they equal the output of
+/// [`encode_object`](super::encode_object).
 pub struct ListEncoder<'s> {
     pub schema: &'s Schema,
     pub item_type: TypeId,
-    /// The list's.
+    /// The type of the list.
     pub type_meta: TypeMeta,
 }
 
@@ -30,12 +31,12 @@ impl ListEncoder<'_> {
         out.extend_from_slice(message);
     }
 
-    /// How many bytes that makes.
+    /// The number of bytes that `put_item` appends.
     pub fn item_bytes(message: &[u8]) -> usize {
         wire::bytes_width(ITEMS, message.len())
     }
 
-    /// What comes before and behind items of so many bytes. `metadata` is a ListMeta.
+    /// The bytes before and after items of this total length. `metadata` is a ListMeta.
     pub fn around(&self, metadata: &Value, bytes: usize) -> [Vec<u8>; 2] {
         const LIST_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta";
         let list_meta = self.schema.type_named(LIST_META).expect("the table has ListMeta");

@@ -19,10 +19,10 @@ use mainstay_json::{DecodeError, Value};
 use super::object::TypeMeta;
 use crate::schema::{Field, FieldKind, Schema, TypeId};
 
-/// Before every object.
+/// The magic number at the start of every object.
 pub const PREFIX: &[u8; 4] = b"k8s\0";
 
-/// An object's bytes and what its envelope says of it.
+/// A decoded envelope.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Envelope<'a> {
     pub meta: TypeMeta,
@@ -89,7 +89,7 @@ pub fn enclose(type_meta: &TypeMeta, message: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// All that stands before a message of so many bytes.
+/// Writes everything that precedes a message of this length.
 fn put_before_message(out: &mut Vec<u8>, type_meta: &TypeMeta, length: usize) {
     let mut meta = Vec::with_capacity(type_meta.api_version.len() + type_meta.kind.len() + 4);
     wire::put_bytes(&mut meta, unknown::API_VERSION, type_meta.api_version.as_bytes());
@@ -119,7 +119,7 @@ mod watch_event {
     pub(super) const OBJECT: u32 = 2;
 }
 
-/// Numbers of the messages that stand for one JSON value.
+/// Field numbers of the messages that represent a single JSON value.
 mod special {
     /// Quantity, RawExtension, JSON, FieldsV1, and the wrapper of a list that is a map's value.
     pub(super) const ONLY: u32 = 1;

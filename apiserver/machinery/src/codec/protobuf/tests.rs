@@ -1,4 +1,4 @@
-//! Against one filled-in object of every type, and against recorded answers.
+//! Tests against a fully populated object of every type, and against recorded responses.
 
 use std::fs;
 
@@ -88,7 +88,7 @@ fn recorded_answers_have_the_same_bytes() {
         }
     }
     assert_eq!(different, Vec::<String>::new());
-    recordings::say("recorded protobuf answers", compared, 20);
+    recordings::say("recorded protobuf responses", compared, 20);
 }
 
 #[test]
@@ -159,7 +159,7 @@ fn check_list(schema: &Schema, items: Value) {
     assert!([head, written.to_vec(), tail].concat() == whole, "items of {counted} bytes");
 }
 
-/// What is written item by item has the same numbers in all lists.
+/// Item-by-item encoding relies on all list types having the same field numbers.
 #[test]
 fn lists_have_their_parts_in_common() {
     let schema = Schema::builtin();

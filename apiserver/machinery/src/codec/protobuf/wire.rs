@@ -1,4 +1,4 @@
-//! The wire format of protobuf: tagged numbers and bytes, and nothing of what they mean.
+//! The protobuf wire format.
 
 use super::DecodeError;
 
@@ -47,13 +47,13 @@ fn truncated() -> DecodeError {
     DecodeError::new("unexpected EOF")
 }
 
-/// The fields of a message, as number and value, in the order of the bytes. `owner` is what the
-/// message is called when something is wrong with it.
+/// Iterates over the fields of a message. `owner` is the message's name in errors.
 pub fn fields<'a>(owner: &'a str, message: &'a [u8]) -> Fields<'a> {
     Fields { owner, rest: message }
 }
 
-/// A message around its only field of this number: what is before it, its bytes, and what is behind it.
+/// Splits a message at its only field of this number: the bytes before it, its value, and the bytes
+/// after it.
 pub fn around(message: &[u8], number: u32) -> Option<[&[u8]; 3]> {
     let mut fields = fields("", message);
     let mut found = None;
@@ -83,7 +83,7 @@ impl<'a> Iterator for Fields<'a> {
         if self.rest.is_empty() {
             return None;
         }
-        // Most are short texts with small numbers.
+        // Fast path: a short string with a small field number.
         if let [tag @ 8..0x80, length @ ..0x80, behind @ ..] = self.rest
             && tag & 7 == 2
             && let Some((bytes, rest)) = behind.split_at_checked(usize::from(*length))
@@ -140,7 +140,7 @@ impl<'a> Fields<'a> {
 /// Takes a variable-length number from the front.
 #[inline]
 pub fn take_varint(rest: &mut &[u8]) -> Result<u64, DecodeError> {
-    // Nearly all tags and lengths.
+    // Fast path for nearly all tags and lengths.
     if let [byte @ ..0x80, after @ ..] = *rest {
         *rest = after;
         return Ok(u64::from(*byte));
@@ -174,7 +174,7 @@ pub fn put_varint(out: &mut Vec<u8>, number: u32, value: u64) {
     put_raw_varint(out, value);
 }
 
-/// A few numbers, for which no memory has to be asked.
+/// A small stack buffer for a few varints.
 #[derive(Default)]
 pub struct Short {
     bytes: [u8; 24],
@@ -182,7 +182,7 @@ pub struct Short {
 }
 
 impl Short {
-    /// The tag and the length that stand before bytes: at most 15 bytes.
+    /// The tag and length of a length-delimited field: at most 15 bytes.
     pub fn head(number: u32, length: usize) -> Short {
         let mut head = Short::default();
         head.put(u64::from(number) << 3 | 2);
@@ -211,12 +211,12 @@ impl Short {
     }
 }
 
-/// Begins a field of so many bytes.
+/// Writes the tag and length of a length-delimited field.
 pub fn put_head(out: &mut Vec<u8>, number: u32, length: usize) {
     out.extend_from_slice(Short::head(number, length).bytes());
 }
 
-/// How many bytes a field of so many bytes takes with its head.
+/// The encoded size of a length-delimited field, including tag and length.
 pub fn bytes_width(number: u32, length: usize) -> usize {
     Short::head(number, length).bytes().len() + length
 }

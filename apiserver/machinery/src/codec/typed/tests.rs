@@ -114,7 +114,7 @@ fn wrong_types_are_told_as_go_tells_them() {
     }
 }
 
-/// Recorded requests with the recorded answers: the same errors and warnings.
+/// Recorded requests produce the recorded errors and warnings.
 #[test]
 fn recorded_errors_and_warnings() {
     let mut compared = 0;
@@ -154,7 +154,7 @@ fn cannot(kind: &GroupVersionKind, problem: String) -> String {
     crate::codec::ObjectError::cannot_be_handled(kind, &kind.kind, problem).to_string()
 }
 
-/// What a kube-apiserver answered is in its normal form: decoding changes nothing.
+/// kube-apiserver's responses are normalized, so decoding does not change them.
 #[test]
 fn recorded_objects_are_in_normal_form() {
     let (mut compared, mut different) = (0, Vec::new());
@@ -180,7 +180,7 @@ fn recorded_objects_are_in_normal_form() {
     recordings::say("recorded objects in normal form", compared, 500);
 }
 
-/// The deepest documents must fit the stack that a thread has when nobody says otherwise.
+/// The deepest allowed documents fit a thread's default stack.
 #[test]
 fn the_deepest_documents_fit_a_thread() {
     const STACK_BYTES: usize = 2 << 20;

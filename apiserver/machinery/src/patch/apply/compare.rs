@@ -1,4 +1,4 @@
-//! What changed between two objects, as sets of paths.
+//! Compares two objects and returns the differences as field sets.
 
 use std::collections::BTreeMap;
 use std::mem::discriminant;
@@ -47,7 +47,7 @@ impl Comparison {
     }
 }
 
-/// What changed at one place, and below it.
+/// The changes at one path and below it.
 #[derive(Default)]
 struct Changes {
     added: bool,
@@ -61,7 +61,7 @@ impl Changes {
         Changes { below, ..Changes::default() }
     }
 
-    /// A value that is there or not.
+    /// The change in the presence of a value.
     fn of_presence(old: Option<&Value>, new: Option<&Value>) -> Changes {
         Changes {
             added: old.is_none() && new.is_some(),
@@ -70,7 +70,7 @@ impl Changes {
         }
     }
 
-    /// A value that is looked at as a whole.
+    /// The change of an atomic value.
     fn of_leaf(old: Option<&Value>, new: Option<&Value>) -> Changes {
         match (old, new) {
             (Some(old), Some(new)) => Changes { modified: !equal(old, new), ..Changes::default() },
@@ -89,8 +89,8 @@ impl Changes {
 /// The fields of an object, or none.
 type Fields<'v> = Option<&'v Map>;
 
-/// Compares two objects of one type; `metadata.managedFields` is left out. An error tells which
-/// list element has no identity.
+/// Compares two objects of one type, ignoring `metadata.managedFields`. Fails if a list item has no
+/// valid key.
 pub(super) fn compare(
     schema: &Schema,
     type_id: TypeId,
@@ -101,7 +101,8 @@ pub(super) fn compare(
     let members = Members::Fields(schema.type_def(type_id));
     let mut result = Comparison::default();
     for_each_name(Some(old), Some(new), |name, old, new| {
-        // Only here: done at each level, it would look at what is deep once for each level above.
+        // Check equality at the top level only: doing so at every level would be quadratic in the
+        // depth.
         if old == new {
             return Ok(());
         }
@@ -165,7 +166,7 @@ fn compare_values(
     Ok(changes)
 }
 
-/// Compares as values of a shape. True when they were compared as a whole.
+/// Compares two values as the given shape. The flag is true if they were compared as leaves.
 fn compare_as(
     types: Types<'_>,
     shape: Shape<'_>,
@@ -236,8 +237,8 @@ fn compare_lists(
     Ok(result)
 }
 
-/// Elements of one key. Several of them (which validation refuses in most places) are looked at as
-/// one value.
+/// Compares the items that share a key. Duplicates, which validation mostly rejects, count as one
+/// atomic value.
 fn compare_items(
     types: Types<'_>,
     element: &FieldKind,
@@ -268,8 +269,8 @@ fn compare_items(
     Ok(changes)
 }
 
-/// The paths of everything an object says: its leaves, its list elements, and what it explicitly
-/// leaves empty. That is what its applier owns.
+/// The paths that an applier owns by applying a value: its leaves, its list items and its
+/// explicitly empty fields.
 pub(super) fn field_set_of(types: Types<'_>, kind: &FieldKind, value: &Value) -> FieldSet {
     let mut set = FieldSet::default();
     if collect(types, kind, value, &mut set) {
@@ -324,8 +325,8 @@ fn collect_items(
     }
 }
 
-/// The set with every declared field added that has a member below it: such fields are not
-/// members when set together with what is in them, but go when they are left empty.
+/// Adds to a set every declared field that has a member below it. Such fields are not owned
+/// themselves, but are pruned when left empty.
 pub(super) fn with_named_fields(types: Types<'_>, kind: &FieldKind, set: &FieldSet) -> FieldSet {
     let mut result = FieldSet::default();
     let shape = shape(types, kind, None);
@@ -342,8 +343,8 @@ pub(super) fn with_named_fields(types: Types<'_>, kind: &FieldKind, set: &FieldS
     result
 }
 
-/// Makes a set fit the table after a custom resource's schema has changed: who owned something in
-/// what is one value now owns that value.
+/// Reconciles a set with a changed CRD schema: the owner of a field inside a value that became
+/// atomic owns the whole value.
 pub(super) fn fit_to_table(types: Types<'_>, kind: &FieldKind, set: &mut FieldSet) {
     let shape_here = shape(types, kind, None);
     for (element, node) in set.nodes_mut() {

@@ -1,4 +1,4 @@
-//! An apply configuration that nobody owns: what mutating admission policies put onto objects.
+//! Merges an apply configuration without tracking ownership, for mutating admission policies.
 
 use mainstay_json::{Map, Value};
 
@@ -8,8 +8,8 @@ use super::validate::validate;
 use crate::patch::limits::MAX_OWNED_DEPTH;
 use crate::schema::{FieldKind, ListKind, Schema, TypeId};
 
-/// The object with everything that the configuration says. Lists, maps and structures that are one
-/// value can't be in it: what it leaves out of them would be lost.
+/// Merges a configuration into an object. Atomic lists, maps and structs are refused, because
+/// replacing them would drop what the configuration omits.
 pub fn merge_unowned(
     schema: &Schema,
     type_id: TypeId,
@@ -31,7 +31,7 @@ pub fn merge_unowned(
         .map_err(|error| format!("failed to merge patch: {error}"))
 }
 
-/// Paths of everything in a value that is replaced as a whole.
+/// Collects the paths of all atomic values.
 fn find_atomic(
     types: Types<'_>,
     kind: &FieldKind,

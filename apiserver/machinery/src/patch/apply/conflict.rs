@@ -1,4 +1,4 @@
-//! Fields that an apply would change although others own them.
+//! Apply conflicts: fields that an apply would change and another manager owns.
 
 use std::fmt;
 
@@ -24,15 +24,14 @@ impl Conflict {
     }
 }
 
-/// All conflicts of one apply, those of one owner together. Displayed, it is the message of the
-/// 409 answer.
+/// All conflicts of one apply, grouped by manager. `Display` gives the message of the 409 response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Conflicts {
     owners: Vec<(String, FieldSet)>,
 }
 
 impl Conflicts {
-    /// What each of the entries owns of the set.
+    /// Intersects each entry with the changed fields.
     pub(super) fn between<'a>(
         entries: impl Iterator<Item = (&'a ManagerKey, &'a Entry)>,
         changed: &FieldSet,
@@ -43,7 +42,7 @@ impl Conflicts {
         Conflicts { owners: owners.collect() }
     }
 
-    /// The conflicts on other fields than these.
+    /// The conflicts that remain after removing the allowed fields.
     pub(super) fn without(&self, allowed: &FieldSet) -> Conflicts {
         let mut left = self.clone();
         for (_, set) in &mut left.owners {
@@ -57,7 +56,7 @@ impl Conflicts {
         self.owners.is_empty()
     }
 
-    /// One by one, for the causes of the status.
+    /// The individual conflicts, for the causes of the Status.
     pub fn list(&self) -> Vec<Conflict> {
         let of_owner = |(manager, set): &(String, FieldSet)| {
             let conflict = |path| Conflict { manager: manager.clone(), path };

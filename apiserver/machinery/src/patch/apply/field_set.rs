@@ -11,8 +11,7 @@ pub struct FieldSet {
     nodes: BTreeMap<PathElement, Node>,
 }
 
-/// What is known of one path: whether it is a member, and the members below it. Nodes that say
-/// nothing are not kept.
+/// One path: whether it is a member, and the members below it. Empty nodes are not stored.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Node {
     pub(super) member: bool,
@@ -53,7 +52,7 @@ impl FieldSet {
         set.nodes.entry(last.clone()).or_default().member = true;
     }
 
-    /// Adds what `below` says under an element; `member` when the element itself is one.
+    /// Adds `below` under an element, and the element itself if `member` is set.
     pub(super) fn insert_node(&mut self, element: PathElement, member: bool, below: FieldSet) {
         if !member && below.is_empty() {
             return;
@@ -159,7 +158,7 @@ impl FieldSet {
         }
     }
 
-    /// The members as messages name them, those of one level before those below it.
+    /// The members formatted for messages, each level before the levels below it.
     pub fn paths(&self) -> Vec<String> {
         let mut paths = Vec::new();
         self.collect_paths(&mut String::new(), &mut paths);

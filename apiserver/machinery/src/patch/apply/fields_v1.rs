@@ -25,7 +25,7 @@ fn encode_below(set: &FieldSet) -> Map {
     members.collect()
 }
 
-/// Reads a set; `None` when it is not one, or deeper than any. Elements of an unknown kind are left out.
+/// Decodes a set; `None` if it is malformed or too deep. Elements of an unknown kind are skipped.
 pub fn decode(fields: &Value) -> Option<FieldSet> {
     match fields {
         Value::Object(fields) => decode_below(fields, MAX_OWNED_DEPTH + 1),
@@ -59,8 +59,8 @@ fn decode_below(fields: &Map, levels: usize) -> Option<FieldSet> {
     Some(set)
 }
 
-/// True when all members of `set` (or, with `wanted` false, none of them) are in the written set.
-/// Spares reading the whole of it; it must be written as [`encode`] writes it.
+/// Whether all members of `set` (or none, if `expected` is false) are in the encoded set, without
+/// decoding it. The encoding must be that of [`encode`].
 pub(super) fn agrees(set: &FieldSet, fields: Option<&Value>, wanted: bool) -> bool {
     let mut name = String::new();
     set.nodes().all(|(element, node)| {
@@ -71,7 +71,7 @@ pub(super) fn agrees(set: &FieldSet, fields: Option<&Value>, wanted: bool) -> bo
     })
 }
 
-/// What stands under an element of a written set says that the element is a member.
+/// Whether the encoded value under an element marks the element as a member.
 fn is_member(below: Option<&Value>) -> bool {
     match below {
         Some(Value::Object(below)) => below.is_empty() || below.contains_key("."),

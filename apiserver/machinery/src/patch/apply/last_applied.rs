@@ -1,6 +1,5 @@
-//! Objects that `kubectl apply` managed on the client side carry their last configuration in an
-//! annotation. When kubectl goes over to server-side apply it may change what that configuration
-//! set, without a conflict, and the annotation is kept up to date.
+//! Migration from client-side apply. When kubectl switches to server-side apply, it may change the
+//! fields of its last-applied annotation without a conflict, and the annotation is kept up to date.
 
 use mainstay_json::{Map, Value};
 

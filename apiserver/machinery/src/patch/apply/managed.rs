@@ -11,10 +11,10 @@ use super::{Request, fields_v1};
 use crate::patch::limits::MAX_UPDATE_MANAGERS;
 use crate::schema::FieldKind;
 
-/// Who takes over what the oldest updaters own when there are too many of them.
+/// The manager that the oldest Update entries are merged into when there are too many.
 const ANCIENT_CHANGES: &str = "ancient-changes";
 
-/// How fields were set. In the order of the written list.
+/// How fields were set. Variants are in the sort order of the encoded list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Operation {
     /// Server-side apply.
@@ -40,8 +40,7 @@ impl Operation {
     }
 }
 
-/// What entries are told apart by. Appliers keep their entry from version to version, so their
-/// `api_version` here is empty.
+/// The identity of an entry. Apply entries span API versions, so their `api_version` is empty.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct ManagerKey {
     pub(super) manager: String,
@@ -88,7 +87,7 @@ impl std::fmt::Display for ManagerKey {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Entry {
     pub(super) api_version: String,
-    /// RFC 3339; an applier that changed nothing never got one.
+    /// RFC 3339. Absent for an applier that has never changed anything.
     pub(super) time: Option<String>,
     pub(super) set: FieldSet,
 }
@@ -104,7 +103,7 @@ pub(super) fn managed_fields_of(object: &Map) -> Option<&Value> {
     object.get("metadata")?.get("managedFields")
 }
 
-/// Says what is wrong with `metadata.managedFields`.
+/// Validates `metadata.managedFields`.
 pub fn check_managed_fields(object: &Map) -> Result<(), String> {
     Managed::decode(managed_fields_of(object)).map(drop)
 }
@@ -124,7 +123,7 @@ pub(super) fn set_managed_fields(object: &mut Map, managed_fields: Option<Value>
 }
 
 impl Managed {
-    /// Reads the list; an error says what is wrong with it.
+    /// Decodes and validates the list.
     pub(super) fn decode(list: Option<&Value>) -> Result<Managed, String> {
         let mut managed = Managed::default();
         let entries = match list {
@@ -156,7 +155,7 @@ impl Managed {
             )?;
             let mut key =
                 ManagerKey::new(text("manager"), operation, api_version, text("subresource"));
-            // Unlike a request's, an entry's empty name stays.
+            // An empty manager name in a stored entry is not replaced by `unknown`.
             key.manager = text("manager").to_string();
             let time = entry.get("time").and_then(Value::as_str).map(str::to_string);
             let entry = Entry { api_version: api_version.to_string(), time, set };
@@ -184,8 +183,8 @@ impl Managed {
         Some(Value::Array(list.collect()))
     }
 
-    /// See [`fit_to_table`]. What was set in another version is left as it is: its fields may have other
-    /// places there.
+    /// See [`fit_to_table`]. Entries of other API versions are skipped, because their paths may
+    /// differ.
     pub(super) fn fit_to_table(&mut self, request: &Request<'_>) {
         let kind = FieldKind::Struct(request.type_id);
         let of_version = |entry: &&mut Entry| entry.api_version == request.api_version;
@@ -255,7 +254,7 @@ fn encode_entry(key: &ManagerKey, entry: &Entry) -> Value {
     Value::Object(fields)
 }
 
-/// The name of a manager that did not give one: the user agent up to the first slash.
+/// The default field manager: the user agent up to the first slash.
 pub fn manager_of_user_agent(user_agent: &str) -> String {
     let mut manager = String::new();
     let name = user_agent.split('/').next().unwrap_or_default();

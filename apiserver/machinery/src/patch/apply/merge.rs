@@ -1,4 +1,4 @@
-//! Puts an applied configuration onto a live object, and takes paths out of an object.
+//! Merges an applied configuration into a live object, and removes field sets from an object.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use super::path::PathElement;
 use super::shape::{Members, Shape, Types, as_list, as_map, list_element, shape};
 use crate::schema::{FieldKind, ListKind};
 
-/// The live object with everything that the applied configuration says. Nothing is removed.
+/// Merges the applied configuration into the live object. Nothing is removed.
 pub(super) fn merge(
     types: Types<'_>,
     kind: &FieldKind,
@@ -66,8 +66,8 @@ fn merge_maps(
     Ok(merged)
 }
 
-/// Elements of keyed lists and sets merge. Their order is that of the applied list as far as it
-/// reaches; elements that only the live list has keep their place between the others.
+/// Merges map lists and sets. Applied items keep their order; items only in the live list keep
+/// their position among the others.
 fn merge_lists(
     types: Types<'_>,
     list: &ListKind,
@@ -115,7 +115,7 @@ fn merge_lists(
                 old_at += 1;
                 continue;
             }
-            // Always so when every applied element is in place.
+            // Always true once every applied item has been emitted.
             if merged_keys.contains(key) {
                 old_at += 1;
             }
@@ -137,7 +137,7 @@ fn merge_lists(
     Ok(merged)
 }
 
-/// Takes the members of a set out of a value. A map or list that is emptied so becomes null.
+/// Removes the members of a set from a value. A map or list that becomes empty turns into null.
 pub(super) fn remove(types: Types<'_>, kind: &FieldKind, value: &Value, gone: &FieldSet) -> Value {
     match shape(types, kind, Some(value)) {
         Shape::Scalar(_) => value.clone(),

@@ -1,9 +1,9 @@
-//! Server-side apply, and who owns which field of an object (`metadata.managedFields`).
+//! Server-side apply and field ownership (`metadata.managedFields`).
 //!
-//! `path`, `field_set` and `fields_v1` are sets of paths; `shape`, `compare`, `merge` and
-//! `validate` walk values by the schema table; `managed`, `update` and `conflict` keep the entries.
-//! The caller sees to defaults, admission and the strategy's resets: call [`apply`] first and
-//! fill in defaults after it; call [`update_managed_fields`] after defaults, before admission.
+//! `path`, `field_set` and `fields_v1` implement sets of paths; `shape`, `compare`, `merge` and
+//! `validate` walk values by the schema table; `managed`, `update` and `conflict` maintain the
+//! entries. The caller handles defaulting, admission and the strategy's resets: call [`apply`]
+//! before defaulting, and [`update_managed_fields`] after defaulting and before admission.
 
 mod compare;
 mod configuration;
@@ -37,10 +37,10 @@ pub use self::update::{keep_times_when_unchanged, same_but_for_times, update_man
 use crate::codec::normalize;
 use crate::schema::{FieldKind, Schema, TypeId};
 
-/// Owns, from the first apply on, what was there before without an owner.
+/// The manager that receives all existing fields when an untracked object is first applied to.
 const BEFORE_FIRST_APPLY: &str = "before-first-apply";
 
-/// What a write is about.
+/// The parameters of a write that field management needs.
 #[derive(Debug, Clone, Copy)]
 pub struct Request<'a> {
     pub schema: &'a Schema,
@@ -58,8 +58,8 @@ pub struct Request<'a> {
 }
 
 impl Request<'_> {
-    /// Writes of `scale` leave their entries without a time: these are translated from the entries
-    /// of a `Scale`, which has none.
+    /// Entries for the `scale` subresource have no time: upstream derives them from the entries of
+    /// a `Scale`, which have none.
     fn has_time(&self) -> bool {
         self.subresource != "scale"
     }
@@ -68,24 +68,23 @@ impl Request<'_> {
 /// Why an apply was refused.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum ApplyError {
-    /// Others own fields that would change. Answered with 409, the message, and a cause each.
+    /// Other managers own fields that would change. Maps to 409 with one cause per field.
     #[error("{0}")]
     Conflicts(Conflicts),
-    /// Answered with 400.
+    /// Maps to 400.
     #[error("{0}")]
     BadRequest(String),
-    /// Answered, as kube-apiserver does, with 500, no reason, and this text.
+    /// Maps to 500 with this text and no reason, as in kube-apiserver.
     #[error("{0}")]
     Internal(String),
 }
 
-/// Applies a configuration to the live object (`None`: it is created) and gives the new object
-/// with its managedFields.
+/// Applies a configuration to the live object (`None` on create) and returns the new object with
+/// its managedFields.
 ///
-/// The manager owns what the configuration says, and nothing else: what it owned before and no
-/// longer says is removed, unless someone else owns it too. Changing what others own is a
-/// conflict, or takes it from them with `force`. An apply that changes nothing gives back an
-/// identical object.
+/// The manager owns exactly the fields of the configuration. Fields that it no longer applies are
+/// removed unless another manager owns them. Changing another manager's field is a conflict unless
+/// `force` is set, which transfers ownership. A no-op apply returns an identical object.
 pub fn apply(
     request: &Request<'_>,
     live: Option<&Map>,
@@ -125,8 +124,8 @@ pub fn apply(
     Ok(object)
 }
 
-/// A new object of the type as it is written: what is held by value or required is there and empty
-/// (`spec: {}`). Such fields are set by nobody, so objects being created are compared with this one.
+/// The zero value of a type as Go serializes it, such as `spec: {}`. Nobody owns these fields, so
+/// new objects are compared with it.
 pub fn empty_object(schema: &Schema, type_id: TypeId) -> Map {
     let mut object = Value::Object(Map::new());
     normalize(schema, type_id, &mut object);
@@ -136,7 +135,7 @@ pub fn empty_object(schema: &Schema, type_id: TypeId) -> Map {
 fn into_map(object: Value) -> Map {
     match object {
         Value::Object(fields) => fields,
-        _ => Map::new(), // everything has been taken out of it
+        _ => Map::new(), // all fields were removed
     }
 }
 
@@ -166,7 +165,7 @@ fn check_configuration(request: &Request<'_>, applied: &Value) -> Result<(), App
     })
 }
 
-/// Nothing of the object is tracked yet: everything in it gets an owner.
+/// Assigns all fields of an untracked object to `before-first-apply`.
 fn own_what_was_there(
     request: &Request<'_>,
     managed: &mut Managed,
@@ -201,7 +200,7 @@ impl From<Refusal> for ApplyError {
     }
 }
 
-/// Merges, prunes, and settles the ownership. The object is `None` when it stays as it is.
+/// Merges, prunes and updates ownership. The object is `None` if it is unchanged.
 fn attempt(
     request: &Request<'_>,
     live: &Map,
@@ -250,7 +249,7 @@ fn attempt(
     Ok((changed.then_some(new), managed))
 }
 
-/// Takes what changed away from the other managers, if that is allowed.
+/// Removes the changed fields from other managers, or reports conflicts unless `force` is set.
 fn settle(
     managed: &mut Managed,
     key: &ManagerKey,
@@ -276,7 +275,7 @@ fn settle(
     Ok(())
 }
 
-/// Removes what the manager owned last time, does not say now, and nobody else owns.
+/// Removes the fields that the manager applied last time, omits now, and shares with nobody.
 fn prune(
     types: Types<'_>,
     kind: &FieldKind,
@@ -297,16 +296,16 @@ fn prune(
     let last_set = named(last_set);
     let merged_set = set_of(&merged);
 
-    // Everything of last time goes, …
+    // Remove everything that was applied last time.
     let pruned = merge::remove(types, kind, &merged, &last_set);
-    // … what anybody owns now comes back, …
+    // Add back what any manager still owns.
     let mut gone = merged_set.clone();
     gone.subtract(&set_of(&pruned));
     for entry in managed.entries.values() {
         gone.subtract(&named(&entry.set));
     }
     let pruned = merge::remove(types, kind, &merged, &gone);
-    // … and so does what was only below something removed, and not the manager's.
+    // Add back fields that were removed only with their parent and never belonged to the manager.
     let mut gone = merged_set;
     gone.subtract(&set_of(&pruned));
     merge::remove(types, kind, &merged, &gone.intersection(&last_set))

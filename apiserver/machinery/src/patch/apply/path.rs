@@ -17,7 +17,7 @@ pub enum PathElement {
     Key(Vec<(Text, Value)>),
     /// The element of a set that is this value.
     Value(Value),
-    /// The element of a list at this place.
+    /// The element of a list at this index.
     Index(i64),
 }
 

@@ -1,6 +1,6 @@
-//! How server-side apply sees a value: as a scalar, a list or a map, by the schema table. Where
-//! the table says nothing (`Any`), the value itself decides: lists are atomic, and maps are so in
-//! built-in types, while those of custom resources are granular.
+//! Classifies values as scalars, lists or maps by the schema table. For untyped fields (`Any`) the
+//! value decides: lists are atomic; maps are atomic in built-in types and granular in custom
+//! resources.
 
 use mainstay_json::{Map, Text, Value};
 
@@ -8,7 +8,7 @@ use super::path::PathElement;
 use crate::patch::limits::MAX_OWNED_DEPTH;
 use crate::schema::{FieldKind, ListKind, Schema, TypeDef};
 
-/// The table, and how many levels may still be told apart.
+/// The schema table and the remaining depth to which ownership is tracked.
 #[derive(Clone, Copy)]
 pub(super) struct Types<'a> {
     schema: &'a Schema,
@@ -70,8 +70,8 @@ impl<'a> Members<'a> {
     }
 }
 
-/// The shape of a kind. For `Any` it is that of the value; of null and of nothing, a map's.
-/// What is too deep is taken as a whole.
+/// The shape of a kind. `Any` takes the shape of the value, or that of a map if the value is null
+/// or absent. Values beyond the depth limit are atomic.
 pub(super) fn shape<'a>(types: Types<'a>, kind: &'a FieldKind, value: Option<&Value>) -> Shape<'a> {
     match (types.levels, shape_of_kind(types.schema, kind, value)) {
         (0, Shape::List { element, .. }) => Shape::List { list: &ATOMIC, element },
@@ -115,7 +115,7 @@ pub(super) fn as_list(value: Option<&Value>) -> Option<&[Value]> {
     value.and_then(Value::as_array).map(Vec::as_slice)
 }
 
-/// What tells an element of a set or a keyed list apart, or why nothing does.
+/// The path element that identifies an item of a set or map list.
 pub(super) fn list_element(
     types: Types<'_>,
     list: &ListKind,

@@ -12,14 +12,13 @@ use crate::patch::limits::MAX_UPDATE_MANAGERS;
 
 /// Sets `metadata.managedFields` of an object that is about to be written.
 ///
-/// `live` is the stored object, `None` when one is created; `new` is what is to be stored, with
-/// defaults filled in. Fields that differ belong to the request's manager from now on and to
-/// nobody else. The list of `new` counts as the one to start from (so it can be changed), unless
-/// it is missing or unreadable, or the request is for a subresource: then it is that of `live`.
-/// A list of `[]` or `[{}]` takes an existing object out of the tracking.
+/// `live` is the stored object, or `None` on create; `new` is the defaulted object to store.
+/// Changed fields move to the request's manager. The list in `new` is the starting point, so that
+/// clients can edit it; that of `live` is used if it is missing or invalid, or for a subresource. A
+/// list of `[]` or `[{}]` stops tracking an existing object.
 ///
-/// Never fails: when the objects cannot be compared (a list element without its key), the list
-/// of `live` is kept.
+/// Never fails: if the objects cannot be compared (a list item lacks its key), the list of `live`
+/// is kept.
 pub fn update_managed_fields(request: &Request<'_>, live: Option<&Map>, new: &mut Map) {
     let empty;
     let before = match live {
@@ -34,8 +33,8 @@ pub fn update_managed_fields(request: &Request<'_>, live: Option<&Map>, new: &mu
     set_managed_fields(new, list);
 }
 
-/// Gives the entries of `new` their old times when nothing but these times has changed, so that a
-/// write without effect is one: the objects are identical then, and true is returned.
+/// Restores the old entry times if nothing else changed, so that the write is a no-op. Returns
+/// whether it did.
 pub fn keep_times_when_unchanged(live: &Map, new: &mut Map) -> bool {
     let unchanged = same_but_for_times(live, new);
     if unchanged {
@@ -89,14 +88,14 @@ fn updated_list(
 }
 
 impl Managed {
-    /// A list that can be read and has entries. That of the live object has been read before.
+    /// Whether a list is valid and not empty. The live object's list is known to be valid.
     fn decode_is_useful(list: &Value, of_live: Option<&Value>) -> bool {
         let has_entries = list.as_array().is_some_and(|entries| !entries.is_empty());
         has_entries && (Some(list) == of_live || Managed::decode(Some(list)).is_ok())
     }
 }
 
-/// The client asks for the list to be cleared.
+/// Whether the client requests that the list be cleared.
 fn is_reset(list: &Value) -> bool {
     match list.as_array().map(Vec::as_slice) {
         Some([]) => true,
@@ -105,7 +104,7 @@ fn is_reset(list: &Value) -> bool {
     }
 }
 
-/// What changed goes from everybody else to the manager.
+/// Moves the changed fields to the manager.
 pub(super) fn record_update(
     managed: &mut Managed,
     key: ManagerKey,
@@ -135,8 +134,8 @@ pub(super) fn record_update(
     }
 }
 
-/// The list when nobody's ownership changes, which is so for most writes: the manager has changed
-/// fields that it owned alone. Spares reading and writing the sets. `None` when it may not be so.
+/// Fast path for the common write in which a manager changes only fields that it alone owns:
+/// updates the time without decoding the sets. `None` if it does not apply.
 fn quick_update(request: &Request<'_>, list: &Value, changes: &Comparison) -> Option<Value> {
     if !changes.removed.is_empty() || !changes.added.is_empty() {
         return None;
@@ -165,7 +164,7 @@ fn quick_update(request: &Request<'_>, list: &Value, changes: &Comparison) -> Op
     let mut entries = entries.clone();
     let mut entry = entries.remove(own);
     entry.as_object_mut()?.insert("time".to_string(), Value::from(request.now));
-    // Its new time is the latest, as a rule: it goes behind the last entry that sorts before it.
+    // The new time is usually the latest, so search for the position from the end.
     let place = entries
         .iter()
         .rposition(|other| sort_key(other) < sort_key(&entry))
@@ -190,8 +189,8 @@ fn sort_key(entry: &Value) -> [&str; 5] {
     ["operation", "time", "manager", "apiVersion", "subresource"].map(|name| text(entry, name))
 }
 
-/// Whether two objects differ in nothing but the times of their managed fields and their
-/// resourceVersion: then there is nothing to write.
+/// Whether two objects differ only in managedFields times and resourceVersion, in which case
+/// nothing is written.
 pub fn same_but_for_times(old: &Map, new: &Map) -> bool {
     same_fields(old, new, &["metadata"])
         && match (old.get("metadata"), new.get("metadata")) {

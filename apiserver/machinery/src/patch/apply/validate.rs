@@ -10,7 +10,7 @@ use crate::patch::go_format::{go_type, go_value};
 use crate::patch::limits::{MAX_APPLY_PROBLEMS, MAX_OWNED_DEPTH};
 use crate::schema::{FieldKind, ListKind, TypeDef};
 
-/// Everything that is wrong with the value, as one text.
+/// Validates a value and joins all errors into one message.
 pub(super) fn validate(types: Types<'_>, kind: &FieldKind, value: &Value) -> Result<(), String> {
     let mut walker = Walker { types, path: Vec::new(), errors: Vec::new() };
     walker.validate(kind, value);
@@ -43,7 +43,7 @@ impl Walker<'_> {
     }
 
     fn validate(&mut self, kind: &FieldKind, value: &Value) {
-        // Null is allowed everywhere; what is too deep is taken as it is.
+        // Null is valid everywhere. Values beyond the depth limit are not checked.
         if value.is_null() || self.path.len() > MAX_OWNED_DEPTH {
             return;
         }

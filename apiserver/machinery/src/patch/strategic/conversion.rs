@@ -1,5 +1,5 @@
-//! The result of a strategic merge patch becomes an object without passing through JSON text, and
-//! kube-apiserver words the errors of that road differently from those of its JSON decoder.
+//! Type errors in the result of a strategic merge patch. kube-apiserver converts that result
+//! without going through JSON, so its errors differ from the JSON decoder's.
 
 use mainstay_json::Value;
 
@@ -7,9 +7,9 @@ use super::go_kind;
 use crate::patch::go_format::go_type;
 use crate::schema::{FieldKind, Schema, TypeId};
 
-/// Why the patched document is not an object of the type; `None` when it is one, or when its text
-/// forms (quantities, times) are to be judged by the decoder. kube-apiserver answers 422: the
-/// field `patch` is invalid, its value is the patch as [`crate::patch::go_value`] prints it.
+/// Why the patched document does not fit the type; `None` if it does. Quantities and times are left
+/// to the decoder. Maps to 422 on the field `patch`, with the patch as printed by
+/// [`crate::kube::patch::go_value`].
 pub fn conversion_problem(schema: &Schema, type_id: TypeId, document: &Value) -> Option<String> {
     problem(schema, &FieldKind::Struct(type_id), document)
 }
@@ -56,7 +56,7 @@ fn scalar_problem(kind: &FieldKind, value: &Value) -> Option<String> {
     if fits {
         return None;
     }
-    // Go converts between numbers, and from integers to text, but JSON does not mean it.
+    // Go can convert these values, but the converter refuses to.
     let convertible = match kind {
         FieldKind::Int32 | FieldKind::Int64 => value.is_number(),
         FieldKind::String => value.as_number().is_some_and(|number| !number.is_f64()),

@@ -1,7 +1,7 @@
-//! Strategic merge patch: a merge patch whose lists merge by key, as the schema table says, and
-//! which carries directives (`$patch`, `$retainKeys`, `$setElementOrder/x`,
-//! `$deleteFromPrimitiveList/x`). `list` merges lists, `order` puts their elements in
-//! place, `conversion` tells why the result is not an object of the type.
+//! Strategic merge patch: a merge patch whose lists merge by the keys in the schema table, with the
+//! directives `$patch`, `$retainKeys`, `$setElementOrder/x` and `$deleteFromPrimitiveList/x`.
+//! `list` merges lists, `order` sorts their items, and `conversion` reports type errors in the
+//! result.
 
 mod conversion;
 mod list;
@@ -25,13 +25,13 @@ const DELETE_FROM_PRIMITIVE_LIST: &str = "$deleteFromPrimitiveList";
 /// Why a strategic merge patch was refused.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum StrategicError {
-    /// Answered with 400 and this text.
+    /// Maps to 400 with this text.
     #[error("{0}")]
     BadRequest(String),
-    /// Answered with 422; the message is [`super::json::UNPROCESSABLE_MESSAGE`].
+    /// Maps to 422 with [`super::json::UNPROCESSABLE_MESSAGE`].
     #[error("{0}")]
     Unprocessable(String),
-    /// Answered, as kube-apiserver does, with 500, no reason, and this text.
+    /// Maps to 500 with this text and no reason, as in kube-apiserver.
     #[error("{0}")]
     Internal(String),
 }

@@ -8,12 +8,12 @@ use mainstay_json::Value;
 use super::{DIRECTIVE, StrategicError, no_merge_key, wrong_type};
 use crate::patch::go_format::go_value;
 
-/// A text by which scalars are equal exactly when their types and values are.
+/// A string that is equal for two scalars exactly when their types and values are.
 pub(super) fn key_text(value: &Value) -> String {
     value.to_string()
 }
 
-/// What an element is told apart by: its merge key's value, or itself.
+/// The identity of an item: the value of its merge key, or the item itself.
 fn element_key(element: &Value, merge_key: Option<&str>) -> Result<String, StrategicError> {
     let Some(merge_key) = merge_key else {
         return Ok(key_text(element));
@@ -27,7 +27,7 @@ fn element_key(element: &Value, merge_key: Option<&str>) -> Result<String, Strat
     }
 }
 
-/// Places of the keys in a list; of equal ones the first counts.
+/// The index of the first item with each key.
 fn places(
     list: &[Value],
     merge_key: Option<&str>,

@@ -275,7 +275,7 @@ fn deep_patches_do_not_exhaust_the_stack() {
     assert_eq!(error, merge::MergePatchError::TooDeep);
 }
 
-/// Patches made of the words that mean something, in places where they may not.
+/// Patches with meaningful names and directives at arbitrary positions.
 fn garbage() -> impl Strategy<Value = Value> {
     let leaf = prop_oneof![
         Just(Value::Null),

@@ -1,11 +1,11 @@
-//! What a client makes us hold, and whether it gets on: looked at every [`limits::CHECK_INTERVAL`].
+//! Memory accounting and progress checks for a connection, run every [`limits::CHECK_INTERVAL`].
 
 use super::{Closed, Connection, ErrorCode, Fault, StreamKey, frame};
 use crate::held::Pressure;
 use crate::{held, limits};
 
 impl Connection {
-    /// Counts what this connection makes the process hold.
+    /// Updates this connection's share of the memory budget.
     pub fn account(&mut self) {
         let block = self.block.as_ref().map_or(0, |block| block.bytes.len());
         self.held.set(
@@ -19,7 +19,7 @@ impl Connection {
         );
     }
 
-    /// Whether something is under way that [`check`](Connection::check) should look at.
+    /// Whether [`check`](Connection::check) has anything to examine.
     pub fn needs_checks(&self) -> bool {
         self.pending > 0
             || !self.output.is_empty()
@@ -29,11 +29,11 @@ impl Connection {
             || !self.floods.is_fresh()
     }
 
-    /// [`limits::CHECK_INTERVAL`] has passed. Drops answers that are not taken, and names their
-    /// streams.
+    /// Called every [`limits::CHECK_INTERVAL`]. Resets streams whose responses the client does not
+    /// read, and returns them.
     ///
     /// # Errors
-    /// The client is too slow to go on with it.
+    /// The client is too slow and the connection must close.
     pub fn check(&mut self) -> Result<Vec<StreamKey>, Fault> {
         self.checks = self.checks.wrapping_add(1);
         if self.checks.is_multiple_of(limits::RENEWAL_CHECKS) {
@@ -59,7 +59,7 @@ impl Connection {
         if self.waiting > most { Err(Fault::calm("a frame takes too long")) } else { Ok(()) }
     }
 
-    /// Says why the connection ends.
+    /// Sends GOAWAY with the fault.
     pub(super) fn fail(&mut self, fault: Fault) {
         self.fault = Some(fault);
         frame::write_goaway(self.output.tail(), self.last_stream, fault.code, fault.reason);
@@ -73,13 +73,14 @@ impl Connection {
         let mut stalled = Vec::new();
         for (key, stream) in self.streams.all() {
             stream.progress.check(stream.pending_bytes());
-            // What has a source (a watch) holds little and may wait, as long as there is room.
+            // A streamed response such as a watch buffers little, and may stall while the budget
+            // allows.
             let most = if over { 0 } else { limits::STALLED_CHECKS };
             if stream.progress.stalled > most && (over || stream.progress.whole) {
                 stalled.push((stream.pending_bytes(), key));
             }
         }
-        // The largest first; a little may wait for any time.
+        // Reset the largest first; a small remainder may wait indefinitely.
         stalled.sort_unstable_by_key(|(bytes, key)| (std::cmp::Reverse(*bytes), key.id));
         let floor = if over { limits::HELD_BYTES_ALWAYS } else { limits::PENDING_BYTES_FREE };
         let mut dropped = Vec::new();
@@ -94,7 +95,7 @@ impl Connection {
         dropped
     }
 
-    /// What may wait for this client: little, unless it takes what it is sent.
+    /// How much may be buffered for this client: little, unless it is reading.
     fn pending_limit(&self) -> usize {
         if self.sent + self.sent_before >= limits::PROGRESS_BYTES {
             limits::PENDING_BYTES_MOVING
@@ -103,8 +104,8 @@ impl Connection {
         }
     }
 
-    /// The client takes so little of its answers, or has so many streams while there is no room,
-    /// that it may not begin more.
+    /// Whether to refuse new streams: the client does not read its responses, or has many streams
+    /// while the budget is exhausted.
     pub(super) fn is_held_up(&self) -> bool {
         self.pending > self.pending_limit()
             || held::pressure() == Pressure::Over
@@ -112,7 +113,7 @@ impl Connection {
                     || self.streams.len() >= limits::STREAMS_ALWAYS)
     }
 
-    /// Whether an answer of so many bytes can be kept until the client takes it.
+    /// Whether a response of `bytes` can be buffered until the client reads it.
     pub fn keeps(&self, bytes: usize) -> bool {
         if bytes <= limits::HELD_BYTES_ALWAYS {
             return true;
@@ -123,8 +124,8 @@ impl Connection {
         }
     }
 
-    /// There is no room, and this client has much of it: it gets nothing more of what can wait at
-    /// its source.
+    /// Whether to stop polling streamed bodies: the budget is exhausted and this client holds a
+    /// large share.
     pub(super) fn is_paused(&self) -> bool {
         self.pending > limits::STREAM_SEND_BUFFER_BYTES && held::pressure() == Pressure::Over
     }

@@ -15,17 +15,17 @@ use crate::http2::stream::{Position, Progress, Room, Stream};
 use crate::http2::window::{ReceiveWindow, SendWindow};
 use crate::limits;
 
-/// A header block on its way.
+/// A header block that is being received.
 #[derive(Debug)]
 pub(super) struct Block {
     pub(super) stream: u32,
     end_stream: bool,
-    /// The stream claims to depend on itself.
+    /// The stream declares a priority dependency on itself.
     depends_on_itself: bool,
     pub(super) bytes: BytesMut,
     /// CONTINUATION frames so far.
     continuations: u32,
-    /// Checks since it began.
+    /// Periodic checks since the block began.
     pub(super) checks: u32,
 }
 
@@ -78,7 +78,7 @@ impl Connection {
         Ok(None)
     }
 
-    /// A whole header block: decoded in any case, for the sake of the table.
+    /// Handles a complete header block. It is always decoded, to keep the HPACK table in sync.
     fn block(&mut self, block: &Block, bytes: &[u8]) -> Received {
         let mut fields = Collector::new();
         self.decoder.decode(bytes, |field, size| fields.take(field, size)).map_err(
@@ -92,7 +92,7 @@ impl Connection {
         }
         self.last_stream = block.stream;
         if self.leaving == Leaving::Decided {
-            // The client was told and tries again elsewhere.
+            // The client has received GOAWAY and retries elsewhere.
             return Ok(None);
         }
         if block.depends_on_itself {
@@ -134,7 +134,7 @@ impl Connection {
         })
     }
 
-    /// Answers without troubling anybody.
+    /// Responds with a bare status, without calling the handler.
     fn answer_at_once(&mut self, block: &Block, status: StatusCode) -> Result<(), Fault> {
         self.write_status(block.stream, status);
         if block.end_stream {

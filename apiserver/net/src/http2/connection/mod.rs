@@ -1,8 +1,7 @@
-//! One connection as a state machine: bytes in, events out; commands in, bytes out.
+//! An HTTP/2 server connection as a state machine: bytes in, events out; commands in, bytes out.
 //!
-//! `receive` and `headers` read what the client sends, `send` writes what it is answered, `checks` looks
-//! from time to time whether it behaves. None knows a socket, a clock or a task: who drives a
-//! connection has these.
+//! `receive` and `headers` parse input, `send` writes responses, and `checks` enforces time and
+//! memory limits. The driver supplies the socket, the clock and the tasks.
 
 mod checks;
 mod headers;
@@ -29,81 +28,82 @@ use super::window::{ReceiveWindow, SendWindow};
 use crate::held::Held;
 use crate::{Bounds, limits};
 
-/// What the client did.
+/// An action of the client.
 #[derive(Debug)]
 pub enum Event {
-    /// It asks for something. With `end`, the request has no body.
+    /// A new request. With `end`, it has no body.
     Request { stream: StreamKey, request: Request<()>, end: bool },
-    /// A part of a request's body; [`Connection::consume`] makes room for as much again.
+    /// Part of a request body. [`Connection::consume`] returns its flow-control credit.
     Data { stream: StreamKey, data: Bytes, end: bool },
-    /// The end of a request's body.
+    /// The trailers that end a request body.
     Trailers { stream: StreamKey, trailers: HeaderMap },
-    /// The stream is no more, by the client's wish or because of its fault.
+    /// The stream was reset, by the client or because of its error.
     Reset { stream: StreamKey, code: ErrorCode },
 }
 
-/// How far a graceful end has come.
+/// The stage of a graceful shutdown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Leaving {
     No,
-    /// We said that we are going to leave; requests that are under way are still taken.
+    /// The first GOAWAY was sent; requests already in flight are still accepted.
     Announced,
-    /// No new stream is taken.
+    /// The final GOAWAY was sent; new streams are ignored.
     Decided,
 }
 
-/// The server's side of a connection.
+/// The server side of a connection.
 #[derive(Debug)]
 pub struct Connection {
-    /// Bytes of the preface that were received.
+    /// Bytes of the preface received so far.
     preface: usize,
-    /// The first frame was what it must be.
+    /// The initial SETTINGS frame was received.
     settings_seen: bool,
-    /// The beginning of a frame whose end is not here.
+    /// An incomplete frame.
     partial: BytesMut,
-    /// The beginning of a header block whose end is not here.
+    /// An incomplete header block.
     block: Option<headers::Block>,
     decoder: Decoder,
     encoder: Encoder,
     client: ClientSettings,
     streams: Streams,
     recently_closed: RecentlyClosed,
-    /// The largest number of a stream that the client began.
+    /// The highest stream ID that the client opened.
     last_stream: u32,
     receive_window: ReceiveWindow,
     send_window: SendWindow,
-    /// To be written to the client.
+    /// Bytes to write to the client.
     output: Output,
-    /// A header block while it is made.
+    /// The buffer for encoding a header block.
     scratch: BytesMut,
-    /// What streams have to send and may not.
+    /// Response bytes blocked by flow control.
     pending: usize,
-    /// ... and have sent since the last check, and before it.
+    /// Response bytes sent since the last check, and in the interval before it.
     sent: usize,
     sent_before: usize,
-    /// All that this connection makes the process hold.
+    /// This connection's share of the memory budget.
     held: Held,
-    /// Streams that have something to send and may, each in its turn.
+    /// Streams that can send, in round-robin order.
     senders: VecDeque<StreamKey>,
-    /// Streams that wanted room for data and have it, as far as they are concerned.
+    /// Streams that asked for capacity and whose own window has some.
     roomy: VecDeque<StreamKey>,
     floods: Floods,
     pings: Pings,
-    /// The time, as [`set_time`](Connection::set_time) told it.
+    /// The time last passed to [`set_time`](Connection::set_time).
     now_ms: u64,
     bounds: Bounds,
-    /// Checks so far, for what happens every few of them.
+    /// The number of periodic checks so far.
     checks: u32,
-    /// Checks since the connection began, or since a frame did whose end is not here.
+    /// Checks since the connection or the incomplete frame began.
     waiting: u32,
     leaving: Leaving,
     client_leaves: bool,
     fault: Option<Fault>,
 }
 
-/// In pings of ours: asks whether the client is there.
+/// The payload of keepalive pings.
 const KEEP_ALIVE: [u8; 8] = *b"are you?";
-/// In pings of ours: once it is answered, the client knows that we leave.
+/// The payload of the ping after the first GOAWAY. Its acknowledgement shows that the client has
+/// seen the GOAWAY.
 const LEAVING: [u8; 8] = *b"leaving!";
 
 impl Default for Connection {
@@ -113,7 +113,7 @@ impl Default for Connection {
 }
 
 impl Connection {
-    /// One that has not received anything.
+    /// Creates a connection and queues its initial SETTINGS.
     pub fn new(bounds: Bounds) -> Connection {
         let mut output = Output::default();
         settings::write_own(output.tail(), bounds.streams_per_connection);
@@ -155,39 +155,39 @@ impl Connection {
         }
     }
 
-    /// What is to be written to the client; whoever writes takes it off the front.
+    /// The bytes to write to the client; the writer consumes them from the front.
     pub fn output(&mut self) -> &mut Output {
         &mut self.output
     }
 
-    /// So much waits to be written that nothing should be added, nor read.
+    /// Whether so much output is queued that reading and producing must pause.
     pub fn is_output_full(&self) -> bool {
         self.output.len() >= limits::CONNECTION_OUTPUT_BYTES
     }
 
-    /// Open streams.
+    /// The number of open streams.
     pub fn streams(&self) -> usize {
         self.streams.len()
     }
 
-    /// Nothing more will come of this connection: it may be closed once its output is written.
+    /// Whether the connection can be closed once its output is written.
     pub fn is_finished(&self) -> bool {
         let leaving = self.leaving == Leaving::Decided || self.client_leaves;
         self.fault.is_some() || leaving && self.streams.is_empty()
     }
 
-    /// Asks the client whether it is there; whatever it sends is an answer.
+    /// Sends a keepalive ping. Any input from the client counts as a reply.
     pub fn ping(&mut self) {
         frame::write_ping(self.output.tail(), false, KEEP_ALIVE);
     }
 
-    /// Tells the time, in milliseconds of any clock that does not go back.
+    /// Sets the time, in milliseconds of a monotonic clock.
     pub fn set_time(&mut self, now_ms: u64) {
         self.now_ms = now_ms;
     }
 
-    /// Begins a graceful end: open streams go on, and those that the client begins before it
-    /// hears of it.
+    /// Starts a graceful shutdown. Open streams continue, as do those that the client opens before
+    /// it sees the GOAWAY.
     pub fn leave(&mut self) {
         if self.leaving == Leaving::No {
             self.leaving = Leaving::Announced;
@@ -196,7 +196,7 @@ impl Connection {
         }
     }
 
-    /// From here on no stream is taken.
+    /// Sends the final GOAWAY and stops accepting streams.
     fn decide_to_leave(&mut self) {
         if self.leaving == Leaving::Announced {
             self.leaving = Leaving::Decided;

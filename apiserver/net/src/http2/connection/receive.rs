@@ -1,4 +1,4 @@
-//! What the client sends: frames to events (RFC 9113, sections 3.4, 4, 5.1 and 6).
+//! Turns the client's frames into events (RFC 9113, sections 3.4, 4, 5.1 and 6).
 
 use std::mem;
 
@@ -10,15 +10,14 @@ use crate::http2::frame::{FRAME_BYTES, HEAD_BYTES, Head, flag, kind};
 use crate::http2::{PREFACE, frame};
 use crate::{held, limits};
 
-/// What a frame led to.
+/// The result of processing a frame.
 pub(super) type Received = Result<Option<Event>, Fault>;
 
 impl Connection {
-    /// Reads from the front of `input` up to the next event. `None` when all was read.
+    /// Consumes `input` up to the next event. Returns `None` when all of it is consumed.
     ///
     /// # Errors
-    /// The connection can't go on: what waits to be written says so to the client, and then the
-    /// connection is to be closed.
+    /// A connection error. A GOAWAY is queued; close the connection after writing it.
     pub fn receive(&mut self, input: &mut &[u8]) -> Received {
         if let Some(fault) = self.fault {
             return Err(fault);
@@ -62,7 +61,7 @@ impl Connection {
         }
     }
 
-    /// Moves bytes from `input` to `partial` until that is one frame; whether it is.
+    /// Moves bytes from `input` to `partial`, and returns whether that completes a frame.
     fn complete(&mut self, input: &mut &[u8]) -> Result<bool, Fault> {
         self.take_up_to(HEAD_BYTES, input);
         let Some(head) = self.partial.first_chunk() else { return Ok(false) };
@@ -102,7 +101,7 @@ impl Connection {
             kind::GOAWAY => self.goaway(&head, payload).map(|()| None),
             kind::WINDOW_UPDATE => self.window_update(&head, payload),
             kind::PUSH_PROMISE => Err(Fault::protocol("clients do not push")),
-            // To be ignored, whatever it is.
+            // Unknown frame types are ignored.
             _ => self.floods.control_frame().map(|()| None),
         }
     }
@@ -116,7 +115,7 @@ impl Connection {
             return Err(Fault::protocol("DATA on a stream that is not open"));
         }
         let data = frame::unpad(head, payload)?;
-        // A frame's length is checked: at most 2^14.
+        // The frame length was checked to be at most 2^14.
         let length = payload.len() as u32;
         self.receive_window.receive(length).map_err(|_| {
             Fault::new(ErrorCode::FLOW_CONTROL_ERROR, "more data than the connection's window")
@@ -156,7 +155,7 @@ impl Connection {
         Ok(Some(Event::Data { stream: key, data: Bytes::copy_from_slice(data), end }))
     }
 
-    /// Counts a DATA frame on its stream.
+    /// Applies a DATA frame to its stream's window and content-length.
     fn count_data(
         &mut self,
         key: StreamKey,
@@ -185,7 +184,7 @@ impl Connection {
             return Err(Fault::protocol("PRIORITY of no stream"));
         }
         self.floods.control_frame()?;
-        // Priorities are deprecated and have no effect; the frame is checked all the same.
+        // Priorities are deprecated and ignored, but the frame is still validated.
         let code = match payload.split_first_chunk::<4>() {
             Some((dependency, [_])) if frame::number(dependency) != Some(head.stream) => {
                 return Ok(None);
@@ -195,7 +194,7 @@ impl Connection {
         };
         match self.streams.find(head.stream) {
             Some(key) => self.stream_error(key, code),
-            // A stream that is not open can't be reset.
+            // A stream that is not open cannot be reset.
             None => Err(Fault::new(code, "a malformed PRIORITY frame")),
         }
     }
@@ -310,7 +309,7 @@ impl Connection {
         Ok(None)
     }
 
-    /// Ends a stream because of what the client did on it.
+    /// Resets a stream because of a client error.
     pub(super) fn stream_error(&mut self, stream: StreamKey, code: ErrorCode) -> Received {
         if let Some(stream) = self.streams.get(stream) {
             self.pending -= stream.pending_bytes();
@@ -320,7 +319,7 @@ impl Connection {
         Ok(Some(Event::Reset { stream, code }))
     }
 
-    /// Resets a stream that is not, or not any more, among the open ones.
+    /// Resets a stream that is not in the table of open streams.
     pub(super) fn refuse(&mut self, stream: u32, code: ErrorCode) -> Result<(), Fault> {
         self.floods.reset()?;
         frame::write_reset(self.output.tail(), stream, code);
@@ -329,7 +328,7 @@ impl Connection {
     }
 }
 
-/// A frame must not be longer than we said.
+/// Rejects a frame larger than the advertised maximum.
 fn checked(head: Head) -> Result<Head, Fault> {
     if head.length > FRAME_BYTES {
         return Err(Fault::frame_size("a frame is longer than 16384 bytes"));
@@ -337,7 +336,7 @@ fn checked(head: Head) -> Result<Head, Fault> {
     Ok(head)
 }
 
-/// Takes a frame from the front of `input`, if all of it is there.
+/// Takes a complete frame from the front of `input`.
 fn whole_frame<'a>(input: &mut &'a [u8]) -> Result<Option<(Head, &'a [u8])>, Fault> {
     let Some((head, rest)) = input.split_first_chunk::<HEAD_BYTES>() else { return Ok(None) };
     let head = checked(Head::parse(*head))?;

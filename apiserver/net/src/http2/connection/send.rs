@@ -1,4 +1,4 @@
-//! What the client is sent: commands to frames, as far as its windows allow.
+//! Turns responses into frames, subject to the client's flow-control windows.
 
 use bytes::Bytes;
 use http::header::{CONTENT_LENGTH, DATE, HeaderValue};
@@ -11,19 +11,19 @@ use crate::http2::hpack::Encoder;
 use crate::http2::stream::{Ending, Room, Waiting};
 use crate::limits;
 
-/// What is sent with an answer's head beside its own fields.
+/// Headers to add to a response.
 #[derive(Debug, Default, Clone, Copy)]
 pub struct Extra<'a> {
-    /// Bytes of its body, if they are known and its own fields do not say so.
+    /// The body length, if known. Ignored if the response has a content-length.
     pub content_length: Option<u64>,
-    /// The time of day, for answers that do not have one.
+    /// The date, for responses without one.
     pub date: Option<&'a HeaderValue>,
 }
 
 impl Connection {
-    /// Sends the head of an answer. With `end`, it has no body.
+    /// Sends the response headers. With `end`, the response has no body.
     ///
-    /// Commands for a stream that has ended meanwhile do nothing.
+    /// Commands for a stream that has already closed are ignored.
     pub fn respond(&mut self, key: StreamKey, head: &response::Parts, extra: Extra<'_>, end: bool) {
         if self.streams.get(key).is_none() {
             return;
@@ -47,7 +47,7 @@ impl Connection {
         }
     }
 
-    /// A status and nothing else.
+    /// Sends a response that consists of a status only.
     pub(super) fn write_status(&mut self, stream: u32, status: StatusCode) {
         self.scratch.clear();
         self.encoder.status(status, &mut self.scratch);
@@ -60,19 +60,19 @@ impl Connection {
         frame::write_headers(self.output.tail(), stream, &self.scratch, end, limit);
     }
 
-    /// The largest payload to send: what the client takes, and not so much that others wait.
+    /// The maximum payload: within the client's limit, and small enough not to delay other streams.
     fn frame_limit(&self) -> usize {
         (self.client.max_frame_size as usize).min(FRAME_BYTES)
     }
 
-    /// All of this stream's answer is given at once: it is kept here until it is sent.
+    /// Marks the stream's response as fully buffered here.
     pub fn keep(&mut self, key: StreamKey) {
         if let Some(stream) = self.streams.get(key) {
             stream.progress.whole = true;
         }
     }
 
-    /// Sends all that follows the head of an answer.
+    /// Sends the whole body and trailers of a response.
     pub fn send_whole(&mut self, key: StreamKey, data: Bytes, trailers: Option<&HeaderMap>) {
         let end = trailers.is_none();
         if self.leaves_at_once(key, &data) {
@@ -90,7 +90,8 @@ impl Connection {
         }
     }
 
-    /// Whether this is one frame for which nothing has to wait, as most answers and events are.
+    /// Whether the data fits one frame that can be written immediately, as most responses and
+    /// events do.
     fn leaves_at_once(&mut self, key: StreamKey, data: &Bytes) -> bool {
         let is_first = self.senders.is_empty()
             && !self.is_output_full()
@@ -98,7 +99,7 @@ impl Connection {
         is_first && (1..=self.room_for_a_frame(key)).contains(&data.len())
     }
 
-    /// Sends data, or keeps it until it may be sent.
+    /// Sends data, or queues it until the windows allow.
     pub fn send_data(&mut self, key: StreamKey, data: Bytes, end: bool) {
         if self.leaves_at_once(key, &data) {
             let whole = data.len();
@@ -117,7 +118,7 @@ impl Connection {
         self.send_in_turn(key);
     }
 
-    /// Ends an answer with trailers, after all its data.
+    /// Ends a response with trailers, after its queued data.
     pub fn send_trailers(&mut self, key: StreamKey, trailers: HeaderMap) {
         let Some(stream) = self.streams.get(key) else { return };
         debug_assert!(stream.ending.is_none(), "nothing follows the end");
@@ -125,7 +126,7 @@ impl Connection {
         self.send_in_turn(key);
     }
 
-    /// Breaks an answer off.
+    /// Aborts a response with RST_STREAM.
     pub fn reset(&mut self, key: StreamKey, code: ErrorCode) {
         if self.streams.get(key).is_some() {
             frame::write_reset(self.output.tail(), key.id, code);
@@ -133,7 +134,7 @@ impl Connection {
         }
     }
 
-    /// The body of a request was read so far: the client may send as much again.
+    /// Returns flow-control credit for request body bytes that the handler has read.
     pub fn consume(&mut self, key: StreamKey, bytes: u32) {
         self.consume_of_connection(bytes);
         if let Some(stream) = self.streams.get(key)
@@ -150,7 +151,7 @@ impl Connection {
         }
     }
 
-    /// Whether data for this stream would be sent now and not kept.
+    /// Whether data for this stream would be sent immediately.
     pub fn has_room(&mut self, key: StreamKey) -> bool {
         self.has_room_for_more() && self.streams.get(key).is_some_and(|stream| stream.has_room())
     }
@@ -159,19 +160,20 @@ impl Connection {
         self.send_window.available() > 0 && !self.is_output_full()
     }
 
-    /// The same for what is still at its source.
+    /// Whether a streamed body should be polled for more data.
     fn has_room_for_more(&self) -> bool {
         self.has_room_for_any() && self.output.len() < limits::PRODUCED_BYTES && !self.is_paused()
     }
 
     /// Whether [`send_pending`](Connection::send_pending) or
-    /// [`next_with_room`](Connection::next_with_room) would do something.
+    /// [`next_with_room`](Connection::next_with_room) can make progress.
     pub fn can_go_on(&self) -> bool {
         self.has_room_for_any() && !self.senders.is_empty()
             || self.has_room_for_more() && !self.roomy.is_empty()
     }
 
-    /// [`next_with_room`](Connection::next_with_room) is going to name this stream, once.
+    /// Asks [`next_with_room`](Connection::next_with_room) to return this stream once it has
+    /// capacity.
     pub fn want_room(&mut self, key: StreamKey) {
         if let Some(stream) = self.streams.get(key)
             && stream.room == Room::NotWanted
@@ -181,7 +183,7 @@ impl Connection {
         }
     }
 
-    /// A stream that wanted room for data, now that there is some.
+    /// The next stream that asked for capacity and has some.
     pub fn next_with_room(&mut self) -> Option<StreamKey> {
         if !self.has_room_for_more() {
             return None;
@@ -195,11 +197,11 @@ impl Connection {
         None
     }
 
-    /// A stream's window may be larger, or its data is sent: see what can go on.
+    /// Schedules a stream whose window may have grown or whose queue has drained.
     pub(super) fn window_opened(&mut self, key: StreamKey) {
         let Some(stream) = self.streams.get(key) else { return };
         if stream.pending.is_empty() && stream.ending.is_some() {
-            // The end of an answer needs neither a window nor a turn.
+            // The end of a response is not subject to flow control or scheduling.
             self.send_end(key);
         } else if stream.may_send_data() && !stream.queued {
             stream.queued = true;
@@ -210,7 +212,7 @@ impl Connection {
         }
     }
 
-    /// Sends what may be sent, a frame of each stream in turn, until the output is full.
+    /// Sends queued data, one frame per stream in turn, until the output is full.
     pub fn send_pending(&mut self) {
         while !self.is_output_full()
             && let Some(key) = self.senders.pop_front()
@@ -226,7 +228,7 @@ impl Connection {
         }
     }
 
-    /// Sends at once when nobody waits for a turn.
+    /// Schedules the stream, and sends immediately if no other stream is waiting.
     fn send_in_turn(&mut self, key: StreamKey) {
         self.window_opened(key);
         if self.senders.len() == 1 {
@@ -234,13 +236,13 @@ impl Connection {
         }
     }
 
-    /// Bytes that the next frame of a stream may have.
+    /// The maximum size of the stream's next frame.
     fn room_for_a_frame(&mut self, key: StreamKey) -> usize {
         let own = self.streams.get(key).map_or(0, |stream| stream.send_window.available());
         own.min(self.frame_limit()).min(self.send_window.available())
     }
 
-    /// The next frame of a stream's answer.
+    /// Sends the stream's next DATA frame.
     fn send_frame(&mut self, key: StreamKey) {
         let room = self.room_for_a_frame(key);
         let Some(stream) = self.streams.get(key) else { return };
@@ -261,7 +263,7 @@ impl Connection {
         }
     }
 
-    /// A frame that the windows have room for, cut out of `whole` bytes.
+    /// Writes a DATA frame that fits the windows. `part` is a slice of a buffer of `whole` bytes.
     fn write_data(&mut self, key: StreamKey, part: Bytes, whole: usize, end: bool) {
         let Some(stream) = self.streams.get(key) else { return };
         let length = part.len();
@@ -295,7 +297,7 @@ impl Connection {
         self.sent_all(key);
     }
 
-    /// The answer is complete, and with it the stream: nobody would read what the client adds.
+    /// Closes a stream whose response is complete, and resets it if the client is still sending.
     fn sent_all(&mut self, key: StreamKey) {
         let Some(stream) = self.streams.get(key) else { return };
         if stream.receive_ended {

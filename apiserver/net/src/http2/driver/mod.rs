@@ -1,8 +1,7 @@
-//! Gives a [`Connection`] a socket, the time and handlers.
+//! Drives a [`Connection`] with a socket, timers and request handlers.
 //!
-//! All of it is one task: the handlers of a connection are polled where the connection is, so that
-//! the answers that are ready at a time leave in one write. `streams` is about requests and answers,
-//! the rest about the connection.
+//! A connection and its handlers share one task, so responses that are ready together go out in one
+//! write. `streams` handles requests and responses; this file handles the connection.
 
 mod streams;
 
@@ -32,36 +31,36 @@ use crate::ready::Ready;
 use crate::rt::ReadBuffer;
 use crate::{Bounds, limits, ready};
 
-/// What a driver needs of the world beside a socket.
+/// The driver's dependencies other than the socket.
 pub struct World {
-    /// Resolves after so long.
+    /// Returns a future that completes after the duration.
     pub sleep: fn(Duration) -> LocalBoxFuture<'static, ()>,
     pub wall_clock: fn() -> SystemTime,
-    /// Milliseconds of a clock that does not go back.
+    /// Milliseconds of a monotonic clock.
     pub monotonic_ms: fn() -> u64,
-    /// Resolves once connections should end.
+    /// Completes when connections should drain.
     pub shutdown: LocalBoxFuture<'static, ()>,
-    /// Shared by connections that read one after the other.
+    /// The read buffer shared by this core's connections.
     pub buffer: ReadBuffer,
 }
 
-/// Why a connection ended before its time.
+/// Why a connection ended abnormally.
 #[derive(Debug, thiserror::Error)]
 pub enum DriveError {
     #[error("{0}")]
     Io(#[from] io::Error),
-    #[error("the client broke the protocol: {0}")]
+    #[error("protocol error: {0}")]
     Fault(#[from] Fault),
     #[error("the client did not answer a ping in time")]
     Silent,
-    #[error("the client takes nothing of what it is sent")]
+    #[error("the client stopped reading")]
     Stalled,
 }
 
-/// Serves a connection until the client closes it, it breaks, or shutdown.
+/// Serves a connection until it closes, fails or is shut down.
 ///
-/// `prefix` was read from `stream` before. `handler` is called for each request; its future is
-/// dropped when the client resets the stream.
+/// `prefix` holds bytes already read from `stream`. `handler` is called for each request, and its
+/// future is dropped if the client resets the stream.
 pub fn serve<S, H, F>(
     stream: S,
     prefix: &[u8],
@@ -78,7 +77,7 @@ where
     driver.feed(prefix);
     async move {
         let result = std::future::poll_fn(|context| driver.poll(context)).await;
-        // TLS says that this is the end, if there is room for it; nobody waits to hear it.
+        // Send TLS close_notify if the socket accepts it, without waiting.
         let _closed_or_not = driver.stream.close().now_or_never();
         if matches!(result, Err(DriveError::Fault(_))) {
             let (sleep, buffer) = ((driver.sleep)(limits::LINGER), driver.buffer.clone());
@@ -88,8 +87,8 @@ where
     }
 }
 
-/// Throws away what the client still sends, until it has read why nobody listens: a connection that
-/// is closed with something unread takes the last words along.
+/// Discards input for a short time before closing. Closing with unread input makes the kernel send
+/// a reset, which can destroy the final error message.
 pub(crate) async fn linger<S: AsyncRead + Unpin>(
     stream: &mut S,
     mut sleep: LocalBoxFuture<'static, ()>,
@@ -109,27 +108,27 @@ pub(crate) async fn linger<S: AsyncRead + Unpin>(
     .await;
 }
 
-/// The numbers of what has a waker.
+/// Waker numbers.
 const READ: u32 = 0;
 const WRITE: u32 = 1;
 const TIMER: u32 = 2;
 const SHUTDOWN: u32 = 3;
 const CHECK: u32 = 4;
 const RETRY: u32 = 5;
-/// ... and of the first stream slot.
+/// The waker number of the first stream slot.
 const STREAMS: u32 = 6;
 
-/// Rounds of reading, handling and writing before other tasks have their turn.
+/// Rounds of reading, handling and writing before yielding to other tasks.
 const ROUNDS: usize = 8;
 
-/// What the timer is for.
+/// What the timer's expiry means.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Alarm {
-    /// Has the client said anything meanwhile?
+    /// Ping the client if it has been idle.
     Interval,
-    /// Has it answered?
+    /// Close the connection if the ping is unacknowledged.
     Ping,
-    /// The end.
+    /// The shutdown grace period is over.
     Grace,
 }
 
@@ -145,7 +144,7 @@ struct Driver<S, H, F> {
     shutdown_waker: Waker,
     check_waker: Waker,
     retry_waker: Waker,
-    /// Scratch: the numbers that were woken.
+    /// Scratch space for the woken numbers.
     woken: Vec<u32>,
     /// Slots whose handlers have not been polled yet.
     fresh: Vec<u32>,
@@ -159,22 +158,22 @@ struct Driver<S, H, F> {
     sleep: fn(Duration) -> LocalBoxFuture<'static, ()>,
     timer: LocalBoxFuture<'static, ()>,
     alarm: Alarm,
-    /// The client has sent something since the timer was set.
+    /// The client has sent data since the timer was set.
     heard: bool,
     bounds: Bounds,
-    /// Runs while something is under way that must get on.
+    /// The timer of the next progress check, while one is needed.
     check: Option<LocalBoxFuture<'static, ()>>,
-    /// Runs while the socket takes nothing more. It says so when that changes; should nobody hear it (as
-    /// was seen with glommio's own sockets), this is who looks again.
+    /// A fallback timer while the socket is not writable, in case its readiness notification is
+    /// lost (as observed with glommio's sockets).
     retry: Option<LocalBoxFuture<'static, ()>>,
-    /// How long the next one waits: longer each time, until the client takes something.
+    /// The next retry delay; doubles until a write succeeds.
     retry_after: Duration,
-    /// The client has taken something since the last check.
+    /// A write succeeded since the last check.
     taken: bool,
-    /// Checks since it last did.
+    /// Checks since the last successful write.
     stalled: u32,
     monotonic_ms: fn() -> u64,
-    /// When something was read last.
+    /// The time of the last read.
     read_ms: u64,
     shutdown: LocalBoxFuture<'static, ()>,
     wall_clock: fn() -> SystemTime,
@@ -191,7 +190,7 @@ where
         let ready = Arc::new(Ready::default());
         let [read_waker, write_waker, timer_waker, shutdown_waker, check_waker, retry_waker] =
             [READ, WRITE, TIMER, SHUTDOWN, CHECK, RETRY].map(|number| ready::waker(&ready, number));
-        // The first look registers their wakers.
+        // The first poll registers their wakers.
         timer_waker.wake_by_ref();
         shutdown_waker.wake_by_ref();
         Driver {
@@ -250,7 +249,7 @@ where
             if !may_go_on && self.ready.stop() {
                 return Poll::Pending;
             }
-            // Many small frames take long: others wait.
+            // Many small frames take long to process: yield to other tasks.
             if *begun_ms.get_or_insert(self.read_ms) < self.read_ms {
                 break;
             }
@@ -259,7 +258,7 @@ where
         Poll::Pending
     }
 
-    /// Does what there is to do; whether that was all for ever.
+    /// Does all pending work once. Returns whether the connection is finished.
     fn round(&mut self) -> Result<bool, DriveError> {
         if self.look_at_woken()? || self.read()? {
             return Ok(true);
@@ -285,13 +284,14 @@ where
         Ok(is_sent && is_finished && self.close())
     }
 
-    /// Whether the end has left, or never will. The socket may still hold the last bytes of an answer.
+    /// Closes the stream, and returns whether that has completed or failed. The socket may still
+    /// hold the end of a response.
     fn close(&mut self) -> bool {
         let mut context = Context::from_waker(&self.write_waker);
         Pin::new(&mut self.stream).poll_close(&mut context).is_ready()
     }
 
-    /// Reads once; `true` at the end of what the client sends.
+    /// Reads once. Returns `true` at EOF.
     fn read(&mut self) -> Result<bool, DriveError> {
         if !self.may_read || self.connection.is_output_full() || self.fault.is_some() {
             return Ok(false);
@@ -371,7 +371,7 @@ where
         Ok(false)
     }
 
-    /// Does what is under way get on?
+    /// Runs the periodic progress check if it is due.
     fn look_at_check(&mut self) -> Result<(), DriveError> {
         let mut context = Context::from_waker(&self.check_waker);
         let Some(check) = &mut self.check else { return Ok(()) };
@@ -379,7 +379,7 @@ where
             return Ok(());
         }
         self.check = None;
-        // One that is finished and still here waits for TLS or the socket to get rid of its last bytes.
+        // A finished connection that is still open is waiting for TLS or the socket to flush.
         let blocked = self.connection.is_finished()
             || !self.may_write && !self.connection.output().is_empty();
         self.stalled = if mem::take(&mut self.taken) || !blocked { 0 } else { self.stalled + 1 };
@@ -400,7 +400,7 @@ where
         Ok(())
     }
 
-    /// The socket takes nothing more for now.
+    /// Waits for the socket to become writable.
     fn wait_to_write(&mut self) {
         self.may_write = false;
         self.retry = Some((self.sleep)(self.retry_after));
@@ -476,7 +476,7 @@ where
     }
 }
 
-/// Resolves after so long; never when that is nothing.
+/// Sleeps for `duration`, or forever if it is zero.
 fn interval(
     sleep: fn(Duration) -> LocalBoxFuture<'static, ()>,
     duration: Duration,

@@ -1,4 +1,4 @@
-//! From a request to its handler, and from the handler's answer to the connection.
+//! Passes requests to the handler, and its responses to the connection.
 
 use std::future::Future;
 use std::mem;
@@ -20,7 +20,7 @@ use crate::http2::error::ErrorCode;
 use crate::http2::stream::StreamKey;
 use crate::{grpc, in_a_box, ready};
 
-/// What is done for a stream.
+/// The current stage of a stream.
 pub(super) enum Work<F> {
     Nothing,
     Handler(Pin<Box<F>>),
@@ -30,14 +30,14 @@ pub(super) enum Work<F> {
 pub(super) struct Slot<F> {
     key: StreamKey,
     work: Work<F>,
-    /// Where the request's body goes, as long as it comes.
+    /// The sender of the request body, until it ends.
     body: Option<body::Sender>,
-    /// The answer's body was asked for more while there was room, and works on it. It is not left alone in
-    /// the middle: others may wait for it to be done.
+    /// The response body was polled and is still producing a frame. It is polled to completion even
+    /// without capacity, because it may hold something that others wait for.
     works: bool,
-    /// HEAD: the answer's body is not sent.
+    /// A HEAD request: the response body is not sent.
     head_only: bool,
-    /// By its method the request may change something, as far as plain HTTP goes.
+    /// The HTTP method is not safe, so the request may change state.
     changes: bool,
     waker: Waker,
 }
@@ -52,7 +52,7 @@ where
         match event {
             Event::Request { stream, request, end } => self.request(stream, request, end),
             Event::Data { stream, data, end } => {
-                // A body is at most a window, which is below 2^32.
+                // A frame is at most one window, which is below 2^32.
                 let length = data.len() as u32;
                 let taken = match self.slot(stream) {
                     Some(slot) => slot.body.as_ref().is_some_and(|body| body.data(data, end)),
@@ -109,7 +109,7 @@ where
         self.fresh.push(key.slot);
     }
 
-    /// Drops what was done for a stream.
+    /// Drops a stream's handler or response body.
     pub(super) fn forget(&mut self, key: StreamKey, error: BodyError) {
         if let Some(slot) = self.slot(key) {
             let work = mem::replace(&mut slot.work, Work::Nothing);
@@ -126,7 +126,7 @@ where
         }
     }
 
-    /// Goes on with what is done for a stream.
+    /// Polls a stream's handler or response body.
     pub(super) fn work(&mut self, at: u32) {
         let Some(slot) = self.slots.get_mut(at as usize) else { return };
         match &mut slot.work {
@@ -153,7 +153,7 @@ where
             date,
         };
         let key = slot.key;
-        // The handler goes before the stream does: its part of the request's body too.
+        // Drop the handler, and with it the request body, before the stream closes.
         slot.work = Work::Nothing;
         self.connection.respond(key, &head, extra, end);
         if head.extensions.get::<ConnectAnew>().is_some() {
@@ -170,7 +170,7 @@ where
         self.answer(at);
     }
 
-    /// An answer, or why there is none: more than a little can't be kept for this client.
+    /// Replaces a response that is too large to buffer for this client with an error.
     fn shed(&self, at: u32, response: Response<BoxedBody>) -> Response<BoxedBody> {
         if self.connection.keeps(response.body().kept_bytes()) {
             return response;
@@ -178,7 +178,7 @@ where
         no_room(&response, self.slots[at as usize].changes)
     }
 
-    /// Sends what there is of an answer's body, as far as there is room.
+    /// Sends the available response data while there is capacity.
     fn answer(&mut self, at: u32) {
         let slot = &mut self.slots[at as usize];
         let Work::Answer(body) = &mut slot.work else { return };
@@ -213,8 +213,9 @@ where
     }
 }
 
-/// The answer to one that has too much waiting already. What has been done is not told to be done again:
-/// `changes` says so of plain HTTP, and [`BoxedBody::effective`] of gRPC, whose every call is a POST.
+/// The error for a client with too much buffered. A request that may have been applied is not
+/// reported as retryable: `is_unsafe_method` marks that for plain HTTP, and
+/// [`BoxedBody::with_side_effects`] for gRPC, where every call is a POST.
 fn no_room(response: &Response<BoxedBody>, changes: bool) -> Response<BoxedBody> {
     let effective = response.body().is_effective();
     match is_grpc(response.headers()) {
@@ -222,7 +223,7 @@ fn no_room(response: &Response<BoxedBody>, changes: bool) -> Response<BoxedBody>
         true => return grpc::refuse(&grpc::too_busy()),
         false if changes && !response.status().is_client_error() => {
             let text =
-                "the request may have been carried out, and there is no room for its answer\n";
+                "the request may have been applied, but its response exceeds the memory budget\n";
             let mut answer = Response::new(BoxedBody::full(text));
             *answer.status_mut() = StatusCode::GATEWAY_TIMEOUT;
             return answer;
@@ -235,7 +236,7 @@ fn no_room(response: &Response<BoxedBody>, changes: bool) -> Response<BoxedBody>
     answer
 }
 
-/// gRPC's answers have no date.
+/// gRPC responses carry no date.
 fn is_grpc(headers: &HeaderMap) -> bool {
     headers.get(CONTENT_TYPE).is_some_and(|value| value.as_bytes().starts_with(b"application/grpc"))
 }

@@ -1,22 +1,22 @@
-//! Header blocks of clients, and the table that they fill.
+//! The HPACK decoder and its dynamic table.
 
 use std::collections::VecDeque;
 
 use super::{Field, Name, huffman, integer, static_table};
 
-/// What an entry counts for beyond its name and value (RFC 7541, section 4.1).
+/// The size overhead of a table entry (RFC 7541, section 4.1).
 pub(super) const ENTRY_OVERHEAD: usize = 32;
 
-/// The table's size in bytes, as in a connection without settings.
+/// The default size of the dynamic table, in bytes.
 const TABLE_BYTES: usize = 4096;
 
 /// A literal without indexing, named by the static table's `:path` (RFC 7541, section 6.2.2).
 const PATH_NOT_INDEXED: u8 = 0x04;
-/// Room for the name of a gRPC method, and for the path of a node's Lease.
+/// Enough for a gRPC method name or the path of a node's Lease.
 const SHORT_PATH_BYTES: u8 = 100;
 
-/// Why a header block could not be decoded. Each is a COMPRESSION_ERROR: the two tables may differ
-/// from here on.
+/// Why a header block could not be decoded. Always a COMPRESSION_ERROR, because the two tables may
+/// then differ.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum DecodeError {
     #[error("the header block ends within a field")]
@@ -43,8 +43,7 @@ impl DecodeError {
     }
 }
 
-/// A field in the table. Sizes are exact: the client keeps a table of its own, and both must drop the same
-/// entries.
+/// A dynamic table entry. Sizes must be exact, so that the client's table evicts the same entries.
 #[derive(Debug)]
 struct Entry {
     field: Field,
@@ -58,11 +57,11 @@ pub(crate) struct Decoder {
     /// The newest entry first.
     entries: VecDeque<Entry>,
     bytes: usize,
-    /// What the client wants the table to be, at most what we allow.
+    /// The table size that the client chose, at most [`TABLE_BYTES`].
     limit: usize,
     text: Vec<u8>,
-    /// The last path that was not put into the table, and the bytes that it came in. Some clients put none
-    /// there, however often they call the same method or renew the same Lease.
+    /// The last unindexed path and its encoded bytes. Some clients never index paths, however often
+    /// they call the same method or renew the same Lease.
     last_path: Option<Entry>,
     last_path_bytes: Vec<u8>,
 }
@@ -81,8 +80,8 @@ impl Default for Decoder {
 }
 
 impl Decoder {
-    /// Gives each field of a block to `take`, with its size: name, value, 32 (RFC 9113,
-    /// section 6.5.2).
+    /// Passes each field to `take`, with its size: name plus value plus 32 (RFC 9113, section
+    /// 6.5.2).
     pub(crate) fn decode(
         &mut self,
         mut block: &[u8],
@@ -186,7 +185,7 @@ impl Decoder {
     }
 }
 
-/// Takes a string from the front of `block`; `text` is where it is put if it needs decoding.
+/// Takes a string from the front of `block`, Huffman-decoding it into `text` if needed.
 fn string<'text, 'block: 'text>(
     block: &mut &'block [u8],
     text: &'text mut Vec<u8>,
@@ -246,7 +245,7 @@ mod tests {
             ("040c 2f73 616d 706c 652f 7061 7468", ":path: /sample/path", 0),
             ("1008 7061 7373 776f 7264 0673 6563 7265 74", "password: secret", 0),
             ("82", ":method: GET", 0),
-            // Names that stand in a table beside a value: only the name counts.
+            // With an indexed name, the indexed value does not count.
             ("45 02 2f 61", ":path: /a", 39),
             ("43 03 50 55 54", ":method: PUT", 42),
             ("48 03 32 30 31", "malformed Unknown", 42),
@@ -343,7 +342,7 @@ mod tests {
     #[test]
     fn the_table_obeys_its_size() {
         let mut decoder = Decoder::default();
-        // Two entries of 34 bytes; 4096 is allowed; then room for one; then for none.
+        // Two entries of 34 bytes, with the table sized to 4096, to one entry, and to none.
         assert!(decode(&mut decoder, "3f e1 1f 40 01 61 01 62 40 01 63 01 64").is_ok());
         assert_eq!(decoder.entries.len(), 2);
         assert_eq!(decode(&mut decoder, "3f 04 bf"), Err(DecodeError::Index));
@@ -372,7 +371,7 @@ mod tests {
             assert_eq!(decode(&mut decoder, block), Ok(vec![expected.to_owned()]), "{block}");
             assert_eq!(decode(&mut decoder, "be"), Ok(vec![expected.to_owned()]), "{block}");
         }
-        // A good value for a name that had a bad one.
+        // A valid value for an indexed name whose value was invalid.
         let mut decoder = Decoder::default();
         assert!(decode(&mut decoder, "44 01 61").is_ok());
         assert_eq!(decode(&mut decoder, "7e 01 2f"), Ok(vec![":path: /".to_owned()]));

@@ -1,4 +1,4 @@
-//! Header blocks of answers.
+//! The HPACK encoder for response headers.
 
 use std::collections::VecDeque;
 
@@ -9,26 +9,26 @@ use http::{HeaderMap, StatusCode};
 use super::decoder::ENTRY_OVERHEAD;
 use super::{integer, static_table};
 
-/// The largest table that we use, whatever the client offers.
+/// The maximum table size used, whatever the client offers.
 const TABLE_BYTES: usize = 4096;
-/// A value that is longer is not worth an entry.
+/// Longer values are not indexed.
 const VALUE_BYTES: usize = 128;
 
 /// Encodes the header blocks of one connection, in order.
 ///
-/// Fields that most answers share are put into the table; all others are written as they are.
-/// Strings are not Huffman-coded: that saves few bytes and costs more time than the rest.
+/// Only fields common to most responses are indexed. Strings are not Huffman-coded, which would
+/// save few bytes and take longer than all the rest.
 #[derive(Debug)]
 pub(crate) struct Encoder {
     /// The newest entry first.
     entries: VecDeque<(HeaderName, HeaderValue)>,
     bytes: usize,
     limit: usize,
-    /// The client changed its limit, and the next block must say that we know.
+    /// The client changed its limit; the next block must acknowledge it.
     limit_changed: Option<SizeChange>,
 }
 
-/// The smallest size since the last block, and the last one (RFC 7541, section 4.2).
+/// The smallest table size since the last block (RFC 7541, section 4.2).
 #[derive(Debug, Clone, Copy)]
 struct SizeChange {
     smallest: usize,
@@ -41,7 +41,7 @@ impl Default for Encoder {
 }
 
 impl Encoder {
-    /// Takes over SETTINGS_HEADER_TABLE_SIZE.
+    /// Applies SETTINGS_HEADER_TABLE_SIZE.
     pub(crate) fn set_limit(&mut self, bytes: u32) {
         let limit = (bytes as usize).min(TABLE_BYTES);
         if limit == self.limit {
@@ -53,7 +53,7 @@ impl Encoder {
         self.evict(smallest);
     }
 
-    /// Begins a block: `:status`, for an answer's first.
+    /// Starts a response's header block with `:status`.
     pub(crate) fn status(&mut self, status: StatusCode, output: &mut BytesMut) {
         self.begin(output);
         match static_table::status(status.as_u16()) {
@@ -65,7 +65,7 @@ impl Encoder {
         }
     }
 
-    /// Fields of an answer; those that make no sense in HTTP/2 are left out.
+    /// Encodes fields, omitting connection-specific ones.
     pub(crate) fn fields(&mut self, fields: &HeaderMap, output: &mut BytesMut) {
         for (name, value) in fields {
             if !is_of_connection(name) {
@@ -74,13 +74,13 @@ impl Encoder {
         }
     }
 
-    /// A block of trailers.
+    /// Encodes a block of trailers.
     pub(crate) fn trailers(&mut self, fields: &HeaderMap, output: &mut BytesMut) {
         self.begin(output);
         self.fields(fields, output);
     }
 
-    /// The length of an answer's body.
+    /// Encodes `content-length`.
     pub(crate) fn content_length(bytes: u64, output: &mut BytesMut) {
         integer::encode(output, static_table::CONTENT_LENGTH, 4, 0);
         string(itoa::Buffer::new().format(bytes).as_bytes(), output);
@@ -118,7 +118,7 @@ impl Encoder {
         }
     }
 
-    /// As the client does with what it just read.
+    /// Mirrors the insertion that the client's decoder makes.
     fn insert(&mut self, name: &HeaderName, value: &HeaderValue) {
         let size = entry_bytes(name, value);
         self.evict(self.limit.saturating_sub(size));
@@ -141,7 +141,7 @@ fn entry_bytes(name: &HeaderName, value: &HeaderValue) -> usize {
     name.as_str().len() + value.len() + ENTRY_OVERHEAD
 }
 
-/// Fields with few values, which most answers have.
+/// Whether most responses have this field, with few distinct values.
 fn is_repeated(name: &HeaderName) -> bool {
     *name == header::CONTENT_TYPE
         || *name == header::CACHE_CONTROL
@@ -152,7 +152,7 @@ fn is_repeated(name: &HeaderName) -> bool {
         )
 }
 
-/// Fields that speak of an HTTP/1.1 connection (RFC 9113, section 8.2.2).
+/// Whether the field is connection-specific (RFC 9113, section 8.2.2).
 pub(in crate::http2) fn is_of_connection(name: &HeaderName) -> bool {
     *name == header::CONNECTION
         || *name == header::TRANSFER_ENCODING
@@ -221,7 +221,7 @@ mod tests {
     }
 
     proptest! {
-        /// Whatever is encoded under whatever limits, a decoder of the other side reads it.
+        /// The decoder reads whatever is encoded, under any sequence of table limits.
         #[test]
         fn a_decoder_follows(
             blocks in prop::collection::vec(

@@ -1,4 +1,4 @@
-//! Header fields, checked once, when they enter the table, and cheap to repeat.
+//! Header fields, validated once when decoded and cheap to clone from the table.
 
 use bytes::Bytes;
 use http::header::{HeaderName, HeaderValue};
@@ -16,7 +16,7 @@ pub(crate) enum Name {
     Path,
     Protocol,
     Header(HeaderName),
-    /// Not one that a request may have: an unknown pseudo-header field, an upper-case letter, ...
+    /// Invalid in a request, such as an unknown pseudo-header or an uppercase name.
     Unknown,
 }
 
@@ -25,12 +25,12 @@ pub(crate) enum Name {
 pub(crate) enum Field {
     Method(Method),
     Scheme,
-    /// Any visible ASCII: gRPC clients put there whatever they were told to dial.
+    /// Any visible ASCII: gRPC clients send their dial target verbatim.
     Authority(HeaderValue),
     Path(PathAndQuery),
     Protocol,
     Header(HeaderName, HeaderValue),
-    /// Makes the whole request malformed, and says so only once the block is decoded.
+    /// Makes the request malformed, which is reported after the whole block is decoded.
     Malformed(Name),
 }
 
@@ -83,7 +83,7 @@ fn is_visible(value: &[u8]) -> bool {
     !value.is_empty() && value.iter().all(u8::is_ascii_graphic)
 }
 
-/// A path begins with a slash; `*` stands for the server as a whole.
+/// A path starts with a slash, or is `*`.
 fn path(value: &[u8]) -> Option<PathAndQuery> {
     if value.first() != Some(&b'/') && value != b"*" {
         return None;

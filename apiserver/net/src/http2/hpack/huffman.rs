@@ -1,16 +1,17 @@
-//! The static Huffman code for strings (RFC 7541, section 5.2 and appendix B).
+//! The static Huffman code (RFC 7541, section 5.2 and appendix B).
 //!
-//! The code is canonical: among symbols sorted by length and then by value, each code is the one
-//! before plus one. So the lengths say everything, and the tables are made when this is compiled.
+//! The code is canonical: with symbols sorted by length and then value, each code is its
+//! predecessor plus one. The lengths therefore define it, and the tables are computed at compile
+//! time.
 
 use super::DecodeError;
 
 const SYMBOLS: usize = 257;
-/// The symbol that must never occur in full; its bits pad the last byte.
+/// The EOS symbol, which must not occur in full; its leading bits pad the last byte.
 const END_OF_STRING: u16 = 256;
 const LONGEST: usize = 30;
 
-/// Bits of each symbol's code.
+/// The code length of each symbol, in bits.
 #[rustfmt::skip]
 const LENGTHS: [u8; SYMBOLS] = [
     13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28,
@@ -32,15 +33,15 @@ const LENGTHS: [u8; SYMBOLS] = [
     30,
 ];
 
-/// Codes of at most so many bits are found by one look: all letters and digits.
+/// Codes up to this length, which include all letters and digits, need a single lookup.
 const FAST_BITS: usize = 9;
 
 struct Tables {
-    /// By the next nine bits: symbol and length of the code they begin with; length 0 if longer.
+    /// Indexed by the next nine bits: the symbol and code length, or length 0 for a longer code.
     fast: [(u8, u8); 1 << FAST_BITS],
     /// By length: the first code of a greater length, left-aligned in 32 bits.
     limit: [u64; LONGEST + 1],
-    /// By length: the first code of that length, and where its symbol stands in `symbols`.
+    /// By length: the first code of that length, and the index of its symbol in `symbols`.
     first: [(u32, u16); LONGEST + 1],
     /// All symbols, by length and then by value.
     symbols: [u16; SYMBOLS],
@@ -88,7 +89,8 @@ const fn tables() -> Tables {
 pub(super) fn decode(bytes: &[u8], output: &mut Vec<u8>) -> Result<(), DecodeError> {
     output.reserve(bytes.len() * 8 / 5);
     let mut rest = bytes;
-    // The next bits, left-aligned, and how many of them count; those behind are as they will be.
+    // The next input bits, left-aligned, and how many are consumed from `rest`. Bits beyond that
+    // count already have their final value.
     let (mut bits, mut count) = (0u64, 0);
     loop {
         while let Some(eight) = rest.first_chunk() {
@@ -116,7 +118,7 @@ pub(super) fn decode(bytes: &[u8], output: &mut Vec<u8>) -> Result<(), DecodeErr
         }
         let (symbol, length) = symbol(bits);
         if length > count {
-            // Less than a symbol is left: padding, which is at most seven ones.
+            // Less than a symbol remains, so it must be padding: at most seven one bits.
             let padded = count < 8 && bits >> (64 - count) == (1 << count) - 1;
             return if padded { Ok(()) } else { Err(DecodeError::Padding) };
         }

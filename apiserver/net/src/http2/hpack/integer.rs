@@ -4,7 +4,7 @@ use bytes::{BufMut, BytesMut};
 
 use super::DecodeError;
 
-/// Takes an integer from the front of `bytes`, whose first byte has `prefix_bits` of it.
+/// Takes an integer with a prefix of `prefix_bits` from the front of `bytes`.
 pub(super) fn decode(bytes: &mut &[u8], prefix_bits: u32) -> Result<usize, DecodeError> {
     let mask = (1u32 << prefix_bits) - 1;
     let (&first, mut rest) = bytes.split_first().ok_or(DecodeError::Truncated)?;
@@ -14,7 +14,7 @@ pub(super) fn decode(bytes: &mut &[u8], prefix_bits: u32) -> Result<usize, Decod
         loop {
             let (&byte, later) = rest.split_first().ok_or(DecodeError::Truncated)?;
             rest = later;
-            // Four more bytes reach 2^28: nothing here is ever as long.
+            // Four continuation bytes reach 2^28, more than any valid length here.
             if shift > 21 {
                 return Err(DecodeError::IntegerTooLarge);
             }

@@ -1,6 +1,7 @@
-//! HPACK (RFC 7541): header fields as few bytes.
+//! HPACK header compression (RFC 7541).
 //!
-//! [`Decoder`] reads what clients send into checked [`Field`]s, [`Encoder`] writes what we answer.
+//! [`Decoder`] turns request header blocks into validated [`Field`]s, and [`Encoder`] writes
+//! response header blocks.
 
 mod decoder;
 mod encoder;

@@ -1,10 +1,10 @@
-//! The fields that every table begins with (RFC 7541, appendix A).
+//! The static table (RFC 7541, appendix A).
 
 use std::sync::LazyLock;
 
 use super::{Field, Name};
 
-/// Entries; the dynamic table's first index is one more.
+/// The number of entries; the dynamic table starts at the next index.
 pub(super) const LENGTH: usize = 61;
 
 const TEXT: [(&str, &str); LENGTH] = [
@@ -71,7 +71,7 @@ const TEXT: [(&str, &str); LENGTH] = [
     ("www-authenticate", ""),
 ];
 
-/// The field at an index from 1, with the length of its name and its size for the limit on header lists.
+/// The field at a 1-based index, with its name length and its header list size.
 pub(super) fn get(index: usize) -> Option<(&'static Field, usize, usize)> {
     static FIELDS: LazyLock<Vec<Field>> = LazyLock::new(|| {
         TEXT.iter()
@@ -84,7 +84,7 @@ pub(super) fn get(index: usize) -> Option<(&'static Field, usize, usize)> {
     Some((FIELDS.get(at)?, name.len(), size))
 }
 
-/// The index of a status in full, if it has one.
+/// The index of a complete `:status` field, if there is one.
 pub(super) fn status(status: u16) -> Option<usize> {
     Some(match status {
         200 => 8,
@@ -103,7 +103,7 @@ pub(super) const STATUS: usize = 8;
 /// The index of `content-length`.
 pub(super) const CONTENT_LENGTH: usize = 28;
 
-/// The index of a name that answers have.
+/// The index of a common response header name.
 pub(super) fn name(name: &str) -> Option<usize> {
     Some(match name {
         "content-type" => 31,

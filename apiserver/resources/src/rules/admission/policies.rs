@@ -1,4 +1,4 @@
-//! Rules of admission policies and of what binds them.
+//! Validation of admission policies and their bindings.
 
 use mainstay_cel::is_reserved;
 use mainstay_machinery::object::Object;
@@ -64,13 +64,14 @@ fn match_resources(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// An expression that gives what is wanted.
+/// Requires an expression to compile to the expected type.
 fn compiles(place: &Place<'_>, language: &Language, wanted: Wanted, errors: &mut Errors) {
     let compiled = language.compile(place.text(), wanted);
     errors.extend(compiled.problem().map(|why| place.invalid(why)));
 }
 
-/// What expressions of a policy can name; `variables` only when it has some.
+/// Validates a policy's variables and returns the CEL environment of its expressions. It declares
+/// `variables` only if there are any.
 fn language(spec: &Place<'_>, errors: &mut Errors) -> Language {
     let mut language = Language::of_policy(spec.child("paramKind").is_set());
     let variables = spec.child("variables");
@@ -103,7 +104,7 @@ fn is_identifier(name: &str) -> bool {
         && !is_reserved(name)
 }
 
-/// What policies of both kinds have in common.
+/// Validates the fields that both kinds of policy have.
 fn policy_basics(spec: &Place<'_>, errors: &mut Errors) {
     let failure = spec.child("failurePolicy");
     common::required_value(&failure, errors);
@@ -120,7 +121,7 @@ fn policy_basics(spec: &Place<'_>, errors: &mut Errors) {
     common::required(&constraints.child("resourceRules"), errors);
 }
 
-/// A policy that says yes or no.
+/// Validates a ValidatingAdmissionPolicy.
 pub fn validating_policy(policy: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = Place::of(policy, "spec");
@@ -159,7 +160,7 @@ pub fn validating_policy(policy: &Object) -> Errors {
     errors
 }
 
-/// Bytes of an expression for the audit log. What it makes may be longer, but not by much.
+/// The maximum size of an audit annotation's expression.
 const ANNOTATION_EXPRESSION_BYTES: usize = 5 * 1024;
 
 fn audit_annotations(policy: &Object, place: &Place<'_>, language: &Language, errors: &mut Errors) {
@@ -191,7 +192,7 @@ fn audit_annotations(policy: &Object, place: &Place<'_>, language: &Language, er
     }
 }
 
-/// A policy that changes objects.
+/// Validates a MutatingAdmissionPolicy.
 pub fn mutating_policy(policy: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = Place::of(policy, "spec");
@@ -275,7 +276,7 @@ fn parameter_reference(place: &Place<'_>, errors: &mut Errors) {
     common::one_of(&place.child("parameterNotFoundAction"), &["Deny", "Allow"], errors);
 }
 
-/// Where a validating policy counts, and what it leads to.
+/// Validates a ValidatingAdmissionPolicyBinding.
 pub fn validating_binding(binding: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = Place::of(binding, "spec");
@@ -298,7 +299,7 @@ pub fn validating_binding(binding: &Object) -> Errors {
     errors
 }
 
-/// Where a mutating policy counts.
+/// Validates a MutatingAdmissionPolicyBinding.
 pub fn mutating_binding(binding: &Object) -> Errors {
     let mut errors = Errors::new();
     binding_basics(&Place::of(binding, "spec"), &mut errors);

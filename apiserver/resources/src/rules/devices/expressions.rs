@@ -1,4 +1,4 @@
-//! Expressions that choose devices.
+//! Validation of the CEL expressions in device selectors.
 
 use std::sync::{Arc, OnceLock};
 
@@ -10,11 +10,11 @@ use crate::rules::place::{Errors, Place};
 const MOST_BYTES: usize = 10 * 1024;
 const MOST_COST: u64 = 1_000_000;
 
-/// What an expression knows: the device.
+/// The CEL environment, which declares `device`.
 fn environment() -> &'static Environment {
     static ENVIRONMENT: OnceLock<Environment> = OnceLock::new();
     ENVIRONMENT.get_or_init(|| {
-        // By domain, then by name.
+        // Keyed by domain, then by name.
         let by_name = |of: Type| Type::map(Type::String, Type::map(Type::String, of));
         let fields = [
             ("driver", Type::String),

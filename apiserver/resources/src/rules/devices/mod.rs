@@ -1,4 +1,4 @@
-//! Rules of devices: what is asked for, classed and offered (KEP-4381).
+//! Validation of ResourceClaims, ResourceClaimTemplates and DeviceClasses (KEP-4381).
 
 mod expressions;
 mod slices;
@@ -60,7 +60,7 @@ fn claim_spec(spec: &Place<'_>, errors: &mut Errors) {
     });
 }
 
-/// Looks at each element, unless there are too many.
+/// Validates each element, unless the list is too long.
 fn each(
     list: &Place<'_>,
     most: usize,
@@ -74,7 +74,7 @@ fn each(
     list.items().iter().for_each(|item| rule(item, errors));
 }
 
-/// Elements have names of their own.
+/// Requires `field` to be unique across the elements.
 fn repeated(list: &Place<'_>, field: &str, errors: &mut Errors) {
     let mut seen: Vec<&str> = Vec::new();
     for item in list.items() {
@@ -86,7 +86,7 @@ fn repeated(list: &Place<'_>, field: &str, errors: &mut Errors) {
     }
 }
 
-/// What constraints and configurations can be about: requests, and parts of them.
+/// The names that constraints and configurations can refer to: requests and subrequests.
 fn request_names(requests: &Place<'_>) -> Vec<String> {
     let mut names = Vec::new();
     for request in requests.items() {
@@ -186,7 +186,7 @@ fn selector(selector: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Parameters that only a driver understands.
+/// Validates the opaque configuration of a driver.
 fn configuration(place: &Place<'_>, errors: &mut Errors) {
     let opaque = place.child("opaque");
     if !opaque.is_set() {
@@ -205,7 +205,7 @@ fn configuration(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// `domain/name`, or a name alone.
+/// Requires `domain/name` or `name`.
 fn qualified(shown: &Place<'_>, name: &str, errors: &mut Errors) {
     let parts: Vec<&str> = name.split('/').collect();
     match parts[..] {
@@ -263,7 +263,7 @@ pub fn class(object: &Object) -> Errors {
     errors
 }
 
-/// What is asked for does not change.
+/// The spec is immutable.
 pub fn claim_change(new: &Object, old: &Object) -> Errors {
     spec_change("resource.ResourceClaimSpec", new, old)
 }
@@ -279,7 +279,7 @@ fn spec_change(kind: &'static str, new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// Who uses a claim, and what it got.
+/// Validates the reservations and the allocation of a claim.
 pub fn claim_status(new: &Object, old: &Object) -> Errors {
     const MOST_USERS: usize = 256;
     let mut errors = Errors::new();

@@ -1,4 +1,4 @@
-//! Rules of what drivers offer.
+//! Validation of ResourceSlices.
 
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
@@ -10,7 +10,7 @@ use crate::rules::place::{Errors, Place};
 use crate::rules::{common, selectors, storage};
 
 const MOST_DEVICES: usize = 128;
-/// Devices with taints or counters take more room.
+/// A lower limit applies if any device has taints or counters.
 const MOST_RICH_DEVICES: usize = 64;
 const MOST_COUNTER_SETS: usize = 8;
 const MOST_COUNTERS: usize = 32;
@@ -28,7 +28,7 @@ pub fn slice(object: &Object) -> Errors {
     errors
 }
 
-/// A slice stays with its driver, pool and node.
+/// The driver, pool and node of a slice are immutable.
 pub fn slice_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     driver_and_pool(new, &mut errors);
@@ -50,7 +50,7 @@ fn driver_and_pool(object: &Object, errors: &mut Errors) {
         if name.text().len() > MOST_POOL_BYTES {
             errors.push(name.too_long(MOST_POOL_BYTES));
         }
-        // Domains, one behind the other.
+        // A pool name is DNS subdomains separated by slashes.
         for part in name.text().split('/') {
             let why = names::dns_subdomain(part);
             errors.extend(why.into_iter().map(|why| name.invalid_as(part, why)));
@@ -101,7 +101,7 @@ fn contents(object: &Object, errors: &mut Errors) {
     repeated(&counters, "name", errors);
 }
 
-/// A flag that is either told as true or not at all.
+/// Validates a flag that must be true or absent. Returns whether it is true.
 fn flag(place: &Place<'_>, errors: &mut Errors) -> bool {
     if place.is_false() {
         errors.push(place.invalid("must be either unset or set to true"));
@@ -109,7 +109,7 @@ fn flag(place: &Place<'_>, errors: &mut Errors) -> bool {
     place.is_true()
 }
 
-/// Where devices can be used from; gives the fields that say so.
+/// Validates the node selection fields. Returns the names of those that are set.
 fn places(place: &Place<'_>, no_name: &str, errors: &mut Errors) -> Vec<&'static str> {
     let mut told = Vec::new();
     let (name, selector) = (place.child("nodeName"), place.child("nodeSelector"));
@@ -218,7 +218,7 @@ fn attribute(attribute: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-/// Semantic Versioning 2.0.0.
+/// Whether this is a Semantic Versioning 2.0.0 version.
 fn is_version(text: &str) -> bool {
     let (text, build) =
         text.split_once('+').map_or((text, None), |(text, rest)| (text, Some(rest)));
@@ -244,7 +244,7 @@ fn taint(taint: &Place<'_>, errors: &mut Errors) {
     common::one_of(&taint.child("effect"), &EFFECTS, errors);
 }
 
-/// Conditions that a driver sets before a pod can have the device.
+/// Validates the binding conditions of a device.
 fn binding(device: &Place<'_>, errors: &mut Errors) {
     let [wanted, failures] =
         ["bindingConditions", "bindingFailureConditions"].map(|name| device.child(name));

@@ -1,4 +1,4 @@
-//! A new data directory, filled from elsewhere.
+//! Builds a new data directory from imported data.
 
 use std::path::Path;
 use std::pin::pin;
@@ -14,29 +14,29 @@ use crate::record::Revision;
 use crate::runtime::disk::block_on::block_on;
 use crate::runtime::disk::{DataDirectory, DiskError, LogOptions, LogWriter};
 
-/// Batches that may wait for the disk. Each is about [`limits::ENTRY_BYTES`].
+/// Maximum batches in flight. Each is about [`limits::ENTRY_BYTES`].
 pub(super) const IN_FLIGHT_MAX: u64 = 8;
 
-/// Raft's term of what is written: as of a member that was elected once.
+/// The Raft term of the written entries: that of a member elected once.
 pub(super) const TERM: u64 = 1;
 
-/// Fills a new data directory.
+/// Builds a new data directory.
 ///
-/// Effects and controls come in the order in which the store is to see them. Revisions ascend,
-/// and may have gaps as far as history is compacted afterwards: there is nothing to be read then.
+/// Add effects and controls in the order in which the store should apply them. Revisions must
+/// ascend. They may have gaps only in history that is compacted afterwards.
 pub struct Filling {
     writer: LogWriter,
     reached: Reached,
     items: Vec<Item>,
     bytes: usize,
-    /// The last effect's.
+    /// The revision of the last effect.
     revision: Revision,
-    /// Batches handed to the log.
+    /// Number of batches appended to the WAL.
     appended: u64,
 }
 
 impl Filling {
-    /// Makes the directory; nothing may be in it.
+    /// Creates the directory, which must be empty or absent.
     pub fn create(path: &Path) -> Result<Filling, DiskError> {
         if path.read_dir().is_ok_and(|mut entries| entries.next().is_some()) {
             return Err(DiskError::NotEmpty { path: path.to_owned() });
@@ -55,14 +55,14 @@ impl Filling {
         })
     }
 
-    /// The revision that has been reached.
+    /// The current revision.
     pub fn revision(&self) -> Revision {
         self.revision
     }
 
-    /// Adds the changes of one revision. Waits when the disk is behind.
+    /// Adds the changes of one revision. Blocks while the disk is behind.
     ///
-    /// Panics when the revision does not follow those before.
+    /// Panics if the revision is not greater than the current one.
     pub fn effect(&mut self, effect: Effect) -> Result<(), DiskError> {
         assert!(effect.revision > self.revision, "revisions ascend");
         self.reach(effect.revision - 1)?;
@@ -72,7 +72,7 @@ impl Filling {
         self.flush_if_large()
     }
 
-    /// Adds what takes no revision.
+    /// Adds a control record, which takes no revision.
     pub fn control(&mut self, control: Control) -> Result<(), DiskError> {
         const ABOUT_BYTES: usize = 64;
         let content = match &control {
@@ -85,7 +85,7 @@ impl Filling {
         self.flush_if_large()
     }
 
-    /// Brings the store to `revision` without a change (or leaves it where it is).
+    /// Advances to `revision` without changing any key. Does nothing if it is not greater.
     pub fn advance(&mut self, revision: Revision) -> Result<(), DiskError> {
         let revision = revision.max(self.revision);
         self.reach(revision)?;
@@ -93,7 +93,7 @@ impl Filling {
         Ok(())
     }
 
-    /// Makes everything durable, and brings the store to `revision` (or leaves it where it is).
+    /// Advances to `revision` if it is greater, and makes everything durable.
     pub fn finish(mut self, revision: Revision) -> Result<(), DiskError> {
         self.advance(revision)?;
         self.flush()?;
@@ -101,8 +101,7 @@ impl Filling {
         block_on(self.writer.close())
     }
 
-    /// Goes up to `revision`, without a change, when that is too far for what comes next to be in
-    /// one entry, or in one segment, with what was before.
+    /// Skips to `revision` in an entry of its own if the gap is too large for one entry or segment.
     fn reach(&mut self, revision: Revision) -> Result<(), DiskError> {
         if revision - self.reached.revision < limits::LOG_SEGMENT_REVISIONS {
             return Ok(());
@@ -133,8 +132,8 @@ impl Filling {
         self.wait(self.appended.saturating_sub(IN_FLIGHT_MAX))
     }
 
-    /// Waits until so many appends are durable. A full disk is an error here: nobody else makes
-    /// room on it.
+    /// Waits until `appends` entries are durable. A full disk is an error, because nothing else
+    /// will free space.
     fn wait(&self, appends: u64) -> Result<(), DiskError> {
         const PAUSE: Duration = Duration::from_micros(200);
         while self.writer.durable_now() < appends {

@@ -1,4 +1,4 @@
-//! A data directory that no store uses, opened for reading alone.
+//! Read-only access to a data directory that no store is using.
 
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Read};
@@ -19,18 +19,18 @@ use crate::runtime::disk::{DiskError, stopped};
 use crate::snapshot::format::{ALIGNMENT, BlockKind, parse_file_name};
 use crate::snapshot::{Document, Layout, LeaseRow, Owner, SnapshotBytes, SnapshotError};
 
-/// A data directory. While this value lives no store can use it; others may look at it, too.
+/// A data directory under a shared lock, which excludes stores but not other readers.
 #[derive(Debug)]
 pub struct IdleDirectory {
     path: PathBuf,
     salt: u64,
     identity: Option<Identity>,
-    /// Dropping it unlocks.
+    /// Dropping the file releases the lock.
     _lock: File,
 }
 
 impl IdleDirectory {
-    /// Opens a directory that is there. Nothing in it is ever changed.
+    /// Opens an existing directory. Never modifies it.
     pub fn open(path: &Path) -> Result<IdleDirectory, DiskError> {
         let salt = read_salt(path)?;
         let lock = share_lock(path)?;
@@ -43,13 +43,13 @@ impl IdleDirectory {
         Ok(Frames { scanner: self.scanner()? })
     }
 
-    /// The batches of the log behind what a snapshot holds; all of them without one.
+    /// The WAL batches after the snapshot position `behind`.
     pub fn batches(&self, behind: Behind) -> Result<Batches, DiskError> {
         let replay = Replay::new(self.scanner()?, self.commitment());
         Ok(Batches { replay: replay.behind(behind) })
     }
 
-    /// Who the member is that the directory belongs to, if that is noted.
+    /// The member identity, if one was written.
     pub fn identity(&self) -> Option<&Identity> {
         self.identity.as_ref()
     }
@@ -71,7 +71,7 @@ impl IdleDirectory {
         Ok(Scanner::new(self.salt, segments, stopped::read(&wal, self.salt))?)
     }
 
-    /// The indexes of all snapshots, the newest first.
+    /// The indexes of all snapshots, newest first.
     pub fn snapshots(&self) -> Result<Vec<u64>, DiskError> {
         let folder = self.snapshot_folder();
         let failed = DiskError::directory(&folder, "listing its files");
@@ -88,7 +88,7 @@ impl IdleDirectory {
         Ok(indexes)
     }
 
-    /// Opens a snapshot: its outline is checked now, its contents as they are read.
+    /// Opens a snapshot and verifies its layout. Blocks are verified as they are read.
     pub fn snapshot(&self, index: u64) -> Result<Snapshot, SnapshotError> {
         let path = self.snapshot_folder().join(crate::snapshot::format::file_name(index));
         let unreadable = |error: io::Error| SnapshotError::Unreadable {
@@ -109,34 +109,34 @@ impl IdleDirectory {
     }
 }
 
-/// The frames of a log, one by one.
+/// A cursor over WAL frames.
 pub struct Frames {
     scanner: Scanner<SegmentReader>,
 }
 
 impl Frames {
-    /// The next frame, whose checksums and place in the chain are right; `None` at the end.
+    /// Returns the next frame with verified checksums and chaining; `None` at the end.
     pub fn next_frame(&mut self) -> Result<Option<ScannedFrame>, DiskError> {
         Ok(self.scanner.next_frame()?)
     }
 
-    /// Bytes read and bytes in all, for a progress bar.
+    /// Bytes read and total bytes.
     pub fn progress(&self) -> (u64, u64) {
         self.scanner.progress()
     }
 
-    /// Where the log ends, once there was no next frame.
+    /// The end of the WAL. Valid after `next_frame` returned `None`.
     pub fn end(&self) -> LogEnd {
         self.scanner.end()
     }
 
-    /// What the next start will cut off at the end.
+    /// The torn tail that the next start will discard.
     pub fn cut(&self) -> Option<&CutTail> {
         self.scanner.cut()
     }
 }
 
-/// The batches of a log, one by one.
+/// A cursor over WAL batches.
 pub struct Batches {
     replay: Replay<SegmentReader>,
 }
@@ -145,12 +145,12 @@ impl Batches {
     /// The next batch; `None` at the end.
     pub fn next_batch(&mut self) -> Result<Option<Batch>, DiskError> {
         let batch = self.replay.next_batch()?;
-        // Nobody wants to know where they were.
+        // Frame positions are not needed offline.
         drop(self.replay.take_places());
         Ok(batch)
     }
 
-    /// Bytes read and bytes in all, for a progress bar.
+    /// Bytes read and total bytes.
     pub fn progress(&self) -> (u64, u64) {
         self.replay.progress()
     }
@@ -173,8 +173,8 @@ impl Snapshot {
         &self.bytes.name
     }
 
-    /// Passes all entries to `visit`, run by run, each by key; between blocks the number of bytes
-    /// that are behind to `progress`.
+    /// Calls `visit` for every entry, run by run in key order, and `progress` with the byte offset
+    /// after each block.
     pub fn entries(
         &self,
         mut visit: impl FnMut(Settled),
@@ -228,7 +228,7 @@ impl SnapshotBytes for SnapshotFile {
     }
 }
 
-/// Keeps stores away from the directory, and lets others look at it.
+/// Takes a shared lock, which excludes stores but not other readers.
 fn share_lock(path: &Path) -> Result<File, DiskError> {
     let failed = DiskError::directory(path, "opening the file LOCK in it");
     let mut file = File::open(path.join("LOCK")).map_err(&failed)?;
@@ -236,7 +236,7 @@ fn share_lock(path: &Path) -> Result<File, DiskError> {
         Ok(()) => Ok(file),
         Err(TryLockError::WouldBlock) => {
             let mut holder = String::new();
-            // Best effort: the pid is for the message alone.
+            // Best effort: the pid is only for the error message.
             let _ = (&mut file).take(32).read_to_string(&mut holder);
             Err(DiskError::Locked { path: path.to_owned(), pid: holder.trim().parse().ok() })
         }

@@ -1,5 +1,5 @@
-//! A data directory without a running store: [`Filling`] makes one from what comes from elsewhere,
-//! [`IdleDirectory`] looks into one.
+//! Offline access to a data directory: [`DirectoryBuilder`] creates one from imported data and
+//! [`IdleDirectory`] reads one.
 
 mod filling;
 mod looking;

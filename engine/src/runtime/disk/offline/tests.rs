@@ -1,4 +1,4 @@
-//! What is filled in is what a start reads, and looking changes nothing.
+//! Tests of the offline builder and reader.
 
 use super::filling::{IN_FLIGHT_MAX, TERM};
 use super::{Filling, IdleDirectory};
@@ -24,7 +24,7 @@ fn what_was_filled_in_is_what_a_start_reads() {
     let mut expected = Vec::new();
     filling.control(Control::LeaseGrant { id: 7, ttl: 60 }).unwrap();
     expected.push(Item::Control(Control::LeaseGrant { id: 7, ttl: 60 }));
-    // Gaps, several batches, and more of them than may be in flight.
+    // Revision gaps, and more batches than may be in flight.
     for number in 0..40 {
         let effect = effect(2 + number * 3, 300 << 10);
         expected.push(Item::Effect(effect.clone()));

@@ -1,4 +1,4 @@
-//! A snapshot that is being written: a file under a temporary name, until it is complete.
+//! Writes a snapshot under a temporary name and renames it when complete.
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -13,7 +13,7 @@ use super::folder::SnapshotFolder;
 use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::snapshot::{Encoder, End, Header, Slice, SnapshotError};
 
-/// Bytes written, or read back, at once.
+/// Size of each write and verification read.
 pub(super) const IO_BYTES: usize = 1 << 20;
 
 /// An unfinished snapshot. Dropping it removes its file.
@@ -48,7 +48,7 @@ impl Draft {
         })
     }
 
-    /// Adds a slice; `run` is the shard that entries come from. Gives the bytes written so far.
+    /// Adds a slice from shard `run`. Returns the bytes written so far.
     pub fn add(&mut self, run: u32, slice: Slice) -> io::Result<u64> {
         match slice {
             Slice::Entries(chunk) => {
@@ -80,8 +80,8 @@ impl Draft {
         Ok(())
     }
 
-    /// Writes the rest and makes the file durable, under its name. The log must be durable up to
-    /// `end`. With a cluster's id in the header, `membership` is who was a member where it begins.
+    /// Writes the remainder, syncs the file and gives it its final name. The WAL must be durable up
+    /// to `end`. A cluster snapshot also records the `membership` at its first index.
     pub fn complete(
         mut self,
         end: End,
@@ -107,12 +107,12 @@ impl Draft {
 
 impl Drop for Draft {
     fn drop(&mut self) {
-        // After completion it has another name; and the next start removes what stays.
+        // Does nothing after completion. The next start removes any leftover.
         let _ = fs::remove_file(&self.path);
     }
 }
 
-/// Reads a snapshot back from the disk and checks every byte of it, piece by piece.
+/// Rereads a snapshot and verifies every block, one extent at a time.
 pub(crate) struct Verification {
     file: Arc<SnapshotFile>,
     extents: std::vec::IntoIter<Extent>,
@@ -125,7 +125,7 @@ impl Verification {
         Verification { file, extents: extents.into_iter(), buffer: AlignedBuffer::default() }
     }
 
-    /// Checks the next piece; how many bytes it has. `None` when everything was checked.
+    /// Verifies the next extent and returns its size; `None` when done.
     pub(crate) fn next(&mut self) -> Result<Option<u64>, SnapshotError> {
         let Some(extent) = self.extents.next() else { return Ok(None) };
         self.file.read_extent(&extent, &mut self.buffer)?;

@@ -1,4 +1,4 @@
-//! One snapshot file that is complete.
+//! A complete snapshot file.
 
 use std::fs::{File, OpenOptions};
 use std::io;
@@ -12,19 +12,19 @@ use crate::runtime::disk::lookup::Base;
 use crate::snapshot::policy::Kept;
 use crate::snapshot::{Layout, Owner, SnapshotBytes, SnapshotError};
 
-/// A snapshot that can be read. Its file may be deleted meanwhile.
+/// An open snapshot. It stays readable after its file is deleted.
 #[derive(Debug)]
 pub struct SnapshotFile {
     path: PathBuf,
     length: u64,
-    /// Through the page cache, for single keys.
+    /// Buffered, for single-key lookups.
     file: File,
-    /// Past it, for reading everything once.
+    /// Direct I/O, for sequential reads.
     direct: Option<File>,
     layout: Layout,
 }
 
-/// A file whose outline is not known yet.
+/// A file whose layout has not been read yet.
 struct Unread<'a> {
     path: &'a PathBuf,
     length: u64,
@@ -94,7 +94,7 @@ impl SnapshotFile {
         Kept { index: self.layout.header.index, end: self.layout.footer.end.revision }
     }
 
-    /// Reads whole blocks at once, past the page cache where that can be.
+    /// Reads an extent, with direct I/O if available.
     pub(super) fn read_extent(
         &self,
         extent: &Extent,
@@ -111,7 +111,7 @@ impl SnapshotFile {
         })
     }
 
-    /// Cuts the blocks `numbers` into pieces of about `bytes` that are read at once.
+    /// Groups the blocks `numbers` into extents of about `bytes`.
     pub(super) fn extents(&self, numbers: std::ops::Range<usize>, bytes: u64) -> Vec<Extent> {
         let page = crate::snapshot::format::FILE_ALIGNMENT as u64;
         let mut extents: Vec<Extent> = Vec::new();
@@ -153,7 +153,7 @@ impl Base for SnapshotFile {
     }
 }
 
-/// Blocks that are read at once: from a page to a page.
+/// A page-aligned range of blocks that is read at once.
 #[derive(Debug, Clone)]
 pub(super) struct Extent {
     pub(super) start: u64,

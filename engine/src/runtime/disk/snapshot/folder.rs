@@ -1,4 +1,4 @@
-//! `member/snap`: which snapshots there are.
+//! The snapshot directory, `member/snap`.
 
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -21,14 +21,14 @@ pub struct SnapshotFolder {
     root: PathBuf,
     path: PathBuf,
     salt: u64,
-    /// Of which snapshots of other members are good, too; 0 for none.
+    /// Snapshots from other members of this cluster are accepted too; 0 if single-node.
     cluster_id: u64,
-    /// Whether its files can be read and written past the page cache.
+    /// Whether the file system supports direct I/O.
     direct: bool,
 }
 
 impl SnapshotFolder {
-    /// Makes the folder when it is missing, and removes what an interrupted write left.
+    /// Creates the directory if necessary and removes temporary files.
     pub(in crate::runtime::disk) fn open(
         root: &Path,
         salt: u64,
@@ -50,7 +50,7 @@ impl SnapshotFolder {
         Ok(SnapshotFolder { root: root.to_owned(), path, salt, cluster_id, direct })
     }
 
-    /// The indexes of all snapshots, the newest first.
+    /// The indexes of all snapshots, newest first.
     pub fn newest_first(&self) -> Result<Vec<u64>, DiskError> {
         let failed = DiskError::directory(&self.path, "listing its files");
         let mut indexes = Vec::new();
@@ -62,27 +62,27 @@ impl SnapshotFolder {
         Ok(indexes)
     }
 
-    /// Opens a snapshot: its outline is checked, its contents as they are read.
+    /// Opens a snapshot and verifies its layout. Blocks are verified as they are read.
     pub fn read(&self, index: u64) -> Result<SnapshotFile, SnapshotError> {
         SnapshotFile::open(self.file(index), self.owner(), index, self.direct)
     }
 
-    /// Begins to write a snapshot. Once there are snapshots, a program that knows none must not
-    /// open the directory: its log alone is no longer everything.
+    /// Starts a snapshot. First raises the directory format, because the WAL alone will no longer
+    /// hold the whole state.
     pub fn draft(&self, header: &Header) -> io::Result<Draft> {
         let format = if header.cluster_id == 0 { FORMAT_SNAPSHOTS } else { FORMAT_MEMBERS };
         raise_format(&self.root, self.salt, format)?;
         Draft::create(self.clone(), header)
     }
 
-    /// The index that a snapshot says it has, which has no name yet.
+    /// Reads the index from the header of a snapshot that has a temporary name.
     pub(super) fn index_of(&self, path: &Path) -> io::Result<u64> {
         let mut header = [0; HEADER_BYTES];
         File::open(path)?.read_exact(&mut header)?;
         Header::claimed_index(&header).ok_or_else(|| io::Error::other("it is no snapshot"))
     }
 
-    /// Whether the log beside the snapshots is that of a member with company.
+    /// Whether the data directory has the cluster member format.
     pub fn has_members(&self) -> bool {
         has_members(&self.root, self.salt)
     }
@@ -113,12 +113,12 @@ impl SnapshotFolder {
         Owner { salt: self.salt, cluster_id: self.cluster_id }
     }
 
-    /// The member has become one of a cluster.
+    /// Records that the member has become part of a cluster.
     pub fn set_cluster_id(&mut self, cluster_id: u64) {
         self.cluster_id = cluster_id;
     }
 
-    /// The cluster whose state snapshots that are taken here are; 0 for none.
+    /// The cluster id written into new snapshots; 0 if single-node.
     pub fn cluster_id(&self) -> u64 {
         self.cluster_id
     }

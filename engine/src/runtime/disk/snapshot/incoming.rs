@@ -1,4 +1,4 @@
-//! A snapshot of another member that was received completely: checked, and put in its place.
+//! Verifies and installs a fully received snapshot.
 
 use std::fs::{self, File};
 use std::io::{self, Seek, SeekFrom};
@@ -14,14 +14,14 @@ use super::partial::Partial;
 use crate::sequencer::LogEntry;
 use crate::snapshot::transfer::{ENTRY_HEADER_BYTES, EntryHeader, PROLOGUE_BYTES, Prologue};
 
-/// What was received.
+/// A fully received snapshot transfer.
 #[derive(Debug)]
 pub struct Incoming {
     file: Arc<File>,
     prologue: Prologue,
 }
 
-/// The entries of what was received, one after the other.
+/// A cursor over the log entries of a snapshot transfer.
 #[derive(Debug)]
 pub struct IncomingEntries {
     file: Arc<File>,
@@ -34,7 +34,7 @@ fn wrong(reason: &str) -> io::Error {
 }
 
 impl Incoming {
-    /// Looks at what was received; `None` when it is not complete.
+    /// Opens the transfer; `None` if it is incomplete.
     pub fn open(partial: &Partial) -> io::Result<Option<Incoming>> {
         let (Some((_, length)), Some(file)) = (partial.state(), partial.file()) else {
             return Ok(None);
@@ -52,8 +52,8 @@ impl Incoming {
         Ok(Some(Incoming { file: Arc::new(file.try_clone()?), prologue }))
     }
 
-    /// Checks the snapshot and gives it its name among the others, durably. It is not of any use
-    /// before the log says so.
+    /// Verifies the snapshot and durably adds it to the snapshot directory. It takes effect only
+    /// once the WAL refers to it.
     pub fn install_file(&self, folder: &SnapshotFolder) -> io::Result<Arc<SnapshotFile>> {
         let draft = folder.path().join("received.tmp");
         let mut output = File::create(&draft)?;
@@ -84,7 +84,7 @@ impl Incoming {
         }
     }
 
-    /// The entries behind the snapshot's beginning, up to its end.
+    /// The entries between the snapshot's first and last index.
     pub fn entries(&self) -> IncomingEntries {
         let next = PROLOGUE_BYTES as u64 + self.prologue.file_bytes;
         IncomingEntries {
@@ -96,7 +96,7 @@ impl Incoming {
 }
 
 impl IncomingEntries {
-    /// The next ones: none at the end.
+    /// Returns the next entries; empty at the end.
     pub fn next_bunch(&mut self, max_bytes: usize, max: usize) -> io::Result<Vec<LogEntry>> {
         let (mut bunch, mut bytes) = (Vec::new(), 0);
         while bytes < max_bytes
@@ -109,7 +109,7 @@ impl IncomingEntries {
         Ok(bunch)
     }
 
-    /// The next one; `None` at the end.
+    /// Returns the next entry; `None` at the end.
     pub fn next_entry(&mut self) -> io::Result<Option<LogEntry>> {
         if self.next >= self.end {
             return Ok(None);

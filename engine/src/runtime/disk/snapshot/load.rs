@@ -1,9 +1,8 @@
-//! A whole snapshot back into memory, on all processors.
+//! Loads a snapshot into memory on all CPUs.
 //!
-//! Each shard has a thread that puts keys into its indexes, in order. Blocks are read, checked and
-//! turned into records by threads of their own, several for each run when there are processors for
-//! them: they take its pieces in turns, so that the shard's thread gets them in order. At most two
-//! pieces of each wait.
+//! One thread per shard inserts keys in order. Reader threads, several per run if there are enough
+//! CPUs, read, verify and decode extents round-robin, so the shard's thread receives them in order.
+//! Each reader buffers at most two extents.
 
 use std::ops::Range;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
@@ -16,16 +15,16 @@ use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::shard::Shard;
 use crate::snapshot::SnapshotError;
 
-/// Bytes read at once.
+/// Read size.
 const EXTENT_BYTES: u64 = 1 << 20;
 
-/// Pieces that one reading thread has ready.
+/// Decoded extents that a reader thread may buffer.
 const PIECES_READY: usize = 2;
 
-/// Reading threads for each processor: one works while the other waits for the disk.
+/// Reader threads per CPU: one decodes while the other waits for the disk.
 const READERS_PER_PROCESSOR: usize = 2;
 
-/// Entries whose memory is fetched together.
+/// Entries that are prefetched together.
 const BUNCH: usize = 64;
 
 /// An entry with its key's [`hash`](placement::hash).
@@ -33,7 +32,7 @@ pub(super) type Hashed = (u64, Settled);
 
 type Piece = Result<Vec<Hashed>, SnapshotError>;
 
-/// Fills shards that are empty with what a snapshot holds, on about so many `processors`.
+/// Loads a snapshot into empty shards, using about `processors` CPUs.
 pub fn load(
     file: &SnapshotFile,
     shards: &mut [Shard],
@@ -47,7 +46,7 @@ pub fn load(
             .enumerate()
             .map(|(number, shard)| {
                 let runs = file.layout().runs_of_shard(number, count);
-                // Runs of another number of shards hold keys of others, too.
+                // With a different shard count, runs also contain keys of other shards.
                 let all = file.layout().header.runs as usize == count;
                 let mine = move |hash| all || placement::shard_of(hash, count) == number;
                 shard.reserve(file.layout().footer.records as usize / count);
@@ -102,7 +101,7 @@ fn restore(shard: &mut Shard, bunch: &mut Vec<Hashed>) {
     }
 }
 
-/// Reads pieces and sends their entries, until nobody wants them.
+/// Reads extents and sends their entries until the receiver is dropped.
 fn read(
     file: &SnapshotFile,
     extents: &[Extent],
@@ -160,7 +159,7 @@ impl Stream {
             if let Some(entry) = self.piece.next() {
                 return Ok(Some(entry));
             }
-            // The first reader without another piece is the one whose turn the last one would be.
+            // Readers take turns, so the first exhausted reader marks the end.
             let Ok(piece) = self.readers[self.turn].recv() else { return Ok(None) };
             self.piece = piece?.into_iter();
             self.turn = (self.turn + 1) % self.readers.len();
@@ -168,7 +167,7 @@ impl Stream {
     }
 }
 
-/// Passes the entries of all streams to `take`, by key.
+/// Merges the streams by key and passes each entry to `take`.
 fn merge(mut streams: Vec<Stream>, mut take: impl FnMut(Hashed)) -> Result<(), SnapshotError> {
     if let [only] = &mut streams[..] {
         while let Some(entry) = only.next()? {

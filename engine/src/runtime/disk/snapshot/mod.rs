@@ -1,7 +1,6 @@
-//! Snapshot files: `folder` knows which there are, `draft` writes one, `file` reads it and finds
-//! single keys in it, `partial` receives one,
-//! `incoming` and `outgoing` are what travels, `load` brings a whole one back into memory, on all cores; `thread` is where
-//! the writing happens.
+//! Snapshot files. `folder` lists them, `draft` writes one on `thread`, `file` reads one and looks
+//! up keys, and `load` loads one into memory. `outgoing` sends one to a peer, `partial` receives
+//! one and `incoming` installs it.
 
 mod draft;
 mod file;

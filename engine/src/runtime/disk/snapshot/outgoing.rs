@@ -1,4 +1,4 @@
-//! A snapshot on its way to another member: its file, and the entries behind its beginning.
+//! A snapshot transfer to a peer: the snapshot file and the log entries that it needs.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
@@ -15,20 +15,20 @@ use crate::runtime::disk::history::HistoryReader;
 use crate::snapshot::SnapshotBytes;
 use crate::snapshot::transfer::{PROLOGUE_BYTES, Prologue, entry_header};
 
-/// Bytes of entries read at once.
+/// Bytes of entries per read.
 const READ_BYTES: usize = 1 << 20;
 
-/// What is sent, as bytes that can be had from anywhere. The same snapshot gives the same bytes.
+/// The transfer as randomly readable bytes. The same snapshot always gives the same bytes.
 #[derive(Debug)]
 pub struct Outgoing {
     snapshot: Arc<SnapshotFile>,
     prologue: Prologue,
-    /// The entries; a file that has no name any more.
+    /// The entries, in an unlinked file.
     entries: File,
 }
 
 impl Outgoing {
-    /// Gets a snapshot ready, whose entries are in the log. Blocks as long as it takes to read those.
+    /// Prepares the transfer by copying the snapshot's entries from the WAL. Blocks.
     pub fn prepare(
         snapshot: Arc<SnapshotFile>,
         history: &HistoryReader,
@@ -56,7 +56,7 @@ impl Outgoing {
         Ok(Outgoing { snapshot, prologue, entries })
     }
 
-    /// The entry at which the state is, and what tells these bytes from others.
+    /// The snapshot's last index and its fingerprint.
     pub fn name(&self) -> (u64, u64) {
         let layout = self.snapshot.layout();
         (layout.footer.end.index, layout.fingerprint())
@@ -66,7 +66,7 @@ impl Outgoing {
         &self.snapshot
     }
 
-    /// At most `max_bytes` from `offset` on, and whether they are the last.
+    /// Reads up to `max_bytes` at `offset`, and returns whether that reached the end.
     pub fn read(&self, offset: u64, max_bytes: usize) -> io::Result<(Bytes, bool)> {
         let total = self.prologue.total_bytes().expect("of files that are there");
         let length = total.saturating_sub(offset).min(max_bytes as u64) as usize;

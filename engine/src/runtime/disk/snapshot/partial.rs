@@ -1,5 +1,5 @@
-//! A snapshot of another member that is being received: `receiving.part` has its bytes, `receiving`
-//! says what it is. A transfer goes on where it stopped, after a restart, too.
+//! A snapshot being received. `receiving.part` holds the bytes and `receiving` describes the
+//! snapshot. A transfer resumes where it stopped, even after a restart.
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -12,10 +12,10 @@ use super::folder::SnapshotFolder;
 
 const MAGIC: [u8; 8] = *b"MSTYPART";
 
-/// Bytes of the fixed part of what says what it is.
+/// Size of the fixed part of the descriptor.
 const FACTS_BYTES: usize = 36;
 
-/// What was received so far.
+/// A partially received snapshot.
 #[derive(Debug)]
 pub struct Partial {
     folder: SnapshotFolder,
@@ -25,7 +25,7 @@ pub struct Partial {
 }
 
 impl Partial {
-    /// Finds what an earlier run received.
+    /// Opens what an earlier run received.
     pub fn open(folder: &SnapshotFolder) -> io::Result<Partial> {
         let mut partial = Partial { folder: folder.clone(), snapshot: None, file: None, length: 0 };
         let facts = match fs::read(partial.facts()) {
@@ -42,12 +42,12 @@ impl Partial {
         Ok(partial)
     }
 
-    /// What is being received, and how many bytes of it are there.
+    /// The snapshot being received and the number of bytes stored.
     pub fn state(&self) -> Option<(Snapshot, u64)> {
         Some((self.snapshot.clone()?, self.length))
     }
 
-    /// Takes a part, durably. One at offset 0 begins another snapshot.
+    /// Durably stores a part. A part at offset 0 starts a new snapshot.
     pub fn write(&mut self, part: &SnapshotPart) -> io::Result<()> {
         let same = self.snapshot.as_ref() == Some(&part.snapshot);
         if part.offset == 0 && !(same && self.length == 0) {
@@ -67,7 +67,7 @@ impl Partial {
         self.file.as_ref()
     }
 
-    /// Forgets what was received.
+    /// Deletes the partial snapshot.
     pub fn clear(&mut self) -> io::Result<()> {
         (self.snapshot, self.file, self.length) = (None, None, 0);
         for path in [self.facts(), self.bytes()] {
@@ -159,7 +159,7 @@ mod tests {
         partial.write(&part(8, 4, b"two ")).unwrap();
         assert!(partial.write(&part(8, 9, b"a gap")).is_err());
         assert!(partial.write(&part(9, 8, b"another")).is_err());
-        // A start removes what was not completed, but not this.
+        // Opening the directory removes temporary files but not a partial transfer.
         let folder = opened.snapshots().unwrap();
         let mut partial = Partial::open(&folder).unwrap();
         assert_eq!(partial.state(), Some((snapshot(8), 8)));

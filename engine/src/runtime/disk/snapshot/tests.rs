@@ -1,4 +1,4 @@
-//! Snapshots on real files: written, loaded by any number of shards, damaged, interrupted.
+//! Tests of snapshot files: writing, loading with any shard count, damage and interruption.
 
 use std::fs;
 use std::os::unix::fs::FileExt;
@@ -144,7 +144,7 @@ fn what_was_not_completed_is_removed() {
     draft.add(0, Slice::Entries(chunk)).unwrap();
     assert!(temporary.exists());
     assert_eq!(folder.newest_first().unwrap(), [0; 0], "it does not count");
-    // A crash leaves it, an orderly end does not.
+    // Dropping a draft removes its file; a crash leaves it.
     let crashed = fs::read(&temporary).unwrap();
     drop(draft);
     assert!(!temporary.exists());

@@ -1,4 +1,4 @@
-//! The thread that writes snapshots: encoding and blocking writes stay off the cores.
+//! The snapshot thread, which keeps encoding and blocking writes off the executors.
 
 use std::future::poll_fn;
 use std::io;
@@ -12,13 +12,13 @@ use crate::runtime::local::AbortOnPanic;
 
 type Job<T> = Box<dyn FnOnce(&mut T) + Send>;
 
-/// A thread of low priority with something that it alone works on. Dropping it waits for its end.
+/// A low-priority thread that owns a `T`. Dropping it joins the thread.
 pub(crate) struct SnapshotThread<T> {
     jobs: Option<Sender<Job<T>>>,
     thread: Option<JoinHandle<()>>,
 }
 
-/// Where a job leaves what came of it.
+/// Holds a job's result.
 struct Slot<R> {
     result: Option<R>,
     waker: Option<Waker>,
@@ -29,7 +29,7 @@ impl<T: Send + 'static> SnapshotThread<T> {
         let (jobs, received) = channel::<Job<T>>();
         let thread = Builder::new().name("snapshot".to_owned()).spawn(move || {
             let _guard = AbortOnPanic;
-            // Whoever serves requests comes first.
+            // Request processing has priority.
             stand_back();
             while let Ok(job) = received.recv() {
                 job(&mut work);
@@ -38,7 +38,7 @@ impl<T: Send + 'static> SnapshotThread<T> {
         Ok(SnapshotThread { jobs: Some(jobs), thread: Some(thread) })
     }
 
-    /// Does something on the thread, behind what was asked before, and gives what came of it.
+    /// Runs `work` on the thread, after earlier jobs, and returns its result.
     pub(crate) async fn run<R: Send + 'static>(
         &self,
         work: impl FnOnce(&mut T) -> R + Send + 'static,
@@ -75,7 +75,7 @@ impl<T> Drop for SnapshotThread<T> {
     fn drop(&mut self) {
         self.jobs = None;
         if let Some(thread) = self.thread.take() {
-            // A panic there has ended the process.
+            // A panic on the thread aborts the process.
             let _ = thread.join();
         }
     }

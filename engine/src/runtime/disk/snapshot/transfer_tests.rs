@@ -1,4 +1,4 @@
-//! A member's state travels to another one, whatever stops it on the way.
+//! Tests of snapshot transfer and installation, with interruptions.
 
 use std::fs;
 use std::sync::Arc;
@@ -22,18 +22,18 @@ use crate::snapshot::{End, Header, Slice, SnapshotBytes};
 
 const RUNS: usize = 3;
 const CORES: usize = 2;
-/// Where the snapshot begins and ends, and the log.
+/// The snapshot's first and last index, and the log's last index.
 const BEGIN: u64 = 10;
 const END: u64 = 20;
 const LAST: u64 = 30;
-/// Of term 1, as all others but the first of term 2.
+/// The index of the membership change.
 const MEMBERSHIP: u64 = 15;
 
 fn members() -> Membership {
     Membership::of_voters(&[7, 8])
 }
 
-/// Every entry puts one key, but for one that changes the members.
+/// Every entry puts one key, except the membership change.
 fn entry(index: u64) -> LogEntry {
     let (kind, revision) = match index {
         MEMBERSHIP => (EntryKind::Membership, index as i64),
@@ -74,7 +74,7 @@ fn options() -> LogOptions {
     LogOptions { first_segment_bytes: 64 << 10, prefer_threads: false, ..LogOptions::default() }
 }
 
-/// A directory of a member of the cluster, and where its snapshots are.
+/// A member's data directory and snapshot directory.
 fn member(id: u64) -> (TestDirectory, SnapshotFolder) {
     let directory = TestDirectory::new();
     let opened = DataDirectory::open(&directory.0).unwrap();
@@ -99,7 +99,7 @@ fn start(
     Ok((log, restored))
 }
 
-/// The sender: its log, and a snapshot that is as fuzzy as can be.
+/// The sender, with its log and a maximally fuzzy snapshot.
 fn sender() -> (TestDirectory, Log, Outgoing) {
     let (directory, folder) = member(8);
     let mut partial = Partial::open(&folder).unwrap();
@@ -119,7 +119,7 @@ fn sender() -> (TestDirectory, Log, Outgoing) {
     };
     let mut draft = folder.draft(&header).unwrap();
     for run in 0..RUNS {
-        // One run was taken when everything had been written, another one at once.
+        // The runs were captured at different indexes between the snapshot's first and last.
         let upto = [BEGIN, BEGIN + 4, END][run];
         let mut newest: Vec<Record> = Vec::new();
         for record in (1..=upto).filter(|&index| index != MEMBERSHIP).map(record) {
@@ -144,7 +144,7 @@ fn announced(outgoing: &Outgoing) -> Snapshot {
     Snapshot { index, term: 1, fingerprint, membership: members() }
 }
 
-/// Receives everything, in parts of so many bytes, with a restart in the middle.
+/// Receives the transfer in parts of `part_bytes`, reopening it after each.
 fn receive(outgoing: &Outgoing, folder: &SnapshotFolder, part_bytes: usize) -> Partial {
     let mut partial = Partial::open(folder).unwrap();
     loop {
@@ -159,7 +159,7 @@ fn receive(outgoing: &Outgoing, folder: &SnapshotFolder, part_bytes: usize) -> P
     }
 }
 
-/// What lives, in order.
+/// The live records, by key.
 fn newest(state: &State) -> Vec<Record> {
     let mut records = Vec::new();
     for shard in &state.shards {
@@ -170,7 +170,7 @@ fn newest(state: &State) -> Vec<Record> {
     records
 }
 
-/// What should live after entry `index`.
+/// The expected live records after entry `index`.
 fn expected(index: u64) -> Vec<Record> {
     let mut records: Vec<Record> = Vec::new();
     for record in (1..=index).filter(|&index| index != MEMBERSHIP).map(record) {
@@ -221,14 +221,14 @@ fn a_changed_byte_is_refused() {
     }
 }
 
-/// Entries of an earlier time, the last of which others never had.
+/// Writes an old log whose tail diverges from the sender's.
 fn old_log(directory: &TestDirectory, partial: &mut Partial, last: u64) {
     let (mut log, _) = start(directory, 7, partial).unwrap();
     log.writer.append_hard_state(HardState { term: 1, vote: 8, commit: 0 }).unwrap();
     for index in 1..=last.min(5) {
         log.writer.append_entry(entry(index)).unwrap();
     }
-    // Not what the others have, and in its place before that something that nobody has any more.
+    // Divergent entries, written twice so that the log also contains overwritten ones.
     for term in [2, 3] {
         for index in 6..=last {
             let payload = encode(&batch(index, 10)).payload.into();
@@ -273,9 +273,9 @@ fn check_installed_with(directory: &TestDirectory, partial: &mut Partial, promis
 #[test]
 fn an_installation_that_was_interrupted_is_brought_to_its_end() {
     let (_sender, _log, outgoing) = sender();
-    // The log ends before the snapshot, within it, and behind it with what nobody else has.
+    // The log ends before the snapshot, within it, or after it with divergent entries.
     for last in [3, BEGIN, END - 2, END + 4] {
-        // Nothing of the log was written yet; its new beginning; some of the entries; all.
+        // Stages: WAL untouched; restart frame written; some entries copied; all entries copied.
         for stage in 0..4 {
             let (directory, folder) = member(7);
             let mut partial = Partial::open(&folder).unwrap();
@@ -302,7 +302,7 @@ fn an_installation_that_was_interrupted_is_brought_to_its_end() {
     }
 }
 
-/// Before the snapshot, and between its beginning and its end, of which it brings copies.
+/// Covers damage before the snapshot and between its first and last index.
 #[test]
 fn what_is_damaged_before_a_snapshot_ends_does_not_matter_behind_it() {
     for damaged in [6, END - 3] {
@@ -348,7 +348,7 @@ fn damage_and_install(damaged: u64) {
     assert!(name.is_some_and(|name| name.ends_with("000000000000000a.snap")));
 }
 
-/// Bytes that never reached the disk, in a file that is as long as if they had.
+/// After a crash the file can have its full length but contain zeros.
 #[test]
 fn what_was_received_in_part_keeps_nobody_from_starting() {
     let (_sender, _log, outgoing) = sender();
@@ -368,7 +368,7 @@ fn what_was_received_in_part_keeps_nobody_from_starting() {
 fn a_member_that_is_to_be_alone_goes_on_with_all_that_its_log_holds() {
     let (directory, log, _) = sender();
     drop(log);
-    // Nothing of this was known to be committed.
+    // None of the entries is known to be committed.
     for _ in 0..2 {
         let opened = DataDirectory::open(&directory.0).unwrap();
         drop(force_alone(opened, &identity(8), options()).unwrap());

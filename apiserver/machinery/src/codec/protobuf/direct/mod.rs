@@ -1,9 +1,10 @@
-//! Stored JSON to a message without a tree in between: what kubelets and controllers read all day.
+//! Transcodes stored JSON to protobuf without building a tree: the fast path for kubelets and
+//! controllers.
 //!
-//! JSON has the fields of a structure in the order of their names and protobuf in that of their numbers,
-//! behind the length of the whole. So each field is written where there is room, and noted as a
-//! [`Piece`]; when the structure has ended its pieces are copied together. What is rare is not done here:
-//! then there is no result, and the [encoder](super::encode) of trees has to do it.
+//! JSON orders fields by name; protobuf orders them by number, after the total length. Each field
+//! is therefore appended to a buffer and recorded as a [`Piece`], and the pieces are copied
+//! together when their struct ends. Unusual input yields no result, and the caller falls back to
+//! the [tree encoder](super::encode).
 
 mod plan;
 mod stencil;
@@ -25,16 +26,16 @@ use crate::codec::limits::DEPTH;
 use crate::schema::timestamp::Precision;
 use crate::schema::{FieldKind, Schema, TypeId};
 
-/// Room for the tag and the length of a message, which are known after it.
+/// Space reserved for a message's tag and length, which are known only after it is written.
 const HEAD_BYTES: usize = 16;
 
-/// The message of a built-in type for an object in JSON that has the normal form: kube-apiserver's, which is
-/// also that of stored objects. `None` when it holds something unusual.
+/// Transcodes a normalized object of a built-in type, as stored objects are. `None` if it contains
+/// anything unusual.
 pub fn transcode(type_id: TypeId, json: &[u8]) -> Option<Vec<u8>> {
     Transcoder::run(type_id, json, None)
 }
 
-/// Part of a message that is being made.
+/// One encoded field of an unfinished message.
 #[derive(Debug, Clone, Copy)]
 struct Piece {
     step: u16,
@@ -44,12 +45,12 @@ struct Piece {
 
 struct Transcoder<'a> {
     json: Parser<'a>,
-    /// Pieces, and messages made of pieces, behind each other.
+    /// Pieces and assembled messages, in the order written.
     out: Vec<u8>,
-    /// Those of the structures that have not ended yet, the outermost first.
+    /// The pieces of all open structs, outermost first.
     pieces: Vec<Piece>,
     depth: usize,
-    /// Where values lie, if this is to become a stencil.
+    /// Receives the positions of values when an encoding template is being built.
     holes: Option<&'a mut Vec<Hole>>,
 }
 
@@ -77,7 +78,7 @@ impl Transcoder<'_> {
         }
     }
 
-    /// Writes the message of a structure and tells where it lies, behind room for its head.
+    /// Writes the message of a struct after space for its header, and returns its range.
     fn structure(&mut self, id: TypeId) -> Option<Range<usize>> {
         self.depth += 1;
         if self.depth > DEPTH {
@@ -157,7 +158,7 @@ impl Transcoder<'_> {
         Some(())
     }
 
-    /// A value without parts, its tag before it.
+    /// Writes a scalar with its tag.
     fn scalar(&mut self, kind: &FieldKind, number: u32) -> Option<()> {
         let (out, start) = (&mut self.out, self.json.behind().len());
         match kind {
@@ -193,7 +194,7 @@ impl Transcoder<'_> {
                 wire::put_bytes(&mut self.out, special::STRING_VALUE, text.as_bytes());
                 self.close_in_place(number, start);
             }
-            // What was written by this server is as it would write it again.
+            // Compact JSON is already in the form that the tree encoder would write.
             FieldKind::Any => match self.json.skip()? {
                 Skipped { json, is_compact: true } => self.wrapped(number, special::ONLY, json),
                 _ => return None,
@@ -222,7 +223,7 @@ impl Transcoder<'_> {
         self.out.len()
     }
 
-    /// Puts the head of a message into the room before it; gives where it begins.
+    /// Writes a message's header into the space before it, and returns the header's offset.
     fn close(&mut self, number: u32, message: Range<usize>) -> usize {
         let head = wire::Short::head(number, message.len());
         let start = message.start - head.bytes().len();
@@ -230,7 +231,7 @@ impl Transcoder<'_> {
         start
     }
 
-    /// The same for what stands among other bytes: there the room must go.
+    /// Like `close`, but also removes the unused space, for a message between other bytes.
     fn close_in_place(&mut self, number: u32, start: usize) {
         let begins = self.close(number, start..self.out.len());
         self.out.drain(start - HEAD_BYTES..begins);
@@ -275,7 +276,7 @@ impl Transcoder<'_> {
         }
     }
 
-    /// How many bytes steps will take, whose first piece would be `next`.
+    /// The encoded length of these steps, whose first piece is `next`.
     fn length(&self, plan: &Plan, steps: Range<usize>, mut next: usize) -> usize {
         let (mut length, mut step) = (0, steps.start);
         while step < steps.end {

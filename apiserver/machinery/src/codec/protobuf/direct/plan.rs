@@ -1,5 +1,5 @@
-//! In which order the fields of a type are written and what stands for those that are absent, worked
-//! out once for each type.
+//! The field order of each type's message and the encoding of its absent fields, computed once per
+//! type.
 
 use std::ops::Range;
 use std::sync::OnceLock;
@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 use super::super::encode::{encode_absent, path};
 use crate::schema::{Field, Schema, TypeId};
 
-/// The place of a field that has no protobuf form.
+/// Marks a field that has no protobuf form.
 const NOWHERE: u16 = u16::MAX;
 
 /// How the message of one type is written.
@@ -19,9 +19,9 @@ pub(super) struct Plan {
 
 /// What comes next in a message.
 pub(super) enum Step {
-    /// A field; this is written when nobody set it.
+    /// A field, with the bytes written when it is absent.
     Field { absent: Box<[u8]> },
-    /// A message around the steps behind this one, up to `end`: JSON has their fields in the owner.
+    /// An embedded message around the following steps up to `end`. JSON inlines its fields.
     Inline { number: u32, end: usize },
 }
 
@@ -66,7 +66,7 @@ impl Plan {
         }
     }
 
-    /// The step of a field, given its place in the schema's table.
+    /// The step of a field, given its index in the schema table.
     pub(super) fn place(&self, field: usize) -> Option<u16> {
         self.places.get(field).copied().filter(|place| *place != NOWHERE)
     }

@@ -1,8 +1,8 @@
-//! Objects that look alike. The Leases of all nodes differ in nothing but names and times, of a few
-//! lengths: the message of one, with the values of another put in, is the other one's.
+//! Encoding templates for similar objects. Node Leases differ only in names and times of a few
+//! lengths, so one Lease's message with another's values copied in is the other's message.
 //!
-//! Every byte of an object is either compared with the stencil's or read as the value of a hole, so the
-//! outcome is the same as without stencils, whoever has written what.
+//! Every input byte is either compared with the template or read as the value of a hole, so the
+//! result always equals that of [`transcode`].
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -14,14 +14,14 @@ use crate::codec::limits::{STENCIL_BYTES, STENCILS};
 use crate::schema::timestamp::Precision;
 use crate::schema::{FieldKind, TypeId};
 
-/// Objects that fit no stencil for each that becomes one: where no two are alike, little is wasted.
+/// One in this many misses becomes a template, which bounds the waste when no objects are alike.
 const MISSES_PER_STENCIL: u64 = 8;
 
-/// Transcodes objects of one type, and keeps some as stencils for others.
+/// Transcodes objects of one type and keeps some of them as templates.
 #[derive(Debug)]
 pub struct Stencils {
     type_id: TypeId,
-    /// The one that was used last comes first.
+    /// Most recently used first.
     known: VecDeque<Stencil>,
     misses: u64,
 }
@@ -34,7 +34,7 @@ struct Stencil {
     holes: Vec<Hole>,
 }
 
-/// A value that may be another one of the same length.
+/// A value that can be replaced by another of the same length.
 #[derive(Debug)]
 pub(super) struct Hole {
     filling: Filling,
@@ -48,12 +48,13 @@ pub(super) struct Hole {
 enum Filling {
     Text,
     Time(Precision),
-    /// An object that is JSON in the message, too.
+    /// An object that stays JSON inside the message.
     Object,
 }
 
 impl Filling {
-    /// Lets `take` have what stands for `json` in a message; `None` unless that is plain to see.
+    /// Passes the protobuf encoding of `json` to `take`; `None` if it has escapes or is otherwise
+    /// unusual.
     fn read<T>(self, json: &[u8], take: impl FnOnce(&[u8]) -> T) -> Option<T> {
         let is_plain = |byte: &u8| matches!(byte, b' '..=b'~') && !matches!(byte, b'"' | b'\\');
         match self {
@@ -71,7 +72,7 @@ impl Filling {
 }
 
 impl Hole {
-    /// For the value that `read` ends with, from `start` on, and that was written up to `end`.
+    /// The hole for the value at `read[start..]`, whose encoding ends at `end`.
     pub(super) fn of(kind: &FieldKind, read: &[u8], start: usize, end: usize) -> Option<Hole> {
         let unquoted = start + 1..read.len() - 1;
         let (filling, json) = match kind {
@@ -85,7 +86,7 @@ impl Hole {
         (length > 0).then_some(Hole { filling, json, message: end - length..end })
     }
 
-    /// Goes along if it lies among bytes that move.
+    /// Adjusts the hole if it is inside a range of bytes that moves.
     pub(super) fn follow(&mut self, from: Range<usize>, to: usize) {
         if from.contains(&self.message.start) {
             let start = self.message.start - from.start + to;
@@ -101,7 +102,7 @@ impl Stencil {
         Some(Stencil { json: json.to_vec(), message, holes })
     }
 
-    /// The message of an object that differs in the holes alone.
+    /// The message of an object that differs from the template only in its holes.
     fn fill(&self, json: &[u8]) -> Option<Vec<u8>> {
         if json.len() != self.json.len() {
             return None;
@@ -127,7 +128,7 @@ impl Stencils {
         Stencils { type_id, known: VecDeque::new(), misses: 0 }
     }
 
-    /// What [`transcode`] gives.
+    /// Returns the same as [`transcode`].
     pub fn transcode(&mut self, json: &[u8]) -> Option<Vec<u8>> {
         let fill = |(place, known): (usize, &Stencil)| Some((place, known.fill(json)?));
         if let Some((place, message)) = self.known.iter().enumerate().find_map(fill) {
@@ -157,7 +158,7 @@ mod tests {
         Schema::builtin().type_named("io.k8s.api.coordination.v1.Lease").unwrap()
     }
 
-    /// With a kubelet's owner, whose uid is in `managedFields`, too.
+    /// A kubelet's Lease, with an owner whose uid also appears in `managedFields`.
     fn lease(name: &str, micros: u32) -> Vec<u8> {
         let (uid, time) = (format!("{micros:036}"), "2026-01-02T03:04:05Z");
         let lease = json!({

@@ -1,4 +1,4 @@
-//! Against the encoder of trees: the same bytes, or none.
+//! The transcoder yields the same bytes as the tree encoder, or nothing.
 
 use std::fs;
 
@@ -22,7 +22,7 @@ fn type_of(object: &Value) -> Option<TypeId> {
     })
 }
 
-/// Whether an object could be written; panics if it was written otherwise than as a tree.
+/// Whether an object can be transcoded. Panics if the result differs from the tree encoder's.
 fn is_written(type_id: TypeId, object: &Value) -> bool {
     let stored = value::encode(&into_object(object.clone()));
     let Some(message) = transcode(type_id, &stored) else { return false };

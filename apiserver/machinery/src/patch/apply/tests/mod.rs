@@ -1,5 +1,5 @@
-//! Tests of server-side apply on a small schema: `scenarios` and `refusals` by hand,
-//! `properties` at random.
+//! Tests of server-side apply on a small schema: fixed cases in `scenarios` and `refusals`, random
+//! ones in `properties`.
 
 mod properties;
 mod refusals;
@@ -63,7 +63,7 @@ fn schema() -> Schema {
     ])
 }
 
-/// A server of one object, enough to run scenarios.
+/// A minimal server that holds one object.
 struct World {
     schema: Schema,
     object: Option<Map>,

@@ -5,8 +5,8 @@ use super::super::*;
 use super::*;
 use crate::patch::merge;
 
-/// Configurations over few names, so that managers meet. Without empty containers: these are not
-/// stored, so that saying them again is a change again.
+/// Configurations over few names, so that managers overlap. Empty containers are excluded: they are
+/// not stored, so reapplying them is always a change.
 fn configurations() -> impl Strategy<Value = Value> {
     let map = || prop::collection::btree_map("[ab]", "[xy]", 1..3);
     let items = prop::collection::btree_map("[ab]", prop::option::of("[xy]"), 1..3);
@@ -65,7 +65,7 @@ fn leave_out_empty(value: &mut Value) {
     }
 }
 
-/// Documents of words that mean something, in places where they may not.
+/// Documents with meaningful field names at arbitrary positions.
 fn garbage() -> impl Strategy<Value = Value> {
     let leaf = prop_oneof![
         Just(Value::Null),

@@ -1,11 +1,11 @@
-//! The cases of h2spec for servers, by its sections and names.
+//! h2spec's server test cases, with its section numbers.
 
 use super::*;
 
-/// What one side does.
+/// An action of one side.
 pub(super) enum Step {
     Client(Vec<u8>),
-    /// The server ends its answer to the client's request.
+    /// The server completes its response on this stream.
     Answer(u32),
 }
 use Step::{Answer, Client};

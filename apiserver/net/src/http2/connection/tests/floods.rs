@@ -1,8 +1,8 @@
-//! What a client may not do too often.
+//! Flood limits.
 
 use super::*;
 
-/// Sends a frame until the connection has enough; how often that was, and the code.
+/// Sends frames until the connection fails; returns their count and the error.
 fn flood(connection: &mut Connection, mut next: impl FnMut(u32) -> Vec<u8>) -> (u32, String) {
     for at in 0..1_000_000 {
         let events = receive(connection, &next(at));
@@ -35,7 +35,7 @@ fn frames_that_bring_nothing_are_limited() {
 
 #[test]
 fn short_messages_are_no_flood() {
-    // As LeaseKeepAlive has them.
+    // The size of a LeaseKeepAlive request.
     let message = [0, 0, 0, 0, 3, 8, 0x80, 1];
     let mut connection = connected();
     receive(&mut connection, &post(1));
@@ -51,7 +51,7 @@ fn short_messages_are_no_flood() {
             connection.output().take();
         }
     }
-    // Nor are they a way around the limit.
+    // Short messages do not bypass the limit.
     for (name, frames) in [
         ("without anything in them", vec![&[0; 5][..]]),
         ("a byte at a time", message.chunks(1).collect()),
@@ -67,7 +67,7 @@ fn short_messages_are_no_flood() {
 
 #[test]
 fn resets_are_limited_until_the_allowance_is_renewed() {
-    // CVE-2023-44487: begin and reset.
+    // CVE-2023-44487: rapid reset.
     let rapid = |at: u32| {
         let id = 2 * at + 1;
         [get(id), frame(kind::RST_STREAM, 0, id, &[0, 0, 0, 8])].concat()
@@ -75,7 +75,7 @@ fn resets_are_limited_until_the_allowance_is_renewed() {
     let mut connection = connected();
     let (count, fault) = flood(&mut connection, rapid);
     assert_eq!((count, fault.as_str()), (limits::RESETS, "fault ENHANCE_YOUR_CALM"));
-    // CVE-2019-9514: make the server reset.
+    // CVE-2019-9514: reset flood.
     let malformed = |at: u32| frame(kind::HEADERS, WHOLE, 2 * at + 1, &[0x82]);
     let (count, fault) = flood(&mut connected(), malformed);
     assert_eq!((count, fault.as_str()), (limits::RESETS, "fault ENHANCE_YOUR_CALM"));
@@ -115,7 +115,7 @@ fn slow_frames_are_cut_off() {
         assert_eq!(fault.code, ErrorCode::ENHANCE_YOUR_CALM, "{name}");
         assert_eq!(sent(&mut connection), ["GOAWAY 0 ENHANCE_YOUR_CALM"], "{name}");
     }
-    // Who gets on may go on for ever.
+    // A client that makes progress is never cut off.
     let mut connection = connected();
     for at in 0..100 {
         let bytes = get(2 * at + 1);
@@ -156,7 +156,7 @@ fn useful_work_earns_an_allowance() {
 
 #[test]
 fn header_blocks_are_limited() {
-    // CVE-2024-27316, and CVE-2019-9516 (no names) among them.
+    // CVE-2024-27316, which includes CVE-2019-9516 (empty names).
     let mut connection = connected();
     receive(&mut connection, &frame(kind::HEADERS, 0, 1, GET));
     let (count, fault) = flood(&mut connection, |_| frame(kind::CONTINUATION, 0, 1, &[]));

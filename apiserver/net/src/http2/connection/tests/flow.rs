@@ -1,4 +1,4 @@
-//! Windows of both directions.
+//! Flow control in both directions.
 
 use super::*;
 
@@ -35,7 +35,7 @@ fn streams_take_turns_in_the_connections_window() {
         sent(&mut connection);
         connection.send_data(key, bytes(50_000), true);
     }
-    // The first took what there was while it was alone.
+    // The first stream used most of the window before the second opened.
     assert_eq!(sent(&mut connection), ["DATA 3 flags 0, 15535 bytes",]);
     receive(&mut connection, &window_update(0, 100_000));
     connection.send_pending();
@@ -60,7 +60,7 @@ fn who_takes_no_answers_begins_no_streams() {
     sent(&mut connection);
     assert!(receive(&mut connection, &get(next)).is_empty());
     assert_eq!(sent(&mut connection), [format!("RST_STREAM {next} REFUSED_STREAM")]);
-    // What it asks for at last still comes, and then there is room for another.
+    // A late window update still releases data, and a reset frees capacity for a new stream.
     receive(&mut connection, &window_update(1, 10));
     connection.send_pending();
     assert_eq!(sent(&mut connection), ["DATA 1 flags 0, 10 bytes"]);
@@ -84,7 +84,7 @@ fn trailers_need_no_window() {
     sent(&mut connection);
     connection.send_trailers(key, HeaderMap::new());
     assert_eq!(sent(&mut connection), ["HEADERS 1 flags 5, 0 bytes"]);
-    // With data before them they wait, and come after it.
+    // Trailers wait behind queued data.
     receive(&mut connection, &get(3));
     let key = answer(&mut connection, 3, false);
     sent(&mut connection);
@@ -216,7 +216,7 @@ fn answers_that_are_not_taken_are_dropped_after_a_while() {
     let mut dropped = Vec::new();
     for check in 1..=limits::STALLED_CHECKS + 1 {
         assert!(dropped.is_empty(), "at check {check}");
-        // One takes enough each time, the others nothing.
+        // Stream 5 reads enough in each interval; the others read nothing.
         let taken = ANSWER as u32 / 60;
         let windows = [window_update(5, taken), window_update(0, taken)].concat();
         receive(&mut connection, &windows);
@@ -228,7 +228,7 @@ fn answers_that_are_not_taken_are_dropped_after_a_while() {
     assert_eq!(sent(&mut connection), ["RST_STREAM 1 ENHANCE_YOUR_CALM"]);
     assert!(connection.needs_checks());
 
-    // A little may wait for ever.
+    // A small response may wait indefinitely.
     let mut connection = connected();
     receive(&mut connection, &setting(4, 0));
     receive(&mut connection, &get(1));
@@ -262,7 +262,7 @@ fn a_whole_answer_is_sent_as_its_parts_would_be() {
     let frames = |window: u32, send: &dyn Fn(&mut Connection, StreamKey)| {
         let mut connection = connected();
         receive(&mut connection, &setting(4, window));
-        // The last ones find the connection's window used up.
+        // The last streams find the connection window exhausted.
         for id in [1, 3, 5, 7, 9] {
             receive(&mut connection, &get(id));
             let key = answer(&mut connection, id, false);
@@ -286,7 +286,7 @@ fn a_whole_answer_is_sent_as_its_parts_would_be() {
     }
 }
 
-/// Two answers that have begun, on a connection whose streams have windows of so many bytes.
+/// Two started responses on a connection whose stream windows have `window` bytes.
 fn two_answers(window: u32) -> (Connection, [StreamKey; 2]) {
     let mut connection = connected();
     receive(&mut connection, &setting(4, window));

@@ -1,16 +1,16 @@
-//! The cases of h2spec that are about messages (RFC 9113, section 8), and the connection's end.
+//! h2spec's cases on HTTP messages (RFC 9113, section 8), and graceful shutdown.
 
 use super::conformance::Step::Client;
 use super::conformance::{MALFORMED, Step, check, whole};
 use super::*;
 
-/// GET with these bytes after its pseudo-header fields.
+/// A GET with `fields` after its pseudo-header fields.
 fn get_with(fields: &[u8]) -> Vec<Step> {
     let block = [GET, fields].concat();
     vec![Client(frame(kind::HEADERS, WHOLE, 1, &block))]
 }
 
-/// A literal field that is not put into the table.
+/// A literal field without indexing.
 fn field(name: &str, value: &str) -> Vec<u8> {
     let mut block = vec![0, name.len() as u8];
     block.extend_from_slice(name.as_bytes());

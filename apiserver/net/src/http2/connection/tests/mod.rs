@@ -1,4 +1,4 @@
-//! Bytes in, events and frames out: the cases of h2spec, flow control, floods, arbitrary bytes.
+//! Tests of the connection state machine: h2spec's cases, flow control, floods and arbitrary input.
 
 mod conformance;
 mod floods;
@@ -14,13 +14,13 @@ use super::*;
 use crate::http2::PREFACE;
 use crate::http2::frame::{HEAD_BYTES, Head, flag, kind};
 
-/// GET / over http: the shortest request.
+/// `GET /` over http: the shortest request.
 pub(super) const GET: &[u8] = &[0x82, 0x86, 0x84];
-/// The same with POST.
+/// `POST /` over http.
 pub(super) const POST: &[u8] = &[0x83, 0x86, 0x84];
 pub(super) const WHOLE: u8 = flag::END_HEADERS | flag::END_STREAM;
 
-/// A frame of the client.
+/// Encodes a client frame.
 pub(super) fn frame(kind: u8, flags: u8, stream: u32, payload: &[u8]) -> Vec<u8> {
     let mut output = BytesMut::new();
     Head { length: payload.len(), kind, flags, stream }.write(&mut output);
@@ -46,7 +46,7 @@ pub(super) fn setting(id: u16, value: u32) -> Vec<u8> {
     frame(kind::SETTINGS, 0, 0, &payload)
 }
 
-/// A connection after both sides' settings.
+/// A connection that has exchanged SETTINGS.
 pub(super) fn connected() -> Connection {
     let mut connection = Connection::default();
     let mut hello = PREFACE.to_vec();
@@ -59,7 +59,7 @@ pub(super) fn connected() -> Connection {
     connection
 }
 
-/// What happens upon these bytes, in words.
+/// Feeds `input` to the connection and describes the events.
 pub(super) fn receive(connection: &mut Connection, mut input: &[u8]) -> Vec<String> {
     let mut events = Vec::new();
     loop {
@@ -91,7 +91,7 @@ fn words(connection: &mut Connection, event: Event) -> String {
     }
 }
 
-/// The frames that wait to be written, in words.
+/// Takes the queued output and describes its frames.
 pub(super) fn sent(connection: &mut Connection) -> Vec<String> {
     let mut output = BytesMut::from(&connection.output().take()[..]);
     let mut frames = Vec::new();
@@ -124,7 +124,7 @@ pub(super) fn find(connection: &Connection, id: u32) -> StreamKey {
     connection.streams.find(id).expect("the stream is open")
 }
 
-/// Answers 200, with a body to follow or without.
+/// Responds with 200; with `end`, without a body.
 pub(super) fn answer(connection: &mut Connection, id: u32, end: bool) -> StreamKey {
     let key = find(connection, id);
     let (mut head, ()) = Response::new(()).into_parts();

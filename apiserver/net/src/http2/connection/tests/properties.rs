@@ -1,10 +1,10 @@
-//! What holds whatever the client sends.
+//! Properties that hold for any input.
 
 use proptest::prelude::*;
 
 use super::*;
 
-/// Frames that are more often right than arbitrary bytes.
+/// Frames that are valid more often than random bytes would be.
 fn any_frame() -> impl Strategy<Value = Vec<u8>> {
     let stream = prop_oneof![Just(0u32), 1u32..12];
     let payload = prop_oneof![
@@ -19,7 +19,7 @@ fn any_frame() -> impl Strategy<Value = Vec<u8>> {
         .prop_map(|(kind, flags, stream, payload)| frame(kind, flags, stream, &payload))
 }
 
-/// Everything that comes of these pieces of input; each request is answered with some data.
+/// The events and output for these input chunks; each request gets a short response.
 fn run(pieces: &[&[u8]]) -> (Vec<String>, Vec<u8>) {
     let mut connection = Connection::default();
     let mut events = Vec::new();
