@@ -42,16 +42,16 @@ unsafe impl GlobalAlloc for Mimalloc {
     }
 
     // SAFETY: the caller guarantees that the block came from this allocator.
-    unsafe fn dealloc(&self, piece: *mut u8, _layout: Layout) {
+    unsafe fn dealloc(&self, block: *mut u8, _layout: Layout) {
         // SAFETY: `mi_free` accepts blocks from any mimalloc allocation function.
-        unsafe { mi::mi_free(piece.cast()) }
+        unsafe { mi::mi_free(block.cast()) }
     }
 
     // SAFETY: as in `dealloc`.
-    unsafe fn realloc(&self, piece: *mut u8, layout: Layout, bytes: usize) -> *mut u8 {
+    unsafe fn realloc(&self, block: *mut u8, layout: Layout, bytes: usize) -> *mut u8 {
         // SAFETY: as above. This function skips the alignment handling for word alignment by
         // itself.
-        unsafe { mi::mi_realloc_aligned(piece.cast(), bytes, layout.align()).cast() }
+        unsafe { mi::mi_realloc_aligned(block.cast(), bytes, layout.align()).cast() }
     }
 }
 
@@ -60,18 +60,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pieces_are_aligned_and_no_larger_than_their_class() {
+    fn blocks_are_aligned_and_no_larger_than_their_size_class() {
         for (bytes, align) in [(48, 8), (640, 8), (2560, 1), (4096, 4096)] {
             let layout = Layout::from_size_align(bytes, align).unwrap();
             // SAFETY: the layout has a non-zero size.
-            let mut pieces = [(); 64].map(|()| unsafe { Mimalloc.alloc(layout) });
-            pieces.sort_unstable();
-            let distances = pieces.windows(2).map(|two| two[1].addr() - two[0].addr());
+            let mut blocks = [(); 64].map(|()| unsafe { Mimalloc.alloc(layout) });
+            blocks.sort_unstable();
+            let distances = blocks.windows(2).map(|two| two[1].addr() - two[0].addr());
             assert_eq!(distances.min(), Some(bytes));
-            for piece in pieces {
-                assert!(piece.addr().is_multiple_of(align));
+            for block in blocks {
+                assert!(block.addr().is_multiple_of(align));
                 // SAFETY: the block came from this allocator with this layout.
-                unsafe { Mimalloc.dealloc(piece, layout) };
+                unsafe { Mimalloc.dealloc(block, layout) };
             }
         }
     }

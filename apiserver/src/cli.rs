@@ -59,12 +59,12 @@ impl Cli {
     /// Parses this process's command line, and exits if it is invalid.
     pub fn read() -> Command {
         let arguments: Vec<OsString> = std::env::args_os().collect();
-        read_quickly(&arguments).unwrap_or_else(|| {
-            Cli::try_read(arguments).unwrap_or_else(|error| error.exit()).asked()
+        parse_fast(&arguments).unwrap_or_else(|| {
+            Cli::try_read(arguments).unwrap_or_else(|error| error.exit()).into_command()
         })
     }
 
-    fn asked(self) -> Command {
+    fn into_command(self) -> Command {
         self.command.unwrap_or_else(|| Command::Serve(Box::new(self.serve)))
     }
 
@@ -74,34 +74,34 @@ impl Cli {
     ) -> Result<Cli, clap::Error> {
         let matches = Cli::full_command().try_get_matches_from(arguments)?;
         if let Some(("apiserver", given)) = matches.subcommand() {
-            refuse_idle(given)?;
+            reject_store_flags(given)?;
         }
         Cli::from_arg_matches(&matches)
     }
 
     /// All commands and flags, with environment variables attached to the store's flags.
     pub fn full_command() -> clap::Command {
-        let names = names_of_store();
+        let names = store_flag_names();
         etcd::with_environment(Cli::command(), &names).mut_subcommands(|command| {
             match command.get_name() {
-                "apiserver" => without_store(command, &names),
+                "apiserver" => hide_store_flags(command, &names),
                 _ => etcd::with_environment(command, &names),
             }
         })
     }
 }
 
-fn names_of_store() -> Vec<String> {
+fn store_flag_names() -> Vec<String> {
     let store = StoreFlags::augment_args(clap::Command::new("store"));
     store.get_arguments().filter_map(|one| one.get_long().map(str::to_owned)).collect()
 }
 
 /// Parses the flags of `serve` or `store` without building the other commands, which saves
 /// milliseconds at startup. Returns `None` for anything else, including errors and `--help`.
-fn read_quickly(arguments: &[OsString]) -> Option<Command> {
+fn parse_fast(arguments: &[OsString]) -> Option<Command> {
     fn flags<T: Args>(arguments: &[OsString]) -> Option<Box<T>> {
         let command = T::augment_args(clap::Command::new("mainstay"));
-        let command = etcd::with_environment(command, &names_of_store());
+        let command = etcd::with_environment(command, &store_flag_names());
         T::from_arg_matches(&command.try_get_matches_from(arguments).ok()?).ok().map(Box::new)
     }
     match arguments.get(1).and_then(|first| first.to_str()) {
@@ -112,26 +112,26 @@ fn read_quickly(arguments: &[OsString]) -> Option<Command> {
 }
 
 /// Hides the flags of the store and the etcd API, except those shared by all listeners.
-fn without_store(command: clap::Command, names: &[String]) -> clap::Command {
-    let is_idle =
-        |one: &str| !remote::OF_USE.contains(&one) && names.iter().any(|name| name == one);
+fn hide_store_flags(command: clap::Command, names: &[String]) -> clap::Command {
+    let is_store_only =
+        |one: &str| !remote::SHARED_FLAGS.contains(&one) && names.iter().any(|name| name == one);
     command.mut_args(|flag| match flag.get_long() {
-        Some(name) if is_idle(name) => flag.hide(true),
+        Some(name) if is_store_only(name) => flag.hide(true),
         _ => flag,
     })
 }
 
 /// Rejects store flags under `apiserver`, which has no store, instead of ignoring them.
-fn refuse_idle(given: &clap::ArgMatches) -> Result<(), clap::Error> {
+fn reject_store_flags(given: &clap::ArgMatches) -> Result<(), clap::Error> {
     let store = StoreFlags::augment_args(clap::Command::new("store"));
     for flag in store.get_arguments() {
-        let Some(name) = flag.get_long().filter(|name| !remote::OF_USE.contains(name)) else {
+        let Some(name) = flag.get_long().filter(|name| !remote::SHARED_FLAGS.contains(name)) else {
             continue;
         };
         if given.value_source(flag.get_id().as_str()) == Some(ValueSource::CommandLine) {
-            let why =
+            let message =
                 format!("--{name} is for a store, and `mainstay apiserver` has none of its own");
-            return Err(Cli::command().error(clap::error::ErrorKind::ArgumentConflict, why));
+            return Err(Cli::command().error(clap::error::ErrorKind::ArgumentConflict, message));
         }
     }
     Ok(())
@@ -326,7 +326,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_quick_reading_agrees_with_the_full_one_or_leaves_it_the_word() {
+    fn fast_parser_agrees_with_full_parser_or_declines() {
         for (line, is_quick) in [
             ("mainstay", true),
             ("mainstay --secure-port 1 --name store", true),
@@ -339,10 +339,10 @@ mod tests {
             ("mainstay apiserver --etcd-servers http://127.0.0.1:1", false),
         ] {
             let arguments: Vec<OsString> = line.split(' ').map(OsString::from).collect();
-            let quick = read_quickly(&arguments);
+            let quick = parse_fast(&arguments);
             assert_eq!(quick.is_some(), is_quick, "{line}");
             if let Some(quick) = quick {
-                let full = Cli::try_read(arguments).expect(line).asked();
+                let full = Cli::try_read(arguments).expect(line).into_command();
                 assert_eq!(format!("{quick:?}"), format!("{full:?}"), "{line}");
             }
         }

@@ -2,4 +2,8 @@
 
 pub mod allocator;
 pub mod cli;
+mod compat;
 pub mod serve;
+
+#[doc(hidden)]
+pub use crate::compat::root::*;

@@ -21,10 +21,10 @@ static ALLOCATOR: Recycling<Mimalloc> = unsafe { Recycling::new(Mimalloc) };
 // initialization: it makes one system call.
 #[unsafe(link_section = ".init_array.00100")]
 static BEFORE_THE_ALLOCATOR: extern "C" fn() = {
-    extern "C" fn put_off_huge_pages() {
+    extern "C" fn defer_huge_pages() {
         huge_pages::put_off();
     }
-    put_off_huge_pages
+    defer_huge_pages
 };
 
 fn main() -> ExitCode {

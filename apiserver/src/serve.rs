@@ -2,7 +2,7 @@
 
 mod access;
 mod cluster;
-mod outward;
+mod outbound;
 mod plan;
 mod ports;
 mod remote;
@@ -26,15 +26,15 @@ use mainstay_engine::runtime::{
 };
 use mainstay_etcd::alarm::Alarms;
 use mainstay_etcd::auto_compaction::Retention;
-use mainstay_etcd::{AuthOptions, Door, DoorOptions, auto_compaction, metrics};
+use mainstay_etcd::{AuthOptions, EtcdServer, EtcdServerOptions, auto_compaction, metrics};
 use mainstay_kube::controllers::names::Selected;
 use mainstay_kube::controllers::{ControllerOptions, names};
-use mainstay_kube::terms::Choices;
+use mainstay_kube::options::RegistryOptions;
 use mainstay_kube::{Kube, KubeOptions, admission, authn};
 use mainstay_machinery::gates::Gates;
-use mainstay_machinery::schema::{Choice, Schema};
+use mainstay_machinery::schema::{RuntimeConfig, Schema};
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
-use mainstay_net::listener::{Gate, PortError};
+use mainstay_net::listener::{ConnectionLimiter, PortError};
 use mainstay_net::log::LogLevel;
 use mainstay_net::peers::PeerNetworkError;
 use mainstay_net::pki::signing::Signer;
@@ -42,16 +42,16 @@ use mainstay_net::pki::{Pki, PkiError};
 use mainstay_net::tls::{Acceptor, TlsError};
 use mainstay_net::{Bounds, Server, held, listener, log, open_files, pki};
 use mainstay_resources::address_range::{AddressRangeError, ServiceRanges};
-use mainstay_resources::rules::security::refuse_privileged;
+use mainstay_resources::validation::security::refuse_privileged;
 use plan::Plan;
-use ports::{KubePort, Place, Serves};
+use ports::{Endpoint, KubePort, Serves};
 pub use remote::apiserver;
 use time::OffsetDateTime;
 
 use crate::cli::{EtcdFlags, ServeFlags, StoreFlags};
 
 /// How often generated certificates are checked. They are renewed a month before they expire.
-const RENEWAL_INTERVAL: Duration = Duration::from_secs(3600);
+const CERTIFICATE_CHECK_INTERVAL: Duration = Duration::from_secs(3600);
 
 /// Why the server could not start.
 #[derive(Debug, thiserror::Error)]
@@ -92,12 +92,12 @@ pub enum ServeError {
 
 /// What every core needs to start its listeners.
 #[derive(Clone)]
-struct Doors {
+struct CoreConfig {
     plan: Arc<Plan>,
     retention: Option<Retention>,
     etcd_bounds: Bounds,
     kubernetes_bounds: Bounds,
-    options: DoorOptions,
+    options: EtcdServerOptions,
     banner: Arc<Banner>,
 }
 
@@ -132,10 +132,10 @@ fn run(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Result<(), ServeE
     };
     flags.cluster.check().map_err(ServeError::Cluster)?;
     let retention = flags.etcd.retention().map_err(ServeError::Retention)?;
-    for (name, why) in flags.etcd.without_effect.reasons() {
-        log::write(LogLevel::Warn, format_args!("--{name} has no effect: {why}"));
+    for (name, reason) in flags.etcd.without_effect.reasons() {
+        log::write(LogLevel::Warn, format_args!("--{name} has no effect: {reason}"));
     }
-    warn_of_open_doors(flags);
+    warn_about_plaintext_listeners(flags);
     let options = Options {
         data_dir: flags.data_dir.clone(),
         cores: flags.cores,
@@ -151,10 +151,10 @@ fn run(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Result<(), ServeE
     // Lock the data directory before touching the certificates, which may belong to a running
     // server.
     let opened = runtime::open(&options).map_err(failed)?;
-    let company = cluster::company(flags, &opened)?;
-    let door = door_options(flags, company.is_some())?;
-    let opened = match company {
-        Some(company) => opened.with_company(company),
+    let cluster_config = cluster::cluster_config(flags, &opened)?;
+    let server = etcd_options(flags, cluster_config.is_some())?;
+    let opened = match cluster_config {
+        Some(cluster_config) => opened.with_cluster(cluster_config),
         None => opened,
     };
     let encrypted = all_urls(flags).any(|url| url.tls);
@@ -163,25 +163,25 @@ fn run(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Result<(), ServeE
     if let Some(flags) = kubernetes {
         choose_api(flags)?;
     }
-    let recovered = if door.election.is_none() && !opened.has_data().map_err(failed)? {
-        begin_alone(opened, &plan, failed)?
+    let recovered = if server.election.is_none() && !opened.has_data().map_err(failed)? {
+        first_start_standalone(opened, &plan, failed)?
     } else {
         // Cluster members share one CA, so a member without one fetches it from the others first.
-        if door.election.is_none() || !plan.lacks_authority()? {
+        if server.election.is_none() || !plan.lacks_authority()? {
             plan.make()?;
         }
         opened.recover().map_err(failed)?
     };
-    let doors = Doors {
+    let config = CoreConfig {
         plan: Arc::new(plan),
-        options: door,
+        options: server,
         banner: Arc::new(Banner { ready_cores: AtomicUsize::new(0), failure: OnceLock::new() }),
         retention,
         etcd_bounds: flags.bounds.of_etcd(),
         kubernetes_bounds: flags.bounds.of_kubernetes(),
     };
-    let banner = doors.banner.clone();
-    recovered.run(move |core| open(core, doors.clone())).map_err(failed)?;
+    let banner = config.banner.clone();
+    recovered.run(move |core| open(core, config.clone())).map_err(failed)?;
     match banner.failure.get() {
         Some(failure) => Err(ServeError::Door(failure.clone())),
         None => Ok(()),
@@ -190,7 +190,7 @@ fn run(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Result<(), ServeE
 
 /// The first start creates the certificates and the log concurrently, since both wait for the disk.
 /// Later starts are sequential, so that a bad flag is reported before a long replay.
-fn begin_alone(
+fn first_start_standalone(
     opened: Opened,
     plan: &Plan,
     failed: impl Fn(StartError) -> ServeError,
@@ -217,7 +217,7 @@ fn clients(flags: &StoreFlags) -> impl Iterator<Item = &ListenUrl> {
 }
 
 /// Warns when client certificates are required but some client URLs have no TLS.
-fn warn_of_open_doors(flags: &StoreFlags) {
+fn warn_about_plaintext_listeners(flags: &StoreFlags) {
     let open: Vec<String> =
         clients(flags).filter(|url| !url.tls).map(ListenUrl::to_string).collect();
     if flags.tls.asks_for_certificates() && !open.is_empty() {
@@ -249,9 +249,9 @@ fn pki_request(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> pki::Requ
 }
 
 /// Renews generated certificates that are about to expire. Listeners reload the files on their own.
-async fn renew(request: Arc<pki::Request>) {
+async fn renew_certificates(request: Arc<pki::Request>) {
     loop {
-        timer::sleep(RENEWAL_INTERVAL).await;
+        timer::sleep(CERTIFICATE_CHECK_INTERVAL).await;
         if let Err(error) = pki::prepare(&request, OffsetDateTime::now_utc()) {
             log::write(LogLevel::Error, format_args!("certificates can't be renewed: {error}"));
         }
@@ -267,7 +267,7 @@ fn choose_api(flags: &ServeFlags) -> Result<(), ServeError> {
         log::write(LogLevel::Warn, what);
     }
     gates.choose();
-    Schema::choose(Choice::parse(&flags.runtime_config).map_err(ServeError::RuntimeConfig)?);
+    Schema::choose(RuntimeConfig::parse(&flags.runtime_config).map_err(ServeError::RuntimeConfig)?);
     // Loads concurrently with log recovery. An earlier user blocks until it is done.
     let reading = thread::Builder::new().name("schema".to_owned());
     let _detached = reading.spawn(|| {
@@ -282,34 +282,34 @@ fn kube_port(flags: &ServeFlags, pki: &Pki) -> Result<KubePort, ServeError> {
         Some(advertised) => SocketAddr::new(advertised, address.port()),
         None => reachable(address),
     };
-    for (name, why) in flags.kubernetes.without_effect.reasons() {
-        log::write(LogLevel::Warn, format_args!("--{name} has no effect: {why}"));
+    for (name, reason) in flags.kubernetes.without_effect.reasons() {
+        log::write(LogLevel::Warn, format_args!("--{name} has no effect: {reason}"));
     }
     if !flags.kubernetes.allow_privileged {
         refuse_privileged();
     }
-    outward::check_egress(flags.aggregation.egress_selector_config_file.as_deref())?;
-    let told_address = match &flags.kubernetes.external_hostname {
+    outbound::check_egress(flags.aggregation.egress_selector_config_file.as_deref())?;
+    let external_address = match &flags.kubernetes.external_hostname {
         Some(name) => format!("{name}:{}", address.port()),
         None => advertise_address.to_string(),
     };
-    let authentication = access::authentication(flags, pki, &told_address)?;
+    let authentication = access::authentication(flags, pki, &external_address)?;
     let authentication = Arc::new(authentication);
     let ranges = flags.service_cluster_ip_range.iter();
     let ranges: Vec<String> = ranges.map(ToString::to_string).collect();
     let options = KubeOptions {
         advertise_address,
         service_addresses: ServiceRanges::parse(&ranges.join(","))?,
-        choices: Choices {
+        choices: RegistryOptions {
             node_ports: flags.kubernetes.service_node_port_range,
             event_seconds: i64::try_from(flags.kubernetes.event_ttl.as_secs()).unwrap_or(i64::MAX),
             own_node_port: Some(flags.kubernetes.kubernetes_service_node_port)
                 .filter(|port| *port > 0),
         },
         told_to_others: access::told_to_others(flags, pki),
-        kubelets: outward::kubelets(&flags.kubelet, pki),
+        kubelets: outbound::kubelets(&flags.kubelet, pki),
         controllers: controllers(flags, pki, &authentication)?,
-        aggregation: outward::aggregation(&flags.aggregation, pki),
+        aggregation: outbound::aggregation(&flags.aggregation, pki),
         aggregated: Arc::default(),
         bootstrapped: Arc::default(),
         admission: Arc::new(
@@ -322,7 +322,7 @@ fn kube_port(flags: &ServeFlags, pki: &Pki) -> Result<KubePort, ServeError> {
         audit: requests::audit(&flags.audit)?,
         encryption: requests::encryption(&flags.encryption)?,
     };
-    let gate = Gate::new(flags.store.bounds.max_connections);
+    let gate = ConnectionLimiter::new(flags.store.bounds.max_connections);
     Ok(KubePort { address, gate, tls: ports::kubernetes_tls(flags, pki)?, options })
 }
 
@@ -332,8 +332,8 @@ fn controllers(
     authentication: &Arc<authn::Settings>,
 ) -> Result<ControllerOptions, ServeError> {
     let selected = Selected::read(&flags.controllers)
-        .map_err(|why| ServeError::Controllers(format!("--controllers: {why}")))?;
-    for name in names::asked_in_vain(&flags.controllers) {
+        .map_err(|reason| ServeError::Controllers(format!("--controllers: {reason}")))?;
+    for name in names::unavailable(&flags.controllers) {
         log::write(
             LogLevel::Warn,
             format_args!("--controllers: {name} is not part of this server"),
@@ -353,20 +353,20 @@ fn controllers(
     })
 }
 
-fn door_options(flags: &StoreFlags, has_company: bool) -> Result<DoorOptions, ServeError> {
+fn etcd_options(flags: &StoreFlags, is_clustered: bool) -> Result<EtcdServerOptions, ServeError> {
     let auth = AuthOptions::new(
         &flags.auth_token,
         Duration::from_secs(flags.auth_token_ttl),
         flags.bcrypt_cost,
         flags.tls.asks_for_certificates(),
-        has_company,
+        is_clustered,
     );
     let election = Duration::from_millis(flags.cluster.election_timeout);
-    Ok(DoorOptions {
+    Ok(EtcdServerOptions {
         name: flags.name.clone(),
         client_urls: client_urls(flags),
         peer_urls: flags.cluster.initial_advertise_peer_urls.clone(),
-        election: has_company.then_some(election),
+        election: is_clustered.then_some(election),
         progress_interval: flags.watch_progress_notify_interval,
         transaction_operations: flags.etcd.max_txn_ops,
         alarms: Arc::new(Alarms::new(flags.etcd.quota())),
@@ -384,39 +384,39 @@ fn client_urls(flags: &StoreFlags) -> Vec<String> {
 }
 
 /// Starts the listeners on one core and serves until shutdown.
-async fn open(core: Core, doors: Doors) {
-    if let Some(flags) = &doors.plan.kubernetes {
-        requests::set_end(&core.shutdown, &flags.requests);
+async fn open(core: Core, config: CoreConfig) {
+    if let Some(flags) = &config.plan.kubernetes {
+        requests::configure_shutdown(&core.shutdown, &flags.requests);
     }
     let mut serving = Vec::new();
     let mut bootstrapping = None;
-    doors.options.alarms.load(&core.store).await;
+    config.options.alarms.load(&core.store).await;
     if core.number == 0 {
-        start_etcd_background(&core, &doors);
+        start_etcd_background(&core, &config);
     }
-    let Some(made) = doors.plan.made(&core, &doors.banner).await else { return };
+    let Some(made) = config.plan.prepared(&core, &config.banner).await else { return };
     for port in made.etcd {
-        let Some(listener) = listen(&core.shutdown, &doors.banner, &port.place) else { return };
-        let door = Door::new(
+        let Some(listener) = listen(&core.shutdown, &config.banner, &port.endpoint) else { return };
+        let etcd = EtcdServer::new(
             core.store.clone(),
-            doors.options.clone(),
+            config.options.clone(),
             core.shutdown.clone(),
             metrics::of_core(core.number),
         );
         let serve = listener::serve(
-            Server::new(core.shutdown.clone(), doors.etcd_bounds),
+            Server::new(core.shutdown.clone(), config.etcd_bounds),
             listener,
             port.gate,
             port.tls.map(Acceptor::new),
             move |request, connection| {
-                let (door, refused) = (door.clone(), port.serves.refuse(&request));
+                let (etcd, refused) = (etcd.clone(), port.serves.refuse(&request));
                 async move {
                     match refused {
-                        Some(answer) => answer,
+                        Some(response) => response,
                         None if port.serves == Serves::Monitoring => {
-                            Box::pin(door.monitor(request)).await
+                            Box::pin(etcd.monitor(request)).await
                         }
-                        None => door.handle(request, connection).await,
+                        None => etcd.handle(request, connection).await,
                     }
                 }
             },
@@ -424,20 +424,20 @@ async fn open(core: Core, doors: Doors) {
         serving.push(Box::pin(serve) as Pin<Box<dyn Future<Output = ()>>>);
     }
     if let Some(port) = made.kubernetes {
-        let place = Place::new(ListenAddress::Tcp(port.address), 0);
-        let Some(listener) = listen(&core.shutdown, &doors.banner, &place) else { return };
+        let position = Endpoint::new(ListenAddress::Tcp(port.address), 0);
+        let Some(listener) = listen(&core.shutdown, &config.banner, &position) else { return };
         let kube = Kube::new(core.store.clone(), core.shutdown.clone(), port.options);
         kube.store_metrics.get_or_init(|| metrics::render);
-        if doors.options.election.is_some() {
+        if config.options.election.is_some() {
             kube.registry.admission.charges.expect_others();
         }
-        kube.start_following(core.number == 0);
+        kube.start_informers(core.number == 0);
         if core.number == 0 {
             kube.start_background();
         }
         bootstrapping = Some(kube.clone()).filter(|_| core.number == 0);
         serving.push(Box::pin(listener::serve(
-            Server::new(core.shutdown.clone(), doors.kubernetes_bounds),
+            Server::new(core.shutdown.clone(), config.kubernetes_bounds),
             listener,
             port.gate,
             Some(Acceptor::new(port.tls)),
@@ -445,17 +445,17 @@ async fn open(core: Core, doors: Doors) {
         )));
     }
     if core.number == 0 {
-        start_background_of_all(&core, &doors);
+        start_shared_background(&core, &config);
     }
     let kube = bootstrapping.clone();
     let ready = async {
-        if core.number == 0 && doors.options.election.is_some() {
+        if core.number == 0 && config.options.election.is_some() {
             cluster::wait_until_ready(&core.store, &core.shutdown).await;
         }
         if let Some(kube) = bootstrapping {
             wait_for_bootstrap(&kube).await;
         }
-        doors.banner.core_is_ready(core.cores, &made.banner);
+        config.banner.core_is_ready(core.cores, &made.banner);
     };
     join(ready, join_all(serving)).await;
     if let Some(kube) = kube {
@@ -469,36 +469,38 @@ async fn wait_for_bootstrap(kube: &Kube) {
     if !kube.wait_for_bootstrap().await {
         log::write(
             LogLevel::Warn,
-            format_args!("the system objects have not been created yet; /livez and /readyz fail until they are"),
+            format_args!(
+                "the system objects have not been created yet; /livez and /readyz fail until they are"
+            ),
         );
     }
 }
 
 /// Background tasks that core 0 runs for all listeners.
-fn start_background_of_all(core: &Core, doors: &Doors) {
-    if let Some(request) = &doors.plan.pki {
-        runtime::spawn_local(renew(request.clone()));
+fn start_shared_background(core: &Core, config: &CoreConfig) {
+    if let Some(request) = &config.plan.pki {
+        runtime::spawn_local(renew_certificates(request.clone()));
     }
-    if doors.options.election.is_some() {
+    if config.options.election.is_some() {
         let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
-        runtime::spawn_local(doors.plan.clone().share_authority(store, shutdown));
+        runtime::spawn_local(config.plan.clone().share_authority(store, shutdown));
     }
 }
 
 /// Background tasks that core 0 runs for the etcd API.
-fn start_etcd_background(core: &Core, doors: &Doors) {
+fn start_etcd_background(core: &Core, config: &CoreConfig) {
     let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
-    let alarms = doors.options.alarms.clone();
+    let alarms = config.options.alarms.clone();
     runtime::spawn_local(async move { alarms.watch_quota(&store, &shutdown).await });
-    if doors.options.election.is_some() {
-        let (name, client_urls) = (doors.options.name.clone(), doors.options.client_urls.clone());
+    if config.options.election.is_some() {
+        let (name, client_urls) = (config.options.name.clone(), config.options.client_urls.clone());
         let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
         runtime::spawn_local(cluster::publish(store, name, client_urls, shutdown));
         let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
-        let alarms = doors.options.alarms.clone();
-        runtime::spawn_local(async move { alarms.follow(&store, &shutdown).await });
+        let alarms = config.options.alarms.clone();
+        runtime::spawn_local(async move { alarms.sync(&store, &shutdown).await });
     }
-    if let Some(retention) = doors.retention {
+    if let Some(retention) = config.retention {
         let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
         runtime::spawn_local(async move {
             auto_compaction::run(retention, &store, &shutdown).await;
@@ -507,8 +509,8 @@ fn start_etcd_background(core: &Core, doors: &Doors) {
 }
 
 /// Listens on this core. A failure shuts down all cores.
-fn listen(shutdown: &Shutdown, banner: &Banner, place: &Place) -> Option<Listener> {
-    match place.listen() {
+fn listen(shutdown: &Shutdown, banner: &Banner, position: &Endpoint) -> Option<Listener> {
+    match position.listen() {
         Ok(listener) => Some(listener),
         Err(error) => {
             // Another core may already have recorded the same failure.

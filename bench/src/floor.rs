@@ -45,17 +45,17 @@ pub fn run(options: &FloorOptions) -> Result<ExitCode, String> {
     let directory = ScratchDirectory::create(&options.directory, "floor")?;
     let file = directory.path().join("log");
     println!("processor time of a thread that does nothing else: median (range) of {RUNS} runs");
-    tell("a durable write of 4 KiB", || write_us(&file, 1, 2000))?;
-    tell("a durable write of 16 KiB", || write_us(&file, 4, 2000))?;
-    tell("1 KiB in and out over TLS, 16 connections", || answer_us(16, REQUEST_BYTES, 2000))?;
-    tell("29 MB out over TLS (10,000 pods)", || answer_us(1, 29_000_000, 20))?;
-    tell("an event of 1 KiB, 400 connections", || event_us(400, 1, 100))?;
-    tell("the same, 8 connections of 125 watchers", || event_us(8, 125, 1000))?;
-    tell("1 MB of memory that is new to the process", || new_memory_us(220))?;
+    report("a durable write of 4 KiB", || write_us(&file, 1, 2000))?;
+    report("a durable write of 16 KiB", || write_us(&file, 4, 2000))?;
+    report("1 KiB in and out over TLS, 16 connections", || response_us(16, REQUEST_BYTES, 2000))?;
+    report("29 MB out over TLS (10,000 pods)", || response_us(1, 29_000_000, 20))?;
+    report("an event of 1 KiB, 400 connections", || event_us(400, 1, 100))?;
+    report("the same, 8 connections of 125 watchers", || event_us(8, 125, 1000))?;
+    report("1 MB of memory that is new to the process", || new_memory_us(220))?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn tell(what: &str, measure: impl Fn() -> Result<f64, Failure>) -> Result<(), String> {
+fn report(what: &str, measure: impl Fn() -> Result<f64, Failure>) -> Result<(), String> {
     let run = |_| if crate::interrupt::requested() { Err("stopped".into()) } else { measure() };
     let runs: Result<Vec<f64>, _> = (0..RUNS).progress().map(run).collect();
     let runs = runs.map_err(|error| format!("{what}: {error}"))?;
@@ -104,28 +104,28 @@ fn write_us(path: &Path, blocks: usize, count: usize) -> Result<f64, Failure> {
 }
 
 /// Reads a request from each connection in turn and responds with prepared bytes.
-fn answer_us(connections: usize, bytes: usize, rounds: usize) -> Result<f64, Failure> {
+fn response_us(connections: usize, bytes: usize, rounds: usize) -> Result<f64, Failure> {
     let (mut servers, mut clients) = connect(connections)?;
-    let asking = std::thread::spawn(move || -> io::Result<()> {
-        let mut answer = vec![0; bytes];
+    let client_side = std::thread::spawn(move || -> io::Result<()> {
+        let mut response = vec![0; bytes];
         clients.iter_mut().try_for_each(|client| client.write_all(&[0; REQUEST_BYTES]))?;
         (0..rounds * connections).try_for_each(|number| {
             let client = &mut clients[number % connections];
-            client.read_exact(&mut answer)?;
+            client.read_exact(&mut response)?;
             client.write_all(&[0; REQUEST_BYTES])
         })
     });
     for server in &mut servers {
         server.conn.complete_io(&mut server.sock)?;
     }
-    let answer = vec![1; bytes];
+    let response = vec![1; bytes];
     let taken_us = each_us(rounds * connections, |number| {
         let server = &mut servers[number % connections];
         server.read_exact(&mut [0; REQUEST_BYTES])?;
         // Each piece is one packet on loopback.
-        answer.chunks(63 << 10).try_for_each(|piece| server.write_all(piece))
+        response.chunks(63 << 10).try_for_each(|piece| server.write_all(piece))
     })?;
-    asking.join().map_err(|_| "the client panicked")??;
+    client_side.join().map_err(|_| "the client panicked")??;
     Ok(taken_us)
 }
 
@@ -156,9 +156,10 @@ fn event_us(connections: usize, watchers: usize, rounds: usize) -> Result<f64, F
 
 /// The client's end and the server's.
 fn socket_pair(listener: &TcpListener) -> io::Result<(TcpStream, TcpStream)> {
-    let (asking, answering) = (TcpStream::connect(listener.local_addr()?)?, listener.accept()?.0);
-    asking.set_nodelay(true).and(answering.set_nodelay(true))?;
-    Ok((asking, answering))
+    let (client_side, server_side) =
+        (TcpStream::connect(listener.local_addr()?)?, listener.accept()?.0);
+    client_side.set_nodelay(true).and(server_side.set_nodelay(true))?;
+    Ok((client_side, server_side))
 }
 
 type Ends<C> = Vec<StreamOwned<C, TcpStream>>;
@@ -182,10 +183,10 @@ fn connect(count: usize) -> Result<(Ends<ServerConnection>, Ends<ClientConnectio
     let (server, client) = (Arc::new(server), Arc::new(client));
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let pair = |_| {
-        let (asking, answering) = socket_pair(&listener)?;
+        let (client_side, server_side) = socket_pair(&listener)?;
         let client = ClientConnection::new(client.clone(), "localhost".try_into()?)?;
         let server = ServerConnection::new(server.clone())?;
-        Ok((StreamOwned::new(server, answering), StreamOwned::new(client, asking)))
+        Ok((StreamOwned::new(server, server_side), StreamOwned::new(client, client_side)))
     };
     (0..count).map(pair).collect()
 }
@@ -196,7 +197,7 @@ mod tests {
 
     #[test]
     fn work_counts_and_waiting_does_not() {
-        assert!(answer_us(1, 8 << 20, 2).unwrap() > answer_us(4, 100, 100).unwrap());
+        assert!(response_us(1, 8 << 20, 2).unwrap() > response_us(4, 100, 100).unwrap());
         assert!(event_us(2, 3, 50).unwrap() > 0.0);
         let sleep = |_| {
             std::thread::sleep(std::time::Duration::from_millis(200));

@@ -6,6 +6,7 @@
 pub mod catchup;
 pub mod cli;
 pub mod compare;
+mod compat;
 pub mod data;
 pub mod failover;
 pub mod floor;

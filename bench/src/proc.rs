@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_machine_is_busy_when_it_neither_idles_nor_waits() {
+    fn busy_time_excludes_idle_and_iowait() {
         let stat = "cpu  100 20 30 5000 600 4 5 6 70 80\ncpu0 1 2 3 4 5 6 7 8 9 10\n";
         assert_eq!(parse_machine(stat, 100), Some(Duration::from_millis(1650)));
         for bad in ["", "cpu0 1 2 3", "cpu  1 x 3"] {

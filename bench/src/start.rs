@@ -11,7 +11,7 @@ use indicatif::{ProgressBar, ProgressIterator};
 use crate::cli::{Cli, Command};
 use crate::compare::peer::{Peer, PeerKind};
 use crate::compare::statistics::Spread;
-use crate::kube::door::Door;
+use crate::kube::api_server::ApiServer;
 use crate::kube::objects::{self, LEASES};
 use crate::load::run::{self, Observer};
 use crate::{limits, proc};
@@ -44,26 +44,26 @@ pub fn run(options: &StartOptions) -> Result<ExitCode, String> {
     let (name, path) = ("mainstay".to_owned(), options.mainstay_bin.clone());
     let peer = Peer { name, kind: PeerKind::Mainstay, path, arguments: Vec::new(), store: None }
         .locate()?;
-    let fresh = || Door::start(&peer, &options.directory, "start");
+    let fresh = || ApiServer::start(&peer, &options.directory, "start");
     println!(
         "until /readyz says ok, and resident a second later: median (range) of {} starts",
         options.rounds
     );
     let starts = (0..options.rounds).progress().map(|_| Start::of(&fresh()?));
-    tell("an empty directory", &starts.collect::<Result<Vec<_>, _>>()?);
+    report("an empty directory", &starts.collect::<Result<Vec<_>, _>>()?);
     if options.leases == 0 {
         return Ok(ExitCode::SUCCESS);
     }
-    let mut door = fresh()?;
-    fill(&door, options.leases)?;
+    let mut api_server = fresh()?;
+    fill(&api_server, options.leases)?;
     for (signal, how) in [(libc::SIGKILL, "kill"), (libc::SIGTERM, "stop")] {
         let mut starts = Vec::new();
         for _ in (0..options.rounds).progress() {
-            door = door.restart(&peer, signal)?;
-            door.check(&format!("{LEASES}/{}", objects::node_name(options.leases - 1)))?;
-            starts.push(Start::of(&door)?);
+            api_server = api_server.restart(&peer, signal)?;
+            api_server.check(&format!("{LEASES}/{}", objects::node_name(options.leases - 1)))?;
+            starts.push(Start::of(&api_server)?);
         }
-        tell(&format!("{} Leases, after a {how}", options.leases), &starts);
+        report(&format!("{} Leases, after a {how}", options.leases), &starts);
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -74,18 +74,18 @@ struct Start {
 }
 
 impl Start {
-    fn of(door: &Door) -> Result<Self, String> {
+    fn of(api_server: &ApiServer) -> Result<Self, String> {
         std::thread::sleep(SETTLING);
-        let sample = proc::sample_all(&door.processes())
+        let sample = proc::sample_all(&api_server.processes())
             .map_err(|error| format!("the server ended: {error}"))?;
         Ok(Self {
-            ready_ms: door.ready_after().as_secs_f64() * 1e3,
+            ready_ms: api_server.ready_after().as_secs_f64() * 1e3,
             resident_mb: sample.resident_bytes as f64 / 1e6,
         })
     }
 }
 
-fn tell(what: &str, starts: &[Start]) {
+fn report(what: &str, starts: &[Start]) {
     let column = |figure: fn(&Start) -> f64, unit| {
         let Spread { median, min, max } =
             Spread::of(starts.iter().map(figure)).expect("there is a round");
@@ -99,9 +99,9 @@ fn tell(what: &str, starts: &[Start]) {
 }
 
 /// Creates the Leases by running the setup of the lease mix.
-fn fill(door: &Door, leases: u64) -> Result<(), String> {
-    struct Nobody;
-    impl Observer for Nobody {}
+fn fill(api_server: &ApiServer, leases: u64) -> Result<(), String> {
+    struct NoObserver;
+    impl Observer for NoObserver {}
     let words = format!(
         "bench kube --warmup=0s --duration=100ms --objects={leases} --clients={}",
         leases.min(256)
@@ -111,9 +111,9 @@ fn fill(door: &Door, leases: u64) -> Result<(), String> {
         unreachable!("these words name the kube command")
     };
     let mut plan = load.plan()?;
-    plan.endpoints = vec![door.target().endpoint.clone()];
-    plan.target = Some(door.target().clone());
+    plan.endpoints = vec![api_server.target().endpoint.clone()];
+    plan.target = Some(api_server.target().clone());
     let spinner = ProgressBar::new_spinner().with_message("making the Leases");
     spinner.enable_steady_tick(Duration::from_millis(200));
-    run::run(&plan, &mut Nobody).map(drop).map_err(|error| error.to_string())
+    run::run(&plan, &mut NoObserver).map(drop).map_err(|error| error.to_string())
 }

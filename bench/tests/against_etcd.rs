@@ -62,13 +62,13 @@ fn every_workload_runs_without_errors() {
             json.display(),
             log.display()
         ));
-        let said = String::from_utf8_lossy(&output.stdout);
-        let complained = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success(), "{workload}: {said} {complained}");
+        let stdout_text = String::from_utf8_lossy(&output.stdout);
+        let stderr_text = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success(), "{workload}: {stdout_text} {stderr_text}");
         let figures = read_json(&json);
-        assert_eq!(figures["operations"], operations, "{workload}: {said}");
+        assert_eq!(figures["operations"], operations, "{workload}: {stdout_text}");
         assert_eq!(figures["errors"], Value::Object(serde_json::Map::new()), "{workload}");
-        assert!(figures["latency"]["p50_us"].as_f64().unwrap() > 10.0, "{workload}: {said}");
+        assert!(figures["latency"]["p50_us"].as_f64().unwrap() > 10.0, "{workload}: {stdout_text}");
         let log = std::fs::read_to_string(&log).unwrap();
         assert!(log.contains("[BaseTime: ") && log.contains("HISTFAAA"), "{workload}: {log}");
     }
@@ -84,17 +84,20 @@ fn errors_are_counted_by_kind_and_make_the_exit_code() {
     // The kernel accepts connections for a stopped process, which never responds.
     signal(&server, "-STOP");
     let output = bench(&arguments);
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
-    assert!(!output.status.success() && said.contains("20 x no answer within"), "{said}");
-    let forgiven = bench(&format!("{arguments} --allow-errors --no-prepare --workload range"));
+    let stdout_text = String::from_utf8_lossy(&output.stdout).into_owned();
+    assert!(
+        !output.status.success() && stdout_text.contains("20 x no answer within"),
+        "{stdout_text}"
+    );
+    let tolerant = bench(&format!("{arguments} --allow-errors --no-prepare --workload range"));
     signal(&server, "-CONT");
     // A run without any success fails even with --allow-errors.
-    assert!(!forgiven.status.success());
+    assert!(!tolerant.status.success());
     server.stop();
 
     let output = bench(&arguments);
-    let complained = String::from_utf8_lossy(&output.stderr);
-    assert!(!output.status.success() && complained.contains("cannot connect"), "{complained}");
+    let stderr_text = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && stderr_text.contains("cannot connect"), "{stderr_text}");
 }
 
 #[test]

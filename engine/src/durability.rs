@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_named() {
+    fn parse_errors_name_the_cause() {
         for (text, expected) in [
             ("/a/", "not of the form"),
             ("/a/=disk", "no class \"disk\""),
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_ceiling_comes_back() {
+    fn a_ceiling_round_trips() {
         let control = ceiling(77);
         assert_eq!(ceiling_of(&control), Some(77));
         let other = Control::Document { name: "x".into(), content: "y".into() };

@@ -24,15 +24,15 @@ impl Default for HashIndex {
 }
 
 impl HashIndex {
-    pub(crate) fn find(&self, hash: u64, mut is_it: impl FnMut(u32) -> bool) -> Option<u32> {
-        let (table, short_hash) = parts(hash);
-        let is_it = |entry: &Entry| entry.short_hash == short_hash && is_it(entry.number);
-        self.0[table].find(widened(short_hash), is_it).map(|entry| entry.number)
+    pub(crate) fn find(&self, hash: u64, mut is_match: impl FnMut(u32) -> bool) -> Option<u32> {
+        let (table, short_hash) = split_hash(hash);
+        let is_match = |entry: &Entry| entry.short_hash == short_hash && is_match(entry.number);
+        self.0[table].find(widened(short_hash), is_match).map(|entry| entry.number)
     }
 
     /// Adds a slot number that is not in the index.
     pub(crate) fn insert(&mut self, hash: u64, number: u32) {
-        let (table, short_hash) = parts(hash);
+        let (table, short_hash) = split_hash(hash);
         let entry = Entry { number, short_hash };
         self.0[table].insert_unique(widened(short_hash), entry, |other| widened(other.short_hash));
     }
@@ -47,7 +47,7 @@ impl HashIndex {
 
     /// Removes a slot number that is in the index.
     pub(crate) fn remove(&mut self, hash: u64, number: u32) {
-        let (table, short_hash) = parts(hash);
+        let (table, short_hash) = split_hash(hash);
         let entry = self.0[table].find_entry(widened(short_hash), |other| other.number == number);
         entry.expect("everything is in its index").remove();
     }
@@ -55,7 +55,7 @@ impl HashIndex {
 
 /// The table, and the hash to use in it. The highest bits are unused: they select the shard, so all
 /// its keys share them.
-fn parts(hash: u64) -> (usize, u32) {
+fn split_hash(hash: u64) -> (usize, u32) {
     (hash as usize % TABLES, (hash / TABLES as u64) as u32)
 }
 

@@ -5,6 +5,7 @@
 //! which the API layers send requests.
 
 pub mod cluster;
+mod compat;
 pub mod durability;
 pub mod durations;
 pub mod effect;

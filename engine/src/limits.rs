@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::limits::*;
 use crate::log::frame::BLOCK_BYTES;
 
 /// The largest request in bytes: the default of etcd's `--max-request-bytes`.
@@ -76,7 +78,7 @@ pub const RELAXED_IN_FLIGHT: usize = 64;
 
 /// Responses per core that wait for a commit. Further transactions are rejected; nothing else
 /// bounds read-only ones while the disk is stalled.
-pub const HIDDEN_ANSWERS: usize = 65_536;
+pub const PENDING_RESPONSES: usize = 65_536;
 
 /// Transactions per shard that wait, for one log round trip, to learn whether their lease exists.
 pub const UNKNOWN_LEASE_REQUESTS: usize = 1024;

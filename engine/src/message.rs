@@ -6,6 +6,8 @@ use std::hash::{BuildHasherDefault, Hasher};
 use bytes::Bytes;
 
 use crate::cluster::{ClusterStatus, MemberChange, MemberInfo, MemberUpdate};
+#[doc(hidden)]
+pub use crate::compat::message::*;
 use crate::effect::{Change, Effect, SharedBatch};
 use crate::error::StoreError;
 use crate::log::replay::Reached;
@@ -110,7 +112,7 @@ pub enum Request {
 
 /// The response to a [`Request`].
 #[derive(Debug, Clone)]
-pub enum Answer {
+pub enum Response {
     Range(RangeResponse),
     Transact(TransactionResponse),
     HashKv(HashKv),
@@ -134,11 +136,11 @@ pub enum Answer {
 }
 
 /// A response or an error.
-pub type Outcome = Result<Answer, StoreError>;
+pub type Outcome = Result<Response, StoreError>;
 
 /// Counts how often this member gained or lost leadership; odd while it leads. Uncommitted results
 /// of one epoch are void in the next. It is not a Raft term.
-pub type Reign = u32;
+pub type LeadershipEpoch = u32;
 
 /// The conditions for releasing a response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -146,7 +148,7 @@ pub struct Due {
     /// Everything up to this revision is committed.
     pub visible_at: Revision,
     /// The member must still be in the leadership epoch in which it evaluated the request.
-    pub reign: Reign,
+    pub reign: LeadershipEpoch,
     /// A quorum must confirm its leadership, because the request has no effect whose commit would.
     pub confirm: bool,
 }
@@ -206,7 +208,7 @@ pub enum Message {
     Evaluate {
         token: Token,
         transaction: Transaction,
-        reign: Reign,
+        reign: LeadershipEpoch,
     },
     Evaluated {
         token: Token,
@@ -228,7 +230,7 @@ pub enum Message {
     /// To core 0: an effect to be ordered and logged.
     Effect {
         effect: Effect,
-        reign: Reign,
+        reign: LeadershipEpoch,
     },
     /// To every core: the next committed batch.
     Committed(SharedBatch),
@@ -304,15 +306,15 @@ pub enum Message {
     },
     /// To every core: this member leads, and requests may be evaluated.
     TakeLead {
-        reign: Reign,
+        reign: LeadershipEpoch,
     },
     /// To every core: leadership is lost; roll back uncommitted changes.
     StepDown {
-        reign: Reign,
+        reign: LeadershipEpoch,
     },
     /// To core 0: the rollback is complete.
     SteppedDown {
-        reign: Reign,
+        reign: LeadershipEpoch,
     },
     /// To core 0: a read index request.
     Confirm {

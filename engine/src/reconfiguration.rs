@@ -178,10 +178,10 @@ mod tests {
 
     /// As in `vVlL`: voters and learners that have started (large) or not (small), with ids from 1.
     fn members(pattern: &str) -> Vec<MemberInfo> {
-        let member = |(place, letter): (usize, char)| MemberInfo {
-            id: place as u64 + 1,
-            name: if letter.is_uppercase() { format!("m{place}") } else { String::new() },
-            peer_urls: vec![format!("http://m{place}:2380")],
+        let member = |(position, letter): (usize, char)| MemberInfo {
+            id: position as u64 + 1,
+            name: if letter.is_uppercase() { format!("m{position}") } else { String::new() },
+            peer_urls: vec![format!("http://m{position}:2380")],
             client_urls: Vec::new(),
             is_learner: letter.eq_ignore_ascii_case(&'l'),
         };

@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_record_gives_back_what_it_was_made_of() {
+    fn a_record_returns_its_fields() {
         let record = Record::new(b"key", b"value", 3, 7, 2, 9);
         assert_eq!(record.key(), b"key");
         assert_eq!(record.value(), b"value");

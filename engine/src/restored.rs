@@ -109,11 +109,14 @@ impl Rest {
     pub fn into_lone_member(
         self,
         cores: usize,
-        promised: log::HardState,
+        persisted_state: log::HardState,
         reached: Reached,
     ) -> Member {
-        let hard_state =
-            HardState { term: promised.term.max(reached.term), vote: promised.vote, commit: 0 };
+        let hard_state = HardState {
+            term: persisted_state.term.max(reached.term),
+            vote: persisted_state.vote,
+            commit: 0,
+        };
         let config = Config {
             id: 1,
             voters: vec![1],
@@ -132,11 +135,11 @@ impl Rest {
         let (applied, seed) = (config.applied, config.seed);
         let damaged: Vec<u64> = config.damaged.iter().map(|damage| damage.index).collect();
         let node = Node::new(config);
-        let alone = node.is_alone();
+        let alone = node.is_single_node();
         let encode = |batch: &Batch| encode(batch).payload.into();
         let mut sequencer = Sequencer::new(node, revision, encode);
         if !alone {
-            sequencer = sequencer.with_others(applied, revision, pending, &damaged);
+            sequencer = sequencer.into_clustered(applied, revision, pending, &damaged);
         } else {
             assert!(pending.is_empty(), "a single node's whole log is committed");
         }
@@ -172,18 +175,18 @@ impl Restart {
         let before = memberships.iter().filter(|(index, _)| *index <= base_index).count();
         memberships.drain(..before.saturating_sub(1));
         // The log's hard state is newer, if there is one after the snapshot.
-        let promised = match replayed.hard_state {
+        let persisted_state = match replayed.hard_state {
             log::HardState { term: 0, commit, .. } => log::HardState { commit, ..known },
-            promised => promised,
+            persisted_state => persisted_state,
         };
         let config = Config {
             id,
             incarnation,
             hard_state: HardState {
-                term: promised.term.max(reached.term),
+                term: persisted_state.term.max(reached.term),
                 // Only a single node ever had the placeholder id 1.
-                vote: if promised.vote == 1 { id } else { promised.vote },
-                commit: promised.commit.max(applied.index).min(reached.index),
+                vote: if persisted_state.vote == 1 { id } else { persisted_state.vote },
+                commit: persisted_state.commit.max(applied.index).min(reached.index),
             },
             last_index: reached.index,
             last_term: reached.term,
@@ -212,7 +215,7 @@ pub fn follow(
     let mut restoring = Restoring::new(std::mem::take(shard));
     let mine = |hash| placement::shard_of(hash, count) == number;
     for portion in portions {
-        portion.iter().for_each(|batch| restoring.follow(batch, mine));
+        portion.iter().for_each(|batch| restoring.replay(batch, mine));
     }
     *shard = restoring.finish();
 }

@@ -4,8 +4,8 @@
 //! slightly out of order. The sequencer restores the order without gaps, packs queued effects into
 //! batches, and reports committed batches in order.
 
-mod alone;
 mod clustered;
+mod single_node;
 mod tail;
 #[cfg(test)]
 mod tests;
@@ -219,13 +219,13 @@ impl Sequencer {
 
     fn queue(&mut self, revision: Revision, queued: Queued) {
         assert!(revision >= self.next_revision, "a revision is used once");
-        let place = usize::try_from(revision - self.next_revision).expect("not negative");
+        let position = usize::try_from(revision - self.next_revision).expect("not negative");
         // Revisions are taken under a limit, so this window is bounded by it.
-        assert!(place <= 2 * limits::UNCOMMITTED_REVISIONS as usize);
-        if self.effects.len() <= place {
-            self.effects.resize_with(place + 1, || None);
+        assert!(position <= 2 * limits::UNCOMMITTED_REVISIONS as usize);
+        if self.effects.len() <= position {
+            self.effects.resize_with(position + 1, || None);
         }
-        let slot = &mut self.effects[place];
+        let slot = &mut self.effects[position];
         assert!(slot.is_none(), "a revision is used once");
         *slot = Some(queued);
     }
@@ -272,14 +272,14 @@ impl Sequencer {
         let mut bytes = 0;
         self.take_controls(&mut items, &mut tickets, &mut bytes);
         // If no batch is pending, relaxed effects get a batch of their own ahead of stricter ones.
-        let relaxed_alone = items.is_empty() && self.in_flight.len() == self.committed;
+        let relaxed_first = items.is_empty() && self.in_flight.len() == self.committed;
         let mut strictest = if items.is_empty() { Class::Memory } else { Class::Fsync };
         while let Some(Some(Queued::Effect(_))) = self.effects.front()
             && let Some(Some(Queued::Effect(effect))) = self.effects.pop_front()
         {
             assert_eq!(effect.revision, self.next_revision);
             let of_effect = self.classes.of_effect(&effect);
-            if relaxed_alone && of_effect > strictest && !items.is_empty() {
+            if relaxed_first && of_effect > strictest && !items.is_empty() {
                 self.effects.push_front(Some(Queued::Effect(effect)));
                 break;
             }

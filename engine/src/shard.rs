@@ -1,6 +1,6 @@
 //! One core's keys, with their versions, leases and freezes.
 
-mod ending;
+mod bulk_deletion;
 mod footprint;
 mod freeze;
 mod restoring;
@@ -9,7 +9,7 @@ mod tests;
 
 use std::collections::VecDeque;
 
-use ending::Ending;
+use bulk_deletion::BulkDeletion;
 pub use footprint::Footprint;
 use footprint::Held;
 use freeze::{Gate, Waiting};
@@ -18,7 +18,7 @@ pub use restoring::Restoring;
 use crate::effect::{Control, Effect};
 use crate::error::StoreError;
 use crate::lease::Attachments;
-use crate::mvcc::{Evaluation, Mvcc, Seen, View, evaluate};
+use crate::mvcc::{Evaluation, Mvcc, View, Visible, evaluate};
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{KeyRange, Transaction, TransactionResponse};
 
@@ -74,7 +74,7 @@ pub struct Shard {
     mvcc: Mvcc,
     attachments: Attachments,
     gate: Gate,
-    endings: VecDeque<Ending>,
+    endings: VecDeque<BulkDeletion>,
 }
 
 impl Shard {
@@ -133,10 +133,10 @@ impl Shard {
     /// newest version. Returns the live version before the record's revision, for watchers.
     pub fn install(&mut self, record: Record) -> Option<Record> {
         let before = self.mvcc.install(record.clone());
-        self.attachments.follow(record.key(), before.as_ref(), Some(&record));
+        self.attachments.update_key(record.key(), before.as_ref(), Some(&record));
         let before = before?;
         if before.mod_revision() == record.mod_revision() {
-            let Seen::Live(before) = self.mvcc.get_at(record.key(), record.mod_revision() - 1)
+            let Visible::Live(before) = self.mvcc.get_at(record.key(), record.mod_revision() - 1)
             else {
                 return None;
             };
@@ -147,13 +147,13 @@ impl Shard {
 
     /// Restores a key from a snapshot; see [`Mvcc::restore`].
     pub fn restore(&mut self, record: Record, previous: Revision) {
-        self.attachments.follow(record.key(), None, Some(&record));
+        self.attachments.update_key(record.key(), None, Some(&record));
         self.mvcc.restore(record, previous);
     }
 
     /// [`restore`](Shard::restore), for a key whose [`hash`](crate::placement::hash) is known.
     pub(crate) fn restore_hashed(&mut self, hash: u64, record: Record, previous: Revision) {
-        self.attachments.follow(record.key(), None, Some(&record));
+        self.attachments.update_key(record.key(), None, Some(&record));
         self.mvcc.restore_hashed(hash, record, previous);
     }
 
@@ -185,7 +185,7 @@ impl Shard {
     /// [`end_slice`](Shard::end_slice).
     pub fn rollback(&mut self, revision: Revision) -> Vec<RequestId> {
         for (removed, now) in self.mvcc.rollback(revision) {
-            self.attachments.follow(removed.key(), Some(&removed), now.as_ref());
+            self.attachments.update_key(removed.key(), Some(&removed), now.as_ref());
         }
         self.endings.retain(|ending| ending.is_of(revision));
         self.gate.clear()

@@ -236,7 +236,7 @@ impl Shared {
     }
 
     /// Resets the revision counter after all cores have rolled back and stopped evaluating.
-    pub(crate) fn take_back(&self) {
+    pub(crate) fn reset_uncommitted(&self) {
         self.taken.store(self.committed_revision(), Ordering::SeqCst);
         self.uncommitted_bytes.store(0, Ordering::Relaxed);
     }

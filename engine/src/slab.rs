@@ -17,9 +17,9 @@ impl<T> Default for Slab<T> {
 }
 
 impl<T> Slab<T> {
-    pub(crate) fn insert(&mut self, thing: T) -> u32 {
+    pub(crate) fn insert(&mut self, value: T) -> u32 {
         if let Some(number) = self.free.pop() {
-            *self.slot(number) = Some(thing);
+            *self.slot(number) = Some(value);
             return number;
         }
         if self.chunks.last().is_none_or(|chunk| chunk.len() == CHUNK) {
@@ -29,15 +29,15 @@ impl<T> Slab<T> {
         }
         let last = self.chunks.len() - 1;
         let number = last * CHUNK + self.chunks[last].len();
-        self.chunks[last].push(Some(thing));
+        self.chunks[last].push(Some(value));
         u32::try_from(number).expect("memory is full long before 2^32 values are in it")
     }
 
     /// Removes a value that must exist.
     pub(crate) fn remove(&mut self, number: u32) -> T {
-        let thing = self.slot(number).take().expect("a value is removed once");
+        let value = self.slot(number).take().expect("a value is removed once");
         self.free.push(number);
-        thing
+        value
     }
 
     /// The value in a slot that may have been vacated.
@@ -63,12 +63,12 @@ impl<T> Slab<T> {
     /// All values with their slot numbers.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (u32, &T)> {
         let slots = self.chunks.iter().flatten().zip(0..);
-        slots.filter_map(|(thing, number)| Some((number, thing.as_ref()?)))
+        slots.filter_map(|(value, number)| Some((number, value.as_ref()?)))
     }
 
     pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = (u32, &mut T)> {
         let slots = self.chunks.iter_mut().flatten().zip(0..);
-        slots.filter_map(|(thing, number)| Some((number, thing.as_mut()?)))
+        slots.filter_map(|(value, number)| Some((number, value.as_mut()?)))
     }
 
     /// Whether no slot is vacant, so that the next value gets the next number.
@@ -89,14 +89,14 @@ mod tests {
     #[test]
     fn numbers_stay_and_are_used_again() {
         let mut slab = Slab::default();
-        let numbers: Vec<u32> = (0..10_000).map(|thing| slab.insert(thing)).collect();
+        let numbers: Vec<u32> = (0..10_000).map(|value| slab.insert(value)).collect();
         for &number in numbers.iter().step_by(2) {
             assert_eq!(slab.remove(number), number);
             assert_eq!(slab.find(number), None);
         }
         assert_eq!(slab.len(), 5_000);
         assert!(numbers.iter().skip(1).step_by(2).all(|&number| *slab.get(number) == number));
-        assert!((0..5_000).all(|thing| numbers.contains(&slab.insert(thing))));
+        assert!((0..5_000).all(|value| numbers.contains(&slab.insert(value))));
         assert_eq!(slab.len(), 10_000);
     }
 }

@@ -34,7 +34,7 @@ fn fixtures() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures")
 }
 
-fn with_store<D, F>(directory: &Path, cores: usize, snapshots: bool, door: D)
+fn with_store<D, F>(directory: &Path, cores: usize, snapshots: bool, work: D)
 where
     D: Fn(Store) -> F + Clone + Send + 'static,
     F: Future<Output = ()> + 'static,
@@ -55,10 +55,10 @@ where
     let tuned = open(&options).expect("it opens").tune(Tuning { log, snapshots });
     let tuned = tuned.recover().expect("it can be read");
     let ran = tuned.run(move |core| {
-        let door = door.clone();
+        let work = work.clone();
         async move {
             if core.number == 0 {
-                door(core.store).await;
+                work(core.store).await;
                 core.shutdown.request();
             } else {
                 core.shutdown.requested().await;
@@ -219,11 +219,11 @@ fn describe_member(directory: &Path) -> String {
         let end = (end.index, end.revision);
         writeln!(text, "snapshot {begin:?} {end:?} {members:?}").expect("memory");
         for number in 0..file.layout().blocks().len() {
-            let wanted = file.layout().blocks_of_runs(0..header.runs).contains(&number);
+            let has_entries = file.layout().blocks_of_runs(0..header.runs).contains(&number);
             let print = |settled: Settled| {
                 writeln!(text, "{:?}", settled.record.key()).expect("memory");
             };
-            if wanted {
+            if has_entries {
                 file.layout().read_entries(&file, number, print).expect("it is whole");
             }
         }

@@ -150,7 +150,7 @@ async fn check_watch(store: &Store, model: &Model) {
     };
     let first = request.start_revision;
     let mut watcher = store.watch(request).await.expect("a watch");
-    let mut seen = 0;
+    let mut events_read = 0;
     while watcher.synced_revision().is_none() {
         for event in watcher.next(1 << 20).await.expect("events").events {
             let revision = event.record.mod_revision();
@@ -163,10 +163,10 @@ async fn check_watch(store: &Store, model: &Model) {
             let previous = event.previous;
             let right = previous == before || (compacted && previous.is_none());
             assert!(right, "before {revision}: {:?}", previous.map(|found| found.mod_revision()));
-            seen += 1;
+            events_read += 1;
         }
     }
-    assert_eq!(seen, model.range(first..).count());
+    assert_eq!(events_read, model.range(first..).count());
 }
 
 #[test]

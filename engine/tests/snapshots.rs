@@ -13,7 +13,7 @@ use mainstay_engine::snapshot::policy::Pace;
 use mainstay_engine::{Record, Store};
 
 /// Long enough for a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A directory that is removed at the end.
 struct Scratch(PathBuf);
@@ -70,7 +70,7 @@ fn try_on_core_0<D, F>(
     directory: &Scratch,
     cores: usize,
     pace: Pace,
-    door: D,
+    work: D,
 ) -> Result<(), StartError>
 where
     D: Fn(Store) -> F + Clone + Send + 'static,
@@ -79,10 +79,10 @@ where
     let options = Options { data_dir: directory.0.clone(), cores, ..Options::default() };
     let log = LogOptions { segment_bytes: 1 << 20, ..LogOptions::default() };
     open(&options)?.tune(Tuning { log, snapshots: pace }).recover()?.run(move |core| {
-        let door = door.clone();
+        let work = work.clone();
         async move {
             if core.number == 0 {
-                door(core.store).await;
+                work(core.store).await;
                 core.shutdown.request();
             } else {
                 core.shutdown.requested().await;
@@ -91,12 +91,12 @@ where
     })
 }
 
-fn on_core_0<D, F>(directory: &Scratch, cores: usize, pace: Pace, door: D)
+fn on_core_0<D, F>(directory: &Scratch, cores: usize, pace: Pace, work: D)
 where
     D: Fn(Store) -> F + Clone + Send + 'static,
     F: Future<Output = ()> + 'static,
 {
-    try_on_core_0(directory, cores, pace, door).expect("the store starts and stops");
+    try_on_core_0(directory, cores, pace, work).expect("the store starts and stops");
 }
 
 async fn put(store: &Store, key: &str, value: Vec<u8>, lease: i64) -> i64 {
@@ -132,7 +132,7 @@ fn value(number: usize) -> Vec<u8> {
 async fn until(what: &str, condition: impl Fn() -> bool) {
     let started = Instant::now();
     while !condition() {
-        assert!(started.elapsed() < PATIENCE, "{what}");
+        assert!(started.elapsed() < TIMEOUT, "{what}");
         timer::sleep(Duration::from_millis(5)).await;
     }
 }
@@ -237,8 +237,8 @@ fn compactions_free_the_log_and_keep_what_can_be_read() {
         async move {
             let all = everything(&store, 0).await;
             assert_eq!(all.len(), 20);
-            for (place, record) in all.iter().enumerate() {
-                assert_eq!(record.value(), value(23 * 100 + 80 + place));
+            for (position, record) in all.iter().enumerate() {
+                assert_eq!(record.value(), value(23 * 100 + 80 + position));
             }
             // What is not in memory any more is in the log, and what was before in the base.
             for line in old.lines() {
@@ -270,8 +270,8 @@ fn a_damaged_snapshot_is_replaced_by_the_one_before_or_by_the_log() {
     let all_is_there = |store: Store| async move {
         let all = everything(&store, 0).await;
         assert_eq!(all.len(), 20);
-        for (place, record) in all.iter().enumerate() {
-            assert_eq!(record.value(), value(180 + place));
+        for (position, record) in all.iter().enumerate() {
+            assert_eq!(record.value(), value(180 + position));
         }
     };
     // The log is complete: no snapshot is needed.
@@ -398,7 +398,7 @@ fn a_store_stops_in_the_middle_of_a_snapshot_on_two_cores() {
             }
             timer::sleep(Duration::from_millis(30 * round)).await;
         });
-        assert!(started.elapsed() < PATIENCE, "round {round}");
+        assert!(started.elapsed() < TIMEOUT, "round {round}");
     }
 }
 

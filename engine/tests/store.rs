@@ -35,15 +35,15 @@ impl Drop for Scratch {
 }
 
 /// Runs `work` on every core of a store in `directory`, and stops when core 0's is done.
-fn with_store<D, F>(directory: &Scratch, cores: usize, door: D)
+fn with_store<D, F>(directory: &Scratch, cores: usize, work: D)
 where
     D: Fn(Core) -> F + Clone + Send + 'static,
     F: Future<Output = ()> + 'static,
 {
-    with_settings(directory, cores, Settings::default(), door);
+    with_settings(directory, cores, Settings::default(), work);
 }
 
-fn with_settings<D, F>(directory: &Scratch, cores: usize, settings: Settings, door: D)
+fn with_settings<D, F>(directory: &Scratch, cores: usize, settings: Settings, work: D)
 where
     D: Fn(Core) -> F + Clone + Send + 'static,
     F: Future<Output = ()> + 'static,
@@ -52,10 +52,10 @@ where
     let ran = Arc::new(AtomicUsize::new(0));
     let counter = Arc::clone(&ran);
     run(&options, move |core| {
-        let (door, counter) = (door.clone(), Arc::clone(&counter));
+        let (work, counter) = (work.clone(), Arc::clone(&counter));
         let shutdown = core.shutdown.clone();
         async move {
-            door(core).await;
+            work(core).await;
             counter.fetch_add(1, Ordering::SeqCst);
             shutdown.request();
         }
@@ -65,16 +65,16 @@ where
 }
 
 /// The same with work for core 0 alone; the others wait.
-fn on_core_0<D, F>(directory: &Scratch, cores: usize, door: D)
+fn on_core_0<D, F>(directory: &Scratch, cores: usize, work: D)
 where
     D: Fn(Store) -> F + Clone + Send + 'static,
     F: Future<Output = ()> + 'static,
 {
     with_store(directory, cores, move |core| {
-        let door = door.clone();
+        let work = work.clone();
         async move {
             if core.number == 0 {
-                door(core.store).await;
+                work(core.store).await;
             } else {
                 core.shutdown.requested().await;
             }
@@ -154,9 +154,9 @@ fn writers_on_all_cores_take_every_revision_once() {
     const WRITES: i64 = 300;
     let directory = Scratch::new("writers");
     let revisions = Arc::new(std::sync::Mutex::new(Vec::<i64>::new()));
-    let seen = Arc::clone(&revisions);
+    let observed = Arc::clone(&revisions);
     with_store(&directory, 2, move |core| {
-        let seen = Arc::clone(&seen);
+        let observed = Arc::clone(&observed);
         async move {
             let mine = Rc::new(RefCell::new(Vec::new()));
             for task in 0..8 {
@@ -177,7 +177,7 @@ fn writers_on_all_cores_take_every_revision_once() {
             while mine.borrow().len() < 8 * WRITES as usize {
                 timer::sleep(Duration::from_millis(5)).await;
             }
-            seen.lock().expect("no panic").extend(mine.borrow().iter());
+            observed.lock().expect("no panic").extend(mine.borrow().iter());
         }
     });
     let mut revisions = revisions.lock().expect("no panic").clone();
@@ -234,15 +234,16 @@ fn watchers_see_everything_in_order_on_every_core() {
                 }
             });
         }
-        let mut seen = 0;
-        while seen < WRITES {
+        let mut observed = 0;
+        while observed < WRITES {
             let batch = watcher.next(64).await.expect("events");
             for event in batch.events {
-                assert_eq!(event.record.value(), seen.to_string().as_bytes());
+                assert_eq!(event.record.value(), observed.to_string().as_bytes());
                 let before = event.previous.map(|record| record.value().to_vec());
-                let expected = seen.checked_sub(10).map(|number| number.to_string().into_bytes());
+                let expected =
+                    observed.checked_sub(10).map(|number| number.to_string().into_bytes());
                 assert_eq!(before, expected);
-                seen += 1;
+                observed += 1;
             }
         }
     });
@@ -256,13 +257,13 @@ fn watchers_see_everything_in_order_on_every_core() {
             no_delete: false,
         };
         let mut watcher = store.watch(request).await.expect("a watch");
-        let mut seen = 0;
-        while seen < WRITES {
+        let mut observed = 0;
+        while observed < WRITES {
             assert_eq!(watcher.synced_revision(), None);
             for event in watcher.next(1000).await.expect("events").events {
-                assert_eq!(event.record.value(), seen.to_string().as_bytes());
-                assert_eq!(event.previous.is_some(), seen >= 10);
-                seen += 1;
+                assert_eq!(event.record.value(), observed.to_string().as_bytes());
+                assert_eq!(event.previous.is_some(), observed >= 10);
+                observed += 1;
             }
         }
     });
@@ -306,16 +307,16 @@ fn a_lease_takes_its_keys_along() {
 }
 
 /// Two cores, the work on core 0.
-fn on_core_0_with<D, F>(directory: &Scratch, settings: Settings, door: D)
+fn on_core_0_with<D, F>(directory: &Scratch, settings: Settings, work: D)
 where
     D: Fn(Store) -> F + Clone + Send + 'static,
     F: Future<Output = ()> + 'static,
 {
     with_settings(directory, 2, settings, move |core| {
-        let door = door.clone();
+        let work = work.clone();
         async move {
             if core.number == 0 {
-                door(core.store).await;
+                work(core.store).await;
             } else {
                 core.shutdown.requested().await;
             }
@@ -536,10 +537,10 @@ fn a_hash_depends_on_the_state_alone() {
     let hashes = Arc::new(std::sync::Mutex::new(Vec::new()));
     let mut same = Vec::new();
     for cores in [2, 1] {
-        let seen = Arc::clone(&hashes);
+        let observed = Arc::clone(&hashes);
         let first = same.is_empty();
         on_core_0(&directory, cores, move |store| {
-            let seen = Arc::clone(&seen);
+            let observed = Arc::clone(&observed);
             async move {
                 if first {
                     for number in 0..3000 {
@@ -556,7 +557,7 @@ fn a_hash_depends_on_the_state_alone() {
                 assert!(matches!(compacted, Err(StoreError::Compacted { .. })), "{compacted:?}");
                 let future = store.hash_kv(3002).await;
                 assert!(matches!(future, Err(StoreError::FutureRevision { .. })), "{future:?}");
-                seen.lock().expect("no panic").push((now.hash, old.hash));
+                observed.lock().expect("no panic").push((now.hash, old.hash));
             }
         });
         same.push(cores);
@@ -570,20 +571,20 @@ fn documents_and_the_identity_stay() {
     let directory = Scratch::new("documents");
     let identity = Arc::new(std::sync::Mutex::new(Vec::new()));
     for _ in 0..2 {
-        let seen = Arc::clone(&identity);
+        let observed = Arc::clone(&identity);
         on_core_0(&directory, 2, move |store| {
-            let seen = Arc::clone(&seen);
+            let observed = Arc::clone(&observed);
             async move {
                 let status = store.status();
                 assert!(status.member_id != 0 && status.cluster_id != 0);
-                seen.lock().expect("no panic").push((status.member_id, status.cluster_id));
+                observed.lock().expect("no panic").push((status.member_id, status.cluster_id));
                 let before = store.document(b"auth").await;
-                assert_eq!(before.is_some(), seen.lock().expect("no panic").len() == 2);
+                assert_eq!(before.is_some(), observed.lock().expect("no panic").len() == 2);
                 store.put_document(b"auth", Bytes::from_static(b"off")).await.expect("a document");
                 assert_eq!(store.document(b"auth").await, Some(Bytes::from_static(b"off")));
             }
         });
     }
-    let seen = identity.lock().expect("no panic");
-    assert_eq!(seen[0], seen[1]);
+    let observed = identity.lock().expect("no panic");
+    assert_eq!(observed[0], observed[1]);
 }

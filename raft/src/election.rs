@@ -14,7 +14,7 @@ impl Node {
         if self.role == Role::Leader || !self.may_campaign() {
             return;
         }
-        if self.options.lease_reads && !self.alone && self.sticks_to_leader() {
+        if self.options.lease_reads && !self.alone && self.in_leader_lease() {
             // The leader relies on this member not to vote against it, not even for itself.
             return;
         }
@@ -42,9 +42,9 @@ impl Node {
         let voters = self.history.membership().voters.iter();
         let others = voters.filter(|id| **id != self.leader).position(|id| *id == self.id);
         let Some(rank) = others.and_then(|rank| u32::try_from(rank).ok()) else { return };
-        self.heard = self.options.election_ticks;
-        let patience = 1 + rank * TICKS_BETWEEN;
-        self.elapsed = self.elapsed.max(self.timeout.saturating_sub(patience));
+        self.ticks_since_leader = self.options.election_ticks;
+        let delay_ticks = 1 + rank * TICKS_BETWEEN;
+        self.elapsed = self.elapsed.max(self.timeout.saturating_sub(delay_ticks));
     }
 
     /// Whether this member may campaign: a voter may, and so may one whose removal is not known to
@@ -53,24 +53,24 @@ impl Node {
         let removed_perhaps = self.history.index() > self.hard_state.commit
             && self.history.previous().is_some_and(|membership| self.votes_in(membership));
         (self.votes_in(self.history.membership()) || removed_perhaps)
-            && !self.knows_too_little()
+            && !self.must_not_lead()
             && !self.is_installing()
     }
 
-    pub(crate) fn draw_timeout(&mut self) {
+    pub(crate) fn randomize_timeout(&mut self) {
         let ticks = self.options.election_ticks;
         // A member with damaged entries lets the others campaign first.
-        let patience = if self.log.damaged.is_empty() { 0 } else { ticks };
+        let delay_ticks = if self.log.damaged.is_empty() { 0 } else { ticks };
         // A single node needs no jitter.
         let chance = if self.alone { 0 } else { self.random.below(ticks) };
-        self.timeout = ticks + patience + chance;
+        self.timeout = ticks + delay_ticks + chance;
     }
 
     /// Becomes a follower of `leader` (0: unknown) in `term`.
     pub(crate) fn become_follower(&mut self, term: u64, leader: u64) {
         assert!(term >= self.hard_state.term, "terms never go back");
         let led = self.role == Role::Leader;
-        let news = term > self.hard_state.term || leader != self.leader;
+        let changed = term > self.hard_state.term || leader != self.leader;
         if term > self.hard_state.term {
             self.set_term(term, 0);
         }
@@ -81,12 +81,12 @@ impl Node {
         self.role = Role::Follower;
         self.leader = leader;
         self.votes.clear();
-        if news {
+        if changed {
             self.fail_forwarded_reads();
         }
         if led || leader != 0 {
             self.elapsed = 0;
-            self.draw_timeout();
+            self.randomize_timeout();
         }
     }
 
@@ -114,7 +114,7 @@ impl Node {
 
     fn begin_votes(&mut self) {
         self.elapsed = 0;
-        self.draw_timeout();
+        self.randomize_timeout();
         self.votes.clear();
     }
 
@@ -155,8 +155,8 @@ impl Node {
     }
 
     fn decide_election(&mut self) {
-        let answer = |id| self.votes.iter().find(|vote| vote.0 == id).map(|vote| vote.1);
-        match (quorum::tally(self.history.membership(), answer), self.role) {
+        let vote_of = |id| self.votes.iter().find(|vote| vote.0 == id).map(|vote| vote.1);
+        match (quorum::tally(self.history.membership(), vote_of), self.role) {
             (Tally::Won, Role::PreCandidate) => self.become_candidate(false),
             // Term and vote must be durable even if the member's own vote was not needed.
             (Tally::Won, Role::Candidate) if self.hard_state_is_durable() => self.become_leader(),
@@ -177,16 +177,16 @@ impl Node {
     }
 
     /// Whether a leader may rely on this member not to vote against it.
-    fn sticks_to_leader(&self) -> bool {
+    fn in_leader_lease(&self) -> bool {
         self.options.check_quorum
-            && (self.role == Role::Leader || self.heard < self.options.election_ticks)
+            && (self.role == Role::Leader || self.ticks_since_leader < self.options.election_ticks)
     }
 
     /// Compares terms (Raft paper, 5.1). Returns whether the message needs further handling.
     pub(crate) fn accept_term(&mut self, message: &Message) -> bool {
         if let Body::VoteRequest { transfer: false, .. } = message.body
             && message.term >= self.hard_state.term
-            && self.sticks_to_leader()
+            && self.in_leader_lease()
         {
             return false;
         }
@@ -195,7 +195,7 @@ impl Node {
             Body::VoteRequest { pre: true, .. } | Body::VoteResponse { pre: true, granted: true }
         );
         if message.term < self.hard_state.term {
-            self.answer_stale(message);
+            self.reject_stale_term(message);
             return false;
         }
         if message.term > self.hard_state.term && !hypothetical {
@@ -204,20 +204,20 @@ impl Node {
         true
     }
 
-    fn answer_stale(&mut self, message: &Message) {
+    fn reject_stale_term(&mut self, message: &Message) {
         let body = match message.body {
             Body::VoteRequest { pre, .. } => Body::VoteResponse { pre, granted: false },
-            _ if message.body.is_leaders() => Body::StaleTerm,
+            _ if message.body.is_from_leader() => Body::StaleTerm,
             _ => return,
         };
         self.send(message.from, body);
     }
 
     /// Handles a message of a kind that only the current term's leader sends.
-    pub(crate) fn hear_leader(&mut self, from: u64) {
+    pub(crate) fn on_leader_message(&mut self, from: u64) {
         assert_ne!(self.role, Role::Leader, "one leader in a term (Election Safety)");
         assert!(self.leader == 0 || self.leader == from, "one leader in a term (Election Safety)");
-        self.heard = 0;
+        self.ticks_since_leader = 0;
         self.elapsed = 0;
         if self.role != Role::Follower || self.leader != from {
             self.become_follower(self.hard_state.term, from);

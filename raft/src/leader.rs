@@ -8,33 +8,33 @@ use crate::messages::Body;
 use crate::node::Node;
 use crate::progress::{Departure, Progress, State};
 use crate::quorum;
-use crate::replication::UNANSWERED;
+use crate::replication::NO_RESPONSE_ROUND;
 use crate::types::Role;
 
 /// State that exists only while the node is leader.
 #[derive(Debug, Default)]
-pub(crate) struct Leading {
+pub(crate) struct LeaderState {
     pub(crate) peers: BTreeMap<u64, Progress>,
-    pub(crate) transfer: Option<Handover>,
+    pub(crate) transfer: Option<LeaderTransfer>,
     /// `TimeoutNow` was sent in this term. Voters ignore the lease for such a campaign, so lease
     /// reads are off until the term ends (dissertation, 6.4.1).
-    pub(crate) blessed_another: bool,
+    pub(crate) invited_successor: bool,
     ticks_since_heartbeat: u32,
     ticks_since_check: u32,
-    pub(crate) beat: bool,
+    pub(crate) heartbeat_due: bool,
     /// Size of each uncommitted entry, and their sum.
     uncommitted: VecDeque<usize>,
     uncommitted_bytes: u64,
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Handover {
+pub(crate) struct LeaderTransfer {
     to: u64,
     tick: u64,
-    told: bool,
+    timeout_now_sent: bool,
 }
 
-impl Leading {
+impl LeaderState {
     pub(crate) fn note_uncommitted(&mut self, bytes: usize) {
         self.uncommitted.push_back(bytes);
         self.uncommitted_bytes += bytes as u64;
@@ -52,24 +52,24 @@ impl Leading {
 
 impl Node {
     pub(crate) fn start_leading(&mut self) {
-        self.leading = Leading { beat: true, ..Leading::default() };
+        self.leading = LeaderState { heartbeat_due: true, ..LeaderState::default() };
         self.reads.reset_rounds();
         self.sync_peers();
     }
 
     pub(crate) fn stop_leading(&mut self) {
-        self.leading = Leading::default();
-        self.repairs.forget_answers();
+        self.leading = LeaderState::default();
+        self.repairs.clear_responses();
         self.fail_pending_reads();
         // A former leader holds no lease and may vote at once.
-        self.heard = self.options.election_ticks;
+        self.ticks_since_leader = self.options.election_ticks;
     }
 
     pub(crate) fn check_proposal(&self) -> Result<(), ProposeError> {
         if self.role != Role::Leader {
             return Err(ProposeError::NotLeader);
         }
-        if let Some(Handover { to, .. }) = self.leading.transfer {
+        if let Some(LeaderTransfer { to, .. }) = self.leading.transfer {
             return Err(ProposeError::Transferring { to });
         }
         let entries = self.leading.uncommitted.len() as u64;
@@ -113,13 +113,13 @@ impl Node {
                 return;
             }
         }
-        let patience = u64::from(self.options.election_ticks);
-        if self.leading.transfer.is_some_and(|transfer| self.now - transfer.tick >= patience) {
+        let timeout_ticks = u64::from(self.options.election_ticks);
+        if self.leading.transfer.is_some_and(|transfer| self.now - transfer.tick >= timeout_ticks) {
             self.leading.transfer = None;
         }
         if self.leading.ticks_since_heartbeat >= self.options.heartbeat_ticks {
             self.leading.ticks_since_heartbeat = 0;
-            self.leading.beat = true;
+            self.leading.heartbeat_due = true;
             self.retry_snapshots();
             self.drop_departed();
             self.promote_returned();
@@ -141,21 +141,21 @@ impl Node {
     /// Stops tracking removed peers that have learned of their removal or have timed out.
     fn drop_departed(&mut self) {
         let (commit, now) = (self.hard_state.commit, self.now);
-        let patience = 2 * u64::from(self.options.election_ticks);
+        let timeout_ticks = 2 * u64::from(self.options.election_ticks);
         self.leading.peers.retain(|_, progress| match progress.departed {
             None => true,
             Some(departure) => {
                 let knows = progress.matched >= departure.index
                     && progress.commit_sent.min(commit) >= departure.index;
-                !knows && (commit < departure.index || now - departure.tick < patience)
+                !knows && (commit < departure.index || now - departure.tick < timeout_ticks)
             }
         });
     }
 
     /// Sends due heartbeats and entries.
-    pub(crate) fn speak(&mut self) {
-        if self.leading.beat {
-            self.leading.beat = false;
+    pub(crate) fn send_to_peers(&mut self) {
+        if self.leading.heartbeat_due {
+            self.leading.heartbeat_due = false;
             self.send_heartbeats();
         }
         let peers: Vec<u64> = self.leading.peers.keys().copied().collect();
@@ -176,7 +176,7 @@ impl Node {
 
     pub(crate) fn handle_heartbeat(&mut self, from: u64, round: u64, tick: u64, commit: u64) {
         self.commit_to(commit.min(self.verified).max(self.hard_state.commit));
-        if round == UNANSWERED {
+        if round == NO_RESPONSE_ROUND {
             return;
         }
         let verified = self.verified;
@@ -192,12 +192,12 @@ impl Node {
         verified: u64,
     ) {
         let (last_index, now) = (self.log.last_index, self.now);
-        let patience = u64::from(self.options.election_ticks);
+        let timeout_ticks = u64::from(self.options.election_ticks);
         let newest_round = self.reads.newest_round();
         let Some(progress) = self.leading.peers.get_mut(&from) else { return };
         progress.round = progress.round.max(round.min(newest_round));
         progress.tick = progress.tick.max(tick.min(now));
-        progress.judge_catch_up(last_index, now, patience);
+        progress.update_catch_up(last_index, now, timeout_ticks);
         let stalled = !progress.is_idle() && progress.matched == progress.matched_at_heartbeat;
         progress.matched_at_heartbeat = progress.matched;
         match &mut progress.state {
@@ -222,10 +222,10 @@ impl Node {
         if !self.history.membership().is_voter(to) {
             return Err(TransferError::NotVoter { to });
         }
-        let handover = Handover { to, tick: self.now, told: false };
-        self.leading.transfer = (to != self.id).then_some(handover);
-        self.hand_over();
-        if self.leading.transfer.is_some_and(|handover| !handover.told) {
+        let transfer_state = LeaderTransfer { to, tick: self.now, timeout_now_sent: false };
+        self.leading.transfer = (to != self.id).then_some(transfer_state);
+        self.continue_transfer();
+        if self.leading.transfer.is_some_and(|transfer_state| !transfer_state.timeout_now_sent) {
             // Probe now instead of waiting for the next heartbeat.
             self.send_empty_append(to);
         }
@@ -246,19 +246,19 @@ impl Node {
     }
 
     /// Sends `TimeoutNow` to the transfer target once it has the whole log.
-    pub(crate) fn hand_over(&mut self) {
-        let Some(handover) = &mut self.leading.transfer else { return };
-        let to = handover.to;
+    pub(crate) fn continue_transfer(&mut self) {
+        let Some(transfer_state) = &mut self.leading.transfer else { return };
+        let to = transfer_state.to;
         let complete = |progress: &Progress| progress.matched == self.log.last_index;
-        if !handover.told && self.leading.peers.get(&to).is_some_and(complete) {
-            handover.told = true;
-            self.bless(to);
+        if !transfer_state.timeout_now_sent && self.leading.peers.get(&to).is_some_and(complete) {
+            transfer_state.timeout_now_sent = true;
+            self.send_timeout_now(to);
         }
     }
 
     /// Makes `to` campaign immediately.
-    pub(crate) fn bless(&mut self, to: u64) {
-        self.leading.blessed_another = true;
+    pub(crate) fn send_timeout_now(&mut self, to: u64) {
+        self.leading.invited_successor = true;
         self.send(to, Body::TimeoutNow);
     }
 }

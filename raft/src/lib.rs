@@ -64,6 +64,7 @@
 //! proposals and pending reads. Beyond that, a node holds one record per term and per membership in
 //! the log, and one per pending write.
 
+mod compat;
 mod election;
 mod error;
 mod leader;
@@ -85,10 +86,13 @@ mod writes;
 
 pub use error::{ChangeError, ProposeError, ReadError, StepError, TransferError};
 pub use membership::{Change, Membership, Transition};
-pub use messages::{Body, Message, RepairAnswer};
+pub use messages::{Body, Message, RepairResult};
 pub use node::Node;
 pub use options::{MEMBERS, Options};
 pub use types::{
     Config, Damage, EntriesWanted, Entry, EntryKind, HardState, Install, Peer, PeerState,
     ReadState, Ready, Role, Snapshot, SnapshotPart, SnapshotWanted,
 };
+
+#[doc(hidden)]
+pub use crate::compat::root::*;

@@ -214,8 +214,8 @@ impl Log {
     /// One entry, if it is cached and not damaged.
     pub(crate) fn cached(&self, index: u64) -> Option<&Entry> {
         let first = self.recent.front()?.index;
-        let place = usize::try_from(index.checked_sub(first)?).ok()?;
-        self.recent.get(place).filter(|_| !self.damaged.contains_key(&index))
+        let position = usize::try_from(index.checked_sub(first)?).ok()?;
+        self.recent.get(position).filter(|_| !self.damaged.contains_key(&index))
     }
 }
 
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_place_where_logs_could_agree() {
+    fn finds_the_newest_index_where_logs_could_match() {
         let log = log(&[1, 1, 2, 5, 5, 6]);
         for (index, term, expected) in [
             (6, 9, (6, 6)),
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn the_cache_is_bounded_and_the_rest_is_asked_for() {
+    fn the_cache_is_bounded_and_older_entries_are_requested() {
         let mut log = Log::new((0, 0), Vec::new(), (0, 0), 3 * 8);
         for index in 1..=5 {
             log.append(entry(index, 1), true);

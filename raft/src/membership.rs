@@ -57,13 +57,13 @@ pub enum Transition {
 }
 
 fn insert(list: &mut Vec<u64>, id: u64) {
-    if let Err(place) = list.binary_search(&id) {
-        list.insert(place, id);
+    if let Err(position) = list.binary_search(&id) {
+        list.insert(position, id);
     }
 }
 
 fn remove(list: &mut Vec<u64>, id: u64) -> bool {
-    list.binary_search(&id).map(|place| list.remove(place)).is_ok()
+    list.binary_search(&id).map(|position| list.remove(position)).is_ok()
 }
 
 impl Membership {
@@ -266,11 +266,11 @@ impl Membership {
             incarnations,
             auto_leave,
         };
-        let sensible = bytes.is_empty()
+        let valid = bytes.is_empty()
             && !membership.voters.is_empty()
             && membership.members().len() <= MEMBERS
             && !membership.members().contains(&0);
-        sensible.then_some(membership)
+        valid.then_some(membership)
     }
 }
 
@@ -303,8 +303,8 @@ impl History {
 
     /// The previous membership, if known.
     pub(crate) fn previous(&self) -> Option<&Membership> {
-        let place = self.entries.len().checked_sub(2)?;
-        Some(&self.entries[place].1)
+        let position = self.entries.len().checked_sub(2)?;
+        Some(&self.entries[position].1)
     }
 
     /// Members of an earlier known membership that are not in the current one.
@@ -331,9 +331,9 @@ impl History {
 
     /// Inserts a membership whose damaged entry was repaired.
     pub(crate) fn restore(&mut self, index: u64, membership: Membership) {
-        let place = self.entries.partition_point(|entry| entry.0 < index);
-        if self.entries.get(place).is_none_or(|entry| entry.0 != index) {
-            self.entries.insert(place, (index, membership));
+        let position = self.entries.partition_point(|entry| entry.0 < index);
+        if self.entries.get(position).is_none_or(|entry| entry.0 != index) {
+            self.entries.insert(position, (index, membership));
         }
     }
 

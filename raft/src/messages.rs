@@ -85,12 +85,12 @@ pub enum Body {
     RepairResponse {
         index: u64,
         entry_term: u64,
-        answer: RepairAnswer,
+        answer: RepairResult,
     },
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum RepairAnswer {
+pub enum RepairResult {
     Intact(Entry),
     /// The sender never had the entry, or has replaced it.
     Absent,
@@ -102,7 +102,7 @@ pub enum RepairAnswer {
 
 impl Body {
     /// Whether only a leader sends this kind of message.
-    pub(crate) fn is_leaders(&self) -> bool {
+    pub(crate) fn is_from_leader(&self) -> bool {
         matches!(self, Body::Append { .. } | Body::Heartbeat { .. } | Body::SnapshotPart(_))
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use crate::error::{ProposeError, StepError};
-use crate::leader::Leading;
+use crate::leader::LeaderState;
 use crate::log::Log;
 use crate::membership::{History, Membership};
 use crate::messages::{Body, Message};
@@ -40,7 +40,7 @@ pub struct Node {
     /// Ticks since the start, plus an offset so that 0 means never.
     pub(crate) now: u64,
     /// Ticks since the last message from a leader.
-    pub(crate) heard: u32,
+    pub(crate) ticks_since_leader: u32,
     /// Ticks since a leader's message, a granted vote or the start of a campaign.
     pub(crate) elapsed: u32,
     /// The randomized election timeout, compared with `elapsed`.
@@ -51,7 +51,7 @@ pub struct Node {
     pub(crate) verified: u64,
     /// The durable index last reported to the leader.
     pub(crate) acknowledged: u64,
-    pub(crate) leading: Leading,
+    pub(crate) leading: LeaderState,
     pub(crate) reads: Reads,
     pub(crate) receiving: Option<Receiving>,
     pub(crate) repairs: Repairs,
@@ -90,7 +90,7 @@ impl Node {
             applied: config.applied,
             now: u64::from(config.options.election_ticks) + 1,
             // A leader may still hold a lease that this member granted before it stopped.
-            heard: match config.options.lease_reads && hard_state.term > 0 {
+            ticks_since_leader: match config.options.lease_reads && hard_state.term > 0 {
                 true => 0,
                 false => config.options.election_ticks,
             },
@@ -99,7 +99,7 @@ impl Node {
             votes: Vec::new(),
             verified: hard_state.commit,
             acknowledged: 0,
-            leading: Leading::default(),
+            leading: LeaderState::default(),
             reads: Reads::default(),
             receiving: config.partial_snapshot.map(Receiving::resumed),
             repairs: Repairs::default(),
@@ -111,10 +111,10 @@ impl Node {
         for damage in config.damaged {
             node.damaged(damage);
         }
-        node.note_membership();
+        node.on_membership_changed();
         node.out.membership = None;
         assert!(node.alone || !terms_missing, "others may have other entries: terms are needed");
-        node.draw_timeout();
+        node.randomize_timeout();
         node
     }
 
@@ -131,7 +131,7 @@ impl Node {
     }
 
     /// Whether this member is the only one in its cluster.
-    pub fn is_alone(&self) -> bool {
+    pub fn is_single_node(&self) -> bool {
         self.alone
     }
 
@@ -181,7 +181,7 @@ impl Node {
     /// Advances logical time by one tick. The owner chooses its length.
     pub fn tick(&mut self) {
         self.now += 1;
-        self.heard = self.heard.saturating_add(1);
+        self.ticks_since_leader = self.ticks_since_leader.saturating_add(1);
         if self.role == Role::Leader {
             self.tick_leader();
             return;
@@ -207,8 +207,8 @@ impl Node {
         if !self.accept_term(&message) {
             return Ok(());
         }
-        if message.body.is_leaders() {
-            self.hear_leader(from);
+        if message.body.is_from_leader() {
+            self.on_leader_message(from);
         }
         self.dispatch(message)
     }
@@ -320,11 +320,11 @@ impl Node {
         self.cut_repairs(index);
         self.acknowledged = self.acknowledged.min(index - 1);
         if self.history.truncate(index) {
-            self.note_membership();
+            self.on_membership_changed();
         }
     }
 
-    pub(crate) fn note_membership(&mut self) {
+    pub(crate) fn on_membership_changed(&mut self) {
         let membership = self.history.membership();
         self.alone = membership.members() == [self.id]
             && !membership.is_joint()

@@ -30,7 +30,7 @@ pub(crate) struct Transfer {
     /// Its size, once the last part was sent.
     pub(crate) end: Option<u64>,
     /// A part was requested from the owner and has not been delivered.
-    pub(crate) asked: bool,
+    pub(crate) part_requested: bool,
     /// The tick of the last activity.
     pub(crate) tick: u64,
 }
@@ -200,7 +200,7 @@ impl Progress {
     }
 
     /// Whether a rejection of the append after `prev_index` is current rather than stale.
-    pub(crate) fn is_news(&self, prev_index: u64) -> bool {
+    pub(crate) fn is_current_rejection(&self, prev_index: u64) -> bool {
         match self.state {
             State::Probe { .. } => prev_index + 1 == self.next && prev_index > self.matched,
             State::Replicate => prev_index > self.matched,
@@ -209,7 +209,7 @@ impl Progress {
     }
 
     /// Ends a catch-up round if the peer has reached its target.
-    pub(crate) fn judge_catch_up(&mut self, last_index: u64, now: u64, election_ticks: u64) {
+    pub(crate) fn update_catch_up(&mut self, last_index: u64, now: u64, election_ticks: u64) {
         if self.matched < self.catch_up.target {
             return;
         }

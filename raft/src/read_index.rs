@@ -27,14 +27,14 @@ use crate::types::{ReadState, Role};
 /// A read that waits for a quorum.
 #[derive(Debug, Clone, Copy)]
 struct Pending {
-    asker: Asker,
+    requester: Requester,
     index: u64,
     /// The heartbeat round that a quorum must acknowledge.
     round: u64,
 }
 
 #[derive(Debug, Clone, Copy)]
-enum Asker {
+enum Requester {
     Owner { context: u64 },
     Peer { id: u64, number: u64 },
 }
@@ -53,7 +53,7 @@ pub(crate) struct Reads {
     round: u64,
     pending: VecDeque<Pending>,
     /// Reads that arrived before the leader committed an entry of its term.
-    waiting: Vec<Asker>,
+    waiting: Vec<Requester>,
     /// Sent to the leader, oldest first.
     forwarded: VecDeque<Forwarded>,
     /// Forwarded reads have unique numbers, also across restarts, so that a late response cannot
@@ -97,7 +97,7 @@ impl Node {
             return Err(ReadError::TooMany { pending });
         }
         if self.role == Role::Leader {
-            self.begin_read(Asker::Owner { context });
+            self.begin_read(Requester::Owner { context });
             return Ok(());
         }
         if self.leader == 0 {
@@ -111,16 +111,16 @@ impl Node {
         Ok(())
     }
 
-    fn begin_read(&mut self, asker: Asker) {
+    fn begin_read(&mut self, requester: Requester) {
         if !self.has_committed_in_term() {
             // Until then the commit index may be stale (6.4, step 1).
-            self.reads.waiting.push(asker);
+            self.reads.waiting.push(requester);
         } else if self.is_sole_voter() || self.holds_lease() {
-            self.answer_read(asker, self.hard_state.commit);
+            self.respond_to_read(requester, self.hard_state.commit);
         } else {
             let (index, round) = (self.hard_state.commit, self.reads.round + 1);
-            self.reads.pending.push_back(Pending { asker, index, round });
-            self.leading.beat = true;
+            self.reads.pending.push_back(Pending { requester, index, round });
+            self.leading.heartbeat_due = true;
         }
     }
 
@@ -131,15 +131,15 @@ impl Node {
 
     /// Called when the first entry of this term commits.
     pub(crate) fn release_waiting_reads(&mut self) {
-        for asker in std::mem::take(&mut self.reads.waiting) {
-            self.begin_read(asker);
+        for requester in std::mem::take(&mut self.reads.waiting) {
+            self.begin_read(requester);
         }
     }
 
-    fn answer_read(&mut self, asker: Asker, index: u64) {
-        match asker {
-            Asker::Owner { context } => self.out.reads.push(ReadState { context, index }),
-            Asker::Peer { id, number } => {
+    fn respond_to_read(&mut self, requester: Requester, index: u64) {
+        match requester {
+            Requester::Owner { context } => self.out.reads.push(ReadState { context, index }),
+            Requester::Peer { id, number } => {
                 self.send(id, Body::ReadResponse { context: number, index });
             }
         }
@@ -153,7 +153,7 @@ impl Node {
         let own = self.reads.round;
         let confirmed = self.quorum_of(own, |round, _| round);
         while let Some(read) = self.reads.pending.pop_front_if(|read| read.round <= confirmed) {
-            self.answer_read(read.asker, read.index);
+            self.respond_to_read(read.requester, read.index);
         }
     }
 
@@ -169,20 +169,22 @@ impl Node {
     fn holds_lease(&self) -> bool {
         let ticks = self.options.election_ticks - self.options.lease_drift_ticks;
         self.options.lease_reads
-            && !self.leading.blessed_another
+            && !self.leading.invited_successor
             && self.now < self.quorum_of(self.now, |_, tick| tick) + u64::from(ticks)
     }
 
     pub(crate) fn handle_read_request(&mut self, from: u64, number: u64) {
         if self.role == Role::Leader && self.reads.len() < self.options.pending_reads {
-            self.begin_read(Asker::Peer { id: from, number });
+            self.begin_read(Requester::Peer { id: from, number });
         }
     }
 
     pub(crate) fn handle_read_response(&mut self, number: u64, index: u64) {
         let forwarded = &mut self.reads.forwarded;
-        let Some(place) = forwarded.iter().position(|read| read.number == number) else { return };
-        if let Some(Forwarded { context, .. }) = forwarded.remove(place) {
+        let Some(position) = forwarded.iter().position(|read| read.number == number) else {
+            return;
+        };
+        if let Some(Forwarded { context, .. }) = forwarded.remove(position) {
             self.out.reads.push(ReadState { context, index });
         }
     }
@@ -195,9 +197,9 @@ impl Node {
 
     /// Fails forwarded reads that got no response for two election timeouts.
     pub(crate) fn expire_forwarded_reads(&mut self) {
-        let patience = 2 * u64::from(self.options.election_ticks);
+        let timeout_ticks = 2 * u64::from(self.options.election_ticks);
         let now = self.now;
-        let late = |read: &mut Forwarded| now - read.tick >= patience;
+        let late = |read: &mut Forwarded| now - read.tick >= timeout_ticks;
         while let Some(read) = self.reads.forwarded.pop_front_if(late) {
             self.out.failed_reads.push(read.context);
         }
@@ -205,9 +207,9 @@ impl Node {
 
     /// Fails the pending reads when this member stops leading.
     pub(crate) fn fail_pending_reads(&mut self) {
-        let pending = self.reads.pending.drain(..).map(|read| read.asker);
-        for asker in pending.chain(self.reads.waiting.drain(..)) {
-            if let Asker::Owner { context } = asker {
+        let pending = self.reads.pending.drain(..).map(|read| read.requester);
+        for requester in pending.chain(self.reads.waiting.drain(..)) {
+            if let Requester::Owner { context } = requester {
                 self.out.failed_reads.push(context);
             }
         }

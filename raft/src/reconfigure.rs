@@ -63,7 +63,7 @@ impl Node {
         self.append(EntryKind::Membership, membership.encode());
         let index = self.log.last_index;
         self.history.push(index, membership);
-        self.note_membership();
+        self.on_membership_changed();
         self.sync_peers();
         index
     }
@@ -84,11 +84,11 @@ impl Node {
     /// A leader that is no longer a voter leads until that change is committed (dissertation,
     /// 4.2.2). It then announces the commit and transfers leadership to the most up-to-date voter.
     fn resign(&mut self) {
-        self.speak();
+        self.send_to_peers();
         let voters = self.history.membership().voters.iter();
         let best = voters.max_by_key(|id| self.leading.peers.get(id).map(|peer| peer.matched));
         if let Some(best) = best.copied() {
-            self.bless(best);
+            self.send_timeout_now(best);
         }
         self.become_follower(self.hard_state.term, 0);
     }

@@ -34,38 +34,38 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::error::StepError;
 use crate::membership::Membership;
-use crate::messages::{Body, RepairAnswer};
+use crate::messages::{Body, RepairResult};
 use crate::node::Node;
 use crate::quorum;
 use crate::types::{Damage, EntriesWanted, Entry, EntryKind, Role};
 
 /// Entries read for peers at a time.
-const LENDING: usize = 64;
+const MAX_REPAIR_READS: usize = 64;
 
 /// Election timeouts for which a leader that stepped down for a repair does not campaign.
-const PATIENCE: u64 = 4;
+const YIELD_ELECTION_TIMEOUTS: u64 = 4;
 
 #[derive(Debug, Default)]
 pub(crate) struct Repairs {
     /// The tick of the last repair request.
-    asked: u64,
+    requested_at: u64,
     /// For each damaged index, the peers that reported the entry absent.
     absent: BTreeMap<u64, Vec<u64>>,
     /// Indexes of repairs that are being written.
-    under_way: BTreeSet<u64>,
+    being_written: BTreeSet<u64>,
     /// Peer and index of the entries that the owner is reading for repairs.
-    lending: Vec<(u64, u64)>,
+    repair_reads: Vec<(u64, u64)>,
     /// The member does not campaign before this tick.
-    patient_until: u64,
+    yield_until: u64,
 }
 
 impl Repairs {
-    pub(crate) fn forget_answers(&mut self) {
+    pub(crate) fn clear_responses(&mut self) {
         self.absent.clear();
     }
 
     pub(crate) fn forget_before(&mut self, index: u64) {
-        self.under_way = self.under_way.split_off(&(index + 1));
+        self.being_written = self.being_written.split_off(&(index + 1));
         self.absent.clear();
     }
 }
@@ -94,19 +94,19 @@ impl Node {
 
     /// Whether this member must not campaign: a membership entry is damaged, or it has just stepped
     /// down for a repair.
-    pub(crate) fn knows_too_little(&self) -> bool {
+    pub(crate) fn must_not_lead(&self) -> bool {
         let blind = |damage: &Damage| damage.kind == EntryKind::Membership;
-        self.now < self.repairs.patient_until || self.log.damaged.values().any(blind)
+        self.now < self.repairs.yield_until || self.log.damaged.values().any(blind)
     }
 
     /// Requests the damaged entries from the leader or, on the leader, from all peers.
     pub(crate) fn request_repairs(&mut self) {
-        if self.log.damaged.is_empty() || self.now < self.repairs.asked + 2 {
+        if self.log.damaged.is_empty() || self.now < self.repairs.requested_at + 2 {
             return;
         }
-        self.repairs.asked = self.now;
+        self.repairs.requested_at = self.now;
         let open = self.log.damaged.values();
-        let open = open.filter(|damage| !self.repairs.under_way.contains(&damage.index));
+        let open = open.filter(|damage| !self.repairs.being_written.contains(&damage.index));
         let open: Vec<Damage> = open.take(self.options.repairs_at_once).copied().collect();
         let everybody: Vec<u64> = match self.role {
             Role::Leader => self.leading.peers.keys().copied().collect(),
@@ -121,36 +121,36 @@ impl Node {
 
     pub(crate) fn handle_repair_request(&mut self, from: u64, index: u64, entry_term: u64) {
         if index <= self.log.base_index {
-            self.answer_repair(from, index, entry_term, RepairAnswer::Compacted);
+            self.send_repair_response(from, index, entry_term, RepairResult::Compacted);
             if self.role == Role::Leader {
                 self.begin_snapshot(from);
             }
         } else if self.log.term_at(index) != Some(entry_term) {
-            self.answer_repair(from, index, entry_term, RepairAnswer::Absent);
+            self.send_repair_response(from, index, entry_term, RepairResult::Absent);
         } else if let Some(entry) = self.log.cached(index).cloned() {
-            self.answer_repair(from, index, entry_term, RepairAnswer::Intact(entry));
+            self.send_repair_response(from, index, entry_term, RepairResult::Intact(entry));
         } else if index > self.log.durable || self.log.damaged.contains_key(&index) {
-            self.answer_repair(from, index, entry_term, RepairAnswer::Unknown);
-        } else if self.repairs.lending.len() < LENDING {
-            self.repairs.lending.push((from, index));
+            self.send_repair_response(from, index, entry_term, RepairResult::Unknown);
+        } else if self.repairs.repair_reads.len() < MAX_REPAIR_READS {
+            self.repairs.repair_reads.push((from, index));
             let max_bytes = self.options.message_bytes;
             self.out.entries_wanted.push(EntriesWanted { from: index, to: index, max_bytes });
         }
     }
 
-    fn answer_repair(&mut self, to: u64, index: u64, entry_term: u64, answer: RepairAnswer) {
-        self.send(to, Body::RepairResponse { index, entry_term, answer });
+    fn send_repair_response(&mut self, to: u64, index: u64, entry_term: u64, result: RepairResult) {
+        self.send(to, Body::RepairResponse { index, entry_term, answer: result });
     }
 
     /// Sends an entry that the owner has read to the peers that requested it for repair.
-    pub(crate) fn lend(&mut self, entry: &Entry) {
-        let lending = std::mem::take(&mut self.repairs.lending);
-        for (peer, index) in lending {
+    pub(crate) fn send_repair_copy(&mut self, entry: &Entry) {
+        let repair_reads = std::mem::take(&mut self.repairs.repair_reads);
+        for (peer, index) in repair_reads {
             if index == entry.index {
-                let answer = RepairAnswer::Intact(entry.clone());
-                self.answer_repair(peer, index, entry.term, answer);
+                let result = RepairResult::Intact(entry.clone());
+                self.send_repair_response(peer, index, entry.term, result);
             } else {
-                self.repairs.lending.push((peer, index));
+                self.repairs.repair_reads.push((peer, index));
             }
         }
     }
@@ -160,22 +160,22 @@ impl Node {
         from: u64,
         index: u64,
         entry_term: u64,
-        answer: RepairAnswer,
+        result: RepairResult,
     ) -> Result<(), StepError> {
         if self.log.damaged.get(&index).is_none_or(|damage| damage.term != entry_term) {
             return Ok(());
         }
-        match answer {
-            RepairAnswer::Intact(entry) => {
-                let sensible =
+        match result {
+            RepairResult::Intact(entry) => {
+                let valid =
                     entry.kind == EntryKind::Normal || Membership::decode(&entry.data).is_some();
-                if (entry.index, entry.term) != (index, entry_term) || !sensible {
+                if (entry.index, entry.term) != (index, entry_term) || !valid {
                     return Err(StepError::Malformed { from });
                 }
                 self.offer_repair(&entry);
             }
-            RepairAnswer::Absent if self.role == Role::Leader => self.note_absent(from, index),
-            RepairAnswer::Compacted if self.role == Role::Leader => self.give_way(),
+            RepairResult::Absent if self.role == Role::Leader => self.note_absent(from, index),
+            RepairResult::Compacted if self.role == Role::Leader => self.yield_leadership(),
             _ => {}
         }
         Ok(())
@@ -193,13 +193,13 @@ impl Node {
         if quorum::holds(self.history.membership(), lacks)
             && then.is_some_and(|then| quorum::holds(then, lacks))
         {
-            self.give_way();
+            self.yield_leadership();
         }
     }
 
-    fn give_way(&mut self) {
-        let patience = PATIENCE * u64::from(self.options.election_ticks);
-        self.repairs.patient_until = self.now + patience;
+    fn yield_leadership(&mut self) {
+        let delay_ticks = YIELD_ELECTION_TIMEOUTS * u64::from(self.options.election_ticks);
+        self.repairs.yield_until = self.now + delay_ticks;
         self.become_follower(self.hard_state.term, 0);
     }
 
@@ -207,7 +207,7 @@ impl Node {
     pub(crate) fn offer_repair(&mut self, entry: &Entry) {
         let damage = self.log.damaged.get(&entry.index);
         if damage.is_none_or(|damage| damage.term != entry.term)
-            || !self.repairs.under_way.insert(entry.index)
+            || !self.repairs.being_written.insert(entry.index)
         {
             return;
         }
@@ -215,20 +215,20 @@ impl Node {
             && let Some(membership) = Membership::decode(&entry.data)
         {
             self.history.restore(entry.index, membership);
-            self.note_membership();
+            self.on_membership_changed();
         }
         self.out.repairs.push(entry.clone());
     }
 
     /// The intact copy is on the disk.
     pub(crate) fn repaired(&mut self, index: u64) {
-        self.repairs.under_way.remove(&index);
+        self.repairs.being_written.remove(&index);
         self.log.damaged.remove(&index);
     }
 
     /// Drops pending repairs from `index` on after a truncation.
     pub(crate) fn cut_repairs(&mut self, index: u64) {
-        self.repairs.under_way.split_off(&index);
+        self.repairs.being_written.split_off(&index);
         self.out.repairs.retain(|entry| entry.index < index);
     }
 }

@@ -9,7 +9,7 @@ use crate::progress::State;
 use crate::types::{EntriesWanted, Entry, EntryKind, Role};
 
 /// The round of a heartbeat that needs no response. Other rounds count from 1.
-pub(crate) const UNANSWERED: u64 = 0;
+pub(crate) const NO_RESPONSE_ROUND: u64 = 0;
 
 impl Node {
     /// Sends `peer` the entries that it lacks, within the flow control limits.
@@ -87,10 +87,13 @@ impl Node {
     fn send_commit(&mut self, peer: u64) {
         let (tick, commit) = (self.now, self.hard_state.commit);
         let Some(progress) = self.leading.peers.get_mut(&peer) else { return };
-        let news = commit.min(progress.next - 1);
-        if progress.state == State::Replicate && news > progress.commit_sent {
-            progress.commit_sent = news;
-            self.send(peer, Body::Heartbeat { round: UNANSWERED, tick, commit: news });
+        let known_commit = commit.min(progress.next - 1);
+        if progress.state == State::Replicate && known_commit > progress.commit_sent {
+            progress.commit_sent = known_commit;
+            self.send(
+                peer,
+                Body::Heartbeat { round: NO_RESPONSE_ROUND, tick, commit: known_commit },
+            );
         }
     }
 
@@ -99,14 +102,14 @@ impl Node {
         let Some(first) = entries.first().map(|entry| entry.index) else { return };
         // The log may have been truncated or compacted since the request.
         let follows = self.log.term_at(first - 1).is_some();
-        let fits = |(place, entry): (u64, &Entry)| {
-            entry.index == first + place && self.log.term_at(entry.index) == Some(entry.term)
+        let fits = |(offset, entry): (u64, &Entry)| {
+            entry.index == first + offset && self.log.term_at(entry.index) == Some(entry.term)
         };
         if !follows || !(0..).zip(&entries).all(fits) {
             self.forget_reading(first);
             return;
         }
-        self.lend(&entries[0]);
+        self.send_repair_copy(&entries[0]);
         for peer in self.readers(first) {
             if let Some(progress) = self.leading.peers.get_mut(&peer) {
                 progress.reading = None;
@@ -166,7 +169,7 @@ impl Node {
         assert!(self.verified <= self.log.last_index);
         self.commit_to(commit.min(self.verified).max(self.hard_state.commit));
         if !grown {
-            self.tell_durable();
+            self.send_append_response();
         }
         Ok(())
     }
@@ -219,7 +222,7 @@ impl Node {
             self.log.append(entry, true);
             if let Some(membership) = membership {
                 self.history.push(index, membership);
-                self.note_membership();
+                self.on_membership_changed();
             }
         }
         assert!(grown || self.log.last_index == before);
@@ -230,11 +233,11 @@ impl Node {
     pub(crate) fn acknowledge(&mut self) {
         let durable = self.verified.min(self.log.intact());
         if self.leader != 0 && durable > self.acknowledged {
-            self.tell_durable();
+            self.send_append_response();
         }
     }
 
-    pub(crate) fn tell_durable(&mut self) {
+    pub(crate) fn send_append_response(&mut self) {
         let verified = self.verified;
         let durable = verified.min(self.log.intact());
         self.acknowledged = durable;
@@ -275,18 +278,18 @@ impl Node {
         if verified > last_index || durable > verified {
             return;
         }
-        let patience = u64::from(self.options.election_ticks);
+        let timeout_ticks = u64::from(self.options.election_ticks);
         let Some(progress) = self.leading.peers.get_mut(&from) else { return };
         progress.accepted(verified, durable);
-        progress.judge_catch_up(last_index, now, patience);
+        progress.update_catch_up(last_index, now, timeout_ticks);
         self.advance_commit();
-        self.hand_over();
+        self.continue_transfer();
     }
 
     /// Goes back past whole terms that the two logs can't share (Raft paper, end of 5.3).
     fn handle_rejected(&mut self, from: u64, prev_index: u64, hint_index: u64, hint_term: u64) {
         let Some(progress) = self.leading.peers.get_mut(&from) else { return };
-        if !progress.is_news(prev_index) {
+        if !progress.is_current_rejection(prev_index) {
             return;
         }
         let (agreed, _) = self.log.newest_before(hint_index, hint_term);

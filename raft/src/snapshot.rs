@@ -46,17 +46,17 @@ impl Node {
         let now = self.now;
         let Some(progress) = self.leading.peers.get_mut(&peer) else { return };
         progress.become_snapshot(now);
-        self.want_part(peer);
+        self.request_part(peer);
     }
 
     /// Requests from the owner the next part for `peer`.
-    fn want_part(&mut self, peer: u64) {
+    fn request_part(&mut self, peer: u64) {
         let Some(progress) = self.leading.peers.get_mut(&peer) else { return };
         let State::Snapshot(transfer) = &mut progress.state else { return };
-        if transfer.asked {
+        if transfer.part_requested {
             return;
         }
-        transfer.asked = true;
+        transfer.part_requested = true;
         transfer.tick = self.now;
         self.out.snapshots_wanted.push(SnapshotWanted {
             to: peer,
@@ -78,7 +78,7 @@ impl Node {
     ) {
         let Some(progress) = self.leading.peers.get_mut(&to) else { return };
         let State::Snapshot(transfer) = &mut progress.state else { return };
-        if !std::mem::take(&mut transfer.asked) {
+        if !std::mem::take(&mut transfer.part_requested) {
             return;
         }
         let known = transfer.snapshot.as_ref();
@@ -115,15 +115,15 @@ impl Node {
 
     /// Resends parts that got no response for an election timeout.
     pub(crate) fn retry_snapshots(&mut self) {
-        let (now, patience) = (self.now, u64::from(self.options.election_ticks));
+        let (now, timeout_ticks) = (self.now, u64::from(self.options.election_ticks));
         let peers = self.leading.peers.iter();
         let late = peers.filter(|(_, progress)| match &progress.state {
-            State::Snapshot(transfer) => now - transfer.tick >= patience,
+            State::Snapshot(transfer) => now - transfer.tick >= timeout_ticks,
             _ => false,
         });
         let late: Vec<u64> = late.map(|(id, _)| *id).collect();
         for peer in late {
-            self.want_part(peer);
+            self.request_part(peer);
         }
     }
 
@@ -143,7 +143,7 @@ impl Node {
         transfer.received = received;
         transfer.tick = now;
         if transfer.end != Some(received) {
-            self.want_part(from);
+            self.request_part(from);
         }
     }
 
@@ -170,7 +170,7 @@ impl Node {
             self.writes.forget_snapshot();
             self.commit_to(index.max(self.hard_state.commit));
             self.verified = self.verified.max(index);
-            self.tell_durable();
+            self.send_append_response();
             return Ok(());
         }
         let known = self.receiving.as_ref().is_some_and(|known| known.snapshot == *snapshot);
@@ -185,7 +185,7 @@ impl Node {
                     receiving.complete = part.done;
                     self.out.snapshot_parts.push(part);
                 } else {
-                    self.tell_received();
+                    self.send_snapshot_response();
                 }
             }
             _ => {
@@ -201,12 +201,12 @@ impl Node {
         let contained = snapshot.index <= self.hard_state.commit
             || self.log.term_at(snapshot.index) == Some(snapshot.term);
         let first_damage = self.log.damaged.first_key_value();
-        let mends = first_damage.is_some_and(|(damaged, _)| *damaged <= snapshot.index);
+        let repairs_damage = first_damage.is_some_and(|(damaged, _)| *damaged <= snapshot.index);
         // The state machine never goes back, whatever is damaged.
-        !contained || (mends && snapshot.index >= self.applied)
+        !contained || (repairs_damage && snapshot.index >= self.applied)
     }
 
-    fn tell_received(&mut self) {
+    fn send_snapshot_response(&mut self) {
         let Some(receiving) = &self.receiving else { return };
         let (snapshot, received) = (receiving.snapshot.clone(), receiving.durable);
         if self.leader != 0 {
@@ -218,7 +218,7 @@ impl Node {
     pub(crate) fn snapshot_bytes_written(&mut self, bytes: u64) {
         let Some(receiving) = &mut self.receiving else { return };
         let was_complete = receiving.complete && receiving.durable == receiving.queued;
-        let news = bytes > receiving.durable;
+        let advanced = bytes > receiving.durable;
         receiving.durable = receiving.durable.max(bytes);
         let complete = receiving.complete && receiving.durable == receiving.queued;
         if complete && !receiving.installing {
@@ -227,8 +227,8 @@ impl Node {
             let keeps_tail = self.log.term_at(snapshot.index) == Some(snapshot.term);
             self.out.install = Some(Box::new(Install { snapshot, keeps_tail }));
         }
-        if news || (complete && !was_complete) {
-            self.tell_received();
+        if advanced || (complete && !was_complete) {
+            self.send_snapshot_response();
         }
     }
 
@@ -251,13 +251,13 @@ impl Node {
             self.writes.truncate(1);
             self.history = History::new(vec![(index, snapshot.membership)]);
         }
-        self.note_membership();
+        self.on_membership_changed();
         self.commit_to(index.max(self.hard_state.commit));
         self.applied = self.applied.max(index);
         self.verified = self.verified.max(index);
         self.repairs.forget_before(index);
         if self.leader != 0 {
-            self.tell_durable();
+            self.send_append_response();
         }
     }
 }

@@ -8,7 +8,7 @@ use crate::types::{Ready, Role};
 
 /// Limit on messages that wait for term and vote to be durable. Further ones are dropped, which
 /// Raft tolerates.
-const WITHHELD: usize = 1024;
+const MAX_WITHHELD_MESSAGES: usize = 1024;
 
 /// Writes requested from the owner.
 #[derive(Debug, Default)]
@@ -56,7 +56,7 @@ impl Node {
     /// Takes the accumulated work for the owner.
     pub fn ready(&mut self) -> Ready {
         if self.role == Role::Leader && !self.leading.peers.is_empty() {
-            self.speak();
+            self.send_to_peers();
         }
         let mut ready = std::mem::take(&mut self.out);
         ready.entries = std::mem::take(&mut self.log.unsent);
@@ -142,7 +142,7 @@ impl Node {
         let needed = self.write_of_hard_state();
         if needed <= self.writes.done {
             self.out.messages.push(message);
-        } else if self.writes.withheld.len() < WITHHELD {
+        } else if self.writes.withheld.len() < MAX_WITHHELD_MESSAGES {
             self.writes.withheld.push_back((needed, message));
         }
     }

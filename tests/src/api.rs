@@ -7,18 +7,20 @@ use std::path::Path;
 use rustls::{ClientConnection, StreamOwned};
 use serde_json::Value;
 
+#[doc(hidden)]
+pub use crate::compat::api::*;
 use crate::process::Mainstay;
 use crate::tls::{self, Identity};
 
 /// A response, with its raw head.
 #[derive(Debug, Clone)]
-pub struct Answer {
+pub struct Response {
     pub status: u16,
     pub head: String,
     pub body: Vec<u8>,
 }
 
-impl Answer {
+impl Response {
     pub fn text(&self) -> String {
         String::from_utf8_lossy(&self.body).into_owned()
     }
@@ -36,27 +38,27 @@ impl Answer {
 
 /// The address and credentials of an API server.
 #[derive(Debug, Clone)]
-pub struct Door {
+pub struct ApiServer {
     address: String,
     authority: String,
     administrator: Identity,
 }
 
-impl Door {
+impl ApiServer {
     /// The Kubernetes API of a server with its data in `directory`.
-    pub fn of(server: &Mainstay, directory: &Path) -> Door {
+    pub fn of(server: &Mainstay, directory: &Path) -> ApiServer {
         let url = server.banner.lines().find_map(|line| line.trim().strip_prefix("Kubernetes:"));
         let address = url.expect("the banner names the URL").trim().strip_prefix("https://");
-        Door::at(address.expect("HTTPS"), directory)
+        ApiServer::at(address.expect("HTTPS"), directory)
     }
 
     /// The same by its address.
-    pub fn at(address: &str, directory: &Path) -> Door {
+    pub fn at(address: &str, directory: &Path) -> ApiServer {
         let read = |name: &str| {
             let path = directory.join("pki").join(name);
             std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path:?}: {error}"))
         };
-        Door {
+        ApiServer {
             address: address.to_owned(),
             authority: read("ca.crt"),
             administrator: Identity { certificate: read("admin.crt"), key: read("admin.key") },
@@ -70,48 +72,48 @@ impl Door {
         let stream = tls::connect(&self.address, &self.authority, identity, versions);
         Connection {
             stream: BufReader::new(stream.expect("the server listens")),
-            acting: String::new(),
+            impersonation: String::new(),
         }
     }
 
     /// Connects and impersonates this user and these groups.
     pub fn connect_as(&self, user: &str, groups: &[&str]) -> Connection {
-        let mut acting = format!("Impersonate-User: {user}\r\n");
+        let mut impersonation = format!("Impersonate-User: {user}\r\n");
         for group in groups {
-            acting += &format!("Impersonate-Group: {group}\r\n");
+            impersonation += &format!("Impersonate-Group: {group}\r\n");
         }
-        Connection { acting, ..self.connect() }
+        Connection { impersonation, ..self.connect() }
     }
 }
 
 pub struct Connection {
     stream: BufReader<StreamOwned<ClientConnection, TcpStream>>,
-    acting: String,
+    impersonation: String,
 }
 
 impl Connection {
-    pub fn get(&mut self, path: &str) -> Answer {
+    pub fn get(&mut self, path: &str) -> Response {
         self.ask("GET", path, "", None)
     }
 
-    pub fn post(&mut self, path: &str, body: &Value) -> Answer {
+    pub fn post(&mut self, path: &str, body: &Value) -> Response {
         self.ask("POST", path, "Content-Type: application/json\r\n", Some(body.to_string()))
     }
 
-    pub fn put(&mut self, path: &str, body: &Value) -> Answer {
+    pub fn put(&mut self, path: &str, body: &Value) -> Response {
         self.ask("PUT", path, "Content-Type: application/json\r\n", Some(body.to_string()))
     }
 
     /// Creates an object that must not be there yet.
     #[track_caller]
     pub fn create(&mut self, path: &str, body: &Value) -> Value {
-        let answer = self.post(path, body);
-        assert_eq!(answer.status, 201, "{}", answer.text());
-        answer.json()
+        let response = self.post(path, body);
+        assert_eq!(response.status, 201, "{}", response.text());
+        response.json()
     }
 
     /// Sends a request. `lines` holds extra header lines, each ending in CRLF.
-    pub fn ask(&mut self, method: &str, path: &str, lines: &str, body: Option<String>) -> Answer {
+    pub fn ask(&mut self, method: &str, path: &str, lines: &str, body: Option<String>) -> Response {
         self.exchange(method, path, lines, body.unwrap_or_default()).expect("an answer")
     }
 
@@ -121,7 +123,7 @@ impl Connection {
         path: &str,
         lines: &str,
         body: String,
-    ) -> io::Result<Answer> {
+    ) -> io::Result<Response> {
         self.begin(method, path, lines, body.len())?;
         self.send(&body)?;
         self.answer()
@@ -135,9 +137,9 @@ impl Connection {
         lines: &str,
         length: usize,
     ) -> io::Result<()> {
-        let acting = &self.acting;
+        let impersonation = &self.impersonation;
         let head = format!(
-            "{method} {path} HTTP/1.1\r\nHost: x\r\n{acting}{lines}Content-Length: {length}\r\n\r\n"
+            "{method} {path} HTTP/1.1\r\nHost: x\r\n{impersonation}{lines}Content-Length: {length}\r\n\r\n"
         );
         self.stream.get_mut().write_all(head.as_bytes())
     }
@@ -157,7 +159,7 @@ impl Connection {
     }
 
     /// Reads the next response.
-    pub fn answer(&mut self) -> io::Result<Answer> {
+    pub fn answer(&mut self) -> io::Result<Response> {
         let mut head = String::new();
         while !head.ends_with("\r\n\r\n") {
             if self.stream.read_line(&mut head)? == 0 {
@@ -165,18 +167,18 @@ impl Connection {
             }
         }
         let status = head.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status");
-        let mut answer = Answer { status, head, body: Vec::new() };
-        if answer.header("transfer-encoding").is_some_and(|how| how == "chunked") {
+        let mut response = Response { status, head, body: Vec::new() };
+        if response.header("transfer-encoding").is_some_and(|how| how == "chunked") {
             while let length @ 1.. = self.chunk_length()? {
-                self.read(length, &mut answer.body)?;
+                self.read(length, &mut response.body)?;
                 self.read(2, &mut Vec::new())?;
             }
             self.read(2, &mut Vec::new())?;
         } else {
-            let length = answer.header("content-length").and_then(|text| text.parse().ok());
-            self.read(length.unwrap_or(0), &mut answer.body)?;
+            let length = response.header("content-length").and_then(|text| text.parse().ok());
+            self.read(length.unwrap_or(0), &mut response.body)?;
         }
-        Ok(answer)
+        Ok(response)
     }
 
     fn chunk_length(&mut self) -> io::Result<usize> {

@@ -30,7 +30,7 @@ pub struct Etcd {
     pub address: String,
     /// The address of its plain HTTP health endpoint.
     health: String,
-    said: Arc<Mutex<String>>,
+    stderr_text: Arc<Mutex<String>>,
 }
 
 impl Etcd {
@@ -75,8 +75,8 @@ impl Etcd {
             .stderr(Stdio::piped())
             .spawn()
             .expect("etcd starts");
-        let said = Arc::new(Mutex::new(String::new()));
-        let (mut errors, text) = (child.stderr.take().expect("piped"), said.clone());
+        let stderr_text = Arc::new(Mutex::new(String::new()));
+        let (mut errors, text) = (child.stderr.take().expect("piped"), stderr_text.clone());
         std::thread::spawn(move || {
             let mut buffer = [0; 4096];
             while let Ok(length @ 1..) = errors.read(&mut buffer) {
@@ -85,7 +85,8 @@ impl Etcd {
             }
         });
         let address = |port: u16| format!("127.0.0.1:{port}");
-        let mut etcd = Etcd { child, address: address(client), health: address(health), said };
+        let mut etcd =
+            Etcd { child, address: address(client), health: address(health), stderr_text };
         etcd.wait();
         etcd
     }
@@ -105,7 +106,7 @@ impl Etcd {
 
     /// Its standard error so far.
     pub fn stderr(&self) -> String {
-        self.said.lock().expect("no panic while held").clone()
+        self.stderr_text.lock().expect("no panic while held").clone()
     }
 
     /// Stops it with SIGTERM and waits for its exit.
@@ -125,15 +126,15 @@ impl Drop for Etcd {
 
 /// Checks `/health`, which requires no authentication.
 fn is_healthy(address: &str) -> bool {
-    let ask = || -> std::io::Result<String> {
+    let request = || -> std::io::Result<String> {
         let mut stream = TcpStream::connect(address)?;
         stream.set_read_timeout(Some(Duration::from_secs(5)))?;
         stream.write_all(b"GET /health HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")?;
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer)?;
-        Ok(answer)
+        let mut response = String::new();
+        stream.read_to_string(&mut response)?;
+        Ok(response)
     };
-    ask().is_ok_and(|answer| answer.contains(r#""health":"true""#))
+    request().is_ok_and(|response| response.contains(r#""health":"true""#))
 }
 
 /// A port that nobody listened on a moment ago.

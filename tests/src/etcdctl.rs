@@ -5,6 +5,9 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc;
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::etcdctl::*;
+
 /// How long a line may take on a busy machine.
 const LINE_TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -26,7 +29,7 @@ pub struct Etcdctl {
 
 /// How a command ended.
 #[derive(Debug)]
-pub struct Said {
+pub struct CommandOutput {
     pub success: bool,
     pub stdout: String,
     pub stderr: String,
@@ -58,12 +61,12 @@ impl Etcdctl {
     }
 
     /// Runs a command to its end, with `input` on standard input.
-    pub fn run_with(&self, arguments: &[&str], input: &str) -> Said {
+    pub fn run_with(&self, arguments: &[&str], input: &str) -> CommandOutput {
         let mut child = self.command(arguments).spawn().expect("etcdctl starts");
         // A command that takes no input may have ended already.
         let _closed = child.stdin.take().expect("piped").write_all(input.as_bytes());
         let output = child.wait_with_output().expect("our own child");
-        Said {
+        CommandOutput {
             success: output.status.success(),
             stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
             stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
@@ -73,17 +76,17 @@ impl Etcdctl {
     /// Runs a command that must succeed, and returns its standard output.
     #[track_caller]
     pub fn ok(&self, arguments: &[&str]) -> String {
-        let said = self.run_with(arguments, "");
-        assert!(said.success, "etcdctl {arguments:?}: {}{}", said.stdout, said.stderr);
-        said.stdout
+        let result = self.run_with(arguments, "");
+        assert!(result.success, "etcdctl {arguments:?}: {}{}", result.stdout, result.stderr);
+        result.stdout
     }
 
     /// Runs a command that must fail, and returns its standard error.
     #[track_caller]
     pub fn fails(&self, arguments: &[&str]) -> String {
-        let said = self.run_with(arguments, "");
-        assert!(!said.success, "etcdctl {arguments:?} succeeded: {}", said.stdout);
-        said.stderr
+        let result = self.run_with(arguments, "");
+        assert!(!result.success, "etcdctl {arguments:?} succeeded: {}", result.stdout);
+        result.stderr
     }
 
     /// Starts a long-running command, such as `watch`.

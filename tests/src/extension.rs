@@ -78,11 +78,11 @@ fn document(head: &Head) -> Option<Value> {
 }
 
 fn thing(head: &Head) -> Value {
-    let asked = [head.header("x-remote-user"), head.header("x-remote-group")].join("/");
+    let requester = [head.header("x-remote-user"), head.header("x-remote-group")].join("/");
     json!({
         "kind": "Thing", "apiVersion": format!("{GROUP}/v1"),
         "metadata": {"name": "one", "namespace": "default"},
-        "askedBy": asked, "authorization": head.header("authorization"),
+        "askedBy": requester, "authorization": head.header("authorization"),
     })
 }
 

@@ -11,6 +11,9 @@ use prost::Message;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, UnixStream};
 
+#[doc(hidden)]
+pub use crate::compat::grpc::*;
+
 /// The timeout of a response on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -43,7 +46,7 @@ pub struct Client {
 
 /// A complete response.
 #[derive(Debug, Clone)]
-pub struct Answer {
+pub struct Response {
     pub http_status: StatusCode,
     pub headers: HeaderMap,
     pub data: Bytes,
@@ -57,7 +60,7 @@ pub struct Failure {
     pub message: String,
 }
 
-impl Answer {
+impl Response {
     /// `grpc-status` and `grpc-message`, from the trailers or the headers.
     pub fn failure(&self) -> Option<Failure> {
         let field = |name| self.trailers.get(name).or_else(|| self.headers.get(name));
@@ -148,12 +151,12 @@ impl Client {
     }
 
     /// Sends these bytes to a path with these headers, and reads all that comes back.
-    pub async fn raw(&self, path: &str, headers: &[(&str, &str)], body: Bytes) -> Answer {
+    pub async fn raw(&self, path: &str, headers: &[(&str, &str)], body: Bytes) -> Response {
         in_time(path, self.try_raw(path, headers, body)).await.expect("an answer")
     }
 
     /// Returns `None` if the connection breaks before the response.
-    async fn try_raw(&self, path: &str, headers: &[(&str, &str)], body: Bytes) -> Option<Answer> {
+    async fn try_raw(&self, path: &str, headers: &[(&str, &str)], body: Bytes) -> Option<Response> {
         let mut sender = self.sender.clone().ready().await.ok()?;
         let (response, mut stream) =
             sender.send_request(self.request(path, headers), false).ok()?;
@@ -168,7 +171,7 @@ impl Client {
         }
         let trailers = body.trailers().await.ok().flatten().unwrap_or_default();
         let (http_status, headers, data) = (parts.status, parts.headers, data.freeze());
-        Some(Answer { http_status, headers, data, trailers })
+        Some(Response { http_status, headers, data, trailers })
     }
 
     /// A unary call.
@@ -178,11 +181,11 @@ impl Client {
         request: &Q,
     ) -> Result<A, Failure> {
         let headers = [("content-type", "application/grpc"), ("te", "trailers")];
-        let answer = self.raw(path, &headers, frame(request)).await;
-        assert_eq!(answer.http_status, StatusCode::OK);
-        match answer.failure() {
+        let reply = self.raw(path, &headers, frame(request)).await;
+        assert_eq!(reply.http_status, StatusCode::OK);
+        match reply.failure() {
             Some(failure) => Err(failure),
-            None => Ok(A::decode(&answer.data[5..]).expect("a message")),
+            None => Ok(A::decode(&reply.data[5..]).expect("a message")),
         }
     }
 
@@ -193,15 +196,15 @@ impl Client {
         request: &Q,
     ) -> Option<Result<A, Failure>> {
         let headers = [("content-type", "application/grpc"), ("te", "trailers")];
-        let answer = self.try_raw(path, &headers, frame(request)).await?;
-        let complete = answer.trailers.contains_key("grpc-status")
-            || answer.headers.contains_key("grpc-status");
+        let reply = self.try_raw(path, &headers, frame(request)).await?;
+        let complete =
+            reply.trailers.contains_key("grpc-status") || reply.headers.contains_key("grpc-status");
         if !complete {
             return None;
         }
-        Some(match answer.failure() {
+        Some(match reply.failure() {
             Some(failure) => Err(failure),
-            None => Ok(A::decode(answer.data.get(5..)?).expect("a message")),
+            None => Ok(A::decode(reply.data.get(5..)?).expect("a message")),
         })
     }
 
@@ -327,6 +330,6 @@ impl<Q: Message, A: Message + Default> Stream<Q, A> {
         while self.next().await.is_some() {}
         let trailers = self.receiving.trailers().await.expect("open").unwrap_or_default();
         let headers = self.headers;
-        Answer { http_status: StatusCode::OK, headers, data: Bytes::new(), trailers }.failure()
+        Response { http_status: StatusCode::OK, headers, data: Bytes::new(), trailers }.failure()
     }
 }

@@ -4,12 +4,15 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::http::*;
+
 /// The timeout of a response on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A response, with its raw head.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct HttpAnswer {
+pub struct HttpResponse {
     pub status: u16,
     pub head: String,
     pub body: String,
@@ -17,20 +20,20 @@ pub struct HttpAnswer {
 
 /// Gets a path of `address`, as in `127.0.0.1:2379`.
 #[track_caller]
-pub fn get(address: &str, path: &str) -> HttpAnswer {
+pub fn get(address: &str, path: &str) -> HttpResponse {
     get_as(address, path, "")
 }
 
 /// Like `get`, with extra header lines that each end in CRLF.
 #[track_caller]
-pub fn get_as(address: &str, path: &str, lines: &str) -> HttpAnswer {
+pub fn get_as(address: &str, path: &str, lines: &str) -> HttpResponse {
     let head = format!("GET {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n{lines}\r\n");
     exchange(address, &head)
 }
 
 /// Posts JSON to a path of `address`.
 #[track_caller]
-pub fn post(address: &str, path: &str, json: &str) -> HttpAnswer {
+pub fn post(address: &str, path: &str, json: &str) -> HttpResponse {
     let length = json.len();
     exchange(
         address,
@@ -42,7 +45,7 @@ pub fn post(address: &str, path: &str, json: &str) -> HttpAnswer {
 }
 
 #[track_caller]
-fn exchange(address: &str, request: &str) -> HttpAnswer {
+fn exchange(address: &str, request: &str) -> HttpResponse {
     let mut stream = TcpStream::connect(address).expect("the server listens");
     stream.set_read_timeout(Some(TIMEOUT)).expect("a socket");
     stream.write_all(request.as_bytes()).expect("sent");
@@ -51,5 +54,5 @@ fn exchange(address: &str, request: &str) -> HttpAnswer {
     let text = String::from_utf8_lossy(&received).into_owned();
     let (head, body) = text.split_once("\r\n\r\n").expect("a head and a body");
     let status = head.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status");
-    HttpAnswer { status, head: head.to_owned(), body: body.to_owned() }
+    HttpResponse { status, head: head.to_owned(), body: body.to_owned() }
 }

@@ -23,7 +23,7 @@ struct Status {
 
 /// `DecryptRequest`, and with other fields set `EncryptRequest`: both begin with the bytes.
 #[derive(Clone, PartialEq, Message)]
-struct Question {
+struct KmsRequest {
     #[prost(bytes = "vec", tag = "1")]
     bytes: Vec<u8>,
     #[prost(string, tag = "2")]
@@ -36,7 +36,7 @@ struct Question {
 
 /// `EncryptResponse`, and with the first field alone `DecryptResponse`.
 #[derive(Clone, PartialEq, Message)]
-struct Answer {
+struct KmsResponse {
     #[prost(bytes = "vec", tag = "1")]
     bytes: Vec<u8>,
     #[prost(string, tag = "2")]
@@ -103,11 +103,11 @@ impl Vault {
         while let Ok((stream, _)) = listener.accept().await {
             let vault = self.clone();
             // A client that goes away is no failure of the service.
-            tokio::spawn(async move { vault.talk(stream).await });
+            tokio::spawn(async move { vault.serve_connection(stream).await });
         }
     }
 
-    async fn talk(self, stream: UnixStream) -> Result<(), h2::Error> {
+    async fn serve_connection(self, stream: UnixStream) -> Result<(), h2::Error> {
         let mut connection = h2::server::handshake(stream).await?;
         while let Some(request) = connection.accept().await {
             let (request, mut respond) = request?;
@@ -115,13 +115,13 @@ impl Vault {
             let mut body = request.into_body();
             let vault = self.clone();
             tokio::spawn(async move {
-                let mut question = BytesMut::new();
+                let mut kms_request = BytesMut::new();
                 while let Some(part) = body.data().await {
                     let part = part?;
                     body.flow_control().release_capacity(part.len())?;
-                    question.extend_from_slice(&part);
+                    kms_request.extend_from_slice(&part);
                 }
-                let result = vault.answer(&method, question.get(5..).unwrap_or_default());
+                let result = vault.handle(&method, kms_request.get(5..).unwrap_or_default());
                 let head = Response::builder().header("content-type", "application/grpc");
                 let mut sending = respond.send_response(head.body(()).expect("a head"), false)?;
                 let mut trailers = HeaderMap::new();
@@ -134,9 +134,9 @@ impl Vault {
                         sending.send_data(Bytes::from(frame), false)?;
                         trailers.insert("grpc-status", HeaderValue::from_static("0"));
                     }
-                    Err(why) => {
+                    Err(reason) => {
                         trailers.insert("grpc-status", HeaderValue::from_static("9"));
-                        trailers.insert("grpc-message", HeaderValue::from_static(why));
+                        trailers.insert("grpc-message", HeaderValue::from_static(reason));
                     }
                 }
                 sending.send_trailers(trailers)
@@ -145,9 +145,9 @@ impl Vault {
         Ok(())
     }
 
-    fn answer(&self, method: &str, question: &[u8]) -> Result<Vec<u8>, &'static str> {
+    fn handle(&self, method: &str, kms_request: &[u8]) -> Result<Vec<u8>, &'static str> {
         let mut state = self.state();
-        let question = Question::decode(question).map_err(|_| "unreadable")?;
+        let kms_request = KmsRequest::decode(kms_request).map_err(|_| "unreadable")?;
         let key_id = state.key_id.clone();
         match method {
             "/v2.KeyManagementService/Status" => {
@@ -156,18 +156,18 @@ impl Vault {
             }
             "/v2.KeyManagementService/Encrypt" => {
                 state.encrypted += 1;
-                let bytes = scramble(&key_id, &question.bytes);
+                let bytes = scramble(&key_id, &kms_request.bytes);
                 let annotations = [(ANNOTATION.0.to_owned(), ANNOTATION.1.to_vec())].into();
-                Ok(Answer { bytes, key_id, annotations }.encode_to_vec())
+                Ok(KmsResponse { bytes, key_id, annotations }.encode_to_vec())
             }
             "/v2.KeyManagementService/Decrypt" => {
                 state.decrypted += 1;
-                let shown = question.annotations.get(ANNOTATION.0);
-                if shown.map(Vec::as_slice) != Some(ANNOTATION.1) {
+                let annotation = kms_request.annotations.get(ANNOTATION.0);
+                if annotation.map(Vec::as_slice) != Some(ANNOTATION.1) {
                     return Err("the annotations are not those that were given");
                 }
-                let bytes = scramble(&question.key_id, &question.bytes);
-                Ok(Answer { bytes, ..Answer::default() }.encode_to_vec())
+                let bytes = scramble(&kms_request.key_id, &kms_request.bytes);
+                Ok(KmsResponse { bytes, ..KmsResponse::default() }.encode_to_vec())
             }
             _ => Err("no such method"),
         }

@@ -5,6 +5,8 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
+#[doc(hidden)]
+pub use crate::compat::kube::*;
 use crate::process::{Directory, Mainstay};
 use crate::tls::{self, Authority, Identity};
 
@@ -12,7 +14,7 @@ use crate::tls::{self, Authority, Identity};
 pub const GOOD_YEAR: i32 = 2090;
 
 /// A server with a certificate authority of the test's own.
-pub struct Door {
+pub struct TestServer {
     pub server: Mainstay,
     pub directory: Directory,
     /// The CA of the test's users.
@@ -52,20 +54,20 @@ impl Caller {
 
 /// A response.
 #[derive(Debug, Clone)]
-pub struct Answer {
+pub struct Response {
     pub code: u16,
     pub text: String,
 }
 
-impl Answer {
+impl Response {
     /// The body as JSON; null if it is none.
     pub fn json(&self) -> Value {
         serde_json::from_str(&self.text).unwrap_or_default()
     }
 }
 
-impl Door {
-    pub fn open(flags: &[&str]) -> Door {
+impl TestServer {
+    pub fn open(flags: &[&str]) -> TestServer {
         let directory = Directory::new();
         let authority = Authority::new("clients");
         let file = directory.path().join("clients.crt");
@@ -80,7 +82,7 @@ impl Door {
         let read = |name: &str| read(&data, name);
         let admin = Identity { certificate: read("pki/admin.crt"), key: read("pki/admin.key") };
         let trusted = read("pki/ca.crt");
-        Door { server, directory, authority, address, trusted, admin: Caller::with(admin) }
+        TestServer { server, directory, authority, address, trusted, admin: Caller::with(admin) }
     }
 
     /// A file of the server's data directory.
@@ -94,13 +96,13 @@ impl Door {
 
     /// Sends a request whose body is JSON unless the caller sets a content type. An error means
     /// that the connection was refused or cut.
-    pub fn try_ask(
+    pub fn try_request(
         &self,
         who: &Caller,
         method: &str,
         path: &str,
         body: &str,
-    ) -> io::Result<Answer> {
+    ) -> io::Result<Response> {
         let mut stream = tls::connect(
             &self.address,
             &self.trusted,
@@ -118,13 +120,13 @@ impl Door {
         );
         // The server may respond and close before it has read the whole request.
         let sent = stream.write_all(request.as_bytes());
-        let mut answer = Vec::new();
-        let read = stream.read_to_end(&mut answer);
-        if answer.is_empty() {
+        let mut response = Vec::new();
+        let read = stream.read_to_end(&mut response);
+        if response.is_empty() {
             sent?;
             read?;
         }
-        let text = String::from_utf8_lossy(&answer).into_owned();
+        let text = String::from_utf8_lossy(&response).into_owned();
         let code = text.split(' ').nth(1).and_then(|code| code.parse().ok());
         let code = code.ok_or_else(|| io::Error::other("no answer"))?;
         let (head, body) = text.split_once("\r\n\r\n").unwrap_or((&text, ""));
@@ -132,32 +134,32 @@ impl Door {
             true => unchunk(body),
             false => body.to_owned(),
         };
-        Ok(Answer { code, text: body })
+        Ok(Response { code, text: body })
     }
 
     #[track_caller]
-    pub fn ask(&self, who: &Caller, method: &str, path: &str, body: &str) -> Answer {
-        self.try_ask(who, method, path, body).expect("an answer")
+    pub fn ask(&self, who: &Caller, method: &str, path: &str, body: &str) -> Response {
+        self.try_request(who, method, path, body).expect("an answer")
     }
 
     #[track_caller]
-    pub fn get(&self, who: &Caller, path: &str) -> Answer {
+    pub fn get(&self, who: &Caller, path: &str) -> Response {
         self.ask(who, "GET", path, "")
     }
 
     /// Creates an object as the administrator and returns it.
     #[track_caller]
     pub fn create(&self, path: &str, object: Value) -> Value {
-        let answer = self.ask(&self.admin, "POST", path, &object.to_string());
-        assert_eq!(answer.code, 201, "{}", answer.text);
-        answer.json()
+        let response = self.ask(&self.admin, "POST", path, &object.to_string());
+        assert_eq!(response.code, 201, "{}", response.text);
+        response.json()
     }
 
     /// Deletes something as the administrator.
     #[track_caller]
     pub fn delete(&self, path: &str) {
-        let answer = self.ask(&self.admin, "DELETE", path, "");
-        assert_eq!(answer.code, 200, "{}", answer.text);
+        let response = self.ask(&self.admin, "DELETE", path, "");
+        assert_eq!(response.code, 200, "{}", response.text);
     }
 
     pub fn address(&self) -> &str {
@@ -172,7 +174,7 @@ impl Door {
     #[track_caller]
     pub fn allow(&self, user: &str, namespace: &str, rules: Value) {
         let group = "/apis/rbac.authorization.k8s.io/v1";
-        let (place, prefix) = match namespace {
+        let (base, prefix) = match namespace {
             "" => (group.to_owned(), "Cluster"),
             namespace => (format!("{group}/namespaces/{namespace}"), ""),
         };
@@ -182,7 +184,7 @@ impl Door {
         };
         let metadata = json!({"generateName": "test-"});
         let role =
-            self.create(&format!("{place}/{roles}"), json!({"metadata": metadata, "rules": rules}));
+            self.create(&format!("{base}/{roles}"), json!({"metadata": metadata, "rules": rules}));
         let reference = json!({
             "apiGroup": "rbac.authorization.k8s.io", "kind": format!("{prefix}Role"),
             "name": role["metadata"]["name"],
@@ -191,7 +193,7 @@ impl Door {
             "apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": user,
         });
         self.create(
-            &format!("{place}/{bindings}"),
+            &format!("{base}/{bindings}"),
             json!({"metadata": metadata, "roleRef": reference, "subjects": [subject]}),
         );
         // Each core's informer updates asynchronously.

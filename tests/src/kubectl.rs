@@ -8,6 +8,9 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
+#[doc(hidden)]
+pub use crate::compat::kubectl::*;
+
 /// How long a line, or a state that is waited for, may take on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -34,7 +37,7 @@ pub struct Kubectl {
 
 /// How a command ended.
 #[derive(Debug)]
-pub struct Said {
+pub struct CommandOutput {
     pub success: bool,
     pub stdout: String,
     pub stderr: String,
@@ -71,12 +74,12 @@ impl Kubectl {
         command
     }
 
-    fn finish(mut command: Command, input: &str) -> Said {
+    fn finish(mut command: Command, input: &str) -> CommandOutput {
         let mut child = command.spawn().expect("kubectl starts");
         // A command that takes no input may have ended already.
         let _closed = child.stdin.take().expect("piped").write_all(input.as_bytes());
         let output = child.wait_with_output().expect("our own child");
-        Said {
+        CommandOutput {
             success: output.status.success(),
             stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
             stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
@@ -84,7 +87,7 @@ impl Kubectl {
     }
 
     /// Runs a command to its end, with `input` on standard input.
-    pub fn run_with(&self, arguments: &[&str], input: &str) -> Said {
+    pub fn run_with(&self, arguments: &[&str], input: &str) -> CommandOutput {
         Kubectl::finish(self.command(arguments), input)
     }
 
@@ -95,16 +98,16 @@ impl Kubectl {
 
     /// The same, with `input` on standard input.
     pub fn ok_with(&self, arguments: &[&str], input: &str) -> String {
-        let said = self.run_with(arguments, input);
-        assert!(said.success, "kubectl {arguments:?}: {}{}", said.stdout, said.stderr);
-        said.stdout
+        let result = self.run_with(arguments, input);
+        assert!(result.success, "kubectl {arguments:?}: {}{}", result.stdout, result.stderr);
+        result.stdout
     }
 
     /// Runs a command that must fail, and returns its standard error.
     pub fn fails(&self, arguments: &[&str], input: &str) -> String {
-        let said = self.run_with(arguments, input);
-        assert!(!said.success, "kubectl {arguments:?} worked: {}", said.stdout);
-        said.stderr
+        let result = self.run_with(arguments, input);
+        assert!(!result.success, "kubectl {arguments:?} worked: {}", result.stdout);
+        result.stderr
     }
 
     /// The object that a command prints, as JSON.
@@ -114,21 +117,25 @@ impl Kubectl {
     }
 
     /// `kubectl edit` with a shell command as the editor; it gets the file as its last word.
-    pub fn edit(&self, arguments: &[&str], editor: &str) -> Said {
+    pub fn edit(&self, arguments: &[&str], editor: &str) -> CommandOutput {
         let mut command = self.command(&[&["edit"], arguments].concat());
         command.env("KUBE_EDITOR", editor);
         Kubectl::finish(command, "")
     }
 
     /// Repeats a command until its output satisfies `condition`.
-    pub fn until(&self, arguments: &[&str], wanted: impl Fn(&Said) -> bool) -> Said {
+    pub fn until(
+        &self,
+        arguments: &[&str],
+        condition: impl Fn(&CommandOutput) -> bool,
+    ) -> CommandOutput {
         let deadline = Instant::now() + TIMEOUT;
         loop {
-            let said = self.run_with(arguments, "");
-            if wanted(&said) {
-                return said;
+            let result = self.run_with(arguments, "");
+            if condition(&result) {
+                return result;
             }
-            assert!(Instant::now() < deadline, "kubectl {arguments:?} still says {said:?}");
+            assert!(Instant::now() < deadline, "kubectl {arguments:?} still says {result:?}");
             std::thread::sleep(Duration::from_millis(100));
         }
     }

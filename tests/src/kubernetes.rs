@@ -88,19 +88,23 @@ impl Api {
              content-length: {length}\r\n\r\n{body}"
         );
         stream.write_all(request.as_bytes()).expect("sent");
-        let mut answer = Vec::new();
+        let mut response = Vec::new();
         // Not every server sends a TLS close_notify.
-        let _ended = stream.read_to_end(&mut answer);
-        read_reply(&answer)
+        let _ended = stream.read_to_end(&mut response);
+        read_reply(&response)
     }
 
     /// Repeats a request until its reply satisfies `condition`.
     #[track_caller]
-    pub fn until(&self, wanted: impl Fn(&Reply) -> bool, ask: impl Fn(&Api) -> Reply) -> Reply {
+    pub fn until(
+        &self,
+        condition: impl Fn(&Reply) -> bool,
+        request_fn: impl Fn(&Api) -> Reply,
+    ) -> Reply {
         let deadline = Instant::now() + TIMEOUT;
         loop {
-            let reply = ask(self);
-            if wanted(&reply) {
+            let reply = request_fn(self);
+            if condition(&reply) {
                 return reply;
             }
             assert!(Instant::now() < deadline, "still {} {}", reply.status, reply.body);
@@ -110,9 +114,9 @@ impl Api {
 }
 
 #[track_caller]
-fn read_reply(answer: &[u8]) -> Reply {
-    let end = answer.windows(4).position(|four| four == b"\r\n\r\n").expect("a head and a body");
-    let head = String::from_utf8_lossy(&answer[..end]).into_owned();
+fn read_reply(response: &[u8]) -> Reply {
+    let end = response.windows(4).position(|four| four == b"\r\n\r\n").expect("a head and a body");
+    let head = String::from_utf8_lossy(&response[..end]).into_owned();
     let status = head.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status");
     let value_of = |line: &str, name: &str| {
         let (own, value) = line.split_once(':')?;
@@ -121,7 +125,7 @@ fn read_reply(answer: &[u8]) -> Reply {
     let is_chunked = head.lines().any(|line| {
         value_of(line, "transfer-encoding").is_some_and(|value| value.contains("chunked"))
     });
-    let body = &answer[end + 4..];
+    let body = &response[end + 4..];
     let body = if is_chunked { join_chunks(body) } else { body.to_vec() };
     Reply {
         status,

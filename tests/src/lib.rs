@@ -2,6 +2,7 @@
 
 pub mod api;
 pub mod cluster;
+mod compat;
 pub mod etcd;
 pub mod etcdctl;
 pub mod extension;

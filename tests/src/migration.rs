@@ -15,6 +15,8 @@ use mainstay_proto::lease::{
 use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion, WatchResponse};
 use mainstay_proto::{Event, KeyValue};
 
+#[doc(hidden)]
+pub use crate::compat::migration::*;
 use crate::grpc::{Client, Failure, block_on};
 use crate::process::mainstayctl;
 
@@ -25,7 +27,7 @@ pub type Lease = (i64, i64, Vec<Bytes>);
 
 /// Everything that a client can see of a store.
 #[derive(Debug, PartialEq)]
-pub struct Seen {
+pub struct StoreContents {
     pub revision: i64,
     pub keys: Vec<KeyValue>,
     pub leases: Vec<Lease>,
@@ -42,7 +44,7 @@ pub async fn keys_at(client: &Client, revision: i64) -> Result<RangeResponse, Fa
     client.unary("/etcdserverpb.KV/Range", &everything).await
 }
 
-pub async fn look(client: &Client) -> Seen {
+pub async fn look(client: &Client) -> StoreContents {
     let read = keys_at(client, 0).await.expect("a range");
     let listed: LeaseLeasesResponse = client
         .unary("/etcdserverpb.Lease/LeaseLeases", &LeaseLeasesRequest {})
@@ -59,10 +61,10 @@ pub async fn look(client: &Client) -> Seen {
         leases.push((status.id, status.granted_ttl, keys));
     }
     leases.sort();
-    Seen { revision: read.header.expect("a header").revision, keys: read.kvs, leases }
+    StoreContents { revision: read.header.expect("a header").revision, keys: read.kvs, leases }
 }
 
-pub fn look_at(address: &str) -> Seen {
+pub fn look_at(address: &str) -> StoreContents {
     block_on(async { look(&Client::connect(address).await).await })
 }
 
@@ -154,10 +156,10 @@ pub async fn delete(client: &Client, key: &'static str, range_end: &'static str)
 #[track_caller]
 pub fn tool(arguments: &[&str]) -> String {
     let output = Command::new(mainstayctl()).args(arguments).output().expect("mainstayctl runs");
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
+    let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "mainstayctl {arguments:?}: {said}{errors}");
-    said + &errors
+    assert!(output.status.success(), "mainstayctl {arguments:?}: {stdout}{errors}");
+    stdout + &errors
 }
 
 /// Runs mainstayctl, which must fail, and returns its standard error.

@@ -146,13 +146,13 @@ impl Mainstay {
             .spawn()
             .expect("the binary starts");
         let stderr = Arc::new(Mutex::new(String::new()));
-        let said = stderr.clone();
+        let collected = stderr.clone();
         let mut errors = child.stderr.take().expect("piped");
         std::thread::spawn(move || {
             let mut buffer = [0; 4096];
             while let Ok(length @ 1..) = errors.read(&mut buffer) {
                 let text = String::from_utf8_lossy(&buffer[..length]);
-                said.lock().expect("no panic while held").push_str(&text);
+                collected.lock().expect("no panic while held").push_str(&text);
             }
         });
         let (lines, received) = mpsc::channel();
@@ -188,15 +188,15 @@ impl Mainstay {
 
     /// Its resident memory.
     pub fn memory_bytes(&self) -> usize {
-        self.bytes_told("status", "VmRSS:")
+        self.proc_bytes("status", "VmRSS:")
     }
 
     /// Its anonymous memory in huge pages.
     pub fn huge_page_bytes(&self) -> usize {
-        self.bytes_told("smaps_rollup", "AnonHugePages:")
+        self.proc_bytes("smaps_rollup", "AnonHugePages:")
     }
 
-    fn bytes_told(&self, file: &str, name: &str) -> usize {
+    fn proc_bytes(&self, file: &str, name: &str) -> usize {
         let path = format!("/proc/{}/{file}", self.child.id());
         let text = std::fs::read_to_string(path).expect("it runs");
         let line = text.lines().find_map(|line| line.strip_prefix(name));

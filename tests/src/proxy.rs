@@ -64,7 +64,7 @@ pub struct Proxy {
 impl Proxy {
     /// One in front of each of these addresses (`127.0.0.1:PORT`), which need not listen yet.
     pub fn start(targets: Vec<String>) -> Proxy {
-        let (links, seen) = watch::channel(Links::default());
+        let (links, link_updates) = watch::channel(Links::default());
         let processes = Arc::new(Mutex::new(BTreeMap::new()));
         let (end, ended) = oneshot::channel();
         let listeners: Vec<std::net::TcpListener> = targets
@@ -81,7 +81,8 @@ impl Proxy {
         let known = processes.clone();
         let serve = async move {
             for (member, (listener, target)) in listeners.into_iter().zip(targets).enumerate() {
-                let end = End { member, target, links: seen.clone(), processes: known.clone() };
+                let end =
+                    End { member, target, links: link_updates.clone(), processes: known.clone() };
                 tokio::spawn(end.serve(listener));
             }
             // The sender is dropped with the proxy.
@@ -182,10 +183,10 @@ async fn pump(
 /// Whether a process has the socket that is bound to this address and connected.
 fn owns(process: u32, address: SocketAddr) -> bool {
     let Some(socket) = socket_of(address) else { return false };
-    let wanted = format!("socket:[{socket}]");
+    let expected = format!("socket:[{socket}]");
     let Ok(entries) = std::fs::read_dir(format!("/proc/{process}/fd")) else { return false };
     entries.flatten().any(|entry| {
-        std::fs::read_link(entry.path()).is_ok_and(|link| link.as_os_str() == wanted.as_str())
+        std::fs::read_link(entry.path()).is_ok_and(|link| link.as_os_str() == expected.as_str())
     })
 }
 
@@ -195,10 +196,10 @@ fn socket_of(address: SocketAddr) -> Option<u64> {
     const NUMBER: usize = 9;
     let SocketAddr::V4(address) = address else { return None };
     let host = u32::from_ne_bytes(address.ip().octets());
-    let wanted = format!("{host:08X}:{:04X}", address.port());
+    let expected = format!("{host:08X}:{:04X}", address.port());
     let table = std::fs::read_to_string("/proc/net/tcp").ok()?;
     let line =
-        table.lines().find(|line| line.split_whitespace().nth(LOCAL_ADDRESS) == Some(&wanted))?;
+        table.lines().find(|line| line.split_whitespace().nth(LOCAL_ADDRESS) == Some(&expected))?;
     line.split_whitespace().nth(NUMBER)?.parse().ok()
 }
 
@@ -225,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn directions_are_cut_for_themselves_and_what_was_held_back_arrives() {
+    fn directions_are_cut_separately_and_held_data_arrives() {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
         let target = listener.local_addr().expect("bound").to_string();
         let proxy = Proxy::start(vec!["127.0.0.1:1".to_owned(), target]);
@@ -243,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_unknown_gets_through() {
+    fn unknown_dialers_are_dropped() {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
         let proxy = Proxy::start(vec![listener.local_addr().expect("bound").to_string()]);
         let mut dialed = std::net::TcpStream::connect(&proxy.addresses()[0]).expect("it listens");

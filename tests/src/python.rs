@@ -38,10 +38,10 @@ pub fn run(python: &Path, program: &str, arguments: &[&str]) -> usize {
         .args(arguments)
         .output()
         .expect("the program runs");
-    let said = String::from_utf8_lossy(&output.stdout);
+    let stdout = String::from_utf8_lossy(&output.stdout);
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{said}{errors}");
-    said.lines().filter(|line| line.starts_with("ok ")).count()
+    assert!(output.status.success(), "{stdout}{errors}");
+    stdout.lines().filter(|line| line.starts_with("ok ")).count()
 }
 
 fn folder() -> PathBuf {

@@ -114,17 +114,17 @@ pub fn get_over<S: Read + Write>(
 ) -> io::Result<(String, Vec<u8>)> {
     let request = format!("GET {path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n");
     stream.write_all(request.as_bytes())?;
-    let mut answer = Vec::new();
-    match stream.read_to_end(&mut answer) {
+    let mut response = Vec::new();
+    match stream.read_to_end(&mut response) {
         // Not every server sends a TLS close_notify.
-        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof && !answer.is_empty() => {}
+        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof && !response.is_empty() => {}
         read => {
             read?;
         }
     }
     let chain = stream.conn.peer_certificates().unwrap_or_default();
     let server = chain.first().map(|certificate| certificate.to_vec()).unwrap_or_default();
-    Ok((String::from_utf8_lossy(&answer).into_owned(), server))
+    Ok((String::from_utf8_lossy(&response).into_owned(), server))
 }
 
 /// A connection; the handshake is not finished by then.

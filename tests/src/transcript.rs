@@ -17,6 +17,9 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+#[doc(hidden)]
+pub use crate::compat::transcript::*;
+
 /// One command and its expected output.
 #[derive(Debug, PartialEq)]
 pub struct Step {
@@ -50,7 +53,7 @@ pub fn parse(text: &str) -> Vec<Step> {
 
 /// The environment of a session.
 #[derive(Debug)]
-pub struct Place<'a> {
+pub struct Session<'a> {
     /// The folder that commands run in; also their home.
     pub folder: &'a Path,
     pub kubeconfig: &'a Path,
@@ -58,7 +61,7 @@ pub struct Place<'a> {
     pub namespace: &'a str,
 }
 
-impl Place<'_> {
+impl Session<'_> {
     /// Runs a command and returns its exit status and combined output.
     pub fn run(&self, command: &str) -> (i32, String) {
         let output = Command::new("bash")
@@ -72,26 +75,26 @@ impl Place<'_> {
             .stdin(Stdio::null())
             .output()
             .expect("bash runs");
-        let said = String::from_utf8_lossy(&output.stdout).into_owned();
-        (output.status.code().unwrap_or(-1), said)
+        let actual = String::from_utf8_lossy(&output.stdout).into_owned();
+        (output.status.code().unwrap_or(-1), actual)
     }
 
     /// Runs all steps of a transcript and describes each mismatch.
     pub fn replay(&self, name: &str, text: &str) -> Vec<String> {
         let mut differences = Vec::new();
         for step in parse(text) {
-            let (status, said) = self.run(&step.command);
-            let said: Vec<&str> = said.lines().filter(|line| !line.trim().is_empty()).collect();
+            let (status, actual) = self.run(&step.command);
+            let actual: Vec<&str> = actual.lines().filter(|line| !line.trim().is_empty()).collect();
             let expected: Vec<String> =
                 step.expected.iter().map(|line| line.replace("$NS", self.namespace)).collect();
-            if status != step.status || !matches(&expected, &said) {
+            if status != step.status || !matches(&expected, &actual) {
                 differences.push(format!(
                     "{name}:{}: $ {}\nexpected (status {}):\n{}\ngot (status {status}):\n{}\n",
                     step.line,
                     step.command,
                     step.status,
                     step.expected.join("\n"),
-                    said.join("\n").replace(self.namespace, "$NS"),
+                    actual.join("\n").replace(self.namespace, "$NS"),
                 ));
             }
         }
@@ -100,11 +103,11 @@ impl Place<'_> {
 }
 
 /// Whether lines are as expected, with `...` for any number of them.
-fn matches(expected: &[String], said: &[&str]) -> bool {
-    match (expected.split_first(), said.split_first()) {
+fn matches(expected: &[String], actual: &[&str]) -> bool {
+    match (expected.split_first(), actual.split_first()) {
         (None, None) => true,
         (Some((first, rest)), _) if first.trim() == "..." => {
-            (0..=said.len()).any(|skipped| matches(rest, &said[skipped..]))
+            (0..=actual.len()).any(|skipped| matches(rest, &actual[skipped..]))
         }
         (Some((first, rest)), Some((line, others))) => {
             line_matches(first, line) && matches(rest, others)
@@ -114,10 +117,10 @@ fn matches(expected: &[String], said: &[&str]) -> bool {
 }
 
 /// Whether a line is as expected, with `[..]` for any text. Behind the indentation, widths don't count.
-fn line_matches(expected: &str, said: &str) -> bool {
-    let (expected, said) = (squeezed(expected), squeezed(said));
+fn line_matches(expected: &str, actual: &str) -> bool {
+    let (expected, actual) = (squeezed(expected), squeezed(actual));
     let mut pieces = expected.split("[..]");
-    let Some(mut rest) = said.strip_prefix(pieces.next().unwrap_or("")) else { return false };
+    let Some(mut rest) = actual.strip_prefix(pieces.next().unwrap_or("")) else { return false };
     let mut pieces: Vec<&str> = pieces.collect();
     let Some(last) = pieces.pop() else { return rest.is_empty() };
     for piece in pieces {
@@ -153,7 +156,7 @@ mod tests {
 
     #[test]
     fn lines_match() {
-        for (expected, said, fits) in [
+        for (expected, actual, fits) in [
             ("a   b", "a b", true),
             ("a [..]", "a 12s", true),
             ("a [..] c", "a b b c", true),
@@ -163,13 +166,13 @@ mod tests {
             ("a", "ab", false),
             ("", "a", false),
         ] {
-            assert_eq!(line_matches(expected, said), fits, "{expected:?} and {said:?}");
+            assert_eq!(line_matches(expected, actual), fits, "{expected:?} and {actual:?}");
         }
     }
 
     #[test]
     fn any_lines_match_three_dots() {
-        for (expected, said, fits) in [
+        for (expected, actual, fits) in [
             (&["a", "...", "c"][..], &["a", "b", "b", "c"][..], true),
             (&["...", "c"], &["c"], true),
             (&["...", "b", "..."], &["a", "c"], false),
@@ -177,7 +180,7 @@ mod tests {
             (&["a", "b"], &["a"], false),
         ] {
             let expected: Vec<String> = expected.iter().map(|line| (*line).to_owned()).collect();
-            assert_eq!(matches(&expected, said), fits, "{expected:?} and {said:?}");
+            assert_eq!(matches(&expected, actual), fits, "{expected:?} and {actual:?}");
         }
     }
 }

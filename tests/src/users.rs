@@ -45,9 +45,9 @@ pub fn set_up(etcdctl: &Etcdctl) {
 pub async fn log_in(client: &Client, name: &str, password: &str) -> Result<String, Failure> {
     let (name, password) = (name.to_owned(), password.to_owned());
     let request = proto::AuthenticateRequest { name, password };
-    let answer: proto::AuthenticateResponse =
+    let response: proto::AuthenticateResponse =
         client.unary("/etcdserverpb.Auth/Authenticate", &request).await?;
-    Ok(answer.token)
+    Ok(response.token)
 }
 
 pub async fn auth<Q: Message>(client: &Client, method: &str, request: &Q) -> Result<(), Failure> {

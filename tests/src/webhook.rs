@@ -61,17 +61,16 @@ impl Webhook {
         let asked = Arc::new(Mutex::new(Vec::new()));
         let stopped = Arc::new(AtomicBool::new(false));
         let decide: Arc<Decide> = Arc::new(decide);
-        let (questions, stop) = (asked.clone(), stopped.clone());
+        let (reviews, stop) = (asked.clone(), stopped.clone());
         std::thread::spawn(move || {
             for stream in listener.incoming().map_while(Result::ok) {
                 if stop.load(Ordering::Relaxed) {
                     return;
                 }
-                let (config, decide, questions) =
-                    (config.clone(), decide.clone(), questions.clone());
+                let (config, decide, reviews) = (config.clone(), decide.clone(), reviews.clone());
                 std::thread::spawn(move || {
                     // A client that goes away is no failure of the webhook.
-                    let _gone = serve(stream, config, &*decide, &questions);
+                    let _gone = serve(stream, config, &*decide, &reviews);
                 });
             }
         });
@@ -99,7 +98,7 @@ fn serve(
     stream: TcpStream,
     config: Arc<ServerConfig>,
     decide: &Decide,
-    asked: &Mutex<Vec<(String, Value)>>,
+    requested: &Mutex<Vec<(String, Value)>>,
 ) -> std::io::Result<()> {
     stream.set_read_timeout(Some(Duration::from_secs(20)))?;
     let session = ServerConnection::new(config).map_err(std::io::Error::other)?;
@@ -120,10 +119,10 @@ fn serve(
     }
     let mut body = vec![0; length];
     stream.read_exact(&mut body)?;
-    let question: Value = serde_json::from_slice(&body).unwrap_or(Value::Null);
-    asked.lock().expect("no panic while held").push((path.clone(), question.clone()));
+    let review: Value = serde_json::from_slice(&body).unwrap_or(Value::Null);
+    requested.lock().expect("no panic while held").push((path.clone(), review.clone()));
     let stream = stream.get_mut();
-    let mut say = |status: u16, lines: &str, body: &str| {
+    let mut respond = |status: u16, lines: &str, body: &str| {
         let length = body.len();
         let head = format!(
             "HTTP/1.1 {status} X\r\nconnection: close\r\n{lines}content-length: {length}\r\n\r\n"
@@ -133,9 +132,11 @@ fn serve(
         stream.conn.send_close_notify();
         stream.flush()
     };
-    match decide(&path, &question) {
-        Act::Answer(value) => say(200, "content-type: application/json\r\n", &value.to_string()),
-        Act::Say(status, lines, body) => say(status, &lines, &body),
+    match decide(&path, &review) {
+        Act::Answer(value) => {
+            respond(200, "content-type: application/json\r\n", &value.to_string())
+        }
+        Act::Say(status, lines, body) => respond(status, &lines, &body),
         Act::Hang(time) => {
             std::thread::sleep(time);
             Ok(())
@@ -151,13 +152,13 @@ fn serve(
 }
 
 /// The response to an `AdmissionReview`, with extra fields for its `response`.
-pub fn verdict(question: &Value, allowed: bool, more: &Value) -> Act {
-    let mut response = json!({"uid": question["request"]["uid"], "allowed": allowed});
+pub fn verdict(review: &Value, allowed: bool, more: &Value) -> Act {
+    let mut response = json!({"uid": review["request"]["uid"], "allowed": allowed});
     for (field, value) in more.as_object().into_iter().flatten() {
         response[field] = value.clone();
     }
     Act::Answer(json!({
-        "kind": "AdmissionReview", "apiVersion": question["apiVersion"], "response": response,
+        "kind": "AdmissionReview", "apiVersion": review["apiVersion"], "response": response,
     }))
 }
 
@@ -168,9 +169,9 @@ pub fn base64(text: &str) -> String {
     for three in text.as_bytes().chunks(3) {
         let bits = three.iter().fold(0, |bits, byte| bits << 8 | u32::from(*byte));
         let bits = bits << (8 * (3 - three.len()));
-        for place in 0..4 {
-            let letter = LETTERS[(bits >> (18 - 6 * place) & 63) as usize];
-            encoded.push(if place > three.len() { '=' } else { char::from(letter) });
+        for position in 0..4 {
+            let letter = LETTERS[(bits >> (18 - 6 * position) & 63) as usize];
+            encoded.push(if position > three.len() { '=' } else { char::from(letter) });
         }
     }
     encoded

@@ -45,7 +45,7 @@ pub(crate) fn run(command: Command) -> Result<(), Failure> {
             Ok(snapshot)
         });
         match snapshot {
-            Ok(snapshot) => inspect.tell(index, &snapshot),
+            Ok(snapshot) => inspect.print(index, &snapshot),
             Err(error) => {
                 damaged += 1;
                 println!("{error}");
@@ -85,7 +85,7 @@ fn read_all(snapshot: &Snapshot) -> Result<(), mainstay_engine::snapshot::Snapsh
 }
 
 impl Inspect {
-    fn tell(&self, index: u64, snapshot: &Snapshot) {
+    fn print(&self, index: u64, snapshot: &Snapshot) {
         let (header, footer) = (snapshot.layout().header, snapshot.layout().footer);
         let blocks = snapshot.layout().blocks().len();
         if self.output == Output::Json {

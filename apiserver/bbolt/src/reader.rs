@@ -25,8 +25,8 @@ const NESTING_MAX: usize = 8;
 const PATH_BYTES_MAX: usize = 256 << 20;
 
 /// The range of operating system page sizes.
-const PAGE_BYTES_LEAST: u32 = 1024;
-const PAGE_BYTES_MOST: u32 = 1 << 16;
+const PAGE_BYTES_MIN: u32 = 1024;
+const PAGE_BYTES_MAX: u32 = 1 << 16;
 
 /// Random access to a database's bytes.
 pub trait Source {
@@ -101,7 +101,7 @@ impl<'a, S: Source + ?Sized> Database<'a, S> {
     /// Opens the database at its newest valid meta page.
     pub fn open(source: &'a S) -> Result<Database<'a, S>, Error> {
         let first = read_meta(source, 0);
-        let sizes = (PAGE_BYTES_LEAST.ilog2()..=PAGE_BYTES_MOST.ilog2()).map(|bits| 1u64 << bits);
+        let sizes = (PAGE_BYTES_MIN.ilog2()..=PAGE_BYTES_MAX.ilog2()).map(|bits| 1u64 << bits);
         let second = match &first {
             Ok(meta) => read_meta(source, u64::from(meta.page_bytes)),
             // The page size is unknown, so try each size to find the second meta page.
@@ -128,7 +128,7 @@ impl<'a, S: Source + ?Sized> Database<'a, S> {
             }
         };
         let known = meta.page_bytes.is_power_of_two()
-            && (PAGE_BYTES_LEAST..=PAGE_BYTES_MOST).contains(&meta.page_bytes);
+            && (PAGE_BYTES_MIN..=PAGE_BYTES_MAX).contains(&meta.page_bytes);
         if !known {
             return Err(Error::NoDatabase {
                 reason: format!("pages of {} bytes are not supported", meta.page_bytes),

@@ -3,7 +3,7 @@
 //! `cargo bench -p mainstay-apiserver --bench hot [NAME]` times them with criterion. `hot --count
 //! NAME TIMES` only runs one of them TIMES times, for instruction counting (`.ci/instructions`).
 
-mod below;
+mod shared_path;
 mod work;
 
 use std::time::Duration;
@@ -23,9 +23,9 @@ fn main() {
         return work::ALL.iter().for_each(|(name, _)| println!("{name}"));
     }
     if words.first().is_some_and(|word| word == "--count") {
-        let wanted = words.get(1).map_or("", String::as_str);
+        let selected = words.get(1).map_or("", String::as_str);
         let times = words.get(2).and_then(|word| word.parse().ok()).unwrap_or(1);
-        let work = work::ALL.iter().find(|(name, _)| *name == wanted);
+        let work = work::ALL.iter().find(|(name, _)| *name == selected);
         let (_, make) = work.expect("--count needs the name of one of the functions");
         let mut work = make(&World::new());
         // Exclude lazy initialization from the count.

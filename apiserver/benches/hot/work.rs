@@ -63,8 +63,8 @@ pub(crate) const ALL: [(&str, Make); 19] = [
     ("create-pod", create_pod),
     ("match-event", match_event),
     ("log-entry", log_entry),
-    ("http2-request", |_| super::below::http2_request()),
-    ("transaction", |_| super::below::transaction()),
+    ("http2-request", |_| super::shared_path::http2_request()),
+    ("transaction", |_| super::shared_path::transaction()),
 ];
 
 /// The number of pods in list workloads.
@@ -74,7 +74,7 @@ const PODS: usize = 100;
 pub(crate) struct World(Rc<Registry>);
 
 /// Runs a future that is always ready.
-fn done<T>(future: impl Future<Output = T>) -> T {
+fn ready<T>(future: impl Future<Output = T>) -> T {
     future.now_or_never().expect("storage in memory is always ready")
 }
 
@@ -119,8 +119,8 @@ impl World {
         let context = context(0);
         let decoded = target.entry.decode_body(Format::Json, body.as_bytes()).expect("an object");
         let object = decoded.value.as_object().expect("an object").clone();
-        let made = done(self.0.create(target, object, &context)).expect("it can be created");
-        shown(&self.0, target, &made.stored.expect("it was stored"))
+        let made = ready(self.0.create(target, object, &context)).expect("it can be created");
+        response_body(&self.0, target, &made.stored.expect("it was stored"))
     }
 }
 
@@ -134,11 +134,11 @@ fn context(seconds: u64) -> WriteContext {
     }
 }
 
-fn shown(registry: &Registry, target: &Target, stored: &Stored) -> Bytes {
+fn response_body(registry: &Registry, target: &Target, stored: &Stored) -> Bytes {
     let (representation, include) = (Representation::default(), IncludeObject::default());
-    let answer = lists::stored(registry, &target.entry, stored, representation, include, at(0));
-    let answer = answer.expect("it can be shown");
-    Bytes::copy_from_slice(answer.body().whole_bytes().expect("it is no stream"))
+    let response = lists::stored(registry, &target.entry, stored, representation, include, at(0));
+    let response = response.expect("it can be shown");
+    Bytes::copy_from_slice(response.body().whole_bytes().expect("it is no stream"))
 }
 
 /// Repeatedly updates an object, changing one field each time.
@@ -149,24 +149,24 @@ fn update(world: &World, target: Target, first: &str, member: &str) -> Work {
     Box::new(move || {
         seconds += 1;
         let text = std::str::from_utf8(&last).expect("JSON is text");
-        let place = text.find(&marker).expect("the member is there") + marker.len();
+        let offset = text.find(&marker).expect("the member is there") + marker.len();
         let time = at(seconds).seconds();
         let length = time.len() - 1;
-        let body = format!("{}{}{}", &text[..place], &time[..length], &text[place + length..]);
+        let body = format!("{}{}{}", &text[..offset], &time[..length], &text[offset + length..]);
         let context = context(seconds);
-        let known = done(registry.recognize(&target, Format::Json, body.as_bytes(), &context));
+        let known = ready(registry.recognize(&target, Format::Json, body.as_bytes(), &context));
         let renewed = match known.expect("it can be read") {
-            Some((renewal, _)) => done(registry.store_renewal(&target.entry, &renewal)),
-            None => done(registry.renew(&target, Format::Json, body.as_bytes(), &context)),
+            Some((renewal, _)) => ready(registry.store_fast_update(&target.entry, &renewal)),
+            None => ready(registry.renew(&target, Format::Json, body.as_bytes(), &context)),
         };
         let stored = renewed.expect("it can be read").unwrap_or_else(|| {
             let decoded = target.entry.decode_body(Format::Json, body.as_bytes());
             let decoded = decoded.expect("an object").value;
             let mainstay_json::Value::Object(object) = decoded else { panic!("no object") };
-            let saved = done(registry.update(&target, object, &context));
+            let saved = ready(registry.update(&target, object, &context));
             saved.expect("it can be updated").stored.expect("it was stored")
         });
-        last = shown(&registry, &target, &stored);
+        last = response_body(&registry, &target, &stored);
     })
 }
 
@@ -187,7 +187,7 @@ fn update_lease(world: &World) -> Work {
 fn lease_protobuf(world: &World) -> Work {
     world.create(&world.target("coordination.k8s.io", "leases", ""), LEASE);
     let target = world.target("coordination.k8s.io", "leases", "node-1");
-    let stored = done(world.0.get_stored(&target, None)).expect("it is there");
+    let stored = ready(world.0.get_stored(&target, None)).expect("it is there");
     Box::new(move || {
         black_box(
             stored_message(&target.entry, &stored.value, stored.revision)
@@ -197,9 +197,9 @@ fn lease_protobuf(world: &World) -> Work {
 }
 
 fn update_config_map(world: &World) -> Work {
-    let filling = "x".repeat(512);
+    let padding = "x".repeat(512);
     let first = format!(
-        r#"{{"metadata":{{"name":"map"}},"data":{{"filling":"{filling}","stamp":"2027-01-15T08:00:00Z"}}}}"#
+        r#"{{"metadata":{{"name":"map"}},"data":{{"filling":"{padding}","stamp":"2027-01-15T08:00:00Z"}}}}"#
     );
     update(world, world.target("", "configmaps", "map"), &first, "stamp")
 }
@@ -219,7 +219,7 @@ fn conditions(seconds: u64) -> String {
 fn patch_node_status(world: &World) -> Work {
     patch_node(world, |registry, target, patch, context| {
         let patching = registry.patch(target, PatchKind::Strategic, patch, context);
-        done(patching).expect("it can be patched").stored.expect("it was stored")
+        ready(patching).expect("it can be patched").stored.expect("it was stored")
     })
 }
 
@@ -227,10 +227,10 @@ fn patch_node_status(world: &World) -> Work {
 fn renew_node_status(world: &World) -> Work {
     patch_node(world, |registry, target, patch, context| {
         let renewing = registry.renew_by_patch(target, PatchKind::Strategic, patch, context);
-        done(renewing).expect("it can be read").unwrap_or_else(|| {
+        ready(renewing).expect("it can be read").unwrap_or_else(|| {
             assert_eq!(context.now.seconds(), at(1).seconds(), "it is a renewal");
             let patching = registry.patch(target, PatchKind::Strategic, patch, context);
-            done(patching).expect("it can be patched").stored.expect("it was stored")
+            ready(patching).expect("it can be patched").stored.expect("it was stored")
         })
     })
 }
@@ -252,7 +252,7 @@ fn patch_node(
         seconds += 1;
         let body = format!(r#"{{"status":{{"conditions":[{}]}}}}"#, conditions(seconds));
         let stored = patch(&registry, &target, body.as_bytes(), &context(seconds));
-        black_box(shown(&registry, &target, &stored));
+        black_box(response_body(&registry, &target, &stored));
     })
 }
 
@@ -268,13 +268,13 @@ fn repeat_event(world: &World) -> Work {
         )
     };
     let (kind, mut count) = (PatchKind::Strategic, 1);
-    done(registry.patch(&target, kind, patch(count).as_bytes(), &context(count)))
+    ready(registry.patch(&target, kind, patch(count).as_bytes(), &context(count)))
         .expect("it can be patched");
     Box::new(move || {
         count += 1;
         let renewed =
-            done(registry.renew_by_patch(&target, kind, patch(count).as_bytes(), &context(count)));
-        black_box(shown(
+            ready(registry.renew_by_patch(&target, kind, patch(count).as_bytes(), &context(count)));
+        black_box(response_body(
             &registry,
             &target,
             &renewed.expect("it can be read").expect("it is a renewal"),
@@ -309,10 +309,10 @@ fn read_pod(world: &World, encoding: Encoding) -> Work {
     let representation = Representation { encoding, ..Representation::default() };
     let include = IncludeObject::default();
     Box::new(move || {
-        let stored = done(registry.get_stored(&target, None)).expect("it is there");
+        let stored = ready(registry.get_stored(&target, None)).expect("it is there");
         let entry = &target.entry;
-        let answer = lists::stored(&registry, entry, &stored, representation, include, at(0));
-        black_box(answer.expect("it can be shown"));
+        let response = lists::stored(&registry, entry, &stored, representation, include, at(0));
+        black_box(response.expect("it can be shown"));
     })
 }
 
@@ -327,9 +327,10 @@ fn list_pods(world: &World, query: &'static str, encoding: Encoding, shape: Shap
     Box::new(move || {
         let style = Style { representation, include, gzip: false, now: at(0) };
         let options = ListOptions::read(&Query::parse(query), false).expect("options");
-        let answer = done(lists::list(registry.clone(), target.clone(), options, style));
-        let body = answer.expect("it can be listed").into_body();
-        let body = done(http_body_util::BodyExt::collect(body)).map(|whole| whole.to_bytes().len());
+        let response = ready(lists::list(registry.clone(), target.clone(), options, style));
+        let body = response.expect("it can be listed").into_body();
+        let body =
+            ready(http_body_util::BodyExt::collect(body)).map(|whole| whole.to_bytes().len());
         black_box(body.expect("it is whole"));
     })
 }
@@ -360,16 +361,16 @@ fn match_event(world: &World) -> Work {
         feed.join(interest, 0, &registry).expect("nothing is gone")
     };
     let nodes = (0..NODES).map(|node| join(&format!("fieldSelector=spec.nodeName=node-{node}")));
-    let places: Vec<_> = nodes.chain([join("")]).collect();
+    let watchers: Vec<_> = nodes.chain([join("")]).collect();
     world.create(&target, &pod("one"));
-    let stored = done(registry.get_stored(&world.target("", "pods", "one"), None)).expect("a pod");
+    let stored = ready(registry.get_stored(&world.target("", "pods", "one"), None)).expect("a pod");
     let mut revision = 0;
     Box::new(move || {
         revision += 1;
         let (key, value) = (stored.key.clone(), Some(stored.value.clone()));
         let change = Change { key, revision, previous: value.clone(), value };
         feed.add([change].into_iter(), &registry);
-        black_box(&places);
+        black_box(&watchers);
     })
 }
 

@@ -243,7 +243,7 @@ fn object(schema: &Json, name: &str, is_resource: bool) -> Option<Declared> {
     let mut fields = Vec::new();
     let mut min_bytes = 2;
     for (key, property) in properties.into_iter().flatten() {
-        if is_resource && OF_ALL.contains(&key.as_str()) {
+        if is_resource && RESOURCE_FIELDS.contains(&key.as_str()) {
             continue;
         }
         let Some(declared) = embedded(property, &format!("{name}.{key}")) else { continue };
@@ -255,7 +255,7 @@ fn object(schema: &Json, name: &str, is_resource: bool) -> Option<Declared> {
         }
     }
     if is_resource {
-        fields.extend(of_all(name));
+        fields.extend(resource_fields(name));
     }
     let structure = Structure { name: name.to_owned(), fields, is_open: false };
     let of = Type::Structure(Arc::new(structure));
@@ -263,9 +263,9 @@ fn object(schema: &Json, name: &str, is_resource: bool) -> Option<Declared> {
 }
 
 /// Fields that every object has.
-const OF_ALL: [&str; 3] = ["apiVersion", "kind", "metadata"];
+const RESOURCE_FIELDS: [&str; 3] = ["apiVersion", "kind", "metadata"];
 
-fn of_all(name: &str) -> [Field; 3] {
+fn resource_fields(name: &str) -> [Field; 3] {
     let field = |key: &str, declared| Field { name: key.to_owned(), key: key.to_owned(), declared };
     let text = || {
         let plain = Reading::Text(TextFormat::Plain);

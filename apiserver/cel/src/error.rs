@@ -28,8 +28,8 @@ impl CompileErrors {
         CompileErrors { source: source.to_owned(), issues, constant: None }
     }
 
-    pub(crate) fn of_constant(source: &str, why: String) -> CompileErrors {
-        CompileErrors { source: source.to_owned(), issues: Vec::new(), constant: Some(why) }
+    pub(crate) fn of_constant(source: &str, detail: String) -> CompileErrors {
+        CompileErrors { source: source.to_owned(), issues: Vec::new(), constant: Some(detail) }
     }
 
     /// Whether the source is valid but a constant in it, such as `int('a')`, fails. Kubernetes
@@ -47,8 +47,8 @@ impl std::error::Error for CompileErrors {}
 
 impl fmt::Display for CompileErrors {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if let Some(why) = &self.constant {
-            return formatter.write_str(why);
+        if let Some(detail) = &self.constant {
+            return formatter.write_str(detail);
         }
         for (index, issue) in self.issues.iter().take(limits::ERRORS).enumerate() {
             if index > 0 {
@@ -147,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn errors_show_their_place() {
+    fn errors_show_their_position() {
         let issue = |position, message: &str| Issue { position, message: message.to_owned() };
         let errors = CompileErrors::new(
             "a +\n\u{00e9}\u{00e9} b",

@@ -46,6 +46,7 @@
 
 mod ast;
 mod check;
+mod compat;
 mod cost;
 mod declared;
 mod environment;
@@ -66,7 +67,7 @@ pub use self::declared::{Declared, Structure};
 pub use self::environment::Environment;
 pub use self::error::{CompileErrors, EvaluationError, Issue};
 pub use self::evaluate::{Budget, Variables};
-pub use self::library::authorizer::{Authorizer, Decision, Question, ResourceQuestion};
+pub use self::library::authorizer::{Attributes, Authorizer, Decision, ResourceAttributes};
 pub use self::names::{escape, is_reserved};
 pub use self::program::{Program, compile};
 pub use self::types::Type;
@@ -74,3 +75,6 @@ pub use self::value::Value;
 
 #[cfg(test)]
 mod tests;
+
+#[doc(hidden)]
+pub use crate::compat::root::*;

@@ -24,9 +24,10 @@ pub fn compile(source: &str, environment: &Environment) -> Result<Program, Compi
     check::check(&mut tree, environment).map_err(wrong)?;
     let max_cost = cost::estimate(&tree, environment);
     let mut patterns = Patterns::new();
-    prepare(&mut tree, &mut patterns).map_err(|why| CompileErrors::of_constant(source, why))?;
+    prepare(&mut tree, &mut patterns)
+        .map_err(|detail| CompileErrors::of_constant(source, detail))?;
     let program = Program { tree, patterns, max_cost };
-    program.check_constants().map_err(|why| CompileErrors::of_constant(source, why))?;
+    program.check_constants().map_err(|detail| CompileErrors::of_constant(source, detail))?;
     Ok(program)
 }
 

@@ -11,7 +11,7 @@ const MAXIMUM_SECONDS: f64 = 100.0 * 365.0 * 24.0 * 3600.0;
 
 /// Parses a non-negative duration.
 pub fn parse(text: &str) -> Result<Duration, String> {
-    let refuse = || "must be a duration, as in 10m, 1h30m, 1.5s or 100ms".to_owned();
+    let invalid = || "must be a duration, as in 10m, 1h30m, 1.5s or 100ms".to_owned();
     let mut seconds = 0.0;
     let mut rest = text;
     if rest == "0" {
@@ -19,14 +19,14 @@ pub fn parse(text: &str) -> Result<Duration, String> {
     }
     while !rest.is_empty() {
         let length = rest.bytes().take_while(|byte| byte.is_ascii_digit() || *byte == b'.').count();
-        let (number, behind) = rest.split_at(length);
-        let number: f64 = number.parse().map_err(|_| refuse())?;
-        let unit = UNITS.iter().find(|(name, _)| behind.starts_with(name)).ok_or_else(refuse)?;
+        let (number, suffix) = rest.split_at(length);
+        let number: f64 = number.parse().map_err(|_| invalid())?;
+        let unit = UNITS.iter().find(|(name, _)| suffix.starts_with(name)).ok_or_else(invalid)?;
         seconds += number * unit.1;
-        rest = &behind[unit.0.len()..];
+        rest = &suffix[unit.0.len()..];
     }
     if text.is_empty() || seconds > MAXIMUM_SECONDS {
-        return Err(refuse());
+        return Err(invalid());
     }
     Ok(Duration::from_secs_f64(seconds))
 }

@@ -8,7 +8,7 @@ use aws_lc_rs::cipher::{
 use aws_lc_rs::iv::FixedLength;
 
 use crate::secretbox::Secretbox;
-use crate::{Chance, CipherError};
+use crate::{CipherError, RandomFill};
 
 const GCM_NONCE_BYTES: usize = 12;
 const BLOCK_BYTES: usize = 16;
@@ -61,11 +61,11 @@ impl Cipher {
     }
 
     /// Encrypts the value of the storage key `name` and appends it to `out`.
-    pub fn seal(&self, value: &[u8], name: &[u8], chance: Chance<'_>, out: &mut Vec<u8>) {
+    pub fn seal(&self, value: &[u8], name: &[u8], random: RandomFill<'_>, out: &mut Vec<u8>) {
         match self {
             Cipher::AesGcm(key) => {
                 let mut nonce = [0; GCM_NONCE_BYTES];
-                chance(&mut nonce);
+                random(&mut nonce);
                 out.extend_from_slice(&nonce);
                 let start = out.len();
                 out.extend_from_slice(value);
@@ -77,7 +77,7 @@ impl Cipher {
             }
             Cipher::AesCbc(key) => {
                 let mut vector = [0; BLOCK_BYTES];
-                chance(&mut vector);
+                random(&mut vector);
                 out.extend_from_slice(&vector);
                 let key = block_key(key).and_then(|key| {
                     PaddedBlockEncryptingKey::cbc_pkcs7(key).map_err(|_| CipherError::new("CBC"))
@@ -89,7 +89,7 @@ impl Cipher {
                     .expect("any value can be padded");
                 out.extend_from_slice(&blocks);
             }
-            Cipher::Secretbox(secretbox) => secretbox.seal(value, chance, out),
+            Cipher::Secretbox(secretbox) => secretbox.seal(value, random, out),
         }
     }
 
@@ -158,8 +158,8 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_sealed_can_be_opened(value: Vec<u8>, name: Vec<u8>, chance: [u8; 24]) {
-            let fill = |bytes: &mut [u8]| bytes.copy_from_slice(&chance[..bytes.len()]);
+        fn sealed_values_round_trip(value: Vec<u8>, name: Vec<u8>, random: [u8; 24]) {
+            let fill = |bytes: &mut [u8]| bytes.copy_from_slice(&random[..bytes.len()]);
             for cipher in ciphers() {
                 let mut out = b"before".to_vec();
                 cipher.seal(&value, &name, &fill, &mut out);
@@ -184,7 +184,7 @@ mod tests {
 
     /// Published test vectors, in the stored format.
     #[test]
-    fn bytes_are_those_of_the_standards() {
+    fn output_matches_published_test_vectors() {
         // NIST SP 800-38A, F.2.1: the first block of CBC-AES128, then the padding.
         let cbc = Cipher::aes_cbc(&hex("2b7e151628aed2a6abf7158809cf4f3c")).unwrap();
         let vector = hex("000102030405060708090a0b0c0d0e0f");
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_changed_or_moved_is_refused() {
+    fn tampered_or_moved_values_are_refused() {
         let key = [7; 32];
         let gcm = Cipher::aes_gcm(&key).unwrap();
         let mut out = Vec::new();

@@ -151,23 +151,23 @@ impl EncryptionConfiguration {
         }
         let mut services = Vec::new();
         for (index, entry) in self.resources.iter().enumerate() {
-            let place = format!("resources[{index}]");
-            check_resources(&format!("{place}.resources"), &entry.resources, &mut errors);
-            let place = format!("{place}.providers");
+            let path = format!("resources[{index}]");
+            check_resources(&format!("{path}.resources"), &entry.resources, &mut errors);
+            let path = format!("{path}.providers");
             if entry.providers.is_empty() {
-                errors.push(format!("{place}: Required value: at least one {place} is required"));
+                errors.push(format!("{path}: Required value: at least one {path} is required"));
             }
             for (index, provider) in entry.providers.iter().enumerate() {
-                provider.check(&format!("{place}[{index}]"), &mut services, &mut errors);
+                provider.check(&format!("{path}[{index}]"), &mut services, &mut errors);
             }
         }
         errors
     }
 }
 
-fn check_resources(place: &str, resources: &[String], errors: &mut Vec<String>) {
+fn check_resources(path: &str, resources: &[String], errors: &mut Vec<String>) {
     if resources.is_empty() {
-        errors.push(format!("{place}: Required value: at least one {place} is required"));
+        errors.push(format!("{path}: Required value: at least one {path} is required"));
     }
     let parts = |name: &str| match name.split_once('.') {
         Some((resource, group)) => (resource.to_owned(), group.to_owned()),
@@ -180,7 +180,7 @@ fn check_resources(place: &str, resources: &[String], errors: &mut Vec<String>) 
     let is_all = |one: &(String, String)| is_star(one) && one.1 == "*";
     if pairs().any(|(one, two)| one == two) {
         errors.push(format!(
-            "{place}: Invalid value: the same resource cannot be specified multiple times"
+            "{path}: Invalid value: the same resource cannot be specified multiple times"
         ));
     }
     let masks = |one: &(String, String), two: &(String, String)| {
@@ -189,13 +189,13 @@ fn check_resources(place: &str, resources: &[String], errors: &mut Vec<String>) 
     };
     if pairs().any(|(one, two)| masks(one, two)) {
         errors.push(format!(
-            "{place}: Invalid value: using overlapping resources such as 'secrets' and '*.' in the same \
+            "{path}: Invalid value: using overlapping resources such as 'secrets' and '*.' in the same \
              resource list is not allowed as they will be masked"
         ));
     }
     for (index, name) in resources.iter().enumerate() {
         let (resource, group) = &all[index];
-        let why = match name.as_str() {
+        let reason = match name.as_str() {
             _ if name.chars().any(char::is_uppercase) => {
                 "resource name should not contain capital letters"
             }
@@ -217,7 +217,7 @@ fn check_resources(place: &str, resources: &[String], errors: &mut Vec<String>) 
             }
             _ => continue,
         };
-        errors.push(format!("{place}[{index}]: Invalid value: {name:?}: {why}"));
+        errors.push(format!("{path}[{index}]: Invalid value: {name:?}: {reason}"));
     }
 }
 
@@ -233,26 +233,26 @@ impl ProviderConfiguration {
         ]
     }
 
-    fn check(&self, place: &str, services: &mut Vec<String>, errors: &mut Vec<String>) {
+    fn check(&self, path: &str, services: &mut Vec<String>, errors: &mut Vec<String>) {
         let with_keys = self.keys().iter().filter(|(_, _, keys)| keys.is_some()).count();
         match with_keys + usize::from(self.identity.is_some()) + usize::from(self.kms.is_some()) {
             0 => errors.push(format!(
-                "{place}: Invalid value: provider does not contain any of the expected providers: KMS, \
+                "{path}: Invalid value: provider does not contain any of the expected providers: KMS, \
                  AESGCM, AESCBC, Secretbox, Identity"
             )),
             1 => {}
             _ => errors.push(format!(
-                "{place}: Invalid value: more than one provider specified in a single element, should \
+                "{path}: Invalid value: more than one provider specified in a single element, should \
                  split into different list elements"
             )),
         }
         for (name, lengths, keys) in self.keys() {
             if let Some(keys) = keys {
-                check_keys(&format!("{place}.{name}.keys"), &keys.keys, lengths, errors);
+                check_keys(&format!("{path}.{name}.keys"), &keys.keys, lengths, errors);
             }
         }
         if let Some(kms) = &self.kms {
-            kms.check(&format!("{place}.kms"), services, errors);
+            kms.check(&format!("{path}.kms"), services, errors);
         }
     }
 
@@ -288,30 +288,30 @@ impl ProviderConfiguration {
     }
 }
 
-fn check_keys(place: &str, keys: &[Key], lengths: &[usize], errors: &mut Vec<String>) {
+fn check_keys(path: &str, keys: &[Key], lengths: &[usize], errors: &mut Vec<String>) {
     if keys.is_empty() {
-        errors.push(format!("{place}: Required value: at least one keys is required"));
+        errors.push(format!("{path}: Required value: at least one keys is required"));
     }
     for (index, key) in keys.iter().enumerate() {
-        let place = format!("{place}[{index}]");
+        let path = format!("{path}[{index}]");
         if key.name.is_empty() {
             errors
-                .push(format!("{place}.name: Required value: name is a mandatory field for a key"));
+                .push(format!("{path}.name: Required value: name is a mandatory field for a key"));
         }
-        let place = format!("{place}.secret");
+        let path = format!("{path}.secret");
         if key.secret.is_empty() {
-            errors.push(format!("{place}: Required value: secret is a mandatory field for a key"));
+            errors.push(format!("{path}: Required value: secret is a mandatory field for a key"));
             continue;
         }
         // Errors must not contain the secret.
         match STANDARD.decode(&key.secret) {
             Err(_) => errors.push(format!(
-                "{place}: Invalid value: \"REDACTED\": secrets must be base64 encoded"
+                "{path}: Invalid value: \"REDACTED\": secrets must be base64 encoded"
             )),
             Ok(secret) if !lengths.contains(&secret.len()) => {
                 let lengths: Vec<String> = lengths.iter().map(usize::to_string).collect();
                 errors.push(format!(
-                    "{place}: Invalid value: \"REDACTED\": secret is not of the expected length, got {}, \
+                    "{path}: Invalid value: \"REDACTED\": secret is not of the expected length, got {}, \
                      expected one of [{}]",
                     secret.len(),
                     lengths.join(" ")
@@ -323,28 +323,29 @@ fn check_keys(place: &str, keys: &[Key], lengths: &[usize], errors: &mut Vec<Str
 }
 
 impl KmsConfiguration {
-    fn check(&self, place: &str, services: &mut Vec<String>, errors: &mut Vec<String>) {
-        let mut refuse = |field: &str, why: String| errors.push(format!("{place}.{field}: {why}"));
+    fn check(&self, path: &str, services: &mut Vec<String>, errors: &mut Vec<String>) {
+        let mut refuse =
+            |field: &str, reason: String| errors.push(format!("{path}.{field}: {reason}"));
         let name = &self.name;
         if name.is_empty() {
             refuse("name", "Required value: name is a mandatory field for a provider".to_owned());
         } else if name.contains(':') {
-            let why = format!("invalid KMS provider name {name}, must not contain ':'");
-            refuse("name", format!("Invalid value: {name:?}: {why}"));
+            let reason = format!("invalid KMS provider name {name}, must not contain ':'");
+            refuse("name", format!("Invalid value: {name:?}: {reason}"));
         } else if services.contains(name) {
-            let why = format!("duplicate KMS provider name {name}, names must be unique");
-            refuse("name", format!("Invalid value: {name:?}: {why}"));
+            let reason = format!("duplicate KMS provider name {name}, names must be unique");
+            refuse("name", format!("Invalid value: {name:?}: {reason}"));
         }
         services.push(name.clone());
         let endpoint = &self.endpoint;
         if endpoint.is_empty() {
-            let why = "endpoint is a mandatory field for a kms";
-            refuse("endpoint", format!("Invalid value: \"\": {why}"));
+            let reason = "endpoint is a mandatory field for a kms";
+            refuse("endpoint", format!("Invalid value: \"\": {reason}"));
         } else if !endpoint.starts_with("unix://") {
             let scheme = endpoint.split_once(':').map_or("", |(scheme, _)| scheme);
-            let why =
+            let reason =
                 format!("unsupported scheme {scheme:?} for KMS provider, only unix is supported");
-            refuse("endpoint", format!("Invalid value: {endpoint:?}: {why}"));
+            refuse("endpoint", format!("Invalid value: {endpoint:?}: {reason}"));
         }
         match self.api_version.as_str() {
             "v2" if self.cachesize.is_some() => {
@@ -409,7 +410,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_told_by_field() {
+    fn errors_name_the_field() {
         let kms = |name: &str, endpoint: &str, version: &str| json!([{"kms": {"name": name, "endpoint": endpoint, "apiVersion": version}}]);
         for (resources, expected) in [
             (json!([]), "resources: Required value"),
@@ -454,13 +455,13 @@ mod tests {
     }
 
     #[test]
-    fn secrets_are_not_shown() {
-        let shown = format!(
+    fn debug_output_omits_secrets() {
+        let formatted = format!(
             "{:?}",
             configuration(json!([
                 {"resources": ["secrets"], "providers": keys(SECRET)},
             ]))
         );
-        assert!(!shown.contains(SECRET));
+        assert!(!formatted.contains(SECRET));
     }
 }

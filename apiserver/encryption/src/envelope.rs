@@ -37,17 +37,17 @@ impl EncryptedObject {
     /// Rejects objects that kube-apiserver would reject.
     pub fn check(&self) -> Result<(), CipherError> {
         if SourceKind::try_from(self.source_kind).is_err() {
-            let why = format!("unknown encryptedDEKSourceType: {}", self.source_kind);
-            return Err(CipherError(why));
+            let reason = format!("unknown encryptedDEKSourceType: {}", self.source_kind);
+            return Err(CipherError(reason));
         }
         if self.encrypted_data.is_empty() {
             return Err(CipherError::new("encrypted data is empty"));
         }
-        check_source(&self.encrypted_source).map_err(|why| {
-            CipherError(format!("failed to validate encrypted DEK source: {why}"))
+        check_source(&self.encrypted_source).map_err(|reason| {
+            CipherError(format!("failed to validate encrypted DEK source: {reason}"))
         })?;
         check_key_id(&self.key_id)
-            .map_err(|why| CipherError(format!("failed to validate key id: {why}")))?;
+            .map_err(|reason| CipherError(format!("failed to validate key id: {reason}")))?;
         let bytes: usize =
             self.annotations.iter().map(|(name, value)| name.len() + value.len()).sum();
         if bytes > ANNOTATIONS_BYTES {

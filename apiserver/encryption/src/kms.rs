@@ -9,18 +9,20 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use prost::Message as _;
 
 use crate::cipher::Cipher;
+#[doc(hidden)]
+pub use crate::compat::kms::*;
 use crate::envelope::{EncryptedObject, SourceKind};
 use crate::providers::Opened;
 use crate::seed::{SEED_BYTES, Seed};
-use crate::{Chance, CipherError};
+use crate::{CipherError, RandomFill};
 
 /// How long a seed may be used after the last successful health check, in milliseconds.
-const SEED_LIFE_MS: u64 = 3 * 60 * 1000;
+const SEED_LIFETIME_MS: u64 = 3 * 60 * 1000;
 /// How long a positive or negative health result is cached, in milliseconds.
 const GOOD_HEALTH_MS: u64 = 5_000;
 const BAD_HEALTH_MS: u64 = 3_000;
 /// The maximum number of cached decryption keys.
-const KNOWN_KEYS: usize = 1000;
+const CACHED_KEYS_MAX: usize = 1000;
 
 /// A seed as encrypted by the plugin.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -30,7 +32,7 @@ pub struct Encrypted {
     pub annotations: BTreeMap<String, Vec<u8>>,
 }
 
-enum Known {
+enum DataKey {
     Key(Cipher),
     Seed(Seed),
 }
@@ -38,7 +40,7 @@ enum Known {
 /// The seed for new values.
 struct Current {
     encrypted: Encrypted,
-    seed: Arc<Known>,
+    seed: Arc<DataKey>,
     good_until_ms: u64,
 }
 
@@ -48,7 +50,7 @@ struct Health {
     /// The last result: its expiry time and the error, if any.
     found: Option<(u64, Option<String>)>,
     /// The deadline of the probe in flight.
-    asked_until_ms: u64,
+    probe_deadline_ms: u64,
 }
 
 #[derive(Default)]
@@ -56,12 +58,12 @@ struct State {
     health: Health,
     current: Option<Current>,
     /// Decrypted keys, by decrypt request.
-    known: BTreeMap<Question, Arc<Known>>,
+    known: BTreeMap<DecryptRequest, Arc<DataKey>>,
 }
 
 /// A request for the plugin to decrypt a key or seed.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Question {
+pub struct DecryptRequest {
     pub ciphertext: Vec<u8>,
     pub key_id: String,
     pub annotations: BTreeMap<String, Vec<u8>>,
@@ -91,18 +93,18 @@ impl Kms {
 
     /// The cached health result. `None` means that the caller must probe the plugin within
     /// `timeout_ms`. Only one caller at a time gets `None`.
-    pub fn health(&self, now_ms: u64, patience_ms: u64) -> Option<Result<(), CipherError>> {
+    pub fn health(&self, now_ms: u64, timeout_ms: u64) -> Option<Result<(), CipherError>> {
         let health = &mut self.state().health;
-        let counts = |until_ms: &u64| now_ms < *until_ms || now_ms < health.asked_until_ms;
+        let counts = |until_ms: &u64| now_ms < *until_ms || now_ms < health.probe_deadline_ms;
         match &health.found {
             Some((until_ms, problem)) if counts(until_ms) => {
-                Some(problem.clone().map_or(Ok(()), |why| Err(CipherError(why))))
+                Some(problem.clone().map_or(Ok(()), |reason| Err(CipherError(reason))))
             }
-            None if now_ms < health.asked_until_ms => {
+            None if now_ms < health.probe_deadline_ms => {
                 Some(Err(CipherError(format!("KMS provider {} is being checked", self.name))))
             }
             _ => {
-                health.asked_until_ms = now_ms + patience_ms;
+                health.probe_deadline_ms = now_ms + timeout_ms;
                 None
             }
         }
@@ -113,46 +115,46 @@ impl Kms {
         let lasts_ms = if result.is_ok() { GOOD_HEALTH_MS } else { BAD_HEALTH_MS };
         let problem = result.as_ref().err().map(|error| error.0.clone());
         self.state().health =
-            Health { found: Some((now_ms + lasts_ms, problem)), asked_until_ms: 0 };
+            Health { found: Some((now_ms + lasts_ms, problem)), probe_deadline_ms: 0 };
     }
 
     /// Records that the plugin is healthy with key `key_id`. Returns a new seed to encrypt if the
     /// current one used another key.
-    pub fn confirm(&self, key_id: &str, now_ms: u64, chance: Chance<'_>) -> Option<Vec<u8>> {
+    pub fn confirm(&self, key_id: &str, now_ms: u64, random: RandomFill<'_>) -> Option<Vec<u8>> {
         if let Some(current) = &mut self.state().current
             && current.encrypted.key_id == key_id
         {
-            current.good_until_ms = now_ms + SEED_LIFE_MS;
+            current.good_until_ms = now_ms + SEED_LIFETIME_MS;
             return None;
         }
         let mut seed = vec![0; SEED_BYTES];
-        chance(&mut seed);
+        random(&mut seed);
         Some(seed)
     }
 
     /// Installs a seed that the plugin has encrypted.
     pub fn renew(&self, seed: &[u8], encrypted: Encrypted, now_ms: u64) -> Result<(), CipherError> {
         object(&encrypted, vec![0]).check()?;
-        let seed = Arc::new(Known::Seed(Seed::new(seed)?));
-        let question = Question {
+        let seed = Arc::new(DataKey::Seed(Seed::new(seed)?));
+        let request = DecryptRequest {
             ciphertext: encrypted.ciphertext.clone(),
             key_id: encrypted.key_id.clone(),
             annotations: encrypted.annotations.clone(),
             is_seed: true,
         };
         let mut state = self.state();
-        state.remember(question, seed.clone());
-        state.current = Some(Current { encrypted, seed, good_until_ms: now_ms + SEED_LIFE_MS });
+        state.remember(request, seed.clone());
+        state.current = Some(Current { encrypted, seed, good_until_ms: now_ms + SEED_LIFETIME_MS });
         Ok(())
     }
 
     /// Caches the plugin's response to a decrypt request.
-    pub fn learn(&self, question: Question, plaintext: &[u8]) -> Result<(), CipherError> {
-        let known = match question.is_seed {
-            true => Known::Seed(Seed::new(plaintext)?),
-            false => Known::Key(Cipher::aes_gcm(plaintext)?),
+    pub fn learn(&self, request: DecryptRequest, plaintext: &[u8]) -> Result<(), CipherError> {
+        let known = match request.is_seed {
+            true => DataKey::Seed(Seed::new(plaintext)?),
+            false => DataKey::Key(Cipher::aes_gcm(plaintext)?),
         };
-        self.state().remember(question, Arc::new(known));
+        self.state().remember(request, Arc::new(known));
         Ok(())
     }
 
@@ -161,7 +163,7 @@ impl Kms {
         value: &[u8],
         name: &[u8],
         now_ms: u64,
-        chance: Chance<'_>,
+        random: RandomFill<'_>,
         out: &mut Vec<u8>,
     ) -> Result<(), CipherError> {
         let (encrypted, seed) = {
@@ -174,15 +176,15 @@ impl Kms {
                     "encryptedDEKSource of KMS provider {} expired: the plugin was not healthy for {} \
                      minutes",
                     self.name,
-                    SEED_LIFE_MS / 60_000
+                    SEED_LIFETIME_MS / 60_000
                 )));
             }
             (current.encrypted.clone(), current.seed.clone())
         };
         let mut data = Vec::with_capacity(value.len() + 64);
         match &*seed {
-            Known::Seed(seed) => seed.seal(value, name, chance, &mut data),
-            Known::Key(cipher) => cipher.seal(value, name, chance, &mut data),
+            DataKey::Seed(seed) => seed.seal(value, name, random, &mut data),
+            DataKey::Key(cipher) => cipher.seal(value, name, random, &mut data),
         }
         object(&encrypted, data).encode(out).expect("a vector takes everything");
         Ok(())
@@ -194,28 +196,28 @@ impl Kms {
         object.check()?;
         let is_seed = object.source_kind == SourceKind::Seed as i32;
         let EncryptedObject { encrypted_data, key_id, encrypted_source, annotations, .. } = object;
-        let question = Question { ciphertext: encrypted_source, key_id, annotations, is_seed };
+        let request = DecryptRequest { ciphertext: encrypted_source, key_id, annotations, is_seed };
         let (known, stale) = {
             let state = self.state();
-            let is_current = |one: &Current| one.encrypted.key_id == question.key_id && is_seed;
-            (state.known.get(&question).cloned(), !state.current.as_ref().is_some_and(is_current))
+            let is_current = |one: &Current| one.encrypted.key_id == request.key_id && is_seed;
+            (state.known.get(&request).cloned(), !state.current.as_ref().is_some_and(is_current))
         };
-        let Some(known) = known else { return Ok(Opened::Asks(question)) };
+        let Some(known) = known else { return Ok(Opened::Asks(request)) };
         let value = match &*known {
-            Known::Seed(seed) => seed.open(&encrypted_data, name)?,
-            Known::Key(cipher) => cipher.open(&encrypted_data, name)?,
+            DataKey::Seed(seed) => seed.open(&encrypted_data, name)?,
+            DataKey::Key(cipher) => cipher.open(&encrypted_data, name)?,
         };
         Ok(Opened::Value { value, stale })
     }
 }
 
 impl State {
-    fn remember(&mut self, question: Question, known: Arc<Known>) {
-        if self.known.len() >= KNOWN_KEYS {
+    fn remember(&mut self, request: DecryptRequest, known: Arc<DataKey>) {
+        if self.known.len() >= CACHED_KEYS_MAX {
             // Keys that are still needed are requested again.
             self.known.clear();
         }
-        self.known.insert(question, known);
+        self.known.insert(request, known);
     }
 }
 
@@ -234,7 +236,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_asks_for_all() {
+    fn only_one_health_probe_runs_at_a_time() {
         let kms = Kms::new("k");
         assert!(kms.health(0, 1000).is_none(), "the first one asks");
         assert!(kms.health(999, 1000).expect("others don't").is_err());

@@ -9,6 +9,7 @@
 //! request to send ([`Opened::Asks`](providers::Opened)).
 
 pub mod cipher;
+mod compat;
 pub mod config;
 pub mod envelope;
 pub mod kms;
@@ -16,8 +17,11 @@ pub mod providers;
 pub mod secretbox;
 mod seed;
 
+#[doc(hidden)]
+pub use crate::compat::root::*;
+
 /// Fills a slice with random bytes.
-pub type Chance<'a> = &'a dyn Fn(&mut [u8]);
+pub type RandomFill<'a> = &'a dyn Fn(&mut [u8]);
 
 /// Why a value cannot be encrypted or decrypted, with kube-apiserver's text.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -25,7 +29,7 @@ pub type Chance<'a> = &'a dyn Fn(&mut [u8]);
 pub struct CipherError(pub String);
 
 impl CipherError {
-    fn new(why: impl Into<String>) -> CipherError {
-        CipherError(why.into())
+    fn new(message: impl Into<String>) -> CipherError {
+        CipherError(message.into())
     }
 }

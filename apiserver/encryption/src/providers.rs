@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use crate::cipher::Cipher;
-use crate::kms::{Kms, Question};
-use crate::{Chance, CipherError};
+use crate::kms::{DecryptRequest, Kms};
+use crate::{CipherError, RandomFill};
 
 /// The prefix of every encrypted value.
 pub const ENCRYPTED: &[u8] = b"k8s:enc:";
@@ -33,7 +33,7 @@ pub enum Opened {
         stale: bool,
     },
     /// The KMS plugin must decrypt the key first.
-    Asks(Question),
+    Asks(DecryptRequest),
 }
 
 #[derive(Debug, Default)]
@@ -46,7 +46,7 @@ impl Providers {
         value: &[u8],
         name: &[u8],
         now_ms: u64,
-        chance: Chance<'_>,
+        random: RandomFill<'_>,
     ) -> Result<Option<Vec<u8>>, CipherError> {
         let mut out = Vec::with_capacity(value.len() + 128);
         match self.0.first() {
@@ -56,11 +56,11 @@ impl Providers {
                 out.extend_from_slice(prefix.as_bytes());
                 out.extend_from_slice(key.as_bytes());
                 out.push(b':');
-                cipher.seal(value, name, chance, &mut out);
+                cipher.seal(value, name, random, &mut out);
             }
             Some(Provider::Kms(kms)) => {
                 out.extend_from_slice(kms_prefix(kms).as_bytes());
-                kms.seal(value, name, now_ms, chance, &mut out)?;
+                kms.seal(value, name, now_ms, random, &mut out)?;
             }
         }
         Ok(Some(out))
@@ -70,19 +70,19 @@ impl Providers {
     pub fn open(&self, stored: &[u8], name: &[u8]) -> Result<Opened, CipherError> {
         if !stored.starts_with(ENCRYPTED) {
             let first = self.0.first();
-            let place = self.0.iter().position(|one| matches!(one, Provider::Identity));
-            return match place {
-                Some(place) => Ok(Opened::AsStored { stale: place > 0 }),
+            let index = self.0.iter().position(|one| matches!(one, Provider::Identity));
+            return match index {
+                Some(index) => Ok(Opened::AsStored { stale: index > 0 }),
                 None if first.is_none() => Ok(Opened::AsStored { stale: false }),
                 None => Err(CipherError::new("no matching prefix found")),
             };
         }
         let mut errors: Vec<String> = Vec::new();
-        for (place, provider) in self.0.iter().enumerate() {
+        for (index, provider) in self.0.iter().enumerate() {
             match provider.open(stored, name) {
                 None => {}
                 Some(Ok(Opened::Value { value, stale })) => {
-                    return Ok(Opened::Value { value, stale: stale || place > 0 });
+                    return Ok(Opened::Value { value, stale: stale || index > 0 });
                 }
                 Some(Ok(other)) => return Ok(other),
                 Some(Err(error)) => errors.push(error.0),
@@ -135,11 +135,11 @@ fn open_with_keys(
     name: &[u8],
 ) -> Result<Opened, CipherError> {
     let mut failure = None;
-    for (place, (key, cipher)) in keys.iter().enumerate() {
+    for (index, (key, cipher)) in keys.iter().enumerate() {
         let sealed = stored.strip_prefix(key.as_bytes()).and_then(|rest| rest.strip_prefix(b":"));
         match sealed.map(|sealed| cipher.open(sealed, name)) {
             None => {}
-            Some(Ok(value)) => return Ok(Opened::Value { value, stale: place > 0 }),
+            Some(Ok(value)) => return Ok(Opened::Value { value, stale: index > 0 }),
             Some(Err(error)) => failure = failure.or(Some(error)),
         }
     }
@@ -154,7 +154,7 @@ mod tests {
 
     const NAME: &[u8] = b"/registry/secrets/default/s";
 
-    fn chance(bytes: &mut [u8]) {
+    fn random(bytes: &mut [u8]) {
         bytes.fill(5);
     }
 
@@ -168,7 +168,7 @@ mod tests {
     #[test]
     fn keys_are_rotated_by_their_order() {
         let old = Providers(vec![keys(&[("one", 1)]), Provider::Identity]);
-        let stored = old.seal(b"value", NAME, 0, &chance).unwrap().unwrap();
+        let stored = old.seal(b"value", NAME, 0, &random).unwrap().unwrap();
         assert!(stored.starts_with(b"k8s:enc:aesgcm:v1:one:"));
         let value = b"value".to_vec();
         for (providers, expected) in [
@@ -256,26 +256,26 @@ mod tests {
     }
 
     #[test]
-    fn a_service_is_asked_for_what_is_not_known() {
+    fn uncached_seed_is_decrypted_by_the_plugin() {
         let (kms, providers) = service();
-        assert!(providers.seal(b"value", NAME, 0, &chance).is_err(), "no seed yet");
+        assert!(providers.seal(b"value", NAME, 0, &random).is_err(), "no seed yet");
         prime(&kms, "k1", 0);
-        let stored = providers.seal(b"value", NAME, 0, &chance).unwrap().unwrap();
+        let stored = providers.seal(b"value", NAME, 0, &random).unwrap().unwrap();
         assert!(stored.starts_with(b"k8s:enc:kms:v2:vault:"));
         let value = |stale| Ok(Opened::Value { value: b"value".to_vec(), stale });
         assert_eq!(providers.open(&stored, NAME), value(false));
         // After a restart the seed must be decrypted, and the plugin has rotated its key.
         let (kms, providers) = service();
         prime(&kms, "key2", 0);
-        let Ok(Opened::Asks(question)) = providers.open(&stored, NAME) else {
+        let Ok(Opened::Asks(request)) = providers.open(&stored, NAME) else {
             panic!("known already")
         };
-        let plaintext = reversed(&question.ciphertext);
-        kms.learn(question, &plaintext).unwrap();
+        let plaintext = reversed(&request.ciphertext);
+        kms.learn(request, &plaintext).unwrap();
         assert_eq!(providers.open(&stored, NAME), value(true));
         // Writes fail once the plugin has been unhealthy for too long.
-        assert!(providers.seal(b"value", NAME, 180_001, &chance).is_err());
+        assert!(providers.seal(b"value", NAME, 180_001, &random).is_err());
         prime(&kms, "key2", 180_001);
-        assert!(providers.seal(b"value", NAME, 180_001, &chance).is_ok());
+        assert!(providers.seal(b"value", NAME, 180_001, &random).is_ok());
     }
 }

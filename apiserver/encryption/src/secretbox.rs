@@ -4,7 +4,7 @@ use crypto_secretbox::aead::{AeadInPlace, KeyInit};
 use crypto_secretbox::{Key, Nonce, Tag, XSalsa20Poly1305};
 
 use crate::cipher::TOO_SHORT;
-use crate::{Chance, CipherError};
+use crate::{CipherError, RandomFill};
 
 const NONCE_BYTES: usize = 24;
 const TAG_BYTES: usize = 16;
@@ -16,9 +16,9 @@ impl Secretbox {
         Secretbox(XSalsa20Poly1305::new(Key::from_slice(&key)))
     }
 
-    pub(crate) fn seal(&self, value: &[u8], chance: Chance<'_>, out: &mut Vec<u8>) {
+    pub(crate) fn seal(&self, value: &[u8], random: RandomFill<'_>, out: &mut Vec<u8>) {
         let mut nonce = [0; NONCE_BYTES];
-        chance(&mut nonce);
+        random(&mut nonce);
         out.extend_from_slice(&nonce);
         let start = out.len();
         out.extend_from_slice(&[0; TAG_BYTES]);

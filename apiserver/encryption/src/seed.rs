@@ -6,7 +6,7 @@
 use aws_lc_rs::hkdf;
 
 use crate::cipher::{Cipher, TOO_SHORT};
-use crate::{Chance, CipherError};
+use crate::{CipherError, RandomFill};
 
 pub(crate) const SEED_BYTES: usize = 32;
 const INFO_BYTES: usize = 32;
@@ -26,8 +26,8 @@ impl hkdf::KeyType for KeyLength {
 impl Seed {
     pub(crate) fn new(seed: &[u8]) -> Result<Seed, CipherError> {
         if seed.len() < SEED_BYTES {
-            let why = format!("invalid seed length {} used for key generation", seed.len());
-            return Err(CipherError(why));
+            let message = format!("invalid seed length {} used for key generation", seed.len());
+            return Err(CipherError(message));
         }
         Ok(Seed(hkdf::Prk::new_less_safe(hkdf::HKDF_SHA256, seed)))
     }
@@ -39,11 +39,17 @@ impl Seed {
         Cipher::aes_gcm(&key).expect("the key has the length")
     }
 
-    pub(crate) fn seal(&self, value: &[u8], name: &[u8], chance: Chance<'_>, out: &mut Vec<u8>) {
+    pub(crate) fn seal(
+        &self,
+        value: &[u8],
+        name: &[u8],
+        random: RandomFill<'_>,
+        out: &mut Vec<u8>,
+    ) {
         let mut info = [0; INFO_BYTES];
-        chance(&mut info);
+        random(&mut info);
         out.extend_from_slice(&info);
-        self.cipher(&info).seal(value, name, chance, out);
+        self.cipher(&info).seal(value, name, random, out);
     }
 
     pub(crate) fn open(&self, stored: &[u8], name: &[u8]) -> Result<Vec<u8>, CipherError> {

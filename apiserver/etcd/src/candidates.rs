@@ -19,12 +19,12 @@ use mainstay_net::grpc::{Code, Status};
 use mainstay_proto::kv::PutRequest;
 use prost::Message;
 
-use super::{Door, alarm, errors, limits, validate};
+use super::{EtcdServer, alarm, errors, limits, validate};
 
 /// A candidate. Unless [`keep`](Candidate::keep) is called, dropping it deletes its key, so that a
 /// client that stops waiting does not block later ones.
 pub(super) struct Candidate {
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     pub(super) key: Bytes,
     /// The key's create revision.
     pub(super) created: Revision,
@@ -33,24 +33,24 @@ pub(super) struct Candidate {
     pub(super) lease: LeaseId,
     /// The key's previous value, if it already existed.
     pub(super) before: Option<Bytes>,
-    kept: bool,
+    is_retained: bool,
 }
 
 impl Candidate {
     /// Creates this lease's key under `prefix`, or finds the existing one. Lease 0 gets a new
     /// one-minute lease that nobody renews.
     pub(super) async fn join(
-        door: &Rc<Door>,
+        server: &Rc<EtcdServer>,
         prefix: &[u8],
         lease: LeaseId,
         value: Bytes,
     ) -> Result<Candidate, Status> {
         let cost = if lease == 0 { alarm::lease_cost() } else { 0 };
         let longest = key_of(prefix, LeaseId::MIN);
-        check_put(door, longest, &value, cost).await?;
+        check_put(server, longest, &value, cost).await?;
         let lease = match lease {
             0 => {
-                let granted = door.store.lease_grant(limits::CANDIDATE_TTL, 0).await;
+                let granted = server.store.lease_grant(limits::CANDIDATE_TTL, 0).await;
                 granted.map_err(from_store)?.0
             }
             lease => lease,
@@ -61,21 +61,29 @@ impl Candidate {
             failure: vec![existing],
             ..guarded(&key, 0, put(key.clone(), value, lease))
         };
-        let answer = door.store.transact(transaction).await.map_err(from_store)?;
-        let revision = answer.revision;
-        let existing = match answer.responses.into_iter().next() {
+        let response = server.store.transact(transaction).await.map_err(from_store)?;
+        let revision = response.revision;
+        let existing = match response.responses.into_iter().next() {
             Some(OperationResponse::Range(range)) => range.records.into_iter().next(),
             _ => None,
         };
         let created = existing.as_ref().map_or(revision, Record::create_revision);
         let before = existing.map(|record| record.value_bytes());
-        Ok(Candidate { door: door.clone(), key, created, revision, lease, before, kept: false })
+        Ok(Candidate {
+            server: server.clone(),
+            key,
+            created,
+            revision,
+            lease,
+            before,
+            is_retained: false,
+        })
     }
 
     /// Waits until no older key is left under `prefix`.
     pub(super) async fn wait(&self, prefix: &[u8]) -> Result<(), Status> {
         let first = pin!(self.wait_for_older(prefix));
-        match select(first, pin!(self.door.shutdown.requested())).await {
+        match select(first, pin!(self.server.shutdown.requested())).await {
             Either::Left((result, _)) => result.map_err(from_store),
             Either::Right(_) => Err(errors::STOPPED.into()),
         }
@@ -88,10 +96,10 @@ impl Candidate {
                 max_create_revision: self.created - 1,
                 ..first(prefix, SortDirection::Descend)
             };
-            let answer = self.door.store.range(older).await?;
-            let Some(record) = answer.records.first() else { return Ok(()) };
+            let response = self.server.store.range(older).await?;
+            let Some(record) = response.records.first() else { return Ok(()) };
             let key = Bytes::copy_from_slice(record.key());
-            match wait_until_gone(&self.door, key, answer.revision + 1).await {
+            match wait_until_gone(&self.server, key, response.revision + 1).await {
                 // It may already be deleted: check again.
                 Ok(()) | Err(StoreError::Compacted { .. }) => {}
                 Err(error) => return Err(error),
@@ -101,29 +109,33 @@ impl Candidate {
 
     /// Retains the key instead of deleting it on drop.
     pub(super) fn keep(mut self) -> (Bytes, Revision) {
-        self.kept = true;
+        self.is_retained = true;
         (std::mem::take(&mut self.key), self.created)
     }
 }
 
 impl Drop for Candidate {
     fn drop(&mut self) {
-        if self.kept {
+        if self.is_retained {
             return;
         }
-        let (door, created) = (self.door.clone(), self.created);
+        let (server, created) = (self.server.clone(), self.created);
         let key = std::mem::take(&mut self.key);
         spawn_local(async move {
             // A failure means that the store is stopping; the lease's expiry then deletes the key.
-            let _gone_with_its_lease = remove(&door, &key, created).await;
+            let _gone_with_its_lease = remove(&server, &key, created).await;
         });
     }
 }
 
 /// Waits until `key` is deleted, at `from` or later.
-async fn wait_until_gone(door: &Door, key: Bytes, from: Revision) -> Result<(), StoreError> {
+async fn wait_until_gone(
+    server: &EtcdServer,
+    key: Bytes,
+    from: Revision,
+) -> Result<(), StoreError> {
     let range = KeyRange::Single(key);
-    let mut watcher = door
+    let mut watcher = server
         .store
         .watch(WatchRequest {
             range,
@@ -140,43 +152,48 @@ async fn wait_until_gone(door: &Door, key: Bytes, from: Revision) -> Result<(), 
 /// Deletes a candidate's key if its create revision is still `created`. Returns the store's
 /// revision.
 pub(super) async fn remove(
-    door: &Door,
+    server: &EtcdServer,
     key: &Bytes,
     created: Revision,
 ) -> Result<Revision, Status> {
-    door.check_write(0).await.map_err(|error| unknown(error.into()))?;
+    server.check_write(0).await.map_err(|error| unknown(error.into()))?;
     let range = KeyRange::Single(key.clone());
     let deletion = Operation::DeleteRange(DeleteRange { range, previous: false });
     let transaction = guarded(key, created, deletion);
-    Ok(door.store.transact(transaction).await.map_err(from_store)?.revision)
+    Ok(server.store.transact(transaction).await.map_err(from_store)?.revision)
 }
 
 /// Writes a candidate's key if its create revision is still `created`.
 pub(super) async fn rewrite(
-    door: &Door,
+    server: &EtcdServer,
     key: &Bytes,
     created: Revision,
     value: Bytes,
     lease: LeaseId,
 ) -> Result<TransactionResponse, Status> {
-    check_put(door, key.clone(), &value, 0).await?;
+    check_put(server, key.clone(), &value, 0).await?;
     let transaction = guarded(key, created, put(key.clone(), value, lease));
-    door.store.transact(transaction).await.map_err(from_store)
+    server.store.transact(transaction).await.map_err(from_store)
 }
 
 /// Applies the checks of a client's Put to a candidate's key, with `cost` extra bytes.
-async fn check_put(door: &Door, key: Bytes, value: &Bytes, cost: u64) -> Result<(), Status> {
+async fn check_put(
+    server: &EtcdServer,
+    key: Bytes,
+    value: &Bytes,
+    cost: u64,
+) -> Result<(), Status> {
     let request = PutRequest { key, value: value.clone(), ..PutRequest::default() };
     let checked = async {
-        validate::size(request.encoded_len(), door.options.request_bytes)?;
-        door.check_write(alarm::put_cost(&request) + cost).await
+        validate::size(request.encoded_len(), server.options.request_bytes)?;
+        server.check_write(alarm::put_cost(&request) + cost).await
     };
     checked.await.map_err(|error| unknown(error.into()))
 }
 
 /// Reads the oldest candidate under `prefix`, if any.
-pub(super) async fn oldest(door: &Door, prefix: &[u8]) -> Result<RangeResponse, Status> {
-    door.store.range(first(prefix, SortDirection::Ascend)).await.map_err(from_store)
+pub(super) async fn oldest(server: &EtcdServer, prefix: &[u8]) -> Result<RangeResponse, Status> {
+    server.store.range(first(prefix, SortDirection::Ascend)).await.map_err(from_store)
 }
 
 /// A request for the first key under `prefix` by create revision.

@@ -16,11 +16,11 @@ use mainstay_proto::cluster::{
 use time::OffsetDateTime;
 
 use super::errors::{self, from_store};
-use super::{Door, alone};
+use super::{EtcdServer, standalone};
 use crate::{membership, metrics};
 
-impl Door {
-    fn may_have_company(&self) -> bool {
+impl EtcdServer {
+    fn has_peer_listener(&self) -> bool {
         self.options.election.is_some()
     }
 
@@ -47,70 +47,71 @@ fn to_proto(members: Vec<MemberInfo>) -> Vec<proto::Member> {
 
 /// In etcd, this service's response headers have no revision.
 pub(super) async fn list(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: MemberListRequest,
 ) -> Result<MemberListResponse, Status> {
-    let members = match door.may_have_company() {
-        true => door.members(request.linearizable).await?,
-        false => vec![alone::member(&door).await],
+    let members = match server.has_peer_listener() {
+        true => server.members(request.linearizable).await?,
+        false => vec![standalone::member(&server).await],
     };
-    Ok(MemberListResponse { header: Some(door.header(0)), members })
+    Ok(MemberListResponse { header: Some(server.header(0)), members })
 }
 
 pub(super) async fn add(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: MemberAddRequest,
 ) -> Result<MemberAddResponse, Status> {
     let peer_urls = membership::peer_urls(&request.peer_urls);
     let peer_urls = peer_urls.map_err(|_| errors::MEMBER_BAD_URLS)?;
-    if !door.may_have_company() {
-        return Err(alone::refuse_addition(&door, &peer_urls).await);
+    if !server.has_peer_listener() {
+        return Err(standalone::refuse_addition(&server, &peer_urls).await);
     }
     let now = OffsetDateTime::now_utc().unix_timestamp().unsigned_abs();
     let id = membership::member_id(&peer_urls, "", Some(now));
     let is_learner = request.is_learner;
     let change = MemberChange::Add { id, peer_urls: peer_urls.clone(), is_learner };
-    let members = door.change(change).await.map_err(from_store)?;
+    let members = server.change(change).await.map_err(from_store)?;
     let member = proto::Member { id, peer_urls, is_learner, ..proto::Member::default() };
-    Ok(MemberAddResponse { header: Some(door.header(0)), member: Some(member), members })
+    Ok(MemberAddResponse { header: Some(server.header(0)), member: Some(member), members })
 }
 
 pub(super) async fn remove(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: MemberRemoveRequest,
 ) -> Result<MemberRemoveResponse, Status> {
-    if !door.may_have_company() {
-        return Err(alone::refuse_removal(&door, request.id).into());
+    if !server.has_peer_listener() {
+        return Err(standalone::refuse_removal(&server, request.id).into());
     }
-    let members = door.change(MemberChange::Remove { id: request.id }).await.map_err(from_store)?;
-    Ok(MemberRemoveResponse { header: Some(door.header(0)), members })
+    let members =
+        server.change(MemberChange::Remove { id: request.id }).await.map_err(from_store)?;
+    Ok(MemberRemoveResponse { header: Some(server.header(0)), members })
 }
 
 /// Unlike etcd, validates the URLs, because wrong ones would isolate the member.
 pub(super) async fn update(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: MemberUpdateRequest,
 ) -> Result<MemberUpdateResponse, Status> {
-    let members = if door.may_have_company() {
+    let members = if server.has_peer_listener() {
         let peer_urls = membership::peer_urls(&request.peer_urls);
         let peer_urls = Some(peer_urls.map_err(|_| errors::MEMBER_BAD_URLS)?);
         let update = MemberUpdate { id: request.id, peer_urls, ..MemberUpdate::default() };
-        door.store.update_member(update).await.map(to_proto).map_err(from_store)?
+        server.store.update_member(update).await.map(to_proto).map_err(from_store)?
     } else {
-        alone::update(&door, request).await?
+        standalone::update(&server, request).await?
     };
-    Ok(MemberUpdateResponse { header: Some(door.header(0)), members })
+    Ok(MemberUpdateResponse { header: Some(server.header(0)), members })
 }
 
 pub(super) async fn promote(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: MemberPromoteRequest,
 ) -> Result<MemberPromoteResponse, Status> {
-    if !door.may_have_company() {
-        return Err(alone::refuse_promotion(&door, request.id).into());
+    if !server.has_peer_listener() {
+        return Err(standalone::refuse_promotion(&server, request.id).into());
     }
-    let promoted = door.change(MemberChange::Promote { id: request.id }).await;
+    let promoted = server.change(MemberChange::Promote { id: request.id }).await;
     metrics::server().count_promotion(&promoted);
     let members = promoted.map_err(from_store)?;
-    Ok(MemberPromoteResponse { header: Some(door.header(0)), members })
+    Ok(MemberPromoteResponse { header: Some(server.header(0)), members })
 }

@@ -387,13 +387,14 @@ mod tests {
                 count: 1,
             })
         };
-        let answer = |responses| TransactionResponse { succeeded: true, responses, revision: 7 };
+        let txn_result =
+            |responses| TransactionResponse { succeeded: true, responses, revision: 7 };
         let response = transaction_response(
             ResponseHeader { revision: 7, ..ResponseHeader::default() },
-            answer(vec![
+            txn_result(vec![
                 found(5),
                 found(6),
-                OperationResponse::Transaction(answer(vec![found(6)])),
+                OperationResponse::Transaction(txn_result(vec![found(6)])),
             ]),
             Some(&mask),
         );

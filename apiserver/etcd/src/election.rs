@@ -18,52 +18,52 @@ use mainstay_proto::election::{
 
 use super::auth::{Guarded, Permit};
 use super::candidates::{self, Candidate, prefix_of};
-use super::{Caller, Door, convert, errors, limits};
+use super::{Caller, EtcdServer, convert, errors, limits};
 use crate::metrics::CallGuard;
 
 /// Responds when the caller is elected. A caller that disconnects while waiting withdraws.
 pub(super) async fn campaign(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: CampaignRequest,
 ) -> Result<CampaignResponse, Status> {
     let prefix = prefix_of(&request.name);
     let value = request.value.clone();
-    let candidate = Candidate::join(&door, &prefix, request.lease, value).await?;
+    let candidate = Candidate::join(&server, &prefix, request.lease, value).await?;
     if candidate.before.as_ref().is_some_and(|before| *before != request.value) {
         let (key, lease) = (&candidate.key, candidate.lease);
         let created = candidate.created;
-        let written = candidates::rewrite(&door, key, created, request.value, lease).await?;
+        let written = candidates::rewrite(&server, key, created, request.value, lease).await?;
         if !written.succeeded {
             return Err(errors::ELECTION_NOT_LEADER.into());
         }
     }
     candidate.wait(&prefix).await?;
-    let (header, lease) = (Some(door.header(candidate.revision)), candidate.lease);
+    let (header, lease) = (Some(server.header(candidate.revision)), candidate.lease);
     let (key, rev) = candidate.keep();
     let leader = Some(LeaderKey { name: request.name, key, rev, lease });
     Ok(CampaignResponse { header, leader })
 }
 
 pub(super) async fn proclaim(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: ProclaimRequest,
 ) -> Result<ProclaimResponse, Status> {
     let LeaderKey { key, rev, lease, .. } = checked(request.leader)?;
-    let written = candidates::rewrite(&door, &key, rev, request.value, lease).await?;
+    let written = candidates::rewrite(&server, &key, rev, request.value, lease).await?;
     if !written.succeeded {
         return Err(errors::ELECTION_NOT_LEADER.into());
     }
-    Ok(ProclaimResponse { header: Some(door.header(written.revision)) })
+    Ok(ProclaimResponse { header: Some(server.header(written.revision)) })
 }
 
 /// Resigning is no error for a caller that no longer leads.
 pub(super) async fn resign(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: ResignRequest,
 ) -> Result<ResignResponse, Status> {
     let leader = checked(request.leader)?;
-    let revision = candidates::remove(&door, &leader.key, leader.rev).await?;
-    Ok(ResignResponse { header: Some(door.header(revision)) })
+    let revision = candidates::remove(&server, &leader.key, leader.rev).await?;
+    Ok(ResignResponse { header: Some(server.header(revision)) })
 }
 
 /// Requires a leader with a key.
@@ -76,47 +76,50 @@ fn checked(leader: Option<LeaderKey>) -> Result<LeaderKey, Status> {
 }
 
 pub(super) async fn leader(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: LeaderRequest,
 ) -> Result<LeaderResponse, Status> {
-    match current(&door, &prefix_of(&request.name)).await? {
+    match current(&server, &prefix_of(&request.name)).await? {
         (_, Some(leader)) => Ok(leader),
         (_, None) => Err(errors::ELECTION_NO_LEADER.into()),
     }
 }
 
 /// The current revision and the leader, if any.
-async fn current(door: &Door, prefix: &[u8]) -> Result<(Revision, Option<LeaderResponse>), Status> {
-    let answer = candidates::oldest(door, prefix).await?;
-    let leader = answer.records.first().map(|record| LeaderResponse {
-        header: Some(door.header(answer.revision)),
+async fn current(
+    server: &EtcdServer,
+    prefix: &[u8],
+) -> Result<(Revision, Option<LeaderResponse>), Status> {
+    let response = candidates::oldest(server, prefix).await?;
+    let leader = response.records.first().map(|record| LeaderResponse {
+        header: Some(server.header(response.revision)),
         kv: Some(convert::key_value(record, false)),
     });
-    Ok((answer.revision, leader))
+    Ok((response.revision, leader))
 }
 
 /// Streams the current leader and every change. Proclamations are skipped if the client reads too
 /// slowly, but the latest is always sent.
 pub(super) async fn observe(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     caller: Rc<Caller>,
     body: RequestBody,
     call: CallGuard,
 ) -> Response<BoxedBody> {
-    let (prefix, permit) = match may_observe(&door, &caller, body).await {
+    let (prefix, permit) = match may_observe(&server, &caller, body).await {
         Ok(may) => may,
         Err(status) => {
             call.end(status.code);
             return grpc::refuse(&status);
         }
     };
-    let observer = Observer { door: door.clone(), permit, prefix, told: 0, call };
+    let observer = Observer { server: server.clone(), permit, prefix, sent_revision: 0, call };
     let messages = stream::unfold(Some(observer), |observer| async {
         let mut observer = observer?;
         match observer.next().await {
-            Ok(answer) => {
-                observer.call.sent(answer.len());
-                Some((Ok(answer), Some(observer)))
+            Ok(response) => {
+                observer.call.sent(response.len());
+                Some((Ok(response), Some(observer)))
             }
             Err(status) => {
                 observer.call.end(status.code);
@@ -124,43 +127,43 @@ pub(super) async fn observe(
             }
         }
     });
-    door.stream(&caller, messages)
+    server.stream(&caller, messages)
 }
 
 async fn may_observe(
-    door: &Door,
+    server: &EtcdServer,
     caller: &Rc<Caller>,
     body: RequestBody,
 ) -> Result<(Vec<u8>, Permit), Status> {
     let request: LeaderRequest = grpc::request(body, limits::MESSAGE_BYTES).await?;
-    let permit = door.auth.permit(caller, request.need()?).await?;
+    let permit = server.auth.permit(caller, request.need()?).await?;
     Ok((prefix_of(&request.name), permit))
 }
 
 struct Observer {
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     permit: Permit,
     prefix: Vec<u8>,
     /// The revision of the last proclamation sent; 0 for none.
-    told: Revision,
+    sent_revision: Revision,
     call: CallGuard,
 }
 
 impl Observer {
     async fn next(&mut self) -> Result<Bytes, Status> {
         loop {
-            let (revision, leader) = current(&self.door, &self.prefix).await?;
-            self.door.auth.renew(&self.permit).await?;
+            let (revision, leader) = current(&self.server, &self.prefix).await?;
+            self.server.auth.renew(&self.permit).await?;
             let written = leader.as_ref().and_then(|leader| leader.kv.as_ref());
             let written = written.map_or(0, |kv| kv.mod_revision);
             if let Some(leader) = leader
-                && written != self.told
+                && written != self.sent_revision
             {
-                self.told = written;
+                self.sent_revision = written;
                 return Ok(grpc::encode(&leader));
             }
-            let changed = pin!(changed(&self.door, &self.prefix, revision + 1));
-            match select(changed, pin!(self.door.shutdown.requested())).await {
+            let changed = pin!(changed(&self.server, &self.prefix, revision + 1));
+            match select(changed, pin!(self.server.shutdown.requested())).await {
                 // Read the current state again.
                 Either::Left((Ok(()) | Err(StoreError::Compacted { .. }), _)) => {}
                 Either::Left((Err(error), _)) => return Err(errors::from_store(error)),
@@ -171,7 +174,7 @@ impl Observer {
 }
 
 /// Waits for a change below `prefix`, at `from` or later.
-async fn changed(door: &Door, prefix: &[u8], from: Revision) -> Result<(), StoreError> {
+async fn changed(server: &EtcdServer, prefix: &[u8], from: Revision) -> Result<(), StoreError> {
     let request = WatchRequest {
         range: KeyRange::prefix(prefix),
         start_revision: from,
@@ -179,7 +182,7 @@ async fn changed(door: &Door, prefix: &[u8], from: Revision) -> Result<(), Store
         no_put: false,
         no_delete: false,
     };
-    let mut watcher = door.store.watch(request).await?;
+    let mut watcher = server.store.watch(request).await?;
     while watcher.next(limits::watch_batch_bytes()).await?.events.is_empty() {}
     Ok(())
 }

@@ -14,7 +14,7 @@ use mainstay_net::grpc::{Status, method_not_allowed};
 use mainstay_proto::maintenance::AlarmType;
 
 use super::auth::{Caller, Need, Who};
-use super::{Door, ETCD_CLUSTER_VERSION, ETCD_VERSION, errors, limits};
+use super::{ETCD_CLUSTER_VERSION, ETCD_VERSION, EtcdServer, errors, limits};
 use crate::metrics;
 
 const PLAIN: &str = "text/plain; charset=utf-8";
@@ -29,7 +29,7 @@ const LIVE_CHECKS: &[&str] = &["serializable_read"];
 const READY_CHECKS: &[&str] =
     &["data_corruption", "serializable_read", "linearizable_read", "non_learner"];
 
-impl Door {
+impl EtcdServer {
     pub(super) async fn endpoint<B>(&self, request: &Request<B>) -> Response<BoxedBody> {
         let path = request.uri().path();
         let (root, check) = match path.match_indices('/').nth(1) {
@@ -105,7 +105,7 @@ impl Door {
         ]
         .into_iter()
         .find(raised)
-        .map(|(_, _, words)| words)
+        .map(|(_, _, reason)| reason)
     }
 
     /// Mainstay's `/usage`: the `?top=` largest prefixes at `?depth=` levels. It reveals key names,

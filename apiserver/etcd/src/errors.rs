@@ -220,8 +220,8 @@ pub(super) fn from_store(error: StoreError) -> Status {
         StoreError::RefusedByLearner => NOT_FOR_LEARNER.into(),
         StoreError::Stopped | StoreError::MemberRemoved => STOPPED.into(),
         // The text names the file and offset for the operator; the client cannot fix it.
-        StoreError::HistoryUnreadable(why) => {
-            Status::new(Code::Internal, format!("etcdserver: {why}"))
+        StoreError::HistoryUnreadable(reason) => {
+            Status::new(Code::Internal, format!("etcdserver: {reason}"))
         }
         other => Status::new(Unknown, format!("etcdserver: {other}")),
     }

@@ -9,10 +9,10 @@ use mainstay_net::grpc::{Code, Status};
 use mainstay_net::{BoxedBody, RequestBody, grpc};
 use mainstay_proto::health::{HealthCheckRequest, HealthCheckResponse, ServingStatus};
 
-use super::{Caller, Door, limits};
+use super::{Caller, EtcdServer, limits};
 use crate::metrics::CallGuard;
 
-impl Door {
+impl EtcdServer {
     /// `None` for an unknown service.
     fn serving(&self, service: &str) -> Option<ServingStatus> {
         if !service.is_empty() && !super::methods::is_service(service) {
@@ -27,10 +27,10 @@ impl Door {
 }
 
 pub(super) async fn check(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: HealthCheckRequest,
 ) -> Result<HealthCheckResponse, Status> {
-    match door.serving(&request.service) {
+    match server.serving(&request.service) {
         Some(status) => Ok(HealthCheckResponse { status: status.into() }),
         None => Err(Status::new(Code::NotFound, "unknown service")),
     }
@@ -38,7 +38,7 @@ pub(super) async fn check(
 
 /// Streams the current status, and its only change: at shutdown.
 pub(super) async fn watch(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     caller: &Caller,
     body: RequestBody,
     call: CallGuard,
@@ -50,34 +50,34 @@ pub(super) async fn watch(
             return grpc::refuse(&status);
         }
     };
-    let told = Told { door: door.clone(), service, call, answers: 0 };
-    let messages = stream::unfold(told, async |mut told| {
-        let answer = told.next().await?;
-        Some((Ok(answer), told))
+    let watch_state = HealthWatch { server: server.clone(), service, call, responses: 0 };
+    let messages = stream::unfold(watch_state, async |mut watch_state| {
+        let response = watch_state.next().await?;
+        Some((Ok(response), watch_state))
     });
-    door.stream(caller, messages)
+    server.stream(caller, messages)
 }
 
 /// The state of a Watch call.
-struct Told {
-    door: Rc<Door>,
+struct HealthWatch {
+    server: Rc<EtcdServer>,
     service: String,
     call: CallGuard,
-    answers: u32,
+    responses: u32,
 }
 
-impl Told {
+impl HealthWatch {
     async fn next(&mut self) -> Option<Bytes> {
-        match self.answers {
+        match self.responses {
             0 => {}
-            1 => self.door.shutdown.requested().await,
+            1 => self.server.shutdown.requested().await,
             _ => {
                 self.call.end(Code::Ok);
                 return None;
             }
         }
-        self.answers += 1;
-        let status = self.door.serving(&self.service).unwrap_or(ServingStatus::ServiceUnknown);
+        self.responses += 1;
+        let status = self.server.serving(&self.service).unwrap_or(ServingStatus::ServiceUnknown);
         Some(grpc::encode(&HealthCheckResponse { status: status.into() }))
     }
 }

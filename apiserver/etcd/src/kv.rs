@@ -12,54 +12,63 @@ use mainstay_proto::kv::{
 
 use super::convert::KeysOnly;
 use super::errors::from_store;
-use super::{Door, alarm, convert, validate};
+use super::{EtcdServer, alarm, convert, validate};
 use crate::metrics;
 
-pub(super) async fn range(door: Rc<Door>, request: RangeRequest) -> Result<RangeResponse, Status> {
+pub(super) async fn range(
+    server: Rc<EtcdServer>,
+    request: RangeRequest,
+) -> Result<RangeResponse, Status> {
     validate::range(&request)?;
-    door.metrics.range_total.add(1);
+    server.metrics.range_total.add(1);
     let keys_only = request.keys_only;
-    let response = door.store.range(convert::range(request)).await.map_err(|error| {
+    let response = server.store.range(convert::range(request)).await.map_err(|error| {
         if matches!(error, StoreError::NoLeader | StoreError::TimedOut) {
             metrics::server().failed_read_indexes.add(1);
         }
         from_store(error)
     })?;
-    Ok(convert::range_response(door.header(response.revision), &response, keys_only))
+    Ok(convert::range_response(server.header(response.revision), &response, keys_only))
 }
 
-pub(super) async fn put(door: Rc<Door>, request: PutRequest) -> Result<PutResponse, Status> {
+pub(super) async fn put(
+    server: Rc<EtcdServer>,
+    request: PutRequest,
+) -> Result<PutResponse, Status> {
     validate::put(&request)?;
-    door.check_write(alarm::put_cost(&request)).await?;
-    door.metrics.put_total.add(1);
-    let (revision, response) = single(&door, Operation::Put(convert::put(request))).await?;
+    server.check_write(alarm::put_cost(&request)).await?;
+    server.metrics.put_total.add(1);
+    let (revision, response) = single(&server, Operation::Put(convert::put(request))).await?;
     let OperationResponse::Put { previous } = response else { return Err(mismatch()) };
     Ok(PutResponse {
-        header: Some(door.header(revision)),
+        header: Some(server.header(revision)),
         prev_kv: previous.map(|record| convert::key_value(&record, false)),
     })
 }
 
 pub(super) async fn delete_range(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: DeleteRangeRequest,
 ) -> Result<DeleteRangeResponse, Status> {
     validate::delete_range(&request)?;
-    door.check_write(0).await?;
-    door.metrics.delete_total.add(1);
+    server.check_write(0).await?;
+    server.metrics.delete_total.add(1);
     let operation = Operation::DeleteRange(convert::delete_range(request));
-    let (revision, response) = single(&door, operation).await?;
+    let (revision, response) = single(&server, operation).await?;
     let OperationResponse::DeleteRange { deleted, previous } = response else {
         return Err(mismatch());
     };
-    Ok(convert::delete_range_response(door.header(revision), deleted, &previous))
+    Ok(convert::delete_range_response(server.header(revision), deleted, &previous))
 }
 
 /// Commits one operation, and returns the store's revision and the operation's response.
-async fn single(door: &Door, operation: Operation) -> Result<(i64, OperationResponse), Status> {
+async fn single(
+    server: &EtcdServer,
+    operation: Operation,
+) -> Result<(i64, OperationResponse), Status> {
     let transaction = Transaction::of(operation);
     let TransactionResponse { mut responses, revision, .. } =
-        door.store.transact(transaction).await.map_err(from_store)?;
+        server.store.transact(transaction).await.map_err(from_store)?;
     let response = responses.pop().ok_or_else(mismatch)?;
     Ok((revision, response))
 }
@@ -70,18 +79,18 @@ fn mismatch() -> Status {
 }
 
 pub(super) async fn transaction(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: TxnRequest,
 ) -> Result<TxnResponse, Status> {
-    validate::transaction(&request, door.options.transaction_operations)?;
-    door.metrics.transaction_total.add(1);
+    validate::transaction(&request, server.options.transaction_operations)?;
+    server.metrics.transaction_total.add(1);
     if !is_read_only(&request) {
-        door.check_write(alarm::transaction_cost(&request)).await?;
+        server.check_write(alarm::transaction_cost(&request)).await?;
     }
     let transaction = convert::transaction(request)?;
     let keys_only = KeysOnly::of(&transaction);
-    let response = door.store.transact(transaction).await.map_err(from_store)?;
-    let header = door.header(response.revision);
+    let response = server.store.transact(transaction).await.map_err(from_store)?;
+    let header = server.header(response.revision);
     Ok(convert::transaction_response(header, response, keys_only.as_ref()))
 }
 
@@ -95,12 +104,12 @@ fn is_read_only(request: &TxnRequest) -> bool {
 }
 
 pub(super) async fn compact(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: CompactionRequest,
 ) -> Result<CompactionResponse, Status> {
-    door.check_write(0).await?;
+    server.check_write(0).await?;
     metrics::server().compactions.add(1);
     let revision =
-        door.store.compact(request.revision, request.physical).await.map_err(from_store)?;
-    Ok(CompactionResponse { header: Some(door.header(revision)) })
+        server.store.compact(request.revision, request.physical).await.map_err(from_store)?;
+    Ok(CompactionResponse { header: Some(server.header(revision)) })
 }

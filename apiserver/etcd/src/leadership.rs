@@ -13,25 +13,25 @@ use futures_util::stream::{self, Stream, StreamExt};
 use http::Response;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
-use mainstay_net::bell::Bell;
 use mainstay_net::grpc::Status;
+use mainstay_net::wake_flag::WakeFlag;
 use mainstay_net::{BoxedBody, grpc};
 
 use super::errors::{self, EtcdError};
-use super::{Caller, Door};
+use super::{Caller, EtcdServer};
 
 /// Election timeouts without a leader after which streams that require one end, as in etcd.
 /// Reopening streams costs a client more than retrying a request.
 const ELECTIONS_WITHOUT_LEADER: u32 = 3;
 
-impl Door {
+impl EtcdServer {
     /// Checks whether this member can start the call now.
     pub(super) fn check_leadership(
         &self,
         caller: &Caller,
-        learners_answer: bool,
+        is_served_by_learners: bool,
     ) -> Result<(), EtcdError> {
-        if self.store.is_learner() && !learners_answer {
+        if self.store.is_learner() && !is_served_by_learners {
             return Err(errors::NOT_FOR_LEARNER);
         }
         if caller.requires_leader() && self.store.leader() == 0 {
@@ -64,13 +64,13 @@ where
 {
     let since = leaderless.times();
     let mut happened = Box::pin(async move { leaderless.happened(since).await });
-    let (mut messages, mut bell) = (Some(Box::pin(messages)), Bell::default());
+    let (mut messages, mut wake_flag) = (Some(Box::pin(messages)), WakeFlag::default());
     stream::poll_fn(move |context| {
         let Some(source) = &mut messages else { return Poll::Ready(None) };
         if let Poll::Ready(next) = source.poll_next_unpin(context) {
             return Poll::Ready(next);
         }
-        ready!(bell.poll(context, |context| happened.as_mut().poll(context)));
+        ready!(wake_flag.poll(context, |context| happened.as_mut().poll(context)));
         messages = None;
         Poll::Ready(Some(Err(errors::NO_LEADER.into())))
     })
@@ -103,7 +103,7 @@ impl Leaderless {
             waiting.next_id += 1;
             waiting.next_id
         };
-        let _forget = Forget { leaderless: self, id };
+        let _guard = WakerGuard { leaderless: self, id };
         poll_fn(|context| {
             if self.times.get() != since {
                 return Poll::Ready(());
@@ -125,12 +125,12 @@ impl Leaderless {
         while timer::timeout(election, shutdown.requested()).await.is_none() {
             without = if is_a_leader() { 0 } else { without + 1 };
             if without >= ELECTIONS_WITHOUT_LEADER {
-                self.tell();
+                self.notify();
             }
         }
     }
 
-    fn tell(&self) {
+    fn notify(&self) {
         self.times.set(self.times.get() + 1);
         let wakers = std::mem::take(&mut self.waiting.borrow_mut().wakers);
         wakers.into_values().for_each(Waker::wake);
@@ -138,12 +138,12 @@ impl Leaderless {
 }
 
 /// Removes a waker when its task stops waiting.
-struct Forget<'a> {
+struct WakerGuard<'a> {
     leaderless: &'a Leaderless,
     id: u64,
 }
 
-impl Drop for Forget<'_> {
+impl Drop for WakerGuard<'_> {
     fn drop(&mut self) {
         self.leaderless.waiting.borrow_mut().wakers.remove(&self.id);
     }
@@ -159,13 +159,19 @@ mod tests {
     fn streams_end_when_there_is_no_leader_for_long() {
         let leaderless = Rc::new(Leaderless::default());
         let messages = stream::iter([Ok(Bytes::from_static(b"a"))]).chain(stream::pending());
-        let mut told = Box::pin(until_leaderless(messages, leaderless.clone()));
-        assert_eq!(told.next().now_or_never(), Some(Some(Ok(Bytes::from_static(b"a")))));
-        assert_eq!(told.next().now_or_never(), None, "it goes on");
+        let mut stream_under_test = Box::pin(until_leaderless(messages, leaderless.clone()));
+        assert_eq!(
+            stream_under_test.next().now_or_never(),
+            Some(Some(Ok(Bytes::from_static(b"a"))))
+        );
+        assert_eq!(stream_under_test.next().now_or_never(), None, "it goes on");
         assert_eq!(leaderless.waiting.borrow().wakers.len(), 1);
-        leaderless.tell();
-        assert_eq!(told.next().now_or_never(), Some(Some(Err(errors::NO_LEADER.into()))));
-        assert_eq!(told.next().now_or_never(), Some(None));
+        leaderless.notify();
+        assert_eq!(
+            stream_under_test.next().now_or_never(),
+            Some(Some(Err(errors::NO_LEADER.into())))
+        );
+        assert_eq!(stream_under_test.next().now_or_never(), Some(None));
 
         // A stream that starts later is unaffected.
         let mut later = Box::pin(until_leaderless(stream::pending(), leaderless.clone()));

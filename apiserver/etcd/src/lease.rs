@@ -18,42 +18,42 @@ use mainstay_proto::lease::{
 };
 
 use super::errors::{self, from_store};
-use super::{Caller, Door, alarm, limits};
+use super::{Caller, EtcdServer, alarm, limits};
 use crate::metrics::CallGuard;
 
 pub(super) async fn grant(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: LeaseGrantRequest,
 ) -> Result<LeaseGrantResponse, Status> {
     if request.ttl > LEASE_TTL_MAX {
         return Err(errors::LEASE_TTL_TOO_LARGE.into());
     }
-    door.check_write(alarm::lease_cost()).await?;
+    server.check_write(alarm::lease_cost()).await?;
     let ttl = request.ttl.max(limits::LEASE_TTL_MIN);
-    let (id, ttl) = door.store.lease_grant(ttl, request.id).await.map_err(from_store)?;
-    door.metrics.lease_granted_total.add(1);
-    let header = Some(door.header(door.store.revision()));
+    let (id, ttl) = server.store.lease_grant(ttl, request.id).await.map_err(from_store)?;
+    server.metrics.lease_granted_total.add(1);
+    let header = Some(server.header(server.store.revision()));
     Ok(LeaseGrantResponse { header, id, ttl, error: String::new() })
 }
 
 pub(super) async fn revoke(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: LeaseRevokeRequest,
 ) -> Result<LeaseRevokeResponse, Status> {
-    door.check_write(0).await?;
-    let revision = door.store.lease_revoke(request.id).await.map_err(from_store)?;
-    door.metrics.lease_revoked_total.add(1);
-    Ok(LeaseRevokeResponse { header: Some(door.header(revision)) })
+    server.check_write(0).await?;
+    let revision = server.store.lease_revoke(request.id).await.map_err(from_store)?;
+    server.metrics.lease_revoked_total.add(1);
+    Ok(LeaseRevokeResponse { header: Some(server.header(revision)) })
 }
 
 /// A missing lease is not an error: its TTL is -1.
 pub(super) async fn time_to_live(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: LeaseTimeToLiveRequest,
 ) -> Result<LeaseTimeToLiveResponse, Status> {
-    let answer = door.store.lease_time_to_live(request.id, request.keys).await;
-    let header = Some(door.header(door.store.revision()));
-    match answer {
+    let response = server.store.lease_time_to_live(request.id, request.keys).await;
+    let header = Some(server.header(server.store.revision()));
+    match response {
         Ok(status) => Ok(LeaseTimeToLiveResponse {
             header,
             id: status.id,
@@ -72,12 +72,12 @@ pub(super) async fn time_to_live(
 }
 
 pub(super) async fn leases(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     _request: LeaseLeasesRequest,
 ) -> Result<LeaseLeasesResponse, Status> {
-    let ids = door.store.leases().await.map_err(from_store)?;
+    let ids = server.store.leases().await.map_err(from_store)?;
     Ok(LeaseLeasesResponse {
-        header: Some(door.header(door.store.revision())),
+        header: Some(server.header(server.store.revision())),
         leases: ids.into_iter().map(|id| LeaseStatus { id }).collect(),
     })
 }
@@ -85,19 +85,19 @@ pub(super) async fn leases(
 /// Serves a stream of keep-alives in order. As in etcd, anyone who knows a lease ID may renew it,
 /// because a permission error would end the renewals of all leases on the stream.
 pub(super) fn keep_alive(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     caller: &Caller,
     body: RequestBody,
     call: CallGuard,
 ) -> Response<BoxedBody> {
     let requests = Messages::new(body, limits::MESSAGE_BYTES);
-    let stream = KeepAlive { door: door.clone(), requests, call };
+    let stream = KeepAlive { server: server.clone(), requests, call };
     let messages = stream::unfold(Some(stream), |stream| async {
         let mut stream = stream?;
         match stream.next().await {
-            Ok(Some(answer)) => {
-                stream.call.sent(answer.len());
-                Some((Ok(answer), Some(stream)))
+            Ok(Some(response)) => {
+                stream.call.sent(response.len());
+                Some((Ok(response), Some(stream)))
             }
             Ok(None) => {
                 stream.call.end(Code::Ok);
@@ -109,11 +109,11 @@ pub(super) fn keep_alive(
             }
         }
     });
-    door.stream(caller, messages)
+    server.stream(caller, messages)
 }
 
 struct KeepAlive {
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     requests: Messages<RequestBody>,
     call: CallGuard,
 }
@@ -122,7 +122,7 @@ impl KeepAlive {
     async fn next(&mut self) -> Result<Option<Bytes>, Status> {
         let received = {
             let next = pin!(self.requests.next());
-            match select(next, pin!(self.door.shutdown.requested())).await {
+            match select(next, pin!(self.server.shutdown.requested())).await {
                 Either::Left((received, _)) => received?,
                 Either::Right(_) => return Err(errors::STOPPED.into()),
             }
@@ -131,15 +131,15 @@ impl KeepAlive {
         self.call.received(bytes.len());
         let LeaseKeepAliveRequest { id } = grpc::decode(bytes)?;
         // etcd reports a missing lease with a TTL of 0.
-        let ttl = match self.door.store.lease_keep_alive(id).await {
+        let ttl = match self.server.store.lease_keep_alive(id).await {
             Ok(ttl) => {
-                self.door.metrics.lease_renewed_total.add(1);
+                self.server.metrics.lease_renewed_total.add(1);
                 ttl
             }
             Err(StoreError::LeaseNotFound(_)) => 0,
             Err(error) => return Err(from_store(error)),
         };
-        let header = Some(self.door.header(self.door.store.revision()));
+        let header = Some(self.server.header(self.server.store.revision()));
         Ok(Some(grpc::encode(&LeaseKeepAliveResponse { header, id, ttl })))
     }
 }

@@ -5,11 +5,11 @@
 //! data.
 
 pub mod alarm;
-mod alone;
 mod auth;
 pub mod auto_compaction;
 mod candidates;
 mod cluster;
+mod compat;
 mod convert;
 mod election;
 mod endpoints;
@@ -27,6 +27,7 @@ mod methods;
 pub mod metrics;
 mod range_stream;
 mod snapshot;
+mod standalone;
 mod validate;
 mod watch;
 
@@ -39,7 +40,7 @@ use std::time::Duration;
 pub use auth::AuthOptions;
 use auth::{Auth, Caller, Guarded, service as users};
 use futures_util::future::LocalBoxFuture;
-pub use gateway::{json_of_answer, request_of_json};
+pub use gateway::{json_of_response, request_of_json};
 use http::{Request, Response};
 use leadership::Leaderless;
 use mainstay_engine::Store;
@@ -67,7 +68,7 @@ pub const ETCD_MINOR_VERSION: &str = "3.6";
 
 /// The member's identity and the settings of the etcd API.
 #[derive(Debug, Clone)]
-pub struct DoorOptions {
+pub struct EtcdServerOptions {
     pub name: String,
     pub client_urls: Vec<String>,
     /// The peer URLs that a standalone member lists.
@@ -87,9 +88,9 @@ pub struct DoorOptions {
 }
 
 /// The etcd API of one core.
-pub struct Door {
+pub struct EtcdServer {
     store: Store,
-    options: DoorOptions,
+    options: EtcdServerOptions,
     shutdown: Shutdown,
     metrics: &'static CoreMetrics,
     auth: Rc<Auth>,
@@ -100,15 +101,15 @@ pub struct Door {
     recent_events: RefCell<watch::Recent>,
 }
 
-impl Door {
+impl EtcdServer {
     pub fn new(
         store: Store,
-        options: DoorOptions,
+        options: EtcdServerOptions,
         shutdown: Shutdown,
         metrics: &'static CoreMetrics,
-    ) -> Rc<Door> {
+    ) -> Rc<EtcdServer> {
         let auth = Auth::new(store.clone(), options.auth.clone());
-        spawn_local(auth.clone().tell_of_changes(shutdown.clone()));
+        spawn_local(auth.clone().notify_changes(shutdown.clone()));
         let leaderless = options.election.map(|election| {
             let (leaderless, store) = (Rc::new(Leaderless::default()), store.clone());
             let is_a_leader = move || store.leader() != 0;
@@ -116,7 +117,7 @@ impl Door {
             leaderless
         });
         let (streams, recent_events) = (Cell::new(0), RefCell::default());
-        Rc::new(Door {
+        Rc::new(EtcdServer {
             store,
             options,
             shutdown,
@@ -154,7 +155,7 @@ impl Door {
 
     /// Serves one gRPC or plain HTTP request.
     pub async fn handle(
-        self: Rc<Door>,
+        self: Rc<EtcdServer>,
         request: Request<RequestBody>,
         connection: Rc<ConnectionInfo>,
     ) -> Response<BoxedBody> {
@@ -164,10 +165,10 @@ impl Door {
     /// Selects the handler. Each kind of request is boxed separately, so that the few large futures
     /// do not enlarge the many small ones.
     fn route(
-        self: Rc<Door>,
+        self: Rc<EtcdServer>,
         request: Request<RequestBody>,
         connection: Rc<ConnectionInfo>,
-    ) -> Answering {
+    ) -> ResponseFuture {
         let is_grpc = grpc::is_grpc(request.headers());
         let at_gateway = !is_grpc && gateway::is_path(request.uri().path());
         let caller = Rc::new(Caller::new(request.headers(), connection, at_gateway));
@@ -185,37 +186,40 @@ impl Door {
         let (method, timeout) = match Head::of(&request) {
             Ok(head) => match find(&head) {
                 Ok(method) => (method, head.timeout),
-                Err(status) => return answered(grpc::refuse(&status)),
+                Err(status) => return ready_response(grpc::refuse(&status)),
             },
-            Err(response) => return answered(*response),
+            Err(response) => return ready_response(*response),
         };
         self.call(method, caller, timeout, request.into_body())
     }
 
     /// Serves a request on a metrics listener.
-    pub async fn monitor(self: Rc<Door>, request: Request<RequestBody>) -> Response<BoxedBody> {
+    pub async fn monitor(
+        self: Rc<EtcdServer>,
+        request: Request<RequestBody>,
+    ) -> Response<BoxedBody> {
         self.endpoint(&request).await
     }
 
     /// Calls a method with the messages of `body`.
     fn call(
-        self: Rc<Door>,
+        self: Rc<EtcdServer>,
         method: Method,
         caller: Rc<Caller>,
         timeout: Option<Duration>,
         body: RequestBody,
-    ) -> Answering {
+    ) -> ResponseFuture {
         let call = self.metrics.call(method);
         if method.kind() != Kind::Unary
             && let Err(error) = self.check_leadership(&caller, method == Method::Snapshot)
         {
             let status = Status::from(error);
             call.end(status.code);
-            return answered(grpc::refuse(&status));
+            return ready_response(grpc::refuse(&status));
         }
         match method {
-            Method::Watch => answered(watch::serve(self, caller, body, call)),
-            Method::LeaseKeepAlive => answered(lease::keep_alive(self, &caller, body, call)),
+            Method::Watch => ready_response(watch::serve(self, caller, body, call)),
+            Method::LeaseKeepAlive => ready_response(lease::keep_alive(self, &caller, body, call)),
             Method::RangeStream => Box::pin(range_stream::serve(self, caller, body, call)),
             Method::Observe => Box::pin(election::observe(self, caller, body, call)),
             Method::HealthWatch => {
@@ -235,14 +239,14 @@ impl Door {
     }
 
     fn unary(
-        self: Rc<Door>,
+        self: Rc<EtcdServer>,
         method: Method,
         caller: Rc<Caller>,
         timeout: Option<Duration>,
         body: RequestBody,
         call: CallGuard,
-    ) -> Answering {
-        let call = Unary { door: self, caller, timeout, body, call };
+    ) -> ResponseFuture {
+        let call = Unary { server: self, caller, timeout, body, call };
         match method {
             Method::Range => call.run(kv::range),
             Method::Put => call.run_write(kv::put),
@@ -300,15 +304,15 @@ impl Door {
 }
 
 /// A boxed response future; see [`EtcdServer::route`].
-type Answering = LocalBoxFuture<'static, Response<BoxedBody>>;
+type ResponseFuture = LocalBoxFuture<'static, Response<BoxedBody>>;
 
-fn answered(answer: Response<BoxedBody>) -> Answering {
-    Box::pin(std::future::ready(answer))
+fn ready_response(response: Response<BoxedBody>) -> ResponseFuture {
+    Box::pin(std::future::ready(response))
 }
 
 /// A unary call before it is dispatched to its service function.
 struct Unary {
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     caller: Rc<Caller>,
     timeout: Option<Duration>,
     body: RequestBody,
@@ -316,7 +320,7 @@ struct Unary {
 }
 
 impl Unary {
-    fn run<Q, A, F>(self, handle: impl FnOnce(Rc<Door>, Q) -> F + 'static) -> Answering
+    fn run<Q, A, F>(self, handle: impl FnOnce(Rc<EtcdServer>, Q) -> F + 'static) -> ResponseFuture
     where
         Q: Message + Default + Guarded + 'static,
         A: Message + 'static,
@@ -328,31 +332,34 @@ impl Unary {
     /// Like [`run`](Unary::run), for a function that needs the caller.
     fn run_as<Q, A, F>(
         self,
-        handle: impl FnOnce(Rc<Door>, Rc<Caller>, Q) -> F + 'static,
-    ) -> Answering
+        handle: impl FnOnce(Rc<EtcdServer>, Rc<Caller>, Q) -> F + 'static,
+    ) -> ResponseFuture
     where
         Q: Message + Default + Guarded + 'static,
         A: Message + 'static,
         F: Future<Output = Result<A, Status>> + 'static,
     {
         let caller = self.caller.clone();
-        self.run(|door, request| handle(door, caller, request))
+        self.run(|server, request| handle(server, caller, request))
     }
 
     /// Like [`run`](Unary::run), with etcd's limit on the size of a write.
-    fn run_write<Q, A, F>(self, handle: impl FnOnce(Rc<Door>, Q) -> F + 'static) -> Answering
+    fn run_write<Q, A, F>(
+        self,
+        handle: impl FnOnce(Rc<EtcdServer>, Q) -> F + 'static,
+    ) -> ResponseFuture
     where
         Q: Message + Default + Guarded + 'static,
         A: Message + 'static,
         F: Future<Output = Result<A, Status>> + 'static,
     {
-        let limit = self.door.options.request_bytes;
+        let limit = self.server.options.request_bytes;
         in_a_box(|| self.run_checked(handle, limit))
     }
 
     async fn run_checked<Q, A, F>(
         self,
-        handle: impl FnOnce(Rc<Door>, Q) -> F,
+        handle: impl FnOnce(Rc<EtcdServer>, Q) -> F,
         limit: usize,
     ) -> Response<BoxedBody>
     where
@@ -360,33 +367,33 @@ impl Unary {
         A: Message,
         F: Future<Output = Result<A, Status>>,
     {
-        let Unary { door, caller, timeout, body, call } = self;
+        let Unary { server, caller, timeout, body, call } = self;
         let received = &call;
-        let door_request_bytes = door.options.request_bytes;
-        let answer = async move |request: Q, size: usize| {
+        let request_bytes = server.options.request_bytes;
+        let response = async move |request: Q, size: usize| {
             received.received(size);
-            door.check_leadership(&caller, request.learners_answer())?;
+            server.check_leadership(&caller, request.is_served_by_learners())?;
             validate::size(size, limit).map_err(Status::from)?;
             if Q::WAITS {
-                let permit = door.auth.permit(&caller, request.need()?).await?;
-                let waiting = handle(door.clone(), request);
-                return Box::pin(door.auth.while_permitted(&permit, waiting)).await;
+                let permit = server.auth.permit(&caller, request.need()?).await?;
+                let waiting = handle(server.clone(), request);
+                return Box::pin(server.auth.while_permitted(&permit, waiting)).await;
             }
-            let permit = door.auth.admit(&caller, &request).await?;
-            let answer = handle(door.clone(), request).await?;
+            let permit = server.auth.admit(&caller, &request).await?;
+            let response = handle(server.clone(), request).await?;
             if let (true, Some(permit)) = (Q::READS, permit) {
-                door.auth.renew(&permit).await?;
+                server.auth.renew(&permit).await?;
             }
-            Ok(answer)
+            Ok(response)
         };
-        let most = limits::message_bytes(door_request_bytes);
-        let result = grpc::unary(body, timeout, most, answer).await;
+        let most = limits::message_bytes(request_bytes);
+        let result = grpc::unary(body, timeout, most, response).await;
         match &result {
             Ok(message) => call.sent(message.encoded_len()),
             Err(_) => call.sent(0),
         }
         call.end(result.as_ref().map_or_else(|status| status.code, |_| Code::Ok));
-        if Q::READS { grpc::answer(result) } else { grpc::answer_change(result) }
+        if Q::READS { grpc::read_response(result) } else { grpc::write_response(result) }
     }
 }
 
@@ -414,7 +421,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn unknown_methods_are_told_apart_from_unknown_services() {
+    fn unknown_methods_and_services_get_different_errors() {
         for (service, method, expected) in [
             ("etcdserverpb.KV", "Range", Ok(Method::Range)),
             (

@@ -29,7 +29,7 @@ pub(super) const fn gateway_bytes(request_bytes: usize) -> usize {
 pub(super) const GATEWAY_DEPTH: usize = 100;
 
 /// Bytes of an invalid value quoted in a gateway error; etcd quotes all of it.
-pub(super) const GATEWAY_SHOWN_BYTES: usize = 256;
+pub(super) const GATEWAY_EXCERPT_BYTES: usize = 256;
 
 /// Keys in the first response of a range stream, few so that it arrives quickly, as in etcd.
 pub(super) const STREAM_FIRST_KEYS: usize = 10;
@@ -96,7 +96,7 @@ pub(super) const SNAPSHOTS: usize = 4;
 pub(super) const SNAPSHOT_STALL: Duration = Duration::from_secs(30);
 
 /// How often snapshots are checked for stalls.
-pub(super) const SNAPSHOT_LOOK: Duration = Duration::from_secs(5);
+pub(super) const SNAPSHOT_STALL_CHECK: Duration = Duration::from_secs(5);
 
 /// Bytes of a snapshot built at once on a blocking thread: a millisecond's work.
 pub(super) const SNAPSHOT_PIECE_BYTES: usize = 1 << 20;
@@ -105,7 +105,7 @@ pub(super) const SNAPSHOT_PIECE_BYTES: usize = 1 << 20;
 pub(super) const SNAPSHOT_MESSAGE_BYTES: usize = 64 << 10;
 
 /// Concurrent lease lookups for a snapshot.
-pub(super) const SNAPSHOT_LEASES_ASKED: usize = 64;
+pub(super) const SNAPSHOT_LEASE_LOOKUPS: usize = 64;
 
 const _: () = assert!(SNAPSHOT_MESSAGE_BYTES < 4 << 20);
 

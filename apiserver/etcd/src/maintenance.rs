@@ -16,20 +16,20 @@ use mainstay_proto::maintenance::{
 };
 
 use super::errors::{self, EtcdError, from_store};
-use super::{Door, ETCD_CLUSTER_VERSION, ETCD_MINOR_VERSION, ETCD_VERSION};
+use super::{ETCD_CLUSTER_VERSION, ETCD_MINOR_VERSION, ETCD_VERSION, EtcdServer};
 use crate::metrics;
 
 pub(super) async fn status(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     _request: StatusRequest,
 ) -> Result<StatusResponse, Status> {
-    let status = door.store.status();
-    let alarms = door.options.alarms.list(AlarmType::None);
+    let status = server.store.status();
+    let alarms = server.options.alarms.list(AlarmType::None);
     let leaderless = (status.leader == 0).then(|| errors::NO_LEADER.1.to_owned());
     Ok(StatusResponse {
-        header: Some(door.header(status.revision)),
+        header: Some(server.header(status.revision)),
         version: ETCD_VERSION.to_owned(),
-        db_size: door.store.disk_bytes().await as i64,
+        db_size: server.store.disk_bytes().await as i64,
         leader: status.leader,
         raft_index: status.raft_index,
         raft_term: status.raft_term,
@@ -39,30 +39,33 @@ pub(super) async fn status(
         is_learner: status.is_learner,
         storage_version: ETCD_CLUSTER_VERSION.to_owned(),
         // 0 means no quota.
-        db_size_quota: door.options.alarms.quota().bytes() as i64,
+        db_size_quota: server.options.alarms.quota().bytes() as i64,
         downgrade_info: Some(DowngradeInfo::default()),
     })
 }
 
 /// Lists, activates and deactivates alarms. As in etcd, type NONE activates nothing, and
 /// deactivating an inactive alarm returns an empty list.
-pub(super) async fn alarm(door: Rc<Door>, request: AlarmRequest) -> Result<AlarmResponse, Status> {
+pub(super) async fn alarm(
+    server: Rc<EtcdServer>,
+    request: AlarmRequest,
+) -> Result<AlarmResponse, Status> {
     let kind = AlarmType::try_from(request.alarm).map_err(|_| errors::UNKNOWN_ALARM)?;
     let alarm = AlarmMember { member_id: request.member_id, alarm: request.alarm };
-    let alarms = &door.options.alarms;
-    let shown = match AlarmAction::try_from(request.action).map_err(|_| errors::UNKNOWN_ALARM)? {
+    let alarms = &server.options.alarms;
+    let listed = match AlarmAction::try_from(request.action).map_err(|_| errors::UNKNOWN_ALARM)? {
         AlarmAction::Get => alarms.list(kind),
         _ if kind == AlarmType::None => Vec::new(),
         AlarmAction::Activate => {
-            alarms.activate(&door.store, alarm).await.map_err(from_store)?;
+            alarms.activate(&server.store, alarm).await.map_err(from_store)?;
             vec![alarm]
         }
         AlarmAction::Deactivate => {
-            let was_there = alarms.deactivate(&door.store, alarm).await.map_err(from_store)?;
+            let was_there = alarms.deactivate(&server.store, alarm).await.map_err(from_store)?;
             was_there.then_some(alarm).into_iter().collect()
         }
     };
-    Ok(AlarmResponse { header: Some(door.header(door.store.revision())), alarms: shown })
+    Ok(AlarmResponse { header: Some(server.header(server.store.revision())), alarms: listed })
 }
 
 /// Formats an alarm as etcd does in a status's errors.
@@ -82,7 +85,7 @@ fn describe(alarm: &AlarmMember) -> String {
 /// Does nothing, because there is no database file with free pages. Logs that for operators who
 /// schedule it. As in etcd, the response has no header.
 pub(super) async fn defragment(
-    _door: Rc<Door>,
+    _server: Rc<EtcdServer>,
     _request: DefragmentRequest,
 ) -> Result<DefragmentResponse, Status> {
     metrics::server().defragments.add(1);
@@ -94,22 +97,25 @@ pub(super) async fn defragment(
 }
 
 /// The hash of the current state. As with etcd's file hash, it is comparable only between members.
-pub(super) async fn hash(door: Rc<Door>, _request: HashRequest) -> Result<HashResponse, Status> {
-    let hashed = door.store.hash_kv(0).await.map_err(from_store)?;
+pub(super) async fn hash(
+    server: Rc<EtcdServer>,
+    _request: HashRequest,
+) -> Result<HashResponse, Status> {
+    let hashed = server.store.hash_kv(0).await.map_err(from_store)?;
     Ok(HashResponse {
-        header: Some(door.header(hashed.current_revision)),
+        header: Some(server.header(hashed.current_revision)),
         hash: folded(hashed.hash),
     })
 }
 
 /// The hash of the keys that were live at a revision.
 pub(super) async fn hash_kv(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: HashKvRequest,
 ) -> Result<HashKvResponse, Status> {
-    let hashed = door.store.hash_kv(request.revision).await.map_err(from_store)?;
+    let hashed = server.store.hash_kv(request.revision).await.map_err(from_store)?;
     Ok(HashKvResponse {
-        header: Some(door.header(hashed.current_revision)),
+        header: Some(server.header(hashed.current_revision)),
         hash: folded(hashed.hash),
         // etcd reports -1 if there was no compaction.
         compact_revision: match hashed.compacted_revision {
@@ -127,14 +133,14 @@ fn folded(hash: u64) -> u32 {
 
 /// Transfers the leadership to another member. As in etcd, the response has no header.
 pub(super) async fn move_leader(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: MoveLeaderRequest,
 ) -> Result<MoveLeaderResponse, Status> {
-    if !door.store.is_leader() {
+    if !server.store.is_leader() {
         return Err(errors::NOT_LEADER.into());
     }
-    if request.target_id != door.store.status().member_id {
-        door.store.move_leader(request.target_id).await.map_err(from_store)?;
+    if request.target_id != server.store.status().member_id {
+        server.store.move_leader(request.target_id).await.map_err(from_store)?;
     }
     Ok(MoveLeaderResponse { header: None })
 }
@@ -142,7 +148,7 @@ pub(super) async fn move_leader(
 /// Validates the target as etcd 3.6 does, and accepts a cancellation without a downgrade. Mainstay
 /// has no older version to downgrade to.
 pub(super) async fn downgrade(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: DowngradeRequest,
 ) -> Result<DowngradeResponse, Status> {
     match request.action() {
@@ -153,7 +159,7 @@ pub(super) async fn downgrade(
             return Err(errors::unimplemented("mainstay can't be downgraded to a version of etcd"));
         }
     }
-    let header = Some(door.header(door.store.revision()));
+    let header = Some(server.header(server.store.revision()));
     Ok(DowngradeResponse { header, version: ETCD_MINOR_VERSION.to_owned() })
 }
 

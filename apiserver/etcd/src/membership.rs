@@ -19,7 +19,7 @@ pub fn member_id(peer_urls: &[String], token: &str, added_at: Option<u64>) -> u6
     if let Some(seconds) = added_at {
         text += &seconds.to_string();
     }
-    first_number(text.as_bytes())
+    hash_prefix(text.as_bytes())
 }
 
 /// Derives the cluster ID from the initial members.
@@ -27,11 +27,11 @@ pub fn cluster_id(members: &[MemberInfo]) -> u64 {
     let mut ids: Vec<u64> = members.iter().map(|member| member.id).collect();
     ids.sort_unstable();
     let bytes: Vec<u8> = ids.into_iter().flat_map(u64::to_be_bytes).collect();
-    first_number(&bytes)
+    hash_prefix(&bytes)
 }
 
 /// The first eight bytes of the SHA-1 hash, as in etcd's IDs. Not used for security.
-fn first_number(bytes: &[u8]) -> u64 {
+fn hash_prefix(bytes: &[u8]) -> u64 {
     let hash = digest(&SHA1_FOR_LEGACY_USE_ONLY, bytes);
     let first = hash.as_ref().first_chunk().expect("a hash has 20 bytes");
     u64::from_be_bytes(*first)
@@ -178,13 +178,13 @@ mod tests {
     /// The expected IDs are those reported by etcd when started with these flags.
     #[test]
     fn ids_are_those_that_etcd_computes() {
-        let alone = initial(
+        let single = initial(
             "default=http://localhost:2380",
             "default",
             &["http://localhost:2380"],
             "etcd-cluster",
         );
-        let Initial::New { cluster_id, member_id, members } = alone else { panic!("{alone:?}") };
+        let Initial::New { cluster_id, member_id, members } = single else { panic!("{single:?}") };
         assert_eq!((cluster_id, member_id), (0xcdf8_1819_4e3a_8c32, 0x8e9e_05c5_2164_694d));
         assert_eq!(members.len(), 1);
 
@@ -200,10 +200,10 @@ mod tests {
     }
 
     #[test]
-    fn an_added_member_is_another_one_each_second() {
+    fn id_of_added_member_depends_on_time() {
         let urls = strings(&["http://b:1", "http://a:1"]);
-        let turned = strings(&["http://a:1", "http://b:1"]);
-        assert_eq!(member_id(&urls, "", Some(1)), member_id(&turned, "", Some(1)));
+        let reversed = strings(&["http://a:1", "http://b:1"]);
+        assert_eq!(member_id(&urls, "", Some(1)), member_id(&reversed, "", Some(1)));
         assert_ne!(member_id(&urls, "", Some(1)), member_id(&urls, "", Some(2)));
         assert_ne!(member_id(&urls, "x", None), member_id(&urls, "y", None));
     }
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn one_that_joins_asks_the_others() {
+    fn joining_member_contacts_the_other_members() {
         let parsed = parse_initial_cluster("b=http://b:2,a=http://a:1,b=http://b:1").expect("good");
         let expected = Initial::Join { peer_urls: strings(&["http://a:1"]) };
         assert_eq!(existing_cluster(&parsed, "b"), Ok(expected));

@@ -19,18 +19,18 @@ use prost::Message;
 
 use super::auth::{Guarded, Permit};
 use super::errors::from_store;
-use super::{Caller, Door, convert, limits, validate};
+use super::{Caller, EtcdServer, convert, limits, validate};
 use crate::metrics::CallGuard;
 
 /// Responds with a stream of [`RangeStreamResponse`].
 pub(super) async fn serve(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     caller: Rc<Caller>,
     body: RequestBody,
     call: CallGuard,
 ) -> Response<BoxedBody> {
     let begun = match grpc::request::<_, RangeRequest>(body, limits::MESSAGE_BYTES).await {
-        Ok(request) => Streamed::begin(door.clone(), &caller, request).await,
+        Ok(request) => Streamed::begin(server.clone(), &caller, request).await,
         Err(status) => Err(status),
     };
     let streamed = match begun {
@@ -47,9 +47,9 @@ pub(super) async fn serve(
                 call.end(Code::Ok);
                 None
             }
-            Ok(Some(answer)) => {
-                call.sent(answer.len());
-                Some((Ok(answer), Some((streamed, call))))
+            Ok(Some(response)) => {
+                call.sent(response.len());
+                Some((Ok(response), Some((streamed, call))))
             }
             Err(status) => {
                 call.end(status.code);
@@ -57,12 +57,12 @@ pub(super) async fn serve(
             }
         }
     });
-    door.stream(&caller, messages)
+    server.stream(&caller, messages)
 }
 
 /// A range stream in progress.
 struct Streamed {
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     permit: Permit,
     /// The remaining range. The first read fixes its revision.
     request: store::RangeRequest,
@@ -79,18 +79,18 @@ struct Streamed {
 
 impl Streamed {
     async fn begin(
-        door: Rc<Door>,
+        server: Rc<EtcdServer>,
         caller: &Rc<Caller>,
         request: RangeRequest,
     ) -> Result<Streamed, Status> {
         validate::range_stream(&request)?;
-        let permit = door.auth.permit(caller, request.need()?).await?;
-        door.metrics.range_total.add(1);
+        let permit = server.auth.permit(caller, request.need()?).await?;
+        server.metrics.range_total.add(1);
         let keys_only = request.keys_only;
         let request = convert::range(request);
         let left = Some(request.limit).filter(|limit| *limit > 0);
         Ok(Streamed {
-            door,
+            server,
             permit,
             request,
             keys_only,
@@ -108,8 +108,8 @@ impl Streamed {
             return Ok(None);
         }
         self.request.limit = self.left.map_or(self.chunk_keys, |left| left.min(self.chunk_keys));
-        let read = self.door.store.range(self.request.clone()).await.map_err(from_store)?;
-        self.door.auth.renew(&self.permit).await?;
+        let read = self.server.store.range(self.request.clone()).await.map_err(from_store)?;
+        self.server.auth.renew(&self.permit).await?;
         if self.header_revision == 0 {
             self.header_revision = read.revision;
             if self.request.revision <= 0 {
@@ -117,39 +117,41 @@ impl Streamed {
             }
         }
         let kvs = read.records.iter().map(|record| convert::key_value(record, self.keys_only));
-        let kvs = fitting(kvs, self.door.options.request_bytes);
+        let kvs = fitting(kvs, self.server.options.request_bytes);
         let keys = kvs.len();
         let cut = keys < read.records.len();
         self.left = self.left.map(|left| left.saturating_sub(keys));
         self.done = !cut && (!read.more || self.left == Some(0));
-        let mut answer = RangeResponse { kvs, ..RangeResponse::default() };
+        let mut response = RangeResponse { kvs, ..RangeResponse::default() };
         if self.done {
-            answer.header = Some(self.door.header(self.header_revision));
-            answer.more = read.more;
+            response.header = Some(self.server.header(self.header_revision));
+            response.more = read.more;
             // The count covers the whole range, including the keys already sent.
-            answer.count = (self.sent + read.count) as i64;
+            response.count = (self.sent + read.count) as i64;
         }
         self.sent += keys;
         self.chunk_keys = match cut {
             true => keys,
-            false => {
-                next_keys(self.request.limit, answer.encoded_len(), self.door.options.request_bytes)
-            }
+            false => next_keys(
+                self.request.limit,
+                response.encoded_len(),
+                self.server.options.request_bytes,
+            ),
         };
-        if let Some(last) = answer.kvs.last() {
+        if let Some(last) = response.kvs.last() {
             self.request.range = behind(&self.request.range, &last.key);
         }
-        Ok(Some(grpc::encode(&RangeStreamResponse { range_response: Some(answer) })))
+        Ok(Some(grpc::encode(&RangeStreamResponse { range_response: Some(response) })))
     }
 }
 
 /// Takes as many entries as fit `target` bytes, and at least one.
-fn fitting(kvs: impl Iterator<Item = KeyValue>, aim: usize) -> Vec<KeyValue> {
+fn fitting(kvs: impl Iterator<Item = KeyValue>, target: usize) -> Vec<KeyValue> {
     let mut bytes = 0;
     let mut taken: Vec<KeyValue> = Vec::new();
     for kv in kvs {
         bytes += kv.encoded_len();
-        if bytes > aim && !taken.is_empty() {
+        if bytes > target && !taken.is_empty() {
             break;
         }
         taken.push(kv);
@@ -159,10 +161,10 @@ fn fitting(kvs: impl Iterator<Item = KeyValue>, aim: usize) -> Vec<KeyValue> {
 
 /// The number of keys for the next response, given that `keys` took `bytes`. It doubles or halves
 /// only when far from `target`, so that it converges.
-fn next_keys(keys: usize, bytes: usize, aim: usize) -> usize {
-    if bytes < aim / 2 {
+fn next_keys(keys: usize, bytes: usize, target: usize) -> usize {
+    if bytes < target / 2 {
         (keys * 2).min(limits::STREAM_KEYS_MAX)
-    } else if bytes > aim * 2 {
+    } else if bytes > target * 2 {
         (keys / 2).max(1)
     } else {
         keys
@@ -185,22 +187,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn answers_come_near_the_aim() {
-        let aim = limits::REQUEST_BYTES;
+    fn response_sizes_converge_on_the_target() {
+        let target = limits::REQUEST_BYTES;
         for (keys, bytes, expected) in [
             (10, 100, 20),
-            (10, aim / 2, 10),
-            (10, aim * 2, 10),
-            (10, aim * 2 + 1, 5),
-            (1, aim * 9, 1),
+            (10, target / 2, 10),
+            (10, target * 2, 10),
+            (10, target * 2 + 1, 5),
+            (1, target * 9, 1),
             (limits::STREAM_KEYS_MAX - 1, 100, limits::STREAM_KEYS_MAX),
         ] {
-            assert_eq!(next_keys(keys, bytes, aim), expected, "{keys} keys of {bytes} bytes");
+            assert_eq!(next_keys(keys, bytes, target), expected, "{keys} keys of {bytes} bytes");
         }
     }
 
     #[test]
-    fn an_answer_is_cut_where_it_becomes_too_large() {
+    fn a_response_is_cut_at_the_target_size() {
         // Value sizes, and how many are taken.
         for (values, expected) in [
             (&[][..], 0),

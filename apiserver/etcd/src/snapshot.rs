@@ -25,32 +25,31 @@ use mainstay_net::{BoxedBody, RequestBody, grpc};
 use mainstay_proto::maintenance::{SnapshotRequest, SnapshotResponse};
 
 use super::auth::Permit;
-use super::{Caller, Door, errors, limits};
+use super::{Caller, EtcdServer, errors, limits};
 use crate::metrics::CallGuard;
 
 /// Snapshot streams in progress, across all cores.
 static SENDING: AtomicUsize = AtomicUsize::new(0);
 
 pub(super) async fn serve(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     caller: &Caller,
     permit: Permit,
     body: RequestBody,
     call: CallGuard,
 ) -> Response<BoxedBody> {
-    let (place, file) = match prepare(&door, body).await {
+    let (slot, file) = match prepare(&server, body).await {
         Ok(prepared) => prepared,
         Err(status) => {
             call.end(status.code);
             return grpc::refuse(&status);
         }
     };
-    let pending =
-        Pending { file: Some(file), piece: Bytes::new(), messages: 0, place: Some(place) };
+    let pending = Pending { file: Some(file), piece: Bytes::new(), messages: 0, slot: Some(slot) };
     let pending = Rc::new(RefCell::new(pending));
-    let shutdown = door.shutdown.clone();
+    let shutdown = server.shutdown.clone();
     spawn_local(give_up_stalled(Rc::downgrade(&pending), shutdown));
-    let sender = Sender { door: door.clone(), permit, pending, call };
+    let sender = Sender { server: server.clone(), permit, pending, call };
     let messages = stream::unfold(Some(sender), |sender| async {
         let mut sender = sender?;
         match sender.next().await {
@@ -68,51 +67,51 @@ pub(super) async fn serve(
             }
         }
     });
-    door.stream(caller, messages)
+    server.stream(caller, messages)
 }
 
-async fn prepare(door: &Door, body: RequestBody) -> Result<(Place, File), Status> {
+async fn prepare(server: &EtcdServer, body: RequestBody) -> Result<(SnapshotSlot, File), Status> {
     grpc::request::<_, SnapshotRequest>(body, limits::MESSAGE_BYTES).await?;
-    let place = Place::take()?;
-    let (facts, records) = collect(door).await?;
+    let slot = SnapshotSlot::take()?;
+    let (facts, records) = collect(server).await?;
     let file = blocking(move || File::new(&facts, records)).await?;
-    Ok((place, file))
+    Ok((slot, file))
 }
 
 /// One of the limited slots for concurrent snapshots.
-struct Place;
+struct SnapshotSlot;
 
-impl Place {
-    fn take() -> Result<Place, Status> {
-        let place = Place;
+impl SnapshotSlot {
+    fn take() -> Result<SnapshotSlot, Status> {
+        let slot = SnapshotSlot;
         if SENDING.fetch_add(1, Ordering::SeqCst) >= limits::SNAPSHOTS {
             return Err(errors::from_store(StoreError::TooManyRequests));
         }
-        Ok(place)
+        Ok(slot)
     }
 }
 
-impl Drop for Place {
+impl Drop for SnapshotSlot {
     fn drop(&mut self) {
         SENDING.fetch_sub(1, Ordering::SeqCst);
     }
 }
 
 /// Reads the whole state at one revision.
-async fn collect(door: &Door) -> Result<(Facts, Vec<Record>), Status> {
+async fn collect(server: &EtcdServer) -> Result<(Facts, Vec<Record>), Status> {
     let mut leases = BTreeMap::new();
-    add_leases(door, &mut leases).await?;
+    add_leases(server, &mut leases).await?;
     let everything = RangeRequest::new(KeyRange::prefix(b""));
-    let read = door.store.range(everything).await.map_err(errors::from_store)?;
+    let read = server.store.range(everything).await.map_err(errors::from_store)?;
     // Add leases granted meanwhile, so that every key's lease is included.
-    add_leases(door, &mut leases).await?;
-    let auth = match door.store.document(document::NAME).await {
+    add_leases(server, &mut leases).await?;
+    let auth = match server.store.document(document::NAME).await {
         None => Auth::default(),
         Some(content) => {
             document::decode(&content).map_err(|reason| Status::new(Code::Internal, reason))?
         }
     };
-    let status = door.store.status();
+    let status = server.store.status();
     let facts = Facts {
         revision: read.revision,
         compacted: read.revision,
@@ -122,22 +121,25 @@ async fn collect(door: &Door) -> Result<(Facts, Vec<Record>), Status> {
         auth,
         members: vec![Member {
             id: status.member_id,
-            name: door.options.name.clone(),
-            peer_urls: door.options.peer_urls.clone(),
-            client_urls: door.options.client_urls.clone(),
+            name: server.options.name.clone(),
+            peer_urls: server.options.peer_urls.clone(),
+            client_urls: server.options.client_urls.clone(),
         }],
     };
     Ok((facts, read.records))
 }
 
-async fn add_leases(door: &Door, leases: &mut BTreeMap<LeaseId, Lease>) -> Result<(), Status> {
-    let ids = door.store.leases().await.map_err(errors::from_store)?;
+async fn add_leases(
+    server: &EtcdServer,
+    leases: &mut BTreeMap<LeaseId, Lease>,
+) -> Result<(), Status> {
+    let ids = server.store.leases().await.map_err(errors::from_store)?;
     let unknown: Vec<LeaseId> = ids.into_iter().filter(|id| !leases.contains_key(id)).collect();
-    let mut answers = stream::iter(unknown)
-        .map(|id| door.store.lease_time_to_live(id, false))
-        .buffered(limits::SNAPSHOT_LEASES_ASKED);
-    while let Some(answer) = answers.next().await {
-        match answer {
+    let mut results = stream::iter(unknown)
+        .map(|id| server.store.lease_time_to_live(id, false))
+        .buffered(limits::SNAPSHOT_LEASE_LOOKUPS);
+    while let Some(result) = results.next().await {
+        match result {
             Ok(status) => {
                 let (id, ttl, remaining_ttl) =
                     (status.id, status.granted_ttl, status.remaining_ttl.max(1));
@@ -236,13 +238,13 @@ struct Pending {
     /// Messages sent so far.
     messages: u64,
     /// `None` once the stream was aborted.
-    place: Option<Place>,
+    slot: Option<SnapshotSlot>,
 }
 
 impl Pending {
     /// Aborts the stream. Returns the file, which should be dropped on a blocking thread.
     fn give_up(&mut self) -> Option<File> {
-        self.place = None;
+        self.slot = None;
         self.piece = Bytes::new();
         self.file.take()
     }
@@ -251,12 +253,12 @@ impl Pending {
 /// Frees the slot and file of a client that stopped reading. Its stream is blocked on flow control
 /// and cannot notice by itself.
 async fn give_up_stalled(pending: Weak<RefCell<Pending>>, shutdown: Shutdown) {
-    let (mut seen, mut since) = (0, timer::monotonic_ms());
-    while timer::timeout(limits::SNAPSHOT_LOOK, shutdown.requested()).await.is_none() {
+    let (mut last_messages, mut since) = (0, timer::monotonic_ms());
+    while timer::timeout(limits::SNAPSHOT_STALL_CHECK, shutdown.requested()).await.is_none() {
         let Some(pending) = pending.upgrade() else { return };
         let (now, messages) = (timer::monotonic_ms(), pending.borrow().messages);
-        if messages != seen {
-            (seen, since) = (messages, now);
+        if messages != last_messages {
+            (last_messages, since) = (messages, now);
         } else if now.saturating_sub(since) >= limits::SNAPSHOT_STALL.as_millis() as u64 {
             let file = pending.borrow_mut().give_up();
             return blocking(move || drop(file)).await;
@@ -271,7 +273,7 @@ fn stalled() -> Status {
 }
 
 struct Sender {
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     /// The snapshot may have begun before authentication was enabled.
     permit: Permit,
     pending: Rc<RefCell<Pending>>,
@@ -283,7 +285,7 @@ impl Drop for Sender {
     /// core.
     fn drop(&mut self) {
         let file = self.pending.borrow_mut().file.take();
-        if let Some(file) = file.filter(|_| !self.door.shutdown.is_requested()) {
+        if let Some(file) = file.filter(|_| !self.server.shutdown.is_requested()) {
             spawn_local(blocking(move || drop(file)));
         }
     }
@@ -291,11 +293,11 @@ impl Drop for Sender {
 
 impl Sender {
     async fn next(&mut self) -> Result<Option<Bytes>, Status> {
-        if self.door.shutdown.is_requested() {
+        if self.server.shutdown.is_requested() {
             return Err(errors::STOPPED.into());
         }
-        self.door.auth.renew(&self.permit).await?;
-        if self.pending.borrow().place.is_none() {
+        self.server.auth.renew(&self.permit).await?;
+        if self.pending.borrow().slot.is_none() {
             return Err(stalled());
         }
         if self.pending.borrow().piece.is_empty() {

@@ -3,7 +3,7 @@
 
 use std::time::Instant;
 
-use mainstay_fairness::classify::{About, Asked, flow_hash};
+use mainstay_fairness::classify::{RequestAttributes, RequestTarget, flow_hash};
 use mainstay_fairness::config::{FlowSchemaSpec, Queuing};
 use mainstay_fairness::estimate::Seats;
 use mainstay_fairness::queues::{Discipline, Queues, Verdict};
@@ -31,12 +31,13 @@ fn main() {
     let queuing = Queuing { queues: 128, hand_size: 6, queue_length_limit: 50 };
     let mut queues = Queues::new(Discipline::Queue(queuing), 49, 0);
     let groups = ["developers".to_owned(), "system:authenticated".to_owned()];
-    let about = About::Resource { group: "", resource: "pods", subresource: "", namespace: "n" };
+    let about =
+        RequestTarget::Resource { group: "", resource: "pods", subresource: "", namespace: "n" };
     let begun = Instant::now();
     for now_us in 0..REQUESTS {
-        let asked = Asked { user: "somebody", groups: &groups, verb: "get", about };
-        let schema = schemas.iter().find(|schema| asked.matches(schema)).expect("the last one");
-        let hash = flow_hash("global-default", asked.distinguisher(schema));
+        let request = RequestAttributes { user: "somebody", groups: &groups, verb: "get", about };
+        let schema = schemas.iter().find(|schema| request.matches(schema)).expect("the last one");
+        let hash = flow_hash("global-default", request.distinguisher(schema));
         match queues.arrive(now_us, Seats::ONE, hash, ()) {
             Verdict::Runs(id) => queues.finish(now_us, id),
             other => panic!("there is room, but {other:?}"),

@@ -1,5 +1,7 @@
 //! Classifies requests into flows.
 
+#[doc(hidden)]
+pub use crate::compat::classify::*;
 use crate::config::{Distinguisher, FlowSchemaSpec, PathRule, ResourceRule, Rule, Subject};
 use crate::fingerprint;
 
@@ -7,15 +9,15 @@ const ALL: &str = "*";
 
 /// The attributes of a request that classification uses.
 #[derive(Debug, Clone, Copy)]
-pub struct Asked<'a> {
+pub struct RequestAttributes<'a> {
     pub user: &'a str,
     pub groups: &'a [String],
     pub verb: &'a str,
-    pub about: About<'a>,
+    pub about: RequestTarget<'a>,
 }
 
 #[derive(Debug, Clone, Copy)]
-pub enum About<'a> {
+pub enum RequestTarget<'a> {
     Resource {
         group: &'a str,
         resource: &'a str,
@@ -26,7 +28,7 @@ pub enum About<'a> {
     Path(&'a str),
 }
 
-impl Asked<'_> {
+impl RequestAttributes<'_> {
     /// Whether a FlowSchema matches this request.
     pub fn matches(&self, schema: &FlowSchemaSpec) -> bool {
         schema.rules.iter().any(|rule| self.matches_rule(rule))
@@ -35,10 +37,10 @@ impl Asked<'_> {
     fn matches_rule(&self, rule: &Rule) -> bool {
         rule.subjects.iter().any(|subject| self.is_of(subject))
             && match self.about {
-                About::Resource { .. } => {
+                RequestTarget::Resource { .. } => {
                     rule.resource_rules.iter().any(|one| self.matches_resource(one))
                 }
-                About::Path(path) => {
+                RequestTarget::Path(path) => {
                     rule.non_resource_rules.iter().any(|one| self.matches_path(one, path))
                 }
             }
@@ -58,7 +60,7 @@ impl Asked<'_> {
     }
 
     fn matches_resource(&self, rule: &ResourceRule) -> bool {
-        let About::Resource { group, resource, subresource, namespace } = self.about else {
+        let RequestTarget::Resource { group, resource, subresource, namespace } = self.about else {
             return false;
         };
         has(&rule.verbs, self.verb)
@@ -75,22 +77,24 @@ impl Asked<'_> {
             && rule
                 .paths
                 .iter()
-                .any(|wanted| wanted == ALL || wanted == path || leads(wanted, path))
+                .any(|pattern| pattern == ALL || pattern == path || is_below(pattern, path))
     }
 
     /// The value that distinguishes this request's flow within its schema.
     pub fn distinguisher(&self, schema: &FlowSchemaSpec) -> &str {
         match (schema.distinguisher_method.map(|method| method.kind), self.about) {
             (Some(Distinguisher::ByUser), _) => self.user,
-            (Some(Distinguisher::ByNamespace), About::Resource { namespace, .. }) => namespace,
+            (Some(Distinguisher::ByNamespace), RequestTarget::Resource { namespace, .. }) => {
+                namespace
+            }
             _ => "",
         }
     }
 }
 
 /// `*` is a wildcard only as the sole item.
-fn has(list: &[String], wanted: &str) -> bool {
-    matches!(list, [one] if one == ALL) || list.iter().any(|one| one == wanted)
+fn has(list: &[String], pattern: &str) -> bool {
+    matches!(list, [one] if one == ALL) || list.iter().any(|one| one == pattern)
 }
 
 fn has_resource(list: &[String], resource: &str, subresource: &str) -> bool {
@@ -102,8 +106,8 @@ fn has_resource(list: &[String], resource: &str, subresource: &str) -> bool {
 }
 
 /// Whether `path` is below a rule's path, which may end in `*`.
-fn leads(wanted: &str, path: &str) -> bool {
-    let folder = wanted.strip_suffix('*').unwrap_or(wanted);
+fn is_below(pattern: &str, path: &str) -> bool {
+    let folder = pattern.strip_suffix('*').unwrap_or(pattern);
     let folder = folder.strip_suffix('/').unwrap_or(folder);
     path.strip_prefix(folder).is_some_and(|rest| rest.starts_with('/'))
 }
@@ -140,8 +144,13 @@ mod tests {
             let path_rule = json!([{"verbs": ["*"], "nonResourceURLs": ["*"]}]);
             let schema =
                 schema(json!({"subjects": [subject.clone()], "nonResourceRules": path_rule}));
-            let asked = Asked { user, groups: &groups, verb: "get", about: About::Path("/x") };
-            assert_eq!(asked.matches(&schema), expected, "{subject} {user}");
+            let request = RequestAttributes {
+                user,
+                groups: &groups,
+                verb: "get",
+                about: RequestTarget::Path("/x"),
+            };
+            assert_eq!(request.matches(&schema), expected, "{subject} {user}");
         }
     }
 
@@ -151,7 +160,7 @@ mod tests {
 
     #[test]
     fn resources() {
-        let anybody = json!([{"kind": "User", "user": {"name": "*"}}]);
+        let any_user = json!([{"kind": "User", "user": {"name": "*"}}]);
         for (rule, about, expected) in [
             (json!(["*", "*", "*", true, ["*"]]), ("", "pods", "", "n"), true),
             (json!(["*", "*", "*", true, ["*"]]), ("", "nodes", "", ""), true),
@@ -163,20 +172,20 @@ mod tests {
             (json!(["get", "apps", "pods", true, ["*"]]), ("", "pods", "", "n"), false),
             (json!(["get", "", "pods", true, ["m"]]), ("", "pods", "", "n"), false),
         ] {
-            let schema = schema(json!({"subjects": anybody, "resourceRules": [{
+            let schema = schema(json!({"subjects": any_user, "resourceRules": [{
                 "verbs": [rule[0]], "apiGroups": [rule[1]], "resources": [rule[2]],
                 "clusterScope": rule[3], "namespaces": rule[4],
             }]}));
             let (group, resource, subresource, namespace) = about;
-            let about = About::Resource { group, resource, subresource, namespace };
-            let asked = Asked { user: "a", groups: &[], verb: "get", about };
-            assert_eq!(asked.matches(&schema), expected, "{rule} {about:?}");
+            let about = RequestTarget::Resource { group, resource, subresource, namespace };
+            let request = RequestAttributes { user: "a", groups: &[], verb: "get", about };
+            assert_eq!(request.matches(&schema), expected, "{rule} {about:?}");
         }
     }
 
     #[test]
     fn paths() {
-        for (wanted, path, expected) in [
+        for (pattern, path, expected) in [
             ("*", "/any", true),
             ("/healthz", "/healthz", true),
             ("/healthz", "/healthz/ping", true),
@@ -184,8 +193,8 @@ mod tests {
             ("/healthz/*", "/healthz/ping", true),
             ("/healthz/*", "/healthz", false),
         ] {
-            let found = wanted == ALL || wanted == path || leads(wanted, path);
-            assert_eq!(found, expected, "{wanted} {path}");
+            let found = pattern == ALL || pattern == path || is_below(pattern, path);
+            assert_eq!(found, expected, "{pattern} {path}");
         }
     }
 }

@@ -1,12 +1,12 @@
 //! Shuffle sharding: each flow hashes to a few of many queues, so a flow that fills its queues
 //! leaves most other flows with a free one.
 
-use crate::limits::MOST_CARDS;
+use crate::limits::MAX_CARDS;
 
 /// The queues of a flow: `hand` distinct indices below `queues`.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Hand {
-    cards: [u32; MOST_CARDS],
+    cards: [u32; MAX_CARDS],
     length: usize,
 }
 
@@ -14,21 +14,21 @@ impl Hand {
     /// Draws without replacement. Each draw indexes the remaining cards and is then shifted past
     /// the smaller cards already drawn.
     pub(crate) fn deal(mut hash: u64, queues: u32, hand: u32) -> Hand {
-        let length = (hand.min(queues) as usize).min(MOST_CARDS);
-        let mut drawn = [0; MOST_CARDS];
-        let mut cards = [0; MOST_CARDS];
+        let length = (hand.min(queues) as usize).min(MAX_CARDS);
+        let mut drawn = [0; MAX_CARDS];
+        let mut cards = [0; MAX_CARDS];
         for index in 0..length {
             let left = u64::from(queues) - index as u64;
             let mut card = (hash % left) as u32;
             hash /= left;
-            let place = drawn[..index].iter().position(|gone| {
+            let position = drawn[..index].iter().position(|gone| {
                 let is_before = card < *gone;
                 card += u32::from(!is_before);
                 is_before
             });
-            let place = place.unwrap_or(index);
-            drawn.copy_within(place..index, place + 1);
-            drawn[place] = card;
+            let position = position.unwrap_or(index);
+            drawn.copy_within(position..index, position + 1);
+            drawn[position] = card;
             cards[index] = card;
         }
         Hand { cards, length }

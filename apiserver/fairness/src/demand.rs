@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn averages_count_how_long() {
+    fn averages_are_time_weighted() {
         let mut meter = Meter::new(100);
         meter.set(100, 4);
         meter.set(200, 0);
@@ -106,11 +106,11 @@ mod tests {
 
     #[test]
     fn demand_falls_slowly() {
-        let seen = |average| Observed { duration_us: 1, average, ..Observed::default() };
+        let observation = |average| Observed { duration_us: 1, average, ..Observed::default() };
         let mut demand = Demand::default();
-        demand.update(seen(100.0));
+        demand.update(observation(100.0));
         assert_eq!(demand.smoothed, 100.0);
-        (0..30).for_each(|_| demand.update(seen(0.0)));
+        (0..30).for_each(|_| demand.update(observation(0.0)));
         assert!((demand.smoothed - 50.0).abs() < 1.0, "half is forgotten in five minutes");
     }
 }

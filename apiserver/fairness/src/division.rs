@@ -11,13 +11,13 @@ pub struct Claim {
 }
 
 /// Smaller targets are raised to this, so every claim can receive a share.
-const LEAST_TARGET: f64 = 0.001;
+const MIN_TARGET: f64 = 0.001;
 /// The allowed floating-point error of a sum.
 const TOLERANCE: f64 = 1e-6;
 
 impl Claim {
     fn target(&self) -> f64 {
-        self.target.max(LEAST_TARGET)
+        self.target.max(MIN_TARGET)
     }
 
     /// The share at this proportion of the target.
@@ -165,8 +165,8 @@ mod tests {
                 used += part.min(own.seats);
             }
             prop_assert!(used <= limit + parts.len() as u32);
-            let wanted: u32 = parts.iter().map(|part| part.seats).sum();
-            prop_assert!(used + parts.len() as u32 >= limit.min(wanted));
+            let demand: u32 = parts.iter().map(|part| part.seats).sum();
+            prop_assert!(used + parts.len() as u32 >= limit.min(demand));
         }
     }
 }

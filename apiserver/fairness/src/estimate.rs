@@ -69,9 +69,9 @@ pub fn write(watchers: u32, widest: u32) -> Seats {
     if watchers < WATCHES_PER_SEAT {
         return Seats::ONE;
     }
-    let wanted = watchers.div_ceil(WATCHES_PER_SEAT);
-    let last = wanted.min(bounded(widest, WRITE_SEATS));
-    let lingers_us = EVENT_US * u64::from(wanted) / u64::from(last);
+    let needed = watchers.div_ceil(WATCHES_PER_SEAT);
+    let last = needed.min(bounded(widest, WRITE_SEATS));
+    let lingers_us = EVENT_US * u64::from(needed) / u64::from(last);
     Seats { first: 1, last, lingers_us }
 }
 

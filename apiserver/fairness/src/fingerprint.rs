@@ -12,7 +12,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_counts_where_a_text_ends() {
+    fn string_boundaries_affect_the_hash() {
         let all = [["ab", "", "c"], ["a", "b", "c"], ["", "ab", "c"], ["c", "ab", ""]];
         for (at, one) in all.iter().enumerate() {
             assert_eq!(of(*one), of(*one));

@@ -53,7 +53,7 @@ pub struct Member {
 
 impl Member {
     /// The seats that it does not lend: its recent peak, up to its nominal share.
-    fn kept(&self) -> u32 {
+    fn retained(&self) -> u32 {
         let used = self.demand.observed.highest;
         let own = if self.exempt { used } else { used.min(self.bounds.nominal) };
         own.max(self.bounds.lower)
@@ -61,12 +61,12 @@ impl Member {
 
     /// The seats that it should get if there are enough.
     pub fn target(&self) -> f64 {
-        f64::from(self.kept()).max(self.demand.smoothed)
+        f64::from(self.retained()).max(self.demand.smoothed)
     }
 
     fn claim(&self) -> Claim {
         Claim {
-            lower: f64::from(self.kept()),
+            lower: f64::from(self.retained()),
             upper: f64::from(self.bounds.upper),
             target: self.target(),
         }
@@ -86,20 +86,20 @@ pub struct Lent {
 /// the rest.
 pub fn lend(members: &[Member]) -> Lent {
     let all: u32 = members.iter().map(|member| member.bounds.nominal).sum();
-    let exempt: u32 = members.iter().filter(|member| member.exempt).map(Member::kept).sum();
+    let exempt: u32 = members.iter().filter(|member| member.exempt).map(Member::retained).sum();
     let left = f64::from(all) - f64::from(exempt);
     let limited: Vec<&Member> = members.iter().filter(|member| !member.exempt).collect();
     let sum = |of: fn(&Member) -> u32| limited.iter().map(|one| f64::from(of(one))).sum::<f64>();
-    let (lower, kept) = (sum(|member| member.bounds.lower), sum(Member::kept));
+    let (lower, retained) = (sum(|member| member.bounds.lower), sum(Member::retained));
     let mut fair_part = 0.0;
     let seats: Vec<u32> = if left <= lower {
         limited.iter().map(|member| member.bounds.lower).collect()
-    } else if left <= kept {
+    } else if left <= retained {
         // Each level gives up the same fraction of its seats above the minimum.
-        let part = (left - lower) / (kept - lower);
+        let part = (left - lower) / (retained - lower);
         let some = |member: &&Member| {
             let lower = member.bounds.lower;
-            lower + (f64::from(member.kept() - lower) * part).round() as u32
+            lower + (f64::from(member.retained() - lower) * part).round() as u32
         };
         limited.iter().map(some).collect()
     } else {
@@ -115,7 +115,7 @@ pub fn lend(members: &[Member]) -> Lent {
     };
     let mut seats = seats.into_iter();
     let seat = |member: &Member| match member.exempt {
-        true => member.kept(),
+        true => member.retained(),
         false => seats.next().unwrap_or(member.bounds.lower),
     };
     Lent { seats: members.iter().map(seat).collect(), fair_part }
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn who_needs_more_gets_what_others_lend() {
+    fn busy_levels_borrow_idle_seats() {
         let levels = [level(50, 50), level(50, 50)];
         let bounds = bounds(100, &levels.each_ref());
         for (one, other, expected) in
@@ -170,7 +170,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn everybody_keeps_what_it_does_not_lend(
+        fn levels_stay_within_their_bounds(
             raw in prop::collection::vec((0_u32..100, 0_u32..=100, 0_u32..800), 1..8),
             exempt_seats in 0_u32..300,
         ) {

@@ -1,15 +1,18 @@
 //! Limits and constants, with their reasons. The values are kube-apiserver's.
 
+#[doc(hidden)]
+pub use crate::compat::limits::*;
+
 /// The assumed duration of a request, in microseconds. A queue is charged this at dispatch and
 /// corrected when the request ends.
 pub const ASSUMED_SERVICE_US: u64 = 3_000;
 
 /// The largest hand that a 64-bit hash has entropy for.
-pub const MOST_CARDS: usize = 15;
+pub const MAX_CARDS: usize = 15;
 
 /// The most queues of a level on one core. The API allows ten million, which would take a gigabyte
 /// without isolating flows any better.
-pub const MOST_QUEUES: u32 = 16_384;
+pub const MAX_QUEUES: u32 = 16_384;
 
 /// How often levels lend each other seats, microseconds.
 pub const BORROWING_PERIOD_US: u64 = 10_000_000;
@@ -38,6 +41,6 @@ pub const WATCHES_PER_SEAT: u32 = 10;
 pub const EVENT_US: u64 = 5_000;
 
 /// The largest `Retry-After`, in seconds.
-pub const MOST_RETRY_AFTER_SECONDS: u64 = 32;
+pub const MAX_RETRY_AFTER_SECONDS: u64 = 32;
 
 const _: () = assert!(WRITE_SEATS <= LIST_SEATS);

@@ -15,7 +15,7 @@ use crate::dealer::Hand;
 use crate::demand::{Meter, Observed};
 use crate::division::Part;
 use crate::estimate::Seats;
-use crate::limits::{ASSUMED_SERVICE_US, MOST_QUEUES};
+use crate::limits::{ASSUMED_SERVICE_US, MAX_QUEUES};
 
 /// What happens to a request that cannot run immediately.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,7 +33,7 @@ impl Discipline {
             (true, _) => Discipline::Exempt,
             (false, None) => Discipline::Reject,
             (false, Some(queuing)) => {
-                let queues = queuing.queues.clamp(1, MOST_QUEUES);
+                let queues = queuing.queues.clamp(1, MAX_QUEUES);
                 Discipline::Queue(Queuing { queues, ..queuing })
             }
         }
@@ -173,14 +173,14 @@ impl<T> Queues<T> {
     /// Changes the discipline. Requests in surplus queues are still served.
     pub fn set_discipline(&mut self, discipline: Discipline) {
         self.discipline = discipline;
-        let wanted = self.wanted_queues();
-        if self.queues.len() < wanted {
-            self.queues.resize_with(wanted, Queue::default);
+        let desired = self.configured_queues();
+        if self.queues.len() < desired {
+            self.queues.resize_with(desired, Queue::default);
         }
         self.drop_surplus();
     }
 
-    fn wanted_queues(&self) -> usize {
+    fn configured_queues(&self) -> usize {
         match self.discipline {
             Discipline::Queue(queuing) => queuing.queues.max(1) as usize,
             _ => 0,
@@ -189,7 +189,9 @@ impl<T> Queues<T> {
 
     fn drop_surplus(&mut self) {
         let is_idle = |queue: &Queue| !queue.is_active() && queue.seats_in_use == 0;
-        while self.queues.len() > self.wanted_queues() && self.queues.last().is_some_and(is_idle) {
+        while self.queues.len() > self.configured_queues()
+            && self.queues.last().is_some_and(is_idle)
+        {
             self.queues.pop();
         }
     }
@@ -237,7 +239,7 @@ impl<T> Queues<T> {
             request.begun_us = Some(now_us);
             self.running += 1;
             self.seats_in_use += seats.most();
-            self.measure();
+            self.record_demand();
             return Verdict::Runs(self.requests.insert(request));
         };
         let index = self.choose_queue(queuing, hash);
@@ -262,8 +264,8 @@ impl<T> Queues<T> {
         let cards = hand.cards();
         let offset = self.arrivals % cards.len();
         self.arrivals = self.arrivals.wrapping_add(1);
-        let turned = cards[offset..].iter().chain(&cards[..offset]).copied();
-        let least = turned.min_by_key(|card| self.queues[*card as usize].waiting_work);
+        let rotated = cards[offset..].iter().chain(&cards[..offset]).copied();
+        let least = rotated.min_by_key(|card| self.queues[*card as usize].waiting_work);
         least.expect("a hand has a card")
     }
 
@@ -294,8 +296,8 @@ impl<T> Queues<T> {
             queue.waiting_work += work;
         });
         self.seats_waiting += seats;
-        self.measure();
-        self.forget_savings(index);
+        self.record_demand();
+        self.clamp_next_start(index);
     }
 
     /// Takes a request out of its queue.
@@ -316,7 +318,7 @@ impl<T> Queues<T> {
     }
 
     /// A queue earns no credit for the time before its oldest request arrived.
-    fn forget_savings(&mut self, index: u32) {
+    fn clamp_next_start(&mut self, index: u32) {
         let queue = &mut self.queues[index as usize];
         if let Some(oldest) = queue.waiting.front() {
             queue.next_start = queue.next_start.max(self.requests[*oldest].arrived_at);
@@ -360,9 +362,9 @@ impl<T> Queues<T> {
         self.last_served = index;
         self.running += 1;
         self.seats_in_use += seats;
-        self.measure();
+        self.record_demand();
         self.begun.push(id);
-        self.forget_savings(index);
+        self.clamp_next_start(index);
     }
 
     /// Finishes a running request.
@@ -378,7 +380,7 @@ impl<T> Queues<T> {
                 queue.running -= 1;
                 queue.next_start += took - work(seats.first, ASSUMED_SERVICE_US);
             });
-            self.forget_savings(index);
+            self.clamp_next_start(index);
         }
         self.running -= 1;
         if seats.lingers_us > 0 {
@@ -398,7 +400,7 @@ impl<T> Queues<T> {
             self.change(index, |queue| queue.seats_in_use -= seats);
             self.drop_surplus();
         }
-        self.measure();
+        self.record_demand();
     }
 
     /// Cancels a waiting request. Returns `false` if it has already started, in which case the
@@ -409,8 +411,8 @@ impl<T> Queues<T> {
         let (None, Some(index)) = (request.begun_us, request.queue) else { return false };
         self.leave_queue(index, id);
         self.requests.remove(id);
-        self.forget_savings(index);
-        self.measure();
+        self.clamp_next_start(index);
+        self.record_demand();
         self.serve();
         true
     }
@@ -427,8 +429,8 @@ impl<T> Queues<T> {
         if self.active == 0 {
             self.progress = 0;
         } else {
-            let wanted = (self.seats_in_use + self.seats_waiting).min(self.limit);
-            let given = work(wanted, passed_us) / Work::from(self.active);
+            let desired = (self.seats_in_use + self.seats_waiting).min(self.limit);
+            let given = work(desired, passed_us) / Work::from(self.active);
             self.progress += given;
         }
         while let Some(Reverse((until_us, id))) = self.lingering.peek().copied()
@@ -439,7 +441,7 @@ impl<T> Queues<T> {
         }
     }
 
-    fn measure(&mut self) {
+    fn record_demand(&mut self) {
         self.demand.set(self.now_us, self.seats_in_use + self.seats_waiting);
     }
 

@@ -1,7 +1,7 @@
 //! The `Retry-After` of refused requests, which grows multiplicatively under overload and shrinks
 //! additively.
 
-use crate::limits::MOST_RETRY_AFTER_SECONDS;
+use crate::limits::MAX_RETRY_AFTER_SECONDS;
 
 /// The refusals of one level.
 #[derive(Debug, Clone)]
@@ -25,7 +25,7 @@ impl RetryAfter {
             Some((second, count)) if *second == now_seconds => *count += 1,
             _ => {
                 self.adjust(now_seconds);
-                let oldest = now_seconds.saturating_sub(MOST_RETRY_AFTER_SECONDS);
+                let oldest = now_seconds.saturating_sub(MAX_RETRY_AFTER_SECONDS);
                 self.history.retain(|(second, _)| *second >= oldest);
                 self.history.push((now_seconds, 1));
             }
@@ -40,7 +40,7 @@ impl RetryAfter {
         let refused: u64 = recent.map(|(_, count)| count).sum();
         let may_rise = now_seconds - self.raised_at.min(now_seconds) >= self.seconds;
         if may_rise && refused >= 3 * self.seconds {
-            self.seconds = (self.seconds * 2).min(MOST_RETRY_AFTER_SECONDS);
+            self.seconds = (self.seconds * 2).min(MAX_RETRY_AFTER_SECONDS);
             self.raised_at = now_seconds;
         } else if refused < self.seconds && self.seconds > 1 {
             self.seconds -= 1;
@@ -55,11 +55,11 @@ mod tests {
     #[test]
     fn many_refusals_double_the_time_and_few_shorten_it() {
         let mut retry = RetryAfter::default();
-        let mut told = Vec::new();
+        let mut delays = Vec::new();
         for second in 100..108 {
-            told.push((0..10).map(|_| retry.refused(second)).max().unwrap());
+            delays.push((0..10).map(|_| retry.refused(second)).max().unwrap());
         }
-        assert_eq!(told, [1, 2, 2, 4, 4, 4, 4, 8]);
+        assert_eq!(delays, [1, 2, 2, 4, 4, 4, 4, 8]);
         assert_eq!(retry.refused(200), 7);
         assert_eq!(retry.refused(300), 6);
         assert!(retry.history.len() < 3);

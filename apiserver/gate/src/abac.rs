@@ -3,6 +3,8 @@
 
 use mainstay_json::Value;
 
+#[doc(hidden)]
+pub use crate::compat::abac::*;
 use crate::{User, names};
 
 const ALL: &str = "*";
@@ -25,7 +27,7 @@ pub struct Policy {
 
 /// The request attributes that policies match.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Asked<'a> {
+pub struct Attributes<'a> {
     pub verb: &'a str,
     pub api_group: &'a str,
     pub resource: &'a str,
@@ -45,13 +47,15 @@ impl Policies {
             }
             let policy = serde_json::from_str(content).map_err(|error| error.to_string());
             let policy = policy.and_then(|value| Policy::read(&value));
-            policies.push(policy.map_err(|why| format!("line {}: {content}: {why}", number + 1))?);
+            policies.push(
+                policy.map_err(|reason| format!("line {}: {content}: {reason}", number + 1))?,
+            );
         }
         Ok(Policies(policies))
     }
 
-    pub fn allow(&self, user: &User, asked: &Asked<'_>) -> bool {
-        self.0.iter().any(|policy| policy.means(user) && policy.allows(asked))
+    pub fn allow(&self, user: &User, request: &Attributes<'_>) -> bool {
+        self.0.iter().any(|policy| policy.applies_to(user) && policy.allows(request))
     }
 
     /// The policies that apply to a user in a namespace.
@@ -61,7 +65,7 @@ impl Policies {
         namespace: &'a str,
     ) -> impl Iterator<Item = &'a Policy> {
         self.0.iter().filter(move |policy| {
-            policy.means(user) && (policy.namespace == ALL || policy.namespace == namespace)
+            policy.applies_to(user) && (policy.namespace == ALL || policy.namespace == namespace)
         })
     }
 }
@@ -75,7 +79,7 @@ impl Policy {
                 let spec = object.get("spec").cloned().unwrap_or_default();
                 Policy::read_fields(&spec)
             }
-            "" if kind.is_empty() => Policy::read_fields(value).map(Policy::of_old),
+            "" if kind.is_empty() => Policy::read_fields(value).map(Policy::from_unversioned),
             version => Err(format!("there is no {kind} in {version:?}")),
         }
     }
@@ -101,7 +105,7 @@ impl Policy {
     }
 
     /// In the unversioned format, an omitted field matches everything.
-    fn of_old(mut self) -> Policy {
+    fn from_unversioned(mut self) -> Policy {
         let is_anybody = self.user == ALL || self.group == ALL;
         if is_anybody || (self.user.is_empty() && self.group.is_empty()) {
             self.user = String::new();
@@ -120,7 +124,7 @@ impl Policy {
         self
     }
 
-    fn means(&self, user: &User) -> bool {
+    fn applies_to(&self, user: &User) -> bool {
         let named = self.user == ALL || self.user == user.name;
         let grouped = self.group == ALL || user.is_in(&self.group);
         match (self.user.is_empty(), self.group.is_empty()) {
@@ -131,19 +135,20 @@ impl Policy {
         }
     }
 
-    fn allows(&self, asked: &Asked<'_>) -> bool {
-        if self.is_read_only && !["get", "list", "watch"].contains(&asked.verb) {
+    fn allows(&self, request: &Attributes<'_>) -> bool {
+        if self.is_read_only && !["get", "list", "watch"].contains(&request.verb) {
             return false;
         }
-        if !asked.path.is_empty() {
+        if !request.path.is_empty() {
             let start = self.path.strip_suffix(ALL);
-            return self.path == asked.path
-                || start.is_some_and(|start| asked.path.starts_with(start.trim_end_matches(ALL)));
+            return self.path == request.path
+                || start
+                    .is_some_and(|start| request.path.starts_with(start.trim_end_matches(ALL)));
         }
-        let fits = |own: &str, asked: &str| own == ALL || own == asked;
-        fits(&self.namespace, asked.namespace)
-            && fits(&self.resource, asked.resource)
-            && fits(&self.api_group, asked.api_group)
+        let fits = |own: &str, request: &str| own == ALL || own == request;
+        fits(&self.namespace, request.namespace)
+            && fits(&self.resource, request.resource)
+            && fits(&self.api_group, request.api_group)
     }
 
     /// The verbs that the policy allows.
@@ -169,11 +174,12 @@ mod tests {
             groups: vec![names::AUTHENTICATED_GROUP.to_owned()],
             ..User::default()
         };
-        let pods = Asked { verb: "get", resource: "pods", namespace: "n", ..Asked::default() };
-        let deletion = Asked { verb: "delete", ..pods };
-        let path = Asked { verb: "get", path: "/logs/a", ..Asked::default() };
+        let pods =
+            Attributes { verb: "get", resource: "pods", namespace: "n", ..Attributes::default() };
+        let deletion = Attributes { verb: "delete", ..pods };
+        let path = Attributes { verb: "get", path: "/logs/a", ..Attributes::default() };
         let everything = r#"{"user":"alice","namespace":"*","resource":"*","apiGroup":"*","nonResourcePath":"*"}"#;
-        for (text, asked, expected) in [
+        for (text, request, expected) in [
             (line(everything), pods, true),
             (line(everything), path, true),
             (line(r#"{"user":"bob","namespace":"*","resource":"*","apiGroup":"*"}"#), pods, false),
@@ -204,13 +210,13 @@ mod tests {
             ("# nothing\n\n".to_owned(), pods, false),
         ] {
             let policies = Policies::read(&text).expect(&text);
-            assert_eq!(policies.allow(&alice, &asked), expected, "{text} {asked:?}");
+            assert_eq!(policies.allow(&alice, &request), expected, "{text} {request:?}");
         }
         assert!(!Policies::read("{}").expect("fine").allow(&User::anonymous(), &pods));
     }
 
     #[test]
-    fn bad_lines_are_told() {
+    fn bad_lines_are_reported() {
         for (text, expected) in [
             ("\nx", "line 2"),
             ("[]", "no JSON object"),

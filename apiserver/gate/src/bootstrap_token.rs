@@ -31,10 +31,10 @@ pub fn user(
 ) -> Option<User> {
     verify_slices_are_equal(data("token-secret").as_bytes(), secret.as_bytes()).ok()?;
     let end = data("expiration");
-    let has_ended = !end.is_empty()
+    let is_expired = !end.is_empty()
         && OffsetDateTime::parse(&end, &Rfc3339)
             .map_or(true, |end| end.unix_timestamp() <= now_unix_seconds);
-    if data("token-id") != id || has_ended || data("usage-bootstrap-authentication") != "true" {
+    if data("token-id") != id || is_expired || data("usage-bootstrap-authentication") != "true" {
         return None;
     }
     let more = data("auth-extra-groups");
@@ -82,17 +82,17 @@ mod tests {
             ("expiration", "1970-01-01T00:01:40Z"),
             ("auth-extra-groups", "system:bootstrappers:x"),
         ];
-        let ask = |changed: (&str, &str), now| {
+        let authenticate = |changed: (&str, &str), now| {
             let data = |key: &str| {
                 let own = good.iter().find(|(own, _)| *own == key).map_or("", |(_, value)| value);
                 if key == changed.0 { changed.1.to_owned() } else { own.to_owned() }
             };
             user(("abcdef", "0123456789abcdef"), data, now)
         };
-        let known = ask(("", ""), 99).expect("is good");
+        let known = authenticate(("", ""), 99).expect("is good");
         assert_eq!(known.name, "system:bootstrap:abcdef");
         assert_eq!(known.groups, ["system:bootstrappers", "system:bootstrappers:x"]);
-        assert_eq!(ask(("", ""), 100), None, "it has ended");
+        assert_eq!(authenticate(("", ""), 100), None, "it has ended");
         for changed in [
             ("token-secret", "0123456789abcdee"),
             ("token-secret", ""),
@@ -102,8 +102,8 @@ mod tests {
             ("auth-extra-groups", "system:masters"),
             ("auth-extra-groups", "system:bootstrappers:x,"),
         ] {
-            assert_eq!(ask(changed, 0), None, "{changed:?}");
+            assert_eq!(authenticate(changed, 0), None, "{changed:?}");
         }
-        assert!(ask(("expiration", ""), i64::MAX).is_some());
+        assert!(authenticate(("expiration", ""), i64::MAX).is_some());
     }
 }

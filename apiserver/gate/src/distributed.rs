@@ -3,9 +3,12 @@
 
 use mainstay_json::Value;
 
+#[doc(hidden)]
+pub use crate::compat::distributed::*;
+
 /// An endpoint that serves a claim in a separate token.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Place {
+pub struct ClaimSource {
     pub url: String,
     /// The bearer token for the endpoint; empty for none.
     pub access_token: String,
@@ -15,7 +18,7 @@ pub struct Place {
 ///
 /// # Errors
 /// The token names a source that it does not contain.
-pub fn place(claims: &Value, name: &str) -> Result<Option<Place>, String> {
+pub fn claim_source(claims: &Value, name: &str) -> Result<Option<ClaimSource>, String> {
     let Some(names) = claims.get("_claim_names") else { return Ok(None) };
     if claims.get(name).is_some() {
         return Ok(None);
@@ -29,8 +32,8 @@ pub fn place(claims: &Value, name: &str) -> Result<Option<Place>, String> {
     })?;
     let text = |field: &str| source[field].as_str().unwrap_or("").to_owned();
     // A source without a URL is an aggregated claim, which is not supported.
-    let place = Place { url: text("endpoint"), access_token: text("access_token") };
-    Ok(Some(place).filter(|place| !place.url.is_empty()))
+    let claim_source = ClaimSource { url: text("endpoint"), access_token: text("access_token") };
+    Ok(Some(claim_source).filter(|claim_source| !claim_source.url.is_empty()))
 }
 
 #[cfg(test)]
@@ -46,14 +49,16 @@ mod tests {
             "src1": {"endpoint": "https://a/groups", "access_token": "t"}, "src2": {"JWT": "x"},
         });
         let claims = json!({"_claim_names": names, "_claim_sources": sources, "sub": "alice"});
-        let found = place(&claims, "groups").expect("it is clear").expect("it is elsewhere");
+        let found = claim_source(&claims, "groups").expect("it is clear").expect("it is elsewhere");
         assert_eq!((found.url.as_str(), found.access_token.as_str()), ("https://a/groups", "t"));
-        assert_eq!(place(&claims, "roles"), Ok(None));
-        assert_eq!(place(&claims, "sub"), Ok(None));
-        assert_eq!(place(&claims, "other"), Ok(None));
-        assert!(place(&claims, "teams").expect_err("no source").contains("source src3 missing"));
+        assert_eq!(claim_source(&claims, "roles"), Ok(None));
+        assert_eq!(claim_source(&claims, "sub"), Ok(None));
+        assert_eq!(claim_source(&claims, "other"), Ok(None));
+        assert!(
+            claim_source(&claims, "teams").expect_err("no source").contains("source src3 missing")
+        );
         let own = json!({"groups": ["a"], "_claim_names": names, "_claim_sources": sources});
-        assert_eq!(place(&own, "groups"), Ok(None));
-        assert!(place(&json!({"_claim_names": names}), "groups").is_err());
+        assert_eq!(claim_source(&own, "groups"), Ok(None));
+        assert!(claim_source(&json!({"_claim_names": names}), "groups").is_err());
     }
 }

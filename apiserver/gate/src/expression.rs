@@ -133,8 +133,8 @@ impl Expression {
     pub fn uses_claim(&self, name: &str) -> bool {
         let uses = |text: &str| {
             self.source.match_indices(text).any(|(at, _)| {
-                let behind = self.source[at + text.len()..].bytes().next();
-                !behind.is_some_and(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
+                let next = self.source[at + text.len()..].bytes().next();
+                !next.is_some_and(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
             })
         };
         uses(&format!("claims.{name}")) || uses(&format!("claims.?{name}"))
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_found_before_anybody_comes() {
+    fn invalid_expressions_fail_to_compile() {
         for source in ["request.nobody == ''", "request.", "1"] {
             assert!(Condition::new(source, "", Subject::Access).is_err(), "{source}");
         }

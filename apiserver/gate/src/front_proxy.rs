@@ -54,19 +54,19 @@ fn text(value: &http::HeaderValue) -> Result<String, Unreadable> {
 pub fn unescape(key: &str) -> String {
     let mut bytes = Vec::with_capacity(key.len());
     let mut rest = key.as_bytes();
-    while let Some((&first, behind)) = rest.split_first() {
-        rest = behind;
+    while let Some((&first, tail)) = rest.split_first() {
+        rest = tail;
         if first != b'%' {
             bytes.push(first);
             continue;
         }
-        let digits = behind.get(..2).and_then(|digits| std::str::from_utf8(digits).ok());
+        let digits = tail.get(..2).and_then(|digits| std::str::from_utf8(digits).ok());
         let digits = digits.filter(|digits| digits.bytes().all(|byte| byte.is_ascii_hexdigit()));
         let Some(byte) = digits.and_then(|digits| u8::from_str_radix(digits, 16).ok()) else {
             return key.to_owned();
         };
         bytes.push(byte);
-        rest = &behind[2..];
+        rest = &tail[2..];
     }
     String::from_utf8(bytes).unwrap_or_else(|_| key.to_owned())
 }
@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_proxy_tells_who_it_is() {
+    fn user_is_read_from_headers() {
         let own = |name: &str| vec![name.to_owned()];
         let names = Headers {
             user: own("X-Remote-User"),

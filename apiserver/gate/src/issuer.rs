@@ -37,14 +37,14 @@ impl Issuer {
         names: &[String],
         audiences: &[String],
         signing_key: &[u8],
-        checked_by: &[Vec<u8>],
+        verification_keys: &[Vec<u8>],
     ) -> Result<Issuer, String> {
         if names.is_empty() {
             return Err("a service account issuer is needed".to_owned());
         }
         let signer = Signer::from_pem(signing_key)?;
         let mut keys = vec![signer.public_key().clone()];
-        for pem in checked_by {
+        for pem in verification_keys {
             for key in key::from_pem(pem)? {
                 if !keys.contains(&key) {
                     keys.push(key);

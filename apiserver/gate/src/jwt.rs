@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_signed_counts() {
+    fn forged_tokens_are_refused() {
         let (own, other) = (signer(), signer());
         let claims = json!({"iss": "https://a", "sub": "s"});
         let token = sign(&own, &claims).expect("random bytes");
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn extensions_that_must_be_understood_are_refused() {
+    fn critical_extensions_are_refused() {
         let token = format!(
             "{}.{}.AAAA",
             BASE64.encode(r#"{"alg":"ES256","crit":["b64"],"b64":false}"#),

@@ -126,7 +126,9 @@ impl Authenticator {
                         .map(|group| format!("{prefix}{group}"))
                         .collect(),
                 },
-                Source::Expression(expression) => worth(expression, claims, "group claim")?,
+                Source::Expression(expression) => {
+                    evaluate_strings(expression, claims, "group claim")?
+                }
             };
         }
         if let Some(source) = &self.uid {
@@ -140,7 +142,7 @@ impl Authenticator {
             user.extra.insert(names::CREDENTIAL_ID.to_owned(), vec![format!("JTI={id}")]);
         }
         for Extra { key, value } in &self.extra {
-            let values = worth(value, claims, "extra claim")?;
+            let values = evaluate_strings(value, claims, "extra claim")?;
             if !values.is_empty() {
                 user.extra.insert(key.clone(), values);
             }
@@ -185,16 +187,16 @@ impl Authenticator {
             }
         }
         for rule in &self.claim_rules {
-            rule.demand(claims).map_err(|why| {
-                format!("oidc: error evaluating claim validation expression: {why}")
+            rule.demand(claims).map_err(|reason| {
+                format!("oidc: error evaluating claim validation expression: {reason}")
             })?;
         }
         let info = json!({
             "username": user.name, "uid": user.uid, "groups": user.groups, "extra": user.extra,
         });
         for rule in &self.user_rules {
-            rule.demand(&info).map_err(|why| {
-                format!("oidc: error evaluating user info validation rule: {why}")
+            rule.demand(&info).map_err(|reason| {
+                format!("oidc: error evaluating user info validation rule: {reason}")
             })?;
         }
         Ok(())
@@ -215,15 +217,20 @@ fn texts(value: &Value) -> Option<Vec<String>> {
 }
 
 fn one_text(expression: &Expression, claims: &Value, what: &str) -> Result<String, String> {
-    let refuse = |why: String| format!("oidc: error evaluating {what} claim expression: {why}");
+    let refuse =
+        |reason: String| format!("oidc: error evaluating {what} claim expression: {reason}");
     let value = expression.evaluate(claims).map_err(refuse)?;
     let text = value.as_str().map(str::to_owned);
     text.ok_or_else(|| refuse(format!("{what} claim expression must return a string")))
 }
 
 /// The non-empty strings that an expression evaluates to.
-fn worth(expression: &Expression, claims: &Value, what: &str) -> Result<Vec<String>, String> {
-    let refuse = |why: String| format!("oidc: error evaluating {what} expression: {why}");
+fn evaluate_strings(
+    expression: &Expression,
+    claims: &Value,
+    what: &str,
+) -> Result<Vec<String>, String> {
+    let refuse = |reason: String| format!("oidc: error evaluating {what} expression: {reason}");
     let value = expression.evaluate(claims).map_err(refuse)?;
     if value.is_null() {
         return Ok(Vec::new());
@@ -257,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn claims_make_users() {
+    fn claims_map_to_users() {
         let claims = json!({
             "sub": "alice", "groups": ["dev", "ops"], "jti": "7", "email": "a@b",
             "email_verified": false, "team": {"name": "red"},
@@ -305,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn tokens_have_to_be_good() {
+    fn invalid_tokens_are_refused() {
         let key = rcgen::KeyPair::generate().expect("a key").serialize_pem();
         let signer = Signer::from_pem(key.as_bytes()).expect("a key");
         let keys = [signer.public_key().clone()];

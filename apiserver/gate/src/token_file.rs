@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_tell_no_secret() {
+    fn errors_do_not_leak_tokens() {
         for text in ["secret,alice", "secret\"x,a,b", "\"secret,a,b", "\"secret\"x,a,b"] {
             let error = TokenFile::read(text).expect_err("a bad line");
             assert!(!error.contains("secret"), "{error}");

@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_known_is_in_a_group() {
+    fn authenticated_users_get_the_group() {
         let user = User { name: "a".to_owned(), ..User::default() };
         assert_eq!(user.clone().known().known().groups, [names::AUTHENTICATED_GROUP]);
         assert_eq!(User::anonymous().known(), User::anonymous());

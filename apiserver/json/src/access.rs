@@ -91,13 +91,13 @@ impl Value {
     }
 
     /// The member with a name, or the element at an index.
-    pub fn get(&self, place: impl Place) -> Option<&Value> {
-        place.find(self)
+    pub fn get(&self, index_key: impl ValueIndex) -> Option<&Value> {
+        index_key.find(self)
     }
 
     /// See [`Value::get`].
-    pub fn get_mut(&mut self, place: impl Place) -> Option<&mut Value> {
-        place.find_mut(self)
+    pub fn get_mut(&mut self, index_key: impl ValueIndex) -> Option<&mut Value> {
+        index_key.find_mut(self)
     }
 
     /// The value at a JSON pointer (RFC 6901).
@@ -134,7 +134,7 @@ fn pointer_parts(pointer: &str) -> Option<impl Iterator<Item = String>> {
 }
 
 /// A member name or an array index.
-pub trait Place {
+pub trait ValueIndex {
     fn find(self, value: &Value) -> Option<&Value>;
     fn find_mut(self, value: &mut Value) -> Option<&mut Value>;
     /// The value at this index, inserting null for a missing member. Panics if the value cannot be
@@ -142,7 +142,7 @@ pub trait Place {
     fn find_or_insert(self, value: &mut Value) -> &mut Value;
 }
 
-impl Place for &str {
+impl ValueIndex for &str {
     fn find(self, value: &Value) -> Option<&Value> {
         value.as_object()?.get(self)
     }
@@ -162,7 +162,7 @@ impl Place for &str {
     }
 }
 
-impl Place for usize {
+impl ValueIndex for usize {
     fn find(self, value: &Value) -> Option<&Value> {
         value.as_array()?.get(self)
     }
@@ -179,39 +179,39 @@ impl Place for usize {
     }
 }
 
-macro_rules! text_place {
+macro_rules! text_index {
     ($($text:ty),*) => {$(
-        impl Place for $text {
+        impl ValueIndex for $text {
             fn find(self, value: &Value) -> Option<&Value> {
-                Place::find(AsRef::<str>::as_ref(&self), value)
+                ValueIndex::find(AsRef::<str>::as_ref(&self), value)
             }
 
             fn find_mut(self, value: &mut Value) -> Option<&mut Value> {
-                Place::find_mut(AsRef::<str>::as_ref(&self), value)
+                ValueIndex::find_mut(AsRef::<str>::as_ref(&self), value)
             }
 
             fn find_or_insert(self, value: &mut Value) -> &mut Value {
-                Place::find_or_insert(AsRef::<str>::as_ref(&self), value)
+                ValueIndex::find_or_insert(AsRef::<str>::as_ref(&self), value)
             }
         }
     )*};
 }
 
-text_place!(&&str, String, &String, &Text);
+text_index!(&&str, String, &String, &Text);
 
 /// Returns null for a missing member or element.
-impl<P: Place> Index<P> for Value {
+impl<P: ValueIndex> Index<P> for Value {
     type Output = Value;
 
-    fn index(&self, place: P) -> &Value {
+    fn index(&self, index_key: P) -> &Value {
         static NULL: Value = Value::Null;
-        place.find(self).unwrap_or(&NULL)
+        index_key.find(self).unwrap_or(&NULL)
     }
 }
 
-impl<P: Place> IndexMut<P> for Value {
-    fn index_mut(&mut self, place: P) -> &mut Value {
-        place.find_or_insert(self)
+impl<P: ValueIndex> IndexMut<P> for Value {
+    fn index_mut(&mut self, index_key: P) -> &mut Value {
+        index_key.find_or_insert(self)
     }
 }
 

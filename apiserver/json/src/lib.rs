@@ -8,6 +8,7 @@
 
 mod access;
 mod compare;
+mod compat;
 mod convert;
 mod error;
 pub mod map;
@@ -23,7 +24,9 @@ pub use serde_json as __serde_json;
 pub use serde_json::Number;
 pub use smol_str::SmolStr as Text;
 
-pub use crate::access::Place;
+pub use crate::access::ValueIndex;
+#[doc(hidden)]
+pub use crate::compat::root::*;
 pub use crate::convert::{from_value, to_value};
 pub use crate::error::DecodeError;
 pub use crate::map::{Entry, Map};

@@ -15,7 +15,7 @@ mod iterate;
 const FEW: usize = 512;
 
 /// Up to this many members are searched linearly. Comparing lengths rejects most of them.
-const LOOKED_THROUGH: usize = 24;
+const LINEAR_SEARCH_MAX: usize = 24;
 
 /// The members of an object, ordered by name.
 #[derive(Clone)]
@@ -50,14 +50,14 @@ impl Map {
 
     pub fn get(&self, name: &str) -> Option<&Value> {
         match &self.0 {
-            Members::Few(list) => find(list, name).map(|place| &list[place].1),
+            Members::Few(list) => find(list, name).map(|position| &list[position].1),
             Members::Many(map) => map.get(name),
         }
     }
 
     pub fn get_mut(&mut self, name: &str) -> Option<&mut Value> {
         match &mut self.0 {
-            Members::Few(list) => find(list, name).map(|place| &mut list[place].1),
+            Members::Few(list) => find(list, name).map(|position| &mut list[position].1),
             Members::Many(map) => map.get_mut(name),
         }
     }
@@ -65,7 +65,9 @@ impl Map {
     /// The stored name and the value of a member.
     pub fn get_key_value(&self, name: &str) -> Option<(&Text, &Value)> {
         match &self.0 {
-            Members::Few(list) => find(list, name).map(|place| (&list[place].0, &list[place].1)),
+            Members::Few(list) => {
+                find(list, name).map(|position| (&list[position].0, &list[position].1))
+            }
             Members::Many(map) => map.get_key_value(name),
         }
     }
@@ -78,19 +80,19 @@ impl Map {
     pub fn insert(&mut self, name: impl Into<Text>, value: Value) -> Option<Value> {
         let name = name.into();
         match &mut self.0 {
-            Members::Few(list) => match place(list, &name) {
-                Ok(place) => return Some(std::mem::replace(&mut list[place].1, value)),
-                Err(place) => list.insert(place, (name, value)),
+            Members::Few(list) => match position(list, &name) {
+                Ok(position) => return Some(std::mem::replace(&mut list[position].1, value)),
+                Err(position) => list.insert(position, (name, value)),
             },
             Members::Many(map) => return map.insert(name, value),
         }
-        self.spread();
+        self.promote();
         None
     }
 
     pub fn remove(&mut self, name: &str) -> Option<Value> {
         match &mut self.0 {
-            Members::Few(list) => find(list, name).map(|place| list.remove(place).1),
+            Members::Few(list) => find(list, name).map(|position| list.remove(position).1),
             Members::Many(map) => map.remove(name),
         }
     }
@@ -141,7 +143,7 @@ impl Map {
     }
 
     /// Switches to [`Members::Many`] when there are more than [`FEW`] members.
-    fn spread(&mut self) {
+    fn promote(&mut self) {
         if let Members::Few(list) = &mut self.0
             && list.len() > FEW
         {
@@ -152,14 +154,14 @@ impl Map {
 
 /// The index of a member.
 fn find(list: &[(Text, Value)], name: &str) -> Option<usize> {
-    if list.len() > LOOKED_THROUGH {
-        return place(list, name).ok();
+    if list.len() > LINEAR_SEARCH_MAX {
+        return position(list, name).ok();
     }
     list.iter().position(|(other, _)| other.len() == name.len() && other.as_str() == name)
 }
 
 /// The index of a member, or where it would be inserted.
-fn place(list: &[(Text, Value)], name: &str) -> Result<usize, usize> {
+fn position(list: &[(Text, Value)], name: &str) -> Result<usize, usize> {
     // Comparing first bytes avoids most string comparisons.
     let first = |name: &str| name.as_bytes().first().copied().unwrap_or(0);
     let letter = first(name);
@@ -199,16 +201,16 @@ impl FromIterator<(Text, Value)> for Map {
         if !in_order {
             // A stable sort keeps duplicates in their original order.
             list.sort_by(|(one, _), (other, _)| one.cmp(other));
-            list.dedup_by(|later, kept| {
-                let again = later.0 == kept.0;
+            list.dedup_by(|later, earlier| {
+                let again = later.0 == earlier.0;
                 if again {
-                    std::mem::swap(later, kept);
+                    std::mem::swap(later, earlier);
                 }
                 again
             });
         }
         let mut map = Map(Members::Few(list));
-        map.spread();
+        map.promote();
         map
     }
 }

@@ -44,7 +44,7 @@ pub struct Parser<'a, T: Tree<'a> = Node<'a>> {
     bytes: &'a [u8],
     /// The input as a string, if it is valid UTF-8.
     text: Option<&'a str>,
-    place: usize,
+    offset: usize,
     depth: usize,
     /// A stack of the members of all open objects. Each drains its own when it closes, so it is
     /// allocated once at its exact size.
@@ -57,7 +57,7 @@ impl<'a, T: Tree<'a>> Parser<'a, T> {
     /// At the beginning of a document.
     pub fn new(bytes: &'a [u8]) -> Self {
         let text = str::from_utf8(bytes).ok();
-        Parser { bytes, text, place: 0, depth: 0, members: Vec::new(), elements: Vec::new() }
+        Parser { bytes, text, offset: 0, depth: 0, members: Vec::new(), elements: Vec::new() }
     }
 
     fn value(&mut self) -> Result<T, DecodeError> {
@@ -79,7 +79,7 @@ impl<'a, T: Tree<'a>> Parser<'a, T> {
         if self.depth > DEPTH {
             return Err(DecodeError::new("exceeded max depth"));
         }
-        self.place += 1;
+        self.offset += 1;
         let node = read(self)?;
         self.depth -= 1;
         Ok(node)
@@ -146,7 +146,7 @@ impl<'a, T: Tree<'a>> Parser<'a, T> {
     }
 
     fn number(&mut self) -> Result<T, DecodeError> {
-        let start = self.place;
+        let start = self.offset;
         if self.accept(b'-') && !matches!(self.peek(), Some(b'0'..=b'9')) {
             return Err(self.invalid("in numeric literal"));
         }
@@ -162,36 +162,36 @@ impl<'a, T: Tree<'a>> Parser<'a, T> {
                 return Err(self.invalid("in exponent of numeric literal"));
             }
         }
-        Ok(T::number(self.read(start..self.place)))
+        Ok(T::number(self.read(start..self.offset)))
     }
 
     /// A part of the document; bytes that are not UTF-8 become U+FFFD, as in Go.
-    fn read(&self, place: Range<usize>) -> Cow<'a, str> {
+    fn read(&self, offset: Range<usize>) -> Cow<'a, str> {
         match self.text {
-            Some(text) => Cow::Borrowed(&text[place]),
-            None => String::from_utf8_lossy(&self.bytes[place]),
+            Some(text) => Cow::Borrowed(&text[offset]),
+            None => String::from_utf8_lossy(&self.bytes[offset]),
         }
     }
 
     /// Passes over digits; false when there is none.
     #[inline]
     fn digits(&mut self) -> bool {
-        let start = self.place;
+        let start = self.offset;
         while matches!(self.peek(), Some(b'0'..=b'9')) {
-            self.place += 1;
+            self.offset += 1;
         }
-        self.place > start
+        self.offset > start
     }
 
     #[inline]
     fn string(&mut self) -> Result<Cow<'a, str>, DecodeError> {
-        self.place += 1;
-        let start = self.place;
-        self.place += plain_length(&self.bytes[start..]);
+        self.offset += 1;
+        let start = self.offset;
+        self.offset += plain_length(&self.bytes[start..]);
         match self.peek() {
             Some(b'"') => {
-                self.place += 1;
-                Ok(self.read(start..self.place - 1))
+                self.offset += 1;
+                Ok(self.read(start..self.offset - 1))
             }
             Some(b'\\') => self.escaped_string(start),
             _ => Err(self.invalid("in string literal")),
@@ -200,21 +200,21 @@ impl<'a, T: Tree<'a>> Parser<'a, T> {
 
     /// The rest of a string from its first backslash on.
     fn escaped_string(&mut self, start: usize) -> Result<Cow<'a, str>, DecodeError> {
-        let mut text = self.bytes[start..self.place].to_vec();
+        let mut text = self.bytes[start..self.offset].to_vec();
         loop {
             match self.peek() {
                 Some(b'"') => {
-                    self.place += 1;
+                    self.offset += 1;
                     return Ok(Cow::Owned(String::from_utf8_lossy(&text).into_owned()));
                 }
                 Some(b'\\') => {
-                    self.place += 1;
+                    self.offset += 1;
                     let character = self.escape()?;
                     text.extend_from_slice(character.encode_utf8(&mut [0; 4]).as_bytes());
                 }
                 Some(byte @ 0x20..) => {
                     text.push(byte);
-                    self.place += 1;
+                    self.offset += 1;
                 }
                 _ => return Err(self.invalid("in string literal")),
             }
@@ -231,29 +231,29 @@ impl<'a, T: Tree<'a>> Parser<'a, T> {
             Some(b'r') => '\r',
             Some(b't') => '\t',
             Some(b'u') => {
-                self.place += 1;
+                self.offset += 1;
                 return self.unicode_escape();
             }
             _ => return Err(self.invalid("in string escape code")),
         };
-        self.place += 1;
+        self.offset += 1;
         Ok(character)
     }
 
     /// Four hexadecimal digits, or a surrogate pair; half a pair becomes U+FFFD.
     fn unicode_escape(&mut self) -> Result<char, DecodeError> {
         let first = self.four_digits()?;
-        if !(0xd800..0xdc00).contains(&first) || !self.bytes[self.place..].starts_with(b"\\u") {
+        if !(0xd800..0xdc00).contains(&first) || !self.bytes[self.offset..].starts_with(b"\\u") {
             return Ok(char::from_u32(first).unwrap_or(char::REPLACEMENT_CHARACTER));
         }
-        let before_second = self.place;
-        self.place += 2;
+        let before_second = self.offset;
+        self.offset += 2;
         let second = self.four_digits()?;
         if (0xdc00..0xe000).contains(&second) {
             let code = 0x10000 + ((first - 0xd800) << 10) + (second - 0xdc00);
             return Ok(char::from_u32(code).unwrap_or(char::REPLACEMENT_CHARACTER));
         }
-        self.place = before_second;
+        self.offset = before_second;
         Ok(char::REPLACEMENT_CHARACTER)
     }
 
@@ -265,27 +265,27 @@ impl<'a, T: Tree<'a>> Parser<'a, T> {
                 return Err(self.invalid("in \\u hexadecimal character escape"));
             };
             code = code * 16 + digit;
-            self.place += 1;
+            self.offset += 1;
         }
         Ok(code)
     }
 
     #[inline]
     fn peek(&self) -> Option<u8> {
-        self.bytes.get(self.place).copied()
+        self.bytes.get(self.offset).copied()
     }
 
     #[inline]
     fn accept(&mut self, byte: u8) -> bool {
         let found = self.peek() == Some(byte);
-        self.place += usize::from(found);
+        self.offset += usize::from(found);
         found
     }
 
     #[inline]
     fn skip_space(&mut self) {
         while matches!(self.peek(), Some(b' ' | b'\t' | b'\n' | b'\r')) {
-            self.place += 1;
+            self.offset += 1;
         }
     }
 
@@ -307,15 +307,15 @@ fn plain_length(bytes: &[u8]) -> usize {
     const HIGH: u64 = ONES << 7;
     let below = |word: u64, bound: u8| word.wrapping_sub(ONES * u64::from(bound)) & !word & HIGH;
     let is = |word: u64, byte: u8| below(word ^ (ONES * u64::from(byte)), 1);
-    for (place, word) in words.iter().enumerate() {
+    for (offset, word) in words.iter().enumerate() {
         let word = u64::from_le_bytes(*word);
         let special = below(word, 0x20) | is(word, b'"') | is(word, b'\\');
         if special != 0 {
-            return place * 8 + special.trailing_zeros() as usize / 8;
+            return offset * 8 + special.trailing_zeros() as usize / 8;
         }
     }
     let in_words = bytes.len() - rest.len();
-    rest.iter().position(is_special).map_or(bytes.len(), |place| in_words + place)
+    rest.iter().position(is_special).map_or(bytes.len(), |offset| in_words + offset)
 }
 
 /// A byte quoted as in Go's error messages.

@@ -107,7 +107,7 @@ fn of_equal_names_the_last_stays() {
 }
 
 #[test]
-fn places_in_values() {
+fn indexing_and_pointers() {
     let mut value = json!({"list": [{"a/b": 1}, 2], "text": "x"});
     assert_eq!(value["list"][0]["a/b"], 1);
     assert_eq!(value["list"][7]["none"], Value::Null);

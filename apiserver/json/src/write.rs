@@ -15,8 +15,8 @@ impl Value {
             Value::String(text) => write_text(text, out),
             Value::Array(list) => {
                 out.push(b'[');
-                for (place, element) in list.iter().enumerate() {
-                    if place > 0 {
+                for (index, element) in list.iter().enumerate() {
+                    if index > 0 {
                         out.push(b',');
                     }
                     element.write(out);
@@ -32,8 +32,8 @@ impl Map {
     /// Appends the object, its members in order of their names.
     pub fn write(&self, out: &mut Vec<u8>) {
         out.push(b'{');
-        for (place, (name, value)) in self.iter().enumerate() {
-            if place > 0 {
+        for (index, (name, value)) in self.iter().enumerate() {
+            if index > 0 {
                 out.push(b',');
             }
             write_text(name, out);

@@ -22,7 +22,7 @@ use super::authz::reconcile::Step;
 use super::registry::context::WriteContext;
 use super::registry::{Registry, Target};
 use super::server::KubeOptions;
-use super::{authz, fairness, live_servers};
+use super::{authz, endpoint_reconciler, fairness};
 
 const NAMESPACES: [&str; 4] = ["kube-system", "kube-public", "kube-node-lease", "default"];
 /// The ConfigMap in which extension API servers look up the client CAs.
@@ -43,7 +43,7 @@ const PRIORITIES: [(&str, i64, &str); 2] = [
 ];
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 /// Roles and bindings written concurrently, so that they share commits.
-const ACCESS_AT_ONCE: usize = 32;
+const RBAC_CONCURRENCY: usize = 32;
 
 /// Creates the missing objects, retrying until it succeeds or the server shuts down.
 pub async fn run(registry: &Registry, options: &KubeOptions, shutdown: &Shutdown) {
@@ -72,7 +72,7 @@ async fn create_all(registry: &Registry, options: &KubeOptions) -> Result<(), Ap
     }))
     .await?;
     let access = authz::bootstrap_objects().into_iter().map(|object| reconcile(registry, object));
-    let access = stream::iter(access).buffer_unordered(ACCESS_AT_ONCE).try_collect::<()>();
+    let access = stream::iter(access).buffer_unordered(RBAC_CONCURRENCY).try_collect::<()>();
     let priorities = try_join_all(PRIORITIES.map(|(name, value, text)| {
         let class = json!({
             "apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass",
@@ -82,15 +82,15 @@ async fn create_all(registry: &Registry, options: &KubeOptions) -> Result<(), Ap
     }));
     // These mostly wait for the disk, so they run concurrently. None is cancelled when another
     // fails: a cancelled Service creation would leak its cluster IP.
-    let (access, priorities, flows, told, service, range) = join!(
+    let (access, priorities, flows, published, service, range) = join!(
         access,
         priorities,
         fairness::bootstrap::ensure(registry),
-        tell_others(registry, &options.told_to_others),
+        publish_client_authentication(registry, &options.told_to_others),
         create_service(registry, options),
-        create_range(registry, options),
+        create_service_cidr(registry, options),
     );
-    priorities.and(access).and(flows).and(told).and(service).and(range)
+    priorities.and(access).and(flows).and(published).and(service).and(range)
 }
 
 /// Creates the `kubernetes` Service and its endpoints.
@@ -115,11 +115,11 @@ async fn create_service(registry: &Registry, options: &KubeOptions) -> Result<()
         service["spec"]["ports"][0]["nodePort"] = port.into();
     }
     create(registry, "services", "default", "kubernetes", service).await?;
-    let mut watch = live_servers::Watch::default();
-    live_servers::announce(registry, options.advertise_address, &mut watch).await
+    let mut watch = endpoint_reconciler::LeaseObserver::default();
+    endpoint_reconciler::announce(registry, options.advertise_address, &mut watch).await
 }
 
-async fn create_range(registry: &Registry, options: &KubeOptions) -> Result<(), ApiError> {
+async fn create_service_cidr(registry: &Registry, options: &KubeOptions) -> Result<(), ApiError> {
     let ranges = options.service_addresses.iter().map(|range| range.to_string());
     let ranges: Vec<String> = ranges.collect();
     let range = json!({
@@ -128,11 +128,14 @@ async fn create_range(registry: &Registry, options: &KubeOptions) -> Result<(), 
         "spec": {"cidrs": ranges},
     });
     create_in(registry, "networking.k8s.io", "servicecidrs", "", "kubernetes", range).await?;
-    tell_range_is_ready(registry).await
+    mark_service_cidr_ready(registry).await
 }
 
 /// Publishes the client CAs on every start, since they may have changed.
-async fn tell_others(registry: &Registry, told: &[(&'static str, String)]) -> Result<(), ApiError> {
+async fn publish_client_authentication(
+    registry: &Registry,
+    published: &[(&'static str, String)],
+) -> Result<(), ApiError> {
     let entry =
         registry.catalog.entry("", "v1", "configmaps").ok_or_else(ApiError::no_such_path)?;
     let target = Target {
@@ -142,7 +145,7 @@ async fn tell_others(registry: &Registry, told: &[(&'static str, String)]) -> Re
         subresource: "".into(),
     };
     let data: object::Object =
-        told.iter().map(|(key, text)| ((*key).to_owned(), text.as_str().into())).collect();
+        published.iter().map(|(key, text)| ((*key).to_owned(), text.as_str().into())).collect();
     if let Some((mut existing, _)) = registry.find(&target).await? {
         if object::map(&existing, "data") == Some(&data) {
             return Ok(());
@@ -158,7 +161,7 @@ async fn tell_others(registry: &Registry, told: &[(&'static str, String)]) -> Re
 }
 
 /// Sets the `Ready` condition of the default ServiceCIDR, as its controller would.
-async fn tell_range_is_ready(registry: &Registry) -> Result<(), ApiError> {
+async fn mark_service_cidr_ready(registry: &Registry) -> Result<(), ApiError> {
     let entry = registry.catalog.entry("networking.k8s.io", "v1", "servicecidrs");
     let target = Target {
         entry: entry.ok_or_else(ApiError::no_such_path)?.clone(),
@@ -195,7 +198,7 @@ async fn tell_range_is_ready(registry: &Registry) -> Result<(), ApiError> {
 async fn reconcile(registry: &Registry, expected: Value) -> Result<(), ApiError> {
     let expected = into_object(expected);
     let plural = format!("{}s", object::text(&expected, "kind").to_lowercase());
-    let entry = registry.catalog.entry(authz::follow::GROUP, "v1", &plural);
+    let entry = registry.catalog.entry(authz::sync::GROUP, "v1", &plural);
     let target = Target {
         entry: entry.ok_or_else(ApiError::no_such_path)?.clone(),
         namespace: object::namespace(&expected).into(),

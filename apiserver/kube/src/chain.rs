@@ -23,21 +23,23 @@ use mainstay_machinery::request::query::Query;
 use mainstay_machinery::request::{negotiation, path};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::body::{CollectError, collect};
-use mainstay_net::{BoxError, BoxedBody, ConnectAnew, ConnectionInfo, in_a_box};
+use mainstay_net::{BoxError, BoxedBody, ConnectionInfo, GoAway, in_a_box};
 
-use super::answer::{self, AUDIT_ID, Answer};
-use super::audit::Trail;
+use super::audit::AuditContext;
 use super::authn::User;
 use super::authz::impersonation;
-use super::browsers::Asked;
+use super::cors::CorsRequest;
 use super::fairness::Turn;
-use super::measures::{self, Labels, Running};
+use super::metrics::{Labels, Running};
 use super::registry::context::Warnings;
+use super::response::{AUDIT_ID, HttpResponse};
 use super::server::Kube;
-use super::{aggregation, authn, authz, deadline, detached, dispatch, leaving, proxy};
+use super::{
+    aggregation, authn, authz, deadline, detached, dispatch, metrics, proxy, response, shutdown,
+};
 
 /// A request's head, parsed path and query, and the state that the chain collects for it.
-pub struct Call {
+pub struct RequestContext {
     pub head: Parts,
     pub info: RequestInfo,
     pub query: Query,
@@ -45,7 +47,7 @@ pub struct Call {
     /// The request's flow control seats.
     pub turn: Turn,
     /// The request's audit record.
-    pub trail: Trail,
+    pub trail: AuditContext,
     /// A number derived from the connection. It offsets periodic work so that the streams of one
     /// connection do it together.
     pub phase: u64,
@@ -53,68 +55,75 @@ pub struct Call {
 
 /// The result of the handler chain.
 enum Reply {
-    Now(Answer),
+    Now(HttpResponse),
     /// A pending write. Many wait for the disk at once, so the large future that prepared it is
     /// dropped first.
-    Later(LocalBoxFuture<'static, Result<Answer, ApiError>>),
+    Later(LocalBoxFuture<'static, Result<HttpResponse, ApiError>>),
 }
 
 /// Serves one request.
-pub async fn serve<B>(kube: Rc<Kube>, request: Request<B>, connection: Rc<ConnectionInfo>) -> Answer
+pub async fn serve<B>(
+    kube: Rc<Kube>,
+    request: Request<B>,
+    connection: Rc<ConnectionInfo>,
+) -> HttpResponse
 where
     B: Body<Data = Bytes> + 'static,
     B::Error: Into<BoxError>,
 {
     let (head, body) = request.into_parts();
-    let call = Rc::new(Call::read(head, &connection));
+    let call = Rc::new(RequestContext::read(head, &connection));
     let audit_id = call.audit_id(&kube);
     let begun_us = timer::monotonic_us();
     let is_long = proxy::is_connection(&call.info) || call.info.verb == "watch";
     let running = (!is_long).then(|| Running::short(is_write(&call.info)));
-    let Some(work) = leaving::begin(&kube.shutdown, &call, is_long) else {
-        return leaving::refusal(&call);
+    let Some(work) = shutdown::begin(&kube.shutdown, &call, is_long) else {
+        return shutdown::rejection(&call);
     };
     let terms = &kube.options.terms;
-    let (asked, for_browsers) = terms.browsers.tell(&call.head.method, &call.head.headers);
-    let answered = match asked {
-        Asked::Beforehand => Ok(answer::nothing()),
-        Asked::Really => answer_in_time(&kube, &call, &audit_id, &connection, body).await,
+    let (attributes, cors_headers) =
+        terms.browsers.response_headers(&call.head.method, &call.head.headers);
+    let result = match attributes {
+        CorsRequest::Beforehand => Ok(response::nothing()),
+        CorsRequest::Really => {
+            respond_within_deadline(&kube, &call, &audit_id, &connection, body).await
+        }
     };
-    let mut answer =
-        answered.unwrap_or_else(|error| answer::error(&error, call.error_representation()));
+    let mut response =
+        result.unwrap_or_else(|error| response::error(&error, call.error_representation()));
     drop(running);
     let labels = Labels::of(&call, &kube.registry.catalog);
     let took_us = timer::monotonic_us().saturating_sub(begun_us);
-    measures::answered(&labels, answer.status().as_u16(), took_us);
-    answer.headers_mut().insert(AUDIT_ID, audit_id.clone());
-    answer::add_warnings(answer.headers_mut(), &call.warnings.take());
-    call.turn.add_headers(answer.headers_mut());
-    if !for_browsers.is_empty() {
-        answer.headers_mut().extend(for_browsers);
+    metrics::record_response(&labels, response.status().as_u16(), took_us);
+    response.headers_mut().insert(AUDIT_ID, audit_id.clone());
+    response::add_warnings(response.headers_mut(), &call.warnings.take());
+    call.turn.add_headers(response.headers_mut());
+    if !cors_headers.is_empty() {
+        response.headers_mut().extend(cors_headers);
     }
-    if terms.asks_to_connect_anew(&kube.registry.random) {
-        answer.extensions_mut().insert(ConnectAnew);
+    if terms.should_send_goaway(&kube.registry.random) {
+        response.extensions_mut().insert(GoAway);
     }
-    let answer = match kube.options.audit.as_ref() {
-        None => answer,
+    let response = match kube.options.audit.as_ref() {
+        None => response,
         auditor => {
-            Box::pin(call.trail.finish(auditor, &call, &audit_id, &connection, answer)).await
+            Box::pin(call.trail.finish(auditor, &call, &audit_id, &connection, response)).await
         }
     };
     match work {
-        None => answer,
-        Some(work) => answer.map(|body| body.keeping(work)),
+        None => response,
+        Some(work) => response.map(|body| body.with_guard(work)),
     }
 }
 
 /// Runs the chain under the request's deadline. Long-running requests have none.
-async fn answer_in_time<B>(
+async fn respond_within_deadline<B>(
     kube: &Rc<Kube>,
-    call: &Rc<Call>,
+    call: &Rc<RequestContext>,
     audit_id: &HeaderValue,
     connection: &ConnectionInfo,
     body: B,
-) -> Result<Answer, ApiError>
+) -> Result<HttpResponse, ApiError>
 where
     B: Body<Data = Bytes> + 'static,
     B::Error: Into<BoxError>,
@@ -124,27 +133,27 @@ where
     // Boxed, so that the next request can reuse the memory while this one waits.
     let replying =
         in_a_box(|| reply_to(kube, call, audit_id, connection, body, limit.unwrap_or(longest)));
-    let answering = pin!(async {
+    let responding = pin!(async {
         let written = match replying.await? {
-            Reply::Now(answer) => return Ok(answer),
+            Reply::Now(response) => return Ok(response),
             Reply::Later(written) => written,
         };
         written.await
     });
-    let answer = match limit {
-        None => answering.await,
+    let response = match limit {
+        None => responding.await,
         // A write that continues after the deadline keeps its seats.
-        Some(limit) => timer::timeout(limit, answering).await.ok_or_else(deadline_passed)?,
+        Some(limit) => timer::timeout(limit, responding).await.ok_or_else(deadline_passed)?,
     };
     // A list holds its seats until its body has been sent.
     let held = call.turn.take();
-    answer.map(|answer| answer.map(|body| body.keeping(held)))
+    response.map(|response| response.map(|body| body.with_guard(held)))
 }
 
 /// Runs authentication, audit, impersonation, flow control and authorization, then the handler.
 async fn reply_to<B>(
     kube: &Rc<Kube>,
-    call: &Rc<Call>,
+    call: &Rc<RequestContext>,
     audit_id: &HeaderValue,
     connection: &ConnectionInfo,
     body: B,
@@ -158,25 +167,25 @@ where
     let (headers, path) = (&call.head.headers, call.info.path.as_str());
     let mut user = kube.authentication.user(registry, connection, headers, path).await?;
     let auditor = kube.options.audit.as_ref();
-    if let Err(refusal) = call.trail.begin(auditor, call, audit_id, &user, connection).await {
-        return Ok(Reply::Now(refusal));
+    if let Err(rejection) = call.trail.begin(auditor, call, audit_id, &user, connection).await {
+        return Ok(Reply::Now(rejection));
     }
-    let asked = authz::Attributes::of(&call.info, &call.query);
-    if let Some(wanted) = authn::impersonated(headers)? {
-        let becoming = impersonation::become_user(registry, &user, &wanted, &asked);
-        let (other, by_right) = Box::pin(becoming).await?;
-        call.trail.impersonated(&other, by_right);
+    let attributes = authz::Attributes::of(&call.info, &call.query);
+    if let Some(impersonated) = authn::impersonated(headers)? {
+        let becoming = impersonation::become_user(registry, &user, &impersonated, &attributes);
+        let (other, constraint) = Box::pin(becoming).await?;
+        call.trail.impersonated(&other, constraint);
         user = Rc::new(other);
     }
-    if let Err(refusal) = kube.fairness.admit(registry, call, &user, limit).await {
-        return Ok(Reply::Now(refusal));
+    if let Err(rejection) = kube.fairness.admit(registry, call, &user, limit).await {
+        return Ok(Reply::Now(rejection));
     }
-    let decision = authz::decide_on(Some(connection), registry, &user, &asked).await;
+    let decision = authz::decide_on(Some(connection), registry, &user, &attributes).await;
     call.trail.decided(&decision);
-    authz::judge(&user, &asked, &decision)?;
+    authz::judge(&user, &attributes, &decision)?;
     if proxy::is_connection(&call.info) {
         if proxy::needs_create(&call.info) {
-            let create = authz::Attributes { verb: "create", ..asked };
+            let create = authz::Attributes { verb: "create", ..attributes };
             authz::authorize(registry, &user, &create).await?;
         }
         let body = BoxedBody::new(body.map_err(Into::into));
@@ -184,8 +193,8 @@ where
     }
     if let Some(remote) = kube.remote(&call.info) {
         let body = BoxedBody::new(body.map_err(Into::into));
-        let asking = aggregation::serve(kube, call, connection, &user, &remote, body);
-        return Ok(Reply::Now(Box::pin(asking).await));
+        let proxying = aggregation::serve(kube, call, connection, &user, &remote, body);
+        return Ok(Reply::Now(Box::pin(proxying).await));
     }
     if !is_write(&call.info) {
         return dispatch::dispatch(kube, call, user, Bytes::new()).await.map(Reply::Now);
@@ -195,7 +204,7 @@ where
     // A heartbeat is one atomic write, so it needs no task that outlives the client.
     Ok(Reply::Later(match dispatch::heartbeat(kube, call, &user, &body).await? {
         Some(storing) => Box::pin(storing.inspect(|_| drop(write))),
-        None => Box::pin(write_to_the_end(write, call.clone(), user, body)),
+        None => Box::pin(write_detached(write, call.clone(), user, body)),
     }))
 }
 
@@ -223,14 +232,14 @@ impl Drop for WriteInFlight {
 }
 
 /// Runs a write to completion in its own task, even if the client disconnects.
-fn write_to_the_end(
+fn write_detached(
     write: WriteInFlight,
-    call: Rc<Call>,
+    call: Rc<RequestContext>,
     user: Rc<User>,
     body: Bytes,
-) -> impl Future<Output = Result<Answer, ApiError>> {
+) -> impl Future<Output = Result<HttpResponse, ApiError>> {
     let (working, waiting) =
-        detached::part(async move { dispatch::dispatch(&write.0, &call, user, body).await });
+        detached::detach(async move { dispatch::dispatch(&write.0, &call, user, body).await });
     spawn_local(working);
     waiting
 }
@@ -254,7 +263,7 @@ where
         CollectError::TooLarge { limit } => ApiError::too_large(limit),
         CollectError::Busy => ApiError::too_many_requests(error.to_string(), 1),
         CollectError::Slow => ApiError::bad_request(error.to_string()),
-        CollectError::Broken(why) => ApiError::bad_request(why.to_string()),
+        CollectError::Broken(reason) => ApiError::bad_request(reason.to_string()),
     })
 }
 
@@ -279,20 +288,20 @@ fn deadline_passed() -> ApiError {
     ApiError::timeout("request did not complete within the allotted timeout", 0)
 }
 
-impl Call {
-    fn read(head: Parts, connection: &ConnectionInfo) -> Call {
+impl RequestContext {
+    fn read(head: Parts, connection: &ConnectionInfo) -> RequestContext {
         let query = Query::parse(head.uri.query().unwrap_or(""));
         let watch = query.boolean("watch").unwrap_or(false);
         let fields = query.get("fieldSelector").and_then(|text| FieldSelector::parse(text).ok());
         let name = fields.as_ref().and_then(|fields| fields.exact("metadata.name"));
         let info = path::parse(&head.method, head.uri.path(), watch, name);
-        Call {
+        RequestContext {
             head,
             info,
             query,
             warnings: Warnings::default(),
             turn: Turn::default(),
-            trail: Trail::default(),
+            trail: AuditContext::default(),
             // A prime spreads adjacent ports apart.
             phase: 7919 * connection.peer_address.map_or(0, |peer| u64::from(peer.port())),
         }
@@ -334,9 +343,9 @@ impl Call {
     fn wants_pretty(&self) -> bool {
         let agent =
             self.head.headers.get(http::header::USER_AGENT).map_or(&[][..], HeaderValue::as_bytes);
-        let person =
+        let is_interactive =
             ["curl", "Wget", "Mozilla/5.0"].iter().any(|name| agent.starts_with(name.as_bytes()));
-        self.query.boolean("pretty").unwrap_or(person)
+        self.query.boolean("pretty").unwrap_or(is_interactive)
     }
 }
 
@@ -347,7 +356,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bodies_are_read_only_for_who_uses_them() {
+    fn only_writes_have_their_body_read() {
         for (method, path, expected) in [
             (Method::GET, "/version", false),
             (Method::POST, "/healthz", false),

@@ -16,15 +16,15 @@ use super::storage::{Storage, StorageError, Write, Written};
 
 /// Compacts every interval until shutdown.
 pub async fn run(storage: &dyn Storage, shutdown: &Shutdown, interval: Duration) {
-    let mut seen_version = 0;
+    let mut last_version = 0;
     let mut revision = 0;
     loop {
         let stopped = shutdown.requested();
         if timer::timeout(interval, stopped).await.is_some() {
             return;
         }
-        match round(storage, seen_version, revision).await {
-            Ok(next) => (seen_version, revision) = next,
+        match round(storage, last_version, revision).await {
+            Ok(next) => (last_version, revision) = next,
             Err(error) => {
                 log::write(LogLevel::Warn, format_args!("history was not compacted: {error}"));
             }
@@ -35,12 +35,12 @@ pub async fn run(storage: &dyn Storage, shutdown: &Shutdown, interval: Duration)
 /// Runs one round. Returns the key's revision for the next round and the store's current revision.
 async fn round(
     storage: &dyn Storage,
-    seen_version: i64,
+    last_version: i64,
     revision: i64,
 ) -> Result<(i64, i64), StorageError> {
     let write = Write {
         key: Bytes::from_static(COMPACT_REVISION_KEY.as_bytes()),
-        expected_revision: seen_version,
+        expected_revision: last_version,
         value: Some(Bytes::from(revision.to_string())),
         ttl_seconds: 0,
     };

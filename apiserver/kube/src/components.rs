@@ -19,9 +19,9 @@ const STORE: &str = "etcd-0";
 const CONTROLLER_MANAGER: (&str, &str) = ("controller-manager", "https://127.0.0.1:10257/healthz");
 const SCHEDULER: (&str, &str) = ("scheduler", "https://127.0.0.1:10259/healthz");
 
-const PATIENCE: Duration = Duration::from_secs(5);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The limit on a probe's response, which is normally "ok".
-const ANSWER_BYTES: usize = 64 << 10;
+const PROBE_RESPONSE_BYTES: usize = 64 << 10;
 
 /// The result of probing one component.
 #[derive(Debug)]
@@ -36,7 +36,7 @@ pub(super) async fn statuses(registry: &Registry) -> Vec<Object> {
     let store = health::storage_works(registry);
     let (manager, scheduler) = (CONTROLLER_MANAGER, SCHEDULER);
     let (store, managing, scheduling) =
-        join3(store, ask(registry, manager.1), ask(registry, scheduler.1)).await;
+        join3(store, probe(registry, manager.1), probe(registry, scheduler.1)).await;
     vec![
         status(manager.0, &managing),
         status(scheduler.0, &scheduling),
@@ -45,15 +45,16 @@ pub(super) async fn statuses(registry: &Registry) -> Vec<Object> {
 }
 
 /// Probes a local component. Its certificate is self-signed and is not verified.
-async fn ask(registry: &Registry, url: &str) -> Health {
+async fn probe(registry: &Registry, url: &str) -> Health {
     let request = Request::get(url).body(bytes::Bytes::new()).expect("a good request");
     let tls = TlsOptions { unverified: true, ..TlsOptions::default() };
     let route = Route { address: None, tls: Arc::new(tls) };
-    let bounds = Bounds { timeout: PATIENCE, answer_bytes: ANSWER_BYTES, redirects: 0 };
+    let bounds =
+        Bounds { timeout: PROBE_TIMEOUT, answer_bytes: PROBE_RESPONSE_BYTES, redirects: 0 };
     let (works, message) = match registry.client.fetch(request, &route, bounds).await {
-        Ok(answer) => {
-            let text = String::from_utf8_lossy(answer.body()).into_owned();
-            (answer.status() == StatusCode::OK, text)
+        Ok(response) => {
+            let text = String::from_utf8_lossy(response.body()).into_owned();
+            (response.status() == StatusCode::OK, text)
         }
         Err(error) => (false, error.to_string()),
     };
@@ -89,14 +90,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_people_see() {
-        for (works, shown) in [
+    fn table_cells() {
+        for (works, expected) in [
             (true, ["Healthy", "ok", ""]),
             (false, ["Unhealthy", "the store does not answer", "storage is unavailable"]),
         ] {
             let cells = table::cells("", "componentstatuses", &status(STORE, &of_store(works)), 0);
             assert_eq!(cells[0], STORE);
-            assert_eq!(cells[1..], shown);
+            assert_eq!(cells[1..], expected);
         }
     }
 }

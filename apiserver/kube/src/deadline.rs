@@ -4,19 +4,19 @@ use std::time::Duration;
 
 use mainstay_machinery::status::{ApiError, quoted};
 
-use super::chain::Call;
+use super::chain::RequestContext;
 use super::fairness::is_long_running;
 
 /// The request's timeout, at most `longest`. Long-running requests have none.
-pub fn of(call: &Call, longest: Duration) -> Result<Option<Duration>, ApiError> {
+pub fn of(call: &RequestContext, longest: Duration) -> Result<Option<Duration>, ApiError> {
     if is_long_running(&call.info) {
         return Ok(None);
     }
-    let wanted = parse(call.query.text("timeout")).map_err(|why| {
-        ApiError::bad_request(format!("invalid timeout specified in the request URL - {why}"))
+    let requested = parse(call.query.text("timeout")).map_err(|reason| {
+        ApiError::bad_request(format!("invalid timeout specified in the request URL - {reason}"))
     })?;
-    let wanted = wanted.filter(|wanted| !wanted.is_zero() && *wanted < longest);
-    Ok(Some(wanted.unwrap_or(longest)))
+    let requested = requested.filter(|requested| !requested.is_zero() && *requested < longest);
+    Ok(Some(requested.unwrap_or(longest)))
 }
 
 /// Nanoseconds of each unit.
@@ -36,8 +36,8 @@ fn parse(text: &str) -> Result<Option<Duration>, String> {
     if text.is_empty() {
         return Ok(None);
     }
-    let shown = std::fmt::from_fn(|formatter| formatter.write_str(&quoted(text)));
-    let refuse = || format!("time: invalid duration {shown}");
+    let quoted_text = std::fmt::from_fn(|formatter| formatter.write_str(&quoted(text)));
+    let refuse = || format!("time: invalid duration {quoted_text}");
     let (negative, mut rest) = match text.as_bytes()[0] {
         b'-' => (true, &text[1..]),
         b'+' => (false, &text[1..]),
@@ -58,11 +58,12 @@ fn parse(text: &str) -> Result<Option<Duration>, String> {
         let length = behind.bytes().take_while(|byte| !is_of_number(byte)).count();
         let (unit, behind) = behind.split_at(length);
         if unit.is_empty() {
-            return Err(format!("time: missing unit in duration {shown}"));
+            return Err(format!("time: missing unit in duration {quoted_text}"));
         }
         let known = UNITS.iter().find(|(name, _)| *name == unit);
-        let (_, size) = known
-            .ok_or_else(|| format!("time: unknown unit {} in duration {shown}", quoted(unit)))?;
+        let (_, size) = known.ok_or_else(|| {
+            format!("time: unknown unit {} in duration {quoted_text}", quoted(unit))
+        })?;
         nanoseconds += number * size;
         rest = behind;
     }
@@ -77,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn durations_and_complaints_are_those_of_go() {
+    fn durations_and_errors_match_go() {
         for (text, expected) in [
             ("", Ok(None)),
             ("0", Ok(Some(0))),

@@ -19,7 +19,7 @@ struct Slot<T> {
 
 /// Splits `work` into a future to spawn and a future for its result, which may be dropped. A panic
 /// in the work resumes in the waiter.
-pub fn part<F>(work: F) -> (impl Future<Output = ()>, impl Future<Output = F::Output>)
+pub fn detach<F>(work: F) -> (impl Future<Output = ()>, impl Future<Output = F::Output>)
 where
     F: Future,
 {
@@ -57,8 +57,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_waits_gets_the_result() {
-        let (working, waiting) = part(async { 7 });
+    fn waiter_gets_the_result() {
+        let (working, waiting) = detach(async { 7 });
         let mut waiting = pin!(waiting);
         assert_eq!(waiting.as_mut().now_or_never(), None);
         working.now_or_never().unwrap();
@@ -68,15 +68,16 @@ mod tests {
     #[test]
     fn work_is_done_when_nobody_waits() {
         let done = Cell::new(false);
-        let (working, waiting) = part(async { done.set(true) });
+        let (working, waiting) = detach(async { done.set(true) });
         drop(waiting);
         working.now_or_never().unwrap();
         assert!(done.get());
     }
 
     #[test]
-    fn a_panic_is_one_of_who_waits() {
-        let (working, waiting) = part(async { assert!(std::hint::black_box(false), "a mistake") });
+    fn panic_propagates_to_the_waiter() {
+        let (working, waiting) =
+            detach(async { assert!(std::hint::black_box(false), "a mistake") });
         working.now_or_never().unwrap();
         assert!(AssertUnwindSafe(waiting).catch_unwind().now_or_never().unwrap().is_err());
     }

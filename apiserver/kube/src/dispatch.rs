@@ -21,12 +21,11 @@ use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{codec, object};
 
 use super::admission::Deletion;
-use super::answer::{self, Answer};
 use super::authn::{User, token_request, token_review};
 use super::authz::reviews;
-use super::chain::Call;
+use super::chain::RequestContext;
 use super::encoding::{self, BodyFormat};
-use super::measures::{Labels, Running};
+use super::metrics::{Labels, Running};
 use super::registry::Target;
 use super::registry::catalog::Entry;
 use super::registry::context::WriteContext;
@@ -35,24 +34,25 @@ use super::registry::delete::{Deleted, success_status};
 use super::registry::patch::PatchKind;
 use super::registry::selection::Selection;
 use super::registry::update::Saved;
+use super::response::HttpResponse;
 use super::server::Kube;
 use super::shape::IncludeObject;
 use super::storage::Stored;
 use super::watch::{self, WatchRequest};
-use super::{admission, components, documents, lists};
+use super::{admission, components, documents, lists, response};
 
 /// Handles an authorized request.
 pub async fn dispatch(
     kube: &Rc<Kube>,
-    call: &Rc<Call>,
+    call: &Rc<RequestContext>,
     user: Rc<User>,
     body: Bytes,
-) -> Result<Answer, ApiError> {
+) -> Result<HttpResponse, ApiError> {
     if !call.info.is_resource {
         return Box::pin(documents::serve(kube, call)).await;
     }
     let Some(target) = find_target(kube, call)? else {
-        return Ok(answer::page_not_found());
+        return Ok(response::page_not_found());
     };
     if let Some(warning) = deprecation(&target) {
         call.warnings.add(warning);
@@ -61,25 +61,27 @@ pub async fn dispatch(
     if let Some(warning) = custom.and_then(|custom| custom.deprecation.as_ref()) {
         call.warnings.add(warning.as_str());
     }
-    let work = Work { kube, call, target, user };
+    let handler = ResourceRequest { kube, call, target, user };
     // Large futures are boxed to keep the future of a read small.
     match (call.info.verb, call.info.subresource.as_str()) {
-        ("get", "scale") => Box::pin(work.get_scale()).await,
-        ("get" | "list", "") if work.is_components() => Box::pin(work.components()).await,
-        ("get", _) => work.get().await,
-        ("list", "") => Box::pin(work.list()).await,
-        ("watch", "") => Box::pin(work.watch()).await,
-        ("create", "") if work.is_bindings() => Box::pin(work.bind(&body)).await,
-        ("create", "binding") => Box::pin(work.bind(&body)).await,
-        ("create", "eviction") => Box::pin(work.evict(&body)).await,
-        ("create", "token") => Box::pin(work.token(&body)).await,
-        ("create", "") if !work.target.entry.resource.stored => Box::pin(work.review(&body)).await,
-        ("create", "") => Box::pin(work.create(&body)).await,
-        ("update", "scale") => Box::pin(work.update_scale(&body)).await,
-        ("update", _) => Box::pin(work.update(&body)).await,
-        ("patch", _) => Box::pin(work.patch(&body)).await,
-        ("delete", "") => Box::pin(work.delete(&body)).await,
-        ("deletecollection", "") => Box::pin(work.delete_collection(&body)).await,
+        ("get", "scale") => Box::pin(handler.get_scale()).await,
+        ("get" | "list", "") if handler.is_components() => Box::pin(handler.components()).await,
+        ("get", _) => handler.get().await,
+        ("list", "") => Box::pin(handler.list()).await,
+        ("watch", "") => Box::pin(handler.watch()).await,
+        ("create", "") if handler.is_bindings() => Box::pin(handler.bind(&body)).await,
+        ("create", "binding") => Box::pin(handler.bind(&body)).await,
+        ("create", "eviction") => Box::pin(handler.evict(&body)).await,
+        ("create", "token") => Box::pin(handler.token(&body)).await,
+        ("create", "") if !handler.target.entry.resource.stored => {
+            Box::pin(handler.review(&body)).await
+        }
+        ("create", "") => Box::pin(handler.create(&body)).await,
+        ("update", "scale") => Box::pin(handler.update_scale(&body)).await,
+        ("update", _) => Box::pin(handler.update(&body)).await,
+        ("patch", _) => Box::pin(handler.patch(&body)).await,
+        ("delete", "") => Box::pin(handler.delete(&body)).await,
+        ("deletecollection", "") => Box::pin(handler.delete_collection(&body)).await,
         _ => Err(ApiError::method_not_allowed()),
     }
 }
@@ -88,43 +90,43 @@ pub async fn dispatch(
 /// other request.
 pub async fn heartbeat(
     kube: &Rc<Kube>,
-    call: &Rc<Call>,
+    call: &Rc<RequestContext>,
     user: &Rc<User>,
     body: &Bytes,
-) -> Result<Option<impl Future<Output = Result<Answer, ApiError>> + use<>>, ApiError> {
+) -> Result<Option<impl Future<Output = Result<HttpResponse, ApiError>> + use<>>, ApiError> {
     if call.info.verb != "update" || body.len() > HEARTBEAT_BYTES {
         return Ok(None);
     }
     let target = find_target(kube, call)?.filter(|target| target.entry.pulse.is_some());
     let Some(target) = target else { return Ok(None) };
-    let work = Work { kube, call, target, user: user.clone() };
-    let context = work.context(WriteOptions::read(&call.query, "UpdateOptions")?);
-    let format = work.body_format()?.into();
-    let Ok(wanted) = call.representation(work.offer()) else { return Ok(None) };
-    let beat = kube.registry.recognize(&work.target, format, body, &context).await?;
-    let Some((renewal, echo)) = beat else { return Ok(None) };
-    super::measures::heartbeat();
-    work.decode_for_audit(body, &context)?;
+    let handler = ResourceRequest { kube, call, target, user: user.clone() };
+    let context = handler.context(WriteOptions::read(&call.query, "UpdateOptions")?);
+    let format = handler.body_format()?.into();
+    let Ok(representation) = call.representation(handler.offer()) else { return Ok(None) };
+    let recognized = kube.registry.recognize(&handler.target, format, body, &context).await?;
+    let Some((renewal, echo)) = recognized else { return Ok(None) };
+    super::metrics::heartbeat();
+    handler.decode_for_audit(body, &context)?;
     let plain = Representation { encoding: Encoding::Protobuf, ..Representation::default() };
-    let echo = echo.filter(|_| wanted == plain);
+    let echo = echo.filter(|_| representation == plain);
     let (registry, include, now) =
         (kube.registry.clone(), IncludeObject::read(&call.query), context.now);
-    let target = work.target;
+    let target = handler.target;
     Ok(Some(async move {
-        let Some(stored) = registry.store_renewal(&target.entry, &renewal).await? else {
+        let Some(stored) = registry.store_fast_update(&target.entry, &renewal).await? else {
             // The concurrent write may have been a deletion.
             Box::pin(registry.find(&target)).await?.ok_or_else(|| target.not_found())?;
             return Err(ApiError::modified(target.resource(), &target.name));
         };
         match echo.and_then(|echo| echo.at(stored.revision)) {
-            Some(object) => Ok(answer::encoded(StatusCode::OK, object.into(), plain.encoding)),
-            None => lists::stored(&registry, &target.entry, &stored, wanted, include, now),
+            Some(object) => Ok(response::encoded(StatusCode::OK, object.into(), plain.encoding)),
+            None => lists::stored(&registry, &target.entry, &stored, representation, include, now),
         }
     }))
 }
 
 /// Resolves the resource that the path names. Returns `None` for an unknown API group.
-fn find_target(kube: &Kube, call: &Call) -> Result<Option<Target>, ApiError> {
+fn find_target(kube: &Kube, call: &RequestContext) -> Result<Option<Target>, ApiError> {
     let info = &call.info;
     let catalog = &kube.registry.catalog;
     let Some(entry) = catalog.find(&info.group, &info.version, &info.resource) else {
@@ -195,14 +197,14 @@ fn no_subresource(entry: &Entry, info: &RequestInfo) -> ApiError {
 }
 
 /// One request for one resource.
-struct Work<'a> {
+struct ResourceRequest<'a> {
     kube: &'a Rc<Kube>,
-    call: &'a Rc<Call>,
+    call: &'a Rc<RequestContext>,
     target: Target,
     user: Rc<User>,
 }
 
-impl Work<'_> {
+impl ResourceRequest<'_> {
     fn now(&self) -> Now {
         Now::new(timer::wall_clock())
     }
@@ -230,26 +232,26 @@ impl Work<'_> {
         }
     }
 
-    fn answer(&self, code: StatusCode, object: object::Object) -> Result<Answer, ApiError> {
+    fn response(&self, code: StatusCode, object: object::Object) -> Result<HttpResponse, ApiError> {
         let representation = self.call.representation(self.offer())?;
         let include = IncludeObject::read(&self.call.query);
         Ok(lists::one(&self.target.entry, code, object, representation, include, self.now()))
     }
 
-    fn plain(&self, code: StatusCode, object: object::Object) -> Result<Answer, ApiError> {
+    fn plain(&self, code: StatusCode, object: object::Object) -> Result<HttpResponse, ApiError> {
         let mut representation = self.call.representation(Offer::Resource)?;
         representation.shape = Default::default();
-        Ok(answer::document(code, &Value::Object(object), representation))
+        Ok(response::document(code, &Value::Object(object), representation))
     }
 
-    fn scale(&self, scale: object::Object) -> Result<Answer, ApiError> {
+    fn scale(&self, scale: object::Object) -> Result<HttpResponse, ApiError> {
         let representation = self.call.representation(Offer::Resource)?;
         let include = IncludeObject::read(&self.call.query);
         Ok(lists::scale(&self.target.entry, scale, representation, include, self.now()))
     }
 
     /// Responds with an object that was just written.
-    fn saved(&self, saved: Saved) -> Result<Answer, ApiError> {
+    fn saved(&self, saved: Saved) -> Result<HttpResponse, ApiError> {
         let representation = self.call.representation(self.offer())?;
         let include = IncludeObject::read(&self.call.query);
         let (registry, entry) = (&self.kube.registry, &self.target.entry);
@@ -257,13 +259,17 @@ impl Work<'_> {
     }
 
     /// Responds with a stored object.
-    fn stored(&self, stored: &Stored, representation: Representation) -> Result<Answer, ApiError> {
+    fn stored(
+        &self,
+        stored: &Stored,
+        representation: Representation,
+    ) -> Result<HttpResponse, ApiError> {
         let include = IncludeObject::read(&self.call.query);
         let (registry, entry) = (&self.kube.registry, &self.target.entry);
         lists::stored(registry, entry, stored, representation, include, self.now())
     }
 
-    async fn get(&self) -> Result<Answer, ApiError> {
+    async fn get(&self) -> Result<HttpResponse, ApiError> {
         // Negotiation fails before storage is read.
         let representation = self.call.representation(self.offer())?;
         let version = read_resource_version(self.call.query.text("resourceVersion"))?;
@@ -277,36 +283,36 @@ impl Work<'_> {
     }
 
     /// The status of one component, or of all that are selected.
-    async fn components(&self) -> Result<Answer, ApiError> {
+    async fn components(&self) -> Result<HttpResponse, ApiError> {
         let options = ListOptions::read(&self.call.query, false)?;
         let selection = Selection::new(&self.target, &options)?;
         let mut all = components::statuses(&self.kube.registry).await;
         all.retain(|one| selection.matches_object(one));
         if self.call.info.verb == "get" {
             let one = all.pop().ok_or_else(|| self.target.not_found())?;
-            return self.answer(StatusCode::OK, one);
+            return self.response(StatusCode::OK, one);
         }
         let representation = self.call.representation(Offer::Resource)?;
         let include = IncludeObject::read(&self.call.query);
         Ok(lists::unstored(&self.target.entry, all, representation, include, self.now()))
     }
 
-    async fn get_scale(&self) -> Result<Answer, ApiError> {
+    async fn get_scale(&self) -> Result<HttpResponse, ApiError> {
         let scale = self.kube.registry.get_scale(&self.target).await?;
         self.scale(scale)
     }
 
-    async fn list(&self) -> Result<Answer, ApiError> {
+    async fn list(&self) -> Result<HttpResponse, ApiError> {
         let representation = self.call.representation(self.offer())?;
         let options = ListOptions::read(&self.call.query, false)?;
         let registry = self.kube.registry.clone();
-        let gzip = answer::accepts_gzip(&self.call.head.headers);
+        let gzip = response::accepts_gzip(&self.call.head.headers);
         let include = IncludeObject::read(&self.call.query);
         let style = lists::Style { representation, include, gzip, now: self.now() };
         lists::list(registry, self.target.clone(), options, style).await
     }
 
-    async fn watch(&self) -> Result<Answer, ApiError> {
+    async fn watch(&self) -> Result<HttpResponse, ApiError> {
         let representation = self.call.representation(Offer::Watch)?;
         let options = ListOptions::read(&self.call.query, true)?;
         let request = WatchRequest {
@@ -327,10 +333,10 @@ impl Work<'_> {
             event
         });
         let body = mainstay_net::BoxedBody::stream(events);
-        Ok(answer::streamed(representation.encoding.stream_content_type(), body))
+        Ok(response::streamed(representation.encoding.stream_content_type(), body))
     }
 
-    async fn create(&self, body: &Bytes) -> Result<Answer, ApiError> {
+    async fn create(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
         let object = self.decode(body, &context)?;
@@ -350,7 +356,7 @@ impl Work<'_> {
         body: &Bytes,
         context: &WriteContext,
     ) -> Result<Option<object::Object>, ApiError> {
-        self.call.trail.is_kept().then(|| self.decode(body, context)).transpose()
+        self.call.trail.is_enabled().then(|| self.decode(body, context)).transpose()
     }
 
     /// Decodes a body of the subresource's own kind.
@@ -408,7 +414,7 @@ impl Work<'_> {
     }
 
     /// Binds a pod to a node, through `bindings` or `pods/binding`.
-    async fn bind(&self, body: &Bytes) -> Result<Answer, ApiError> {
+    async fn bind(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
         let mut binding = match self.is_bindings() {
@@ -417,7 +423,7 @@ impl Work<'_> {
         };
         check_namespace(&self.target, &mut binding)?;
         let registry = &self.kube.registry;
-        admission::pass_by(registry, &self.target, &mut binding, &context).await?;
+        admission::admit_unstored(registry, &self.target, &mut binding, &context).await?;
         let pods = registry.catalog.entry("", "v1", "pods").ok_or_else(ApiError::no_such_path)?;
         let name = match self.is_bindings() {
             true => object::name(&binding),
@@ -435,7 +441,7 @@ impl Work<'_> {
     }
 
     /// Deletes a pod if its disruption budget allows it.
-    async fn evict(&self, body: &Bytes) -> Result<Answer, ApiError> {
+    async fn evict(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
         let mut eviction = self.decode_subresource(body, &context)?;
@@ -445,43 +451,44 @@ impl Work<'_> {
         };
         check_namespace(&self.target, &mut eviction)?;
         admission::evict(&self.kube.registry, &self.target, &self.user).await?;
-        admission::pass_by(&self.kube.registry, &self.target, &mut eviction, &context).await?;
+        admission::admit_unstored(&self.kube.registry, &self.target, &mut eviction, &context)
+            .await?;
         self.kube.registry.evict(&self.target, &eviction, options, &context).await?;
         self.plain(StatusCode::CREATED, created())
     }
 
     /// Issues a service account token.
-    async fn token(&self, body: &Bytes) -> Result<Answer, ApiError> {
+    async fn token(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
         let mut request = self.decode_subresource(body, &context)?;
         let (registry, settings) = (&self.kube.registry, &self.kube.authentication.settings);
-        admission::pass_by(registry, &self.target, &mut request, &context).await?;
-        let answer =
+        admission::admit_unstored(registry, &self.target, &mut request, &context).await?;
+        let response =
             token_request::request_token(registry, settings, &self.target, request, &context).await;
         self.pass_on_warnings(&context);
-        self.plain(StatusCode::CREATED, answer?)
+        self.plain(StatusCode::CREATED, response?)
     }
 
     /// Evaluates a token or access review.
-    async fn review(&self, body: &Bytes) -> Result<Answer, ApiError> {
+    async fn review(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
         let mut review = self.decode(body, &context)?;
         check_namespace(&self.target, &mut review)?;
         let registry = &self.kube.registry;
-        admission::pass_by(registry, &self.target, &mut review, &context).await?;
-        let answer = if self.target.entry.resource.kind == "TokenReview" {
+        admission::admit_unstored(registry, &self.target, &mut review, &context).await?;
+        let response = if self.target.entry.resource.kind == "TokenReview" {
             let authentication = &self.kube.authentication;
             token_review::review_token(registry, authentication, &self.target, review, &context)
                 .await?
         } else {
             reviews::review(registry, &self.target, &self.user, review, &context).await?
         };
-        self.plain(StatusCode::CREATED, answer)
+        self.plain(StatusCode::CREATED, response)
     }
 
-    async fn update(&self, body: &Bytes) -> Result<Answer, ApiError> {
+    async fn update(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "UpdateOptions")?;
         let context = self.context(options);
         let registry = &self.kube.registry;
@@ -496,7 +503,7 @@ impl Work<'_> {
         self.saved(saved?)
     }
 
-    async fn update_scale(&self, body: &Bytes) -> Result<Answer, ApiError> {
+    async fn update_scale(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "UpdateOptions")?;
         let context = self.context(options);
         let format = BodyFormat::of_content_type(self.call.header(http::header::CONTENT_TYPE))?;
@@ -505,7 +512,7 @@ impl Work<'_> {
         self.scale(scale)
     }
 
-    async fn patch(&self, body: &Bytes) -> Result<Answer, ApiError> {
+    async fn patch(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         self.call.trail.sent(body);
         let content_type = self.call.header(http::header::CONTENT_TYPE);
         let applied = encoding::cbor_patch_as_json(content_type, body)?;
@@ -549,20 +556,23 @@ impl Work<'_> {
         DeleteOptions::from_body(&value)
     }
 
-    async fn delete(&self, body: &Bytes) -> Result<Answer, ApiError> {
+    async fn delete(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = self.delete_options(body)?;
         self.warn_of_orphans(&options);
         admission::delete(&self.kube.registry, &self.target, &self.user).await?;
         let deletion =
             Deletion { user: &self.user, notes: &self.call.warnings, of_collection: false };
         let registry = &self.kube.registry;
-        let deleted =
-            registry.delete_asking(&self.target, &options, self.now(), Some(deletion)).await?;
+        let deleted = registry
+            .delete_with_admission(&self.target, &options, self.now(), Some(deletion))
+            .await?;
         match deleted {
             Deleted::Gone(object) if !self.target.entry.strategy.returns_deleted => {
                 self.plain(StatusCode::OK, success_status(&self.target, &object))
             }
-            Deleted::Gone(object) | Deleted::Marked(object) => self.answer(StatusCode::OK, object),
+            Deleted::Gone(object) | Deleted::Marked(object) => {
+                self.response(StatusCode::OK, object)
+            }
         }
     }
 
@@ -574,7 +584,7 @@ impl Work<'_> {
         }
     }
 
-    async fn delete_collection(&self, body: &Bytes) -> Result<Answer, ApiError> {
+    async fn delete_collection(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = self.delete_options(body)?;
         let list = ListOptions::read(&self.call.query, false)?;
         let representation = self.call.representation(self.offer())?;

@@ -8,19 +8,19 @@ use http::header::{
 use http::{HeaderValue, Method, StatusCode};
 use mainstay_gate::discovery;
 use mainstay_json::{Value, json};
-use mainstay_machinery::limits::{GZIP_MIN_BYTES, HEALTH_PATIENCE};
+use mainstay_machinery::limits::{GZIP_MIN_BYTES, HEALTH_BOOTSTRAP_WAIT};
 use mainstay_machinery::request::negotiation::{Encoding, Offer};
 use mainstay_machinery::status::ApiError;
 
-use super::answer::{self, Answer};
-use super::chain::Call;
+use super::chain::RequestContext;
 use super::discovery::openapi::{Form, OpenApi, SWAGGER_PROTOBUF_TYPES};
 use super::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document, KUBERNETES_VERSION};
 use super::health::{self, Check};
+use super::response::HttpResponse;
 use super::server::Kube;
-use super::{aggregation, fairness, measures};
+use super::{aggregation, fairness, metrics, response};
 
-pub async fn serve(kube: &Rc<Kube>, call: &Call) -> Result<Answer, ApiError> {
+pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpResponse, ApiError> {
     let path = call.info.path.as_str();
     let first = path.trim_start_matches('/').split('/').next().unwrap_or("");
     match first {
@@ -52,11 +52,11 @@ pub async fn serve(kube: &Rc<Kube>, call: &Call) -> Result<Answer, ApiError> {
         ["apis", group, _] => kube.registry.catalog.has_builtin_group(group),
         _ => false,
     };
-    if known { Err(ApiError::no_such_path()) } else { Ok(answer::page_not_found()) }
+    if known { Err(ApiError::no_such_path()) } else { Ok(response::page_not_found()) }
 }
 
 /// The OIDC discovery document and key set for verifying service account tokens.
-fn issuer(kube: &Kube, call: &Call) -> Answer {
+fn issuer(kube: &Kube, call: &RequestContext) -> HttpResponse {
     let settings = &kube.authentication.settings;
     let issuer = &settings.issuer;
     let (document, content_type) = match call.info.path.as_str() {
@@ -70,20 +70,20 @@ fn issuer(kube: &Kube, call: &Call) -> Answer {
         }
         _ => (None, JSON),
     };
-    let Some(document) = document else { return answer::page_not_found() };
+    let Some(document) = document else { return response::page_not_found() };
     if call.head.method != Method::GET {
-        return answer::text(StatusCode::METHOD_NOT_ALLOWED, "405: Method Not Allowed");
+        return response::text(StatusCode::METHOD_NOT_ALLOWED, "405: Method Not Allowed");
     }
     let text = document.to_string();
-    let mut answer = answer::encoded(StatusCode::OK, text.into(), Encoding::Json);
-    let headers = answer.headers_mut();
+    let mut response = response::encoded(StatusCode::OK, text.into(), Encoding::Json);
+    let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=3600"));
-    answer
+    response
 }
 
 /// `/openapi/v2`
-async fn swagger(kube: &Kube, call: &Call) -> Result<Answer, ApiError> {
+async fn swagger(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
     let (form, content_type) = match accepted(call, &SWAGGER_PROTOBUF_TYPES) {
         Some(JSON) => (Form::Json, JSON),
         Some(_) => (Form::Protobuf, SWAGGER_PROTOBUF_TYPES[1]),
@@ -94,7 +94,7 @@ async fn swagger(kube: &Kube, call: &Call) -> Result<Answer, ApiError> {
 }
 
 /// `/openapi/v3` and the documents below it.
-fn openapi(kube: &Kube, call: &Call) -> Result<Answer, ApiError> {
+fn openapi(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
     let path = call.info.path.trim_matches('/');
     let (open_api, custom) = (OpenApi::builtin(), kube.custom_open_api());
     let (document, content_type) = match path.strip_prefix("openapi/v3/") {
@@ -108,13 +108,13 @@ fn openapi(kube: &Kube, call: &Call) -> Result<Answer, ApiError> {
         None => (None, None),
     };
     match (document, content_type) {
-        (None, _) => Ok(answer::page_not_found()),
+        (None, _) => Ok(response::page_not_found()),
         (Some(_), None) => Err(ApiError::not_acceptable(&[JSON])),
         (Some(document), Some(content_type)) => {
             let name = path.trim_start_matches("openapi/v3/");
             let hash = open_api.hash(name).or_else(|| custom.hash(name));
-            let answer = with_etag(call, document, content_type);
-            Ok(kept_by_hash(call, name, hash, answer))
+            let response = with_etag(call, document, content_type);
+            Ok(cache_by_hash(call, name, hash, response))
         }
     }
 }
@@ -122,7 +122,7 @@ fn openapi(kube: &Kube, call: &Call) -> Result<Answer, ApiError> {
 const JSON: &str = "application/json";
 
 /// The first media type that the client accepts among JSON and `others`.
-fn accepted(call: &Call, others: &[&'static str]) -> Option<&'static str> {
+fn accepted(call: &RequestContext, others: &[&'static str]) -> Option<&'static str> {
     call.accept().split(',').find_map(|one| match one.split(';').next().unwrap_or("").trim() {
         "" | "*/*" | "application/*" | JSON => Some(JSON),
         kind => others.iter().find(|other| **other == kind).copied(),
@@ -131,27 +131,32 @@ fn accepted(call: &Call, others: &[&'static str]) -> Option<&'static str> {
 
 /// Marks a document requested by its hash as immutable, and redirects a stale hash to the current
 /// one.
-fn kept_by_hash(call: &Call, name: &str, hash: Option<&str>, mut answer: Answer) -> Answer {
-    let asked = call.query.text("hash");
-    let Some(hash) = hash.filter(|_| !asked.is_empty()) else { return answer };
-    if asked != hash {
+fn cache_by_hash(
+    call: &RequestContext,
+    name: &str,
+    hash: Option<&str>,
+    mut response: HttpResponse,
+) -> HttpResponse {
+    let requested = call.query.text("hash");
+    let Some(hash) = hash.filter(|_| !requested.is_empty()) else { return response };
+    if requested != hash {
         let location = format!("/openapi/v3/{name}?hash={hash}");
-        let mut answer = answer::text(StatusCode::MOVED_PERMANENTLY, "");
+        let mut response = response::text(StatusCode::MOVED_PERMANENTLY, "");
         if let Ok(location) = HeaderValue::from_str(&location) {
-            answer.headers_mut().insert(LOCATION, location);
+            response.headers_mut().insert(LOCATION, location);
         }
-        return answer;
+        return response;
     }
     let forever = HeaderValue::from_static("public, immutable");
-    answer.headers_mut().insert(CACHE_CONTROL, forever);
-    answer
+    response.headers_mut().insert(CACHE_CONTROL, forever);
+    response
 }
 
 /// The aggregated document, when the client prefers it.
-fn aggregated(documents: &Discovery, call: &Call) -> Option<Rc<Document>> {
+fn aggregated(documents: &Discovery, call: &RequestContext) -> Option<Rc<Document>> {
     let document = documents.aggregated(&call.info.path)?;
-    let wanted = call.accept().split(',').next().unwrap_or("");
-    let has = |part: &str| wanted.split(';').any(|one| one.trim() == part);
+    let preferred = call.accept().split(',').next().unwrap_or("");
+    let has = |part: &str| preferred.split(';').any(|one| one.trim() == part);
     let fits = has("application/json")
         && has("g=apidiscovery.k8s.io")
         && has("as=APIGroupDiscoveryList")
@@ -159,29 +164,33 @@ fn aggregated(documents: &Discovery, call: &Call) -> Option<Rc<Document>> {
     fits.then_some(document)
 }
 
-fn with_etag(call: &Call, document: &Document, content_type: &'static str) -> Answer {
+fn with_etag(
+    call: &RequestContext,
+    document: &Document,
+    content_type: &'static str,
+) -> HttpResponse {
     let etag = HeaderValue::from_str(&document.etag).expect("a quoted hash is ASCII");
     let known = call.head.headers.get(IF_NONE_MATCH) == Some(&etag);
     let compress = document.bytes.len() >= GZIP_MIN_BYTES
-        && answer::accepts_gzip(&call.head.headers)
+        && response::accepts_gzip(&call.head.headers)
         && !known;
-    let mut answer = if known {
-        answer::encoded(StatusCode::NOT_MODIFIED, Default::default(), Encoding::Json)
+    let mut response = if known {
+        response::encoded(StatusCode::NOT_MODIFIED, Default::default(), Encoding::Json)
     } else if compress {
-        answer::encoded(StatusCode::OK, document.compressed().clone(), Encoding::Json)
+        response::encoded(StatusCode::OK, document.compressed().clone(), Encoding::Json)
     } else {
-        answer::encoded(StatusCode::OK, document.bytes.clone(), Encoding::Json)
+        response::encoded(StatusCode::OK, document.bytes.clone(), Encoding::Json)
     };
     if compress {
-        answer.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+        response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     }
-    answer.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
-    answer.headers_mut().insert(ETAG, etag);
-    answer.headers_mut().insert(VARY, HeaderValue::from_static("Accept, Accept-Encoding"));
-    answer
+    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
+    response.headers_mut().insert(ETAG, etag);
+    response.headers_mut().insert(VARY, HeaderValue::from_static("Accept, Accept-Encoding"));
+    response
 }
 
-fn plain_discovery(call: &Call, document: &Document) -> Result<Answer, ApiError> {
+fn plain_discovery(call: &RequestContext, document: &Document) -> Result<HttpResponse, ApiError> {
     if call.info.path.trim_end_matches('/') == "/version" {
         let accept = call.accept();
         let json = ["", "*/*", "application/json"];
@@ -199,17 +208,17 @@ fn plain_discovery(call: &Call, document: &Document) -> Result<Answer, ApiError>
 fn reencoded(
     document: &Document,
     representation: mainstay_machinery::request::negotiation::Representation,
-) -> Result<Answer, ApiError> {
+) -> Result<HttpResponse, ApiError> {
     if representation.encoding == Encoding::Json && !representation.pretty {
-        return Ok(answer::encoded(StatusCode::OK, document.bytes.clone(), Encoding::Json));
+        return Ok(response::encoded(StatusCode::OK, document.bytes.clone(), Encoding::Json));
     }
     let value: Value = serde_json::from_slice(&document.bytes)
         .map_err(|error| ApiError::internal(error.to_string()))?;
-    Ok(answer::document(StatusCode::OK, &value, representation))
+    Ok(response::document(StatusCode::OK, &value, representation))
 }
 
 /// Lists all paths.
-fn root(kube: &Kube, call: &Call) -> Result<Answer, ApiError> {
+fn root(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
     const OTHERS: [&str; 9] = [
         "/api",
         "/apis",
@@ -234,12 +243,12 @@ fn root(kube: &Kube, call: &Call) -> Result<Answer, ApiError> {
     paths.sort();
     paths.dedup();
     let representation = call.representation(Offer::Document)?;
-    Ok(answer::document(StatusCode::OK, &json!({"paths": paths}), representation))
+    Ok(response::document(StatusCode::OK, &json!({"paths": paths}), representation))
 }
 
-async fn health_report(kube: &Kube, call: &Call) -> Answer {
+async fn health_report(kube: &Kube, call: &RequestContext) -> HttpResponse {
     if !kube.is_bootstrapped() {
-        let _in_time = kube.is_bootstrapped_within(HEALTH_PATIENCE).await;
+        let _in_time = kube.is_bootstrapped_within(HEALTH_BOOTSTRAP_WAIT).await;
     }
     let facts = health::Facts {
         stopping: kube.shutdown.is_announced(),
@@ -251,48 +260,48 @@ async fn health_report(kube: &Kube, call: &Call) -> Answer {
         && !call.info.path.starts_with("/livez")
     {
         let services = configured.health(&kube.registry.random).await;
-        let told = services.into_iter().map(|(name, result)| Check::elsewhere(name, result));
-        checks.extend(told);
+        let kms_checks = services.into_iter().map(|(name, result)| Check::elsewhere(name, result));
+        checks.extend(kms_checks);
     }
     match health::report(&call.info.path, &call.query, &checks) {
         Some(report) => {
             let code = StatusCode::from_u16(report.code).unwrap_or(StatusCode::OK);
-            answer::text(code, report.text)
+            response::text(code, report.text)
         }
-        None => answer::page_not_found(),
+        None => response::page_not_found(),
     }
 }
 
 /// `/debug/api_priority_and_fairness/...`
-async fn fairness_page(kube: &Kube, call: &Call) -> Answer {
+async fn fairness_page(kube: &Kube, call: &RequestContext) -> HttpResponse {
     let name = call.info.path.strip_prefix("/debug/api_priority_and_fairness/");
     let (Some(name), true) = (name, kube.options.fairness.settings.priorities) else {
-        return answer::page_not_found();
+        return response::page_not_found();
     };
     let with_details = !call.query.text("includeRequestDetails").is_empty();
     let reports = kube.fairness.reports().await;
     match fairness::dump::page(name, &reports, with_details) {
-        Some(page) => answer::text(StatusCode::OK, page),
-        None => answer::page_not_found(),
+        Some(page) => response::text(StatusCode::OK, page),
+        None => response::page_not_found(),
     }
 }
 
-async fn metrics_page(kube: &Kube) -> Answer {
+async fn metrics_page(kube: &Kube) -> HttpResponse {
     let mut page = match kube.store.as_ref().zip(kube.store_metrics.get()) {
         Some((store, render)) => render(&store.status(), store.disk_bytes().await),
         None => String::new(),
     };
-    page += &measures::render(KUBERNETES_VERSION);
+    page += &metrics::render(KUBERNETES_VERSION);
     if let Some(auditor) = &kube.options.audit {
         page += &auditor.render();
     }
     if kube.options.fairness.settings.priorities {
-        page += &fairness::measures::render(&kube.fairness.reports().await);
+        page += &fairness::metrics::render(&kube.fairness.reports().await);
     }
-    page += &aggregation::measures(&kube.remotes());
-    let mut answer = answer::text(StatusCode::OK, page);
-    answer
+    page += &aggregation::metrics(&kube.remotes());
+    let mut response = response::text(StatusCode::OK, page);
+    response
         .headers_mut()
         .insert(CONTENT_TYPE, HeaderValue::from_static(mainstay_net::METRICS_CONTENT_TYPE));
-    answer
+    response
 }

@@ -83,24 +83,24 @@ pub fn decode_delete_options(body: &[u8], format: BodyFormat) -> Result<Value, A
     const TYPE: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions";
     if format != BodyFormat::Protobuf {
         return decode_value(body, format).map_err(|error| {
-            let why = &error.status().message;
-            ApiError::bad_request(format!("couldn't get version/kind; json parse error: {why}"))
+            let reason = &error.status().message;
+            ApiError::bad_request(format!("couldn't get version/kind; json parse error: {reason}"))
         });
     }
     let schema = Schema::builtin();
-    let refused = |error: mainstay_json::DecodeError| ApiError::bad_request(error.to_string());
-    let envelope = protobuf::open(body).map_err(refused)?;
+    let bad_request = |error: mainstay_json::DecodeError| ApiError::bad_request(error.to_string());
+    let envelope = protobuf::open(body).map_err(bad_request)?;
     let type_id = schema.type_named(TYPE).ok_or_else(ApiError::no_such_path)?;
-    protobuf::decode_message(schema, type_id, envelope.raw).map_err(refused)
+    protobuf::decode_message(schema, type_id, envelope.raw).map_err(bad_request)
 }
 
 /// Decodes an object that is stored as protobuf.
 pub fn decode_stored_protobuf(schema: &Schema, key: &[u8], bytes: &[u8]) -> Result<Object, String> {
-    let wrong = |why: String| {
+    let malformed = |reason: String| {
         let key = String::from_utf8_lossy(key).into_owned();
-        value::ValueError::Malformed { key, why }.to_string()
+        value::ValueError::Malformed { key, why: reason }.to_string()
     };
-    let envelope = protobuf::open(bytes).map_err(|error| wrong(error.to_string()))?;
+    let envelope = protobuf::open(bytes).map_err(|error| malformed(error.to_string()))?;
     let meta = &envelope.meta;
     let (group, version) = meta.api_version.split_once('/').unwrap_or(("", &meta.api_version));
     let kind = GroupVersionKind {
@@ -109,10 +109,10 @@ pub fn decode_stored_protobuf(schema: &Schema, key: &[u8], bytes: &[u8]) -> Resu
         kind: meta.kind.clone(),
     };
     let unknown =
-        || wrong(format!("there is no kind {} in version {}", meta.kind, meta.api_version));
+        || malformed(format!("there is no kind {} in version {}", meta.kind, meta.api_version));
     let type_id = schema.type_of_kind(&kind).ok_or_else(unknown)?;
     let decoded = protobuf::decode_message(schema, type_id, envelope.raw);
-    let mut object = into_object(decoded.map_err(|error| wrong(error.to_string()))?);
+    let mut object = into_object(decoded.map_err(|error| malformed(error.to_string()))?);
     object.insert("kind", meta.kind.as_str().into());
     object.insert("apiVersion", meta.api_version.as_str().into());
     Ok(object)

@@ -116,7 +116,7 @@ pub fn report(path: &str, query: &Query, checks: &[Check]) -> Option<Report> {
 fn single(check: &Check) -> Report {
     match &check.problem {
         None => Report { code: 200, text: "ok".to_owned() },
-        Some(why) => Report { code: 500, text: format!("internal server error: {why}\n") },
+        Some(reason) => Report { code: 500, text: format!("internal server error: {reason}\n") },
     }
 }
 
@@ -124,11 +124,11 @@ fn single(check: &Check) -> Report {
 mod tests {
     use super::*;
 
-    const WELL: Facts = Facts { stopping: false, bootstrapped: true, storage_works: true };
+    const HEALTHY: Facts = Facts { stopping: false, bootstrapped: true, storage_works: true };
 
     #[test]
-    fn a_server_that_is_well() {
-        let (none, checks) = (Query::default(), WELL.checks());
+    fn healthy_server_passes() {
+        let (none, checks) = (Query::default(), HEALTHY.checks());
         for path in ["/healthz", "/livez", "/readyz", "/readyz/etcd", "/livez/ping"] {
             let expected = Report { code: 200, text: "ok".to_owned() };
             assert_eq!(report(path, &none, &checks), Some(expected), "{path}");
@@ -142,8 +142,8 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_told() {
-        let checks = Facts { storage_works: false, stopping: true, ..WELL }.checks();
+    fn failed_checks_are_reported() {
+        let checks = Facts { storage_works: false, stopping: true, ..HEALTHY }.checks();
         let none = Query::default();
         assert_eq!(report("/readyz", &none, &checks).unwrap().code, 500);
         assert!(report("/readyz", &none, &checks).unwrap().text.contains("[-]etcd failed"));
@@ -152,14 +152,14 @@ mod tests {
     }
 
     #[test]
-    fn what_is_elsewhere_is_no_reason_to_restart() {
-        let mut checks = WELL.checks();
+    fn external_checks_do_not_affect_liveness() {
+        let mut checks = HEALTHY.checks();
         checks.push(Check::elsewhere("kms-providers".to_owned(), Err("no socket".to_owned())));
         let none = Query::default();
         assert_eq!(report("/livez", &none, &checks).unwrap().code, 200);
         assert_eq!(report("/livez/kms-providers", &none, &checks), None);
         assert!(!report("/readyz", &none, &checks).unwrap().text.contains("socket"));
-        let told = report("/healthz/kms-providers", &none, &checks).unwrap();
-        assert_eq!(told.text, "internal server error: no socket\n");
+        let report_of_one = report("/healthz/kms-providers", &none, &checks).unwrap();
+        assert_eq!(report_of_one.text, "internal server error: no socket\n");
     }
 }

@@ -20,15 +20,15 @@ use mainstay_machinery::status::ApiError;
 
 use self::items::Items;
 use self::writer::ListWriter;
-use super::answer::{self, Answer};
-use super::encoding;
 use super::registry::catalog::Entry;
 use super::registry::list::{ListHead, ListReader};
-use super::registry::seen::Seen;
+use super::registry::selectable::SelectableFields;
 use super::registry::update::Saved;
 use super::registry::{Registry, Target};
+use super::response::HttpResponse;
 use super::shape::{IncludeObject, ShapeContext, Subject, shape_list, shape_object};
 use super::storage::Stored;
+use super::{encoding, response};
 
 /// How a list is written.
 #[derive(Clone, Copy)]
@@ -57,10 +57,10 @@ pub fn scale(
     representation: Representation,
     include: IncludeObject,
     now: Now,
-) -> Answer {
+) -> HttpResponse {
     let context = ShapeContext { subject: Subject::SCALE, ..context(entry, include, now) };
     let shaped = shape_object(&context, scale, representation.shape);
-    answer::document(StatusCode::OK, &Value::Object(shaped), representation)
+    response::document(StatusCode::OK, &Value::Object(shaped), representation)
 }
 
 /// One object.
@@ -71,9 +71,9 @@ pub fn one(
     representation: Representation,
     include: IncludeObject,
     now: Now,
-) -> Answer {
+) -> HttpResponse {
     let shaped = shape_object(&context(entry, include, now), object, representation.shape);
-    answer::document(code, &Value::Object(shaped), representation)
+    response::document(code, &Value::Object(shaped), representation)
 }
 
 /// One stored object.
@@ -84,10 +84,10 @@ pub fn stored(
     representation: Representation,
     include: IncludeObject,
     now: Now,
-) -> Result<Answer, ApiError> {
+) -> Result<HttpResponse, ApiError> {
     let message = || registry.message(entry, stored);
-    if let Some(bytes) = as_it_lies(entry, stored, representation, message) {
-        return Ok(answer::encoded(StatusCode::OK, bytes, representation.encoding));
+    if let Some(bytes) = encode_without_decoding(entry, stored, representation, message) {
+        return Ok(response::encoded(StatusCode::OK, bytes, representation.encoding));
     }
     let object = registry.decode(entry, stored)?;
     Ok(one(entry, StatusCode::OK, object, representation, include, now))
@@ -101,21 +101,21 @@ pub fn saved(
     representation: Representation,
     include: IncludeObject,
     now: Now,
-) -> Answer {
+) -> HttpResponse {
     let code = if saved.created { StatusCode::CREATED } else { StatusCode::OK };
     if let Some(stored) = &saved.stored {
         let message = || encoding::stored_message(entry, &stored.value, stored.revision);
         let message = || message().map(Bytes::from);
-        if let Some(bytes) = as_it_lies(entry, stored, representation, message) {
+        if let Some(bytes) = encode_without_decoding(entry, stored, representation, message) {
             registry.remember(entry, stored, saved.object);
-            return answer::encoded(code, bytes, representation.encoding);
+            return response::encoded(code, bytes, representation.encoding);
         }
     }
     one(entry, code, saved.object, representation, include, now)
 }
 
 /// Encodes straight from the stored bytes, if the representation allows it.
-fn as_it_lies(
+fn encode_without_decoding(
     entry: &Entry,
     stored: &Stored,
     representation: Representation,
@@ -142,11 +142,11 @@ pub fn deleted(
     revision: i64,
     representation: Representation,
     now: Now,
-) -> Answer {
+) -> HttpResponse {
     let context = context(entry, IncludeObject::default(), now);
     let metadata = json!({"resourceVersion": revision.to_string()});
     let list = shape_list(&context, metadata, objects, representation.shape);
-    answer::document(StatusCode::OK, &Value::Object(list), representation)
+    response::document(StatusCode::OK, &Value::Object(list), representation)
 }
 
 /// A list of objects that are not stored.
@@ -156,10 +156,10 @@ pub fn unstored(
     representation: Representation,
     include: IncludeObject,
     now: Now,
-) -> Answer {
+) -> HttpResponse {
     let context = context(entry, include, now);
     let list = shape_list(&context, json!({}), objects, representation.shape);
-    answer::document(StatusCode::OK, &Value::Object(list), representation)
+    response::document(StatusCode::OK, &Value::Object(list), representation)
 }
 
 /// Serves a list request.
@@ -168,12 +168,12 @@ pub async fn list(
     target: Target,
     options: ListOptions,
     style: Style,
-) -> Result<Answer, ApiError> {
+) -> Result<HttpResponse, ApiError> {
     let entry = target.entry.clone();
     let mut reader = ListReader::open(registry.clone(), target, options).await?;
     let metadata = list_metadata(&reader.head().await?);
     match Items::of(&registry, &entry, style) {
-        Some(items) => ListWriter::new(items, reader).answer(metadata).await,
+        Some(items) => ListWriter::new(items, reader).response(metadata).await,
         None => {
             let list = from_trees(&registry, &entry, metadata, reader, style).await?;
             Ok(writer::whole(&registry, list, style).await)
@@ -196,7 +196,7 @@ async fn from_trees(
         for part in chunk.chunks(LIST_DECODED_AT_ONCE) {
             let _slice = registry.slices.turn().await;
             for stored in part {
-                objects.push(Seen::of(stored).for_shape(registry, entry, shape)?);
+                objects.push(SelectableFields::of(stored).for_shape(registry, entry, shape)?);
             }
         }
     }

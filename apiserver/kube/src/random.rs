@@ -50,14 +50,14 @@ impl Random {
 
     /// A random UUID as ASCII bytes.
     pub fn uuid_letters(&self) -> [u8; 36] {
-        const PLACES: [usize; 16] = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34];
+        const OFFSETS: [usize; 16] = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34];
         let mut bytes = self.sixteen();
         bytes[6] = (bytes[6] & 0x0f) | 0x40;
         bytes[8] = (bytes[8] & 0x3f) | 0x80;
         let mut text = [b'-'; 36];
         let digit = |half: u8| b"0123456789abcdef"[usize::from(half)];
-        for (place, byte) in PLACES.into_iter().zip(bytes) {
-            (text[place], text[place + 1]) = (digit(byte >> 4), digit(byte & 0x0f));
+        for (offset, byte) in OFFSETS.into_iter().zip(bytes) {
+            (text[offset], text[offset + 1]) = (digit(byte >> 4), digit(byte & 0x0f));
         }
         text
     }
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn identities_look_as_they_should() {
+    fn uuids_and_name_suffixes_are_well_formed() {
         let random = Random::default();
         let uuid = random.uuid();
         assert_eq!(uuid.len(), 36);

@@ -16,33 +16,34 @@ use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::store::StoreStatus;
 use mainstay_engine::runtime::{spawn_local, timer};
-use mainstay_machinery::limits::AUDIT_FAREWELL;
+use mainstay_machinery::limits::AUDIT_FLUSH_TIMEOUT;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::schema::Schema;
 use mainstay_net::{BoxError, ConnectionInfo};
 use mainstay_resources::address_range::ServiceRanges;
 
 use super::aggregation::{self, AggregationOptions, Remote, Remotes, Table};
-use super::answer::Answer;
 use super::audit::Auditor;
 use super::authn::{Authentication, Settings};
 use super::authz::authorizers::Authorizers;
 use super::controllers::ControllerOptions;
-use super::controllers::lead::Lead;
+use super::controllers::leader_election::Lead;
 use super::discovery::Discovery;
 use super::discovery::openapi::CustomOpenApi;
 use super::fairness::{self, Fairness};
+use super::options::{RegistryOptions, ServingOptions};
 use super::proxy::{KubeletOptions, Kubelets};
 use super::registry::Registry;
 use super::registry::by_node::ByNode;
 use super::registry::catalog::Catalog;
+use super::response::HttpResponse;
 use super::slices::Slices;
 use super::storage::Storage;
 use super::storage::embedded::Embedded;
 use super::storage::encryption::{self, Encrypted};
-use super::terms::{Choices, Terms};
 use super::{
-    admission, authn, authz, bootstrap, chain, compaction, controllers, crd, detached, live_servers,
+    admission, authn, authz, bootstrap, chain, compaction, controllers, crd, detached,
+    endpoint_reconciler,
 };
 use crate::random::Random;
 
@@ -56,7 +57,7 @@ pub struct KubeOptions {
     /// The address at which clients reach this server.
     pub advertise_address: SocketAddr,
     pub service_addresses: ServiceRanges,
-    pub choices: Choices,
+    pub choices: RegistryOptions,
     /// The data of the `extension-apiserver-authentication` ConfigMap.
     pub told_to_others: Vec<(&'static str, String)>,
     /// The authenticators.
@@ -73,7 +74,7 @@ pub struct KubeOptions {
     pub aggregation: AggregationOptions,
     pub aggregated: Arc<Table>,
     /// Request timeouts, CORS and other serving options.
-    pub terms: Arc<Terms>,
+    pub terms: Arc<ServingOptions>,
     /// Flow control state shared by all cores.
     pub fairness: Arc<fairness::shared::Shared>,
     /// The audit policy and backends.
@@ -108,7 +109,7 @@ pub struct Kube {
     /// Leader election among the servers that share an external etcd.
     lead: Lead,
     /// Completes when this server has removed itself from the `kubernetes` endpoints.
-    farewell: RefCell<Option<LocalBoxFuture<'static, ()>>>,
+    deregistration: RefCell<Option<LocalBoxFuture<'static, ()>>>,
     pub shutdown: Shutdown,
     /// Writes in flight, including those whose client has disconnected.
     pub writes_in_flight: Cell<usize>,
@@ -172,7 +173,7 @@ impl Kube {
             store,
             store_metrics: OnceCell::new(),
             lead: Lead::default(),
-            farewell: RefCell::default(),
+            deregistration: RefCell::default(),
             shutdown,
             writes_in_flight: Cell::new(0),
         })
@@ -224,24 +225,24 @@ impl Kube {
 
     /// Starts the tasks that run on every core. `first` is set on the core that also runs
     /// [`start_background`](Self::start_background).
-    pub fn start_following(self: &Rc<Self>, first: bool) {
+    pub fn start_informers(self: &Rc<Self>, first: bool) {
         let kube = self.clone();
-        spawn_local(async move { crd::follow::run(&kube.registry, &kube.shutdown, first).await });
+        spawn_local(async move { crd::informer::run(&kube.registry, &kube.shutdown, first).await });
         let kube = self.clone();
-        spawn_local(async move { authz::follow::run(&kube.registry, &kube.shutdown).await });
+        spawn_local(async move { authz::sync::run(&kube.registry, &kube.shutdown).await });
         let kube = self.clone();
         spawn_local(async move {
             let settings = &kube.options.authorization;
-            authz::configuration::follow(settings, &kube.registry, &kube.shutdown, first).await;
+            authz::configuration::reload(settings, &kube.registry, &kube.shutdown, first).await;
         });
         let kube = self.clone();
         spawn_local(async move {
-            authn::configuration::follow(&kube.authentication, &kube.shutdown, first).await;
+            authn::configuration::reload(&kube.authentication, &kube.shutdown, first).await;
         });
         let kube = self.clone();
         kube.registry.extensions.expect();
         spawn_local(async move {
-            admission::extension::follow::run(&kube.registry, &kube.shutdown).await;
+            admission::extension::sync::run(&kube.registry, &kube.shutdown).await;
         });
         if self.options.fairness.settings.priorities {
             self.start_fairness(first);
@@ -252,13 +253,13 @@ impl Kube {
     fn start_fairness(self: &Rc<Self>, first: bool) {
         let kube = self.clone();
         spawn_local(async move {
-            fairness::follow::run(&kube.registry, &kube.fairness, &kube.shutdown, first).await;
+            fairness::controller::run(&kube.registry, &kube.fairness, &kube.shutdown, first).await;
         });
         let kube = self.clone();
-        spawn_local(async move { kube.fairness.keep_up(&kube.shutdown).await });
+        spawn_local(async move { kube.fairness.run_borrowing(&kube.shutdown).await });
         let kube = self.clone();
         spawn_local(async move {
-            select(pin!(kube.fairness.answer_questions()), pin!(kube.shutdown.requested())).await;
+            select(pin!(kube.fairness.serve_reports()), pin!(kube.shutdown.requested())).await;
         });
         // With an external etcd, objects are not counted and lists get a default cost.
         if let Some(store) = self.store.clone().filter(|_| first) {
@@ -272,7 +273,7 @@ impl Kube {
     }
 
     /// Starts the encryption key reloader and the audit webhook sender.
-    fn start_keepers(self: &Rc<Self>) {
+    fn start_key_reload_and_audit(self: &Rc<Self>) {
         let kube = self.clone();
         spawn_local(async move {
             if let Some(configured) = &kube.options.encryption {
@@ -291,20 +292,21 @@ impl Kube {
     /// Deregisters the server and flushes audit events after serving has stopped. Call it on the
     /// core that ran [`start_background`](Self::start_background).
     pub async fn finish(&self) {
-        if let Some(farewell) = self.farewell.take() {
+        if let Some(deregistration) = self.deregistration.take() {
             // Doubled to allow for a round that is in progress.
-            let _in_time = timer::timeout(2 * live_servers::FAREWELL, farewell).await;
+            let _in_time =
+                timer::timeout(2 * endpoint_reconciler::DEREGISTER_TIMEOUT, deregistration).await;
         }
         let webhook = self.options.audit.as_ref().and_then(|audit| audit.webhook.as_ref());
         if let Some(webhook) = webhook {
             let sending = webhook.finish(&self.registry.client);
-            let _taken = timer::timeout(AUDIT_FAREWELL, sending).await;
+            let _taken = timer::timeout(AUDIT_FLUSH_TIMEOUT, sending).await;
         }
     }
 
     /// Starts the tasks that run once per process. Call it on one core.
     pub fn start_background(self: &Rc<Self>) {
-        self.start_keepers();
+        self.start_key_reload_and_audit();
         if self.store.is_none() {
             self.lead.hold(&self.registry, &self.shutdown);
         }
@@ -314,12 +316,12 @@ impl Kube {
             fairness::bootstrap::keep(&kube.registry, &kube.shutdown).await;
         });
         let kube = self.clone();
-        let (announcing, farewell) = detached::part(async move {
+        let (announcing, deregistration) = detached::detach(async move {
             let address = kube.options.advertise_address;
-            live_servers::run(&kube.registry, address, &kube.shutdown).await;
+            endpoint_reconciler::run(&kube.registry, address, &kube.shutdown).await;
         });
         spawn_local(announcing);
-        self.farewell.replace(Some(Box::pin(farewell)));
+        self.deregistration.replace(Some(Box::pin(deregistration)));
         let kube = self.clone();
         spawn_local(async move { aggregation::follow(&kube).await });
         let kube = self.clone();
@@ -343,7 +345,7 @@ impl Kube {
                 // first.
                 timer::sleep(2 * BOOTSTRAP_POLL).await;
                 let options = &kube.options.controllers;
-                let run = || controllers::desk::run(&kube.registry, options, &kube.shutdown);
+                let run = || controllers::manager::run(&kube.registry, options, &kube.shutdown);
                 kube.while_leading(run).await;
             });
         }
@@ -365,13 +367,13 @@ impl Kube {
     }
 
     /// Like [`wait_for_bootstrap`](Self::wait_for_bootstrap), with the caller's timeout.
-    pub async fn is_bootstrapped_within(&self, patience: Duration) -> bool {
+    pub async fn is_bootstrapped_within(&self, timeout: Duration) -> bool {
         let done = async {
             while !self.is_bootstrapped() && !self.shutdown.is_requested() {
                 timer::sleep(BOOTSTRAP_POLL).await;
             }
         };
-        timer::timeout(patience, done).await.is_some()
+        timer::timeout(timeout, done).await.is_some()
     }
 
     pub fn is_bootstrapped(&self) -> bool {
@@ -383,7 +385,7 @@ impl Kube {
         self: Rc<Self>,
         request: Request<B>,
         connection: Rc<ConnectionInfo>,
-    ) -> impl Future<Output = Answer>
+    ) -> impl Future<Output = HttpResponse>
     where
         B: Body<Data = Bytes> + 'static,
         B::Error: Into<BoxError>,

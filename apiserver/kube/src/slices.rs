@@ -13,15 +13,15 @@ use std::time::Duration;
 use mainstay_engine::runtime::timer;
 
 /// Work after which the core polls its sockets: too short for a client to notice.
-const LOOK_EVERY_US: u64 = 5000;
+const POLL_EVERY_US: u64 = 5000;
 /// Long enough that a sleep does not end at once.
-const LOOK: Duration = Duration::from_micros(50);
+const POLL_PAUSE: Duration = Duration::from_micros(50);
 
 /// The FIFO queue of tasks with long work on this core.
 #[derive(Debug, Default)]
 pub struct Slices {
     /// In arrival order. The first entry is running.
-    line: RefCell<VecDeque<(u64, Option<Waker>)>>,
+    queue: RefCell<VecDeque<(u64, Option<Waker>)>>,
     next: Cell<u64>,
     /// Work done since the core last polled its sockets.
     worked_us: Cell<u64>,
@@ -30,14 +30,14 @@ pub struct Slices {
 }
 
 /// A position in the queue. Dropping it wakes the next task.
-struct Place<'a> {
+struct Ticket<'a> {
     slices: &'a Slices,
     number: u64,
 }
 
 /// Permission to work until it is dropped.
 pub struct Slice<'a> {
-    place: Place<'a>,
+    ticket: Ticket<'a>,
     begun_us: u64,
 }
 
@@ -51,41 +51,41 @@ impl Slices {
     pub async fn turn(&self) -> Slice<'_> {
         let number = self.next.get();
         self.next.set(number + 1);
-        self.line.borrow_mut().push_back((number, None));
-        let place = Place { slices: self, number };
+        self.queue.borrow_mut().push_back((number, None));
+        let ticket = Ticket { slices: self, number };
         poll_fn(|context| {
-            let mut line = self.line.borrow_mut();
-            let own = line.iter().position(|(one, _)| *one == number);
+            let mut queue = self.queue.borrow_mut();
+            let own = queue.iter().position(|(one, _)| *one == number);
             let own = own.expect("it is there until its place is dropped");
             if own == 0 {
                 return Poll::Ready(());
             }
-            line[own].1 = Some(context.waker().clone());
+            queue[own].1 = Some(context.waker().clone());
             Poll::Pending
         })
         .await;
-        if self.is_of_a_core && self.worked_us.get() >= LOOK_EVERY_US {
+        if self.is_of_a_core && self.worked_us.get() >= POLL_EVERY_US {
             // No other long work is runnable, so the core goes idle and polls.
-            timer::sleep(LOOK).await;
+            timer::sleep(POLL_PAUSE).await;
             self.worked_us.set(0);
         }
-        Slice { place, begun_us: timer::monotonic_us() }
+        Slice { ticket, begun_us: timer::monotonic_us() }
     }
 }
 
 impl Drop for Slice<'_> {
     fn drop(&mut self) {
-        let worked_us = &self.place.slices.worked_us;
+        let worked_us = &self.ticket.slices.worked_us;
         worked_us.set(worked_us.get() + timer::monotonic_us().saturating_sub(self.begun_us));
     }
 }
 
-impl Drop for Place<'_> {
+impl Drop for Ticket<'_> {
     fn drop(&mut self) {
-        let mut line = self.slices.line.borrow_mut();
-        line.retain(|(number, _)| *number != self.number);
-        let next = line.front_mut().and_then(|(_, waker)| waker.take());
-        drop(line);
+        let mut queue = self.slices.queue.borrow_mut();
+        queue.retain(|(number, _)| *number != self.number);
+        let next = queue.front_mut().and_then(|(_, waker)| waker.take());
+        drop(queue);
         if let Some(next) = next {
             next.wake();
         }
@@ -124,6 +124,6 @@ mod tests {
         assert!(poll(fourth.as_mut()).is_none());
         drop(working);
         assert!(poll(fourth.as_mut()).is_some());
-        assert!(slices.line.borrow().is_empty());
+        assert!(slices.queue.borrow().is_empty());
     }
 }

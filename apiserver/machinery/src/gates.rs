@@ -32,7 +32,7 @@ gates! {
 const _: () = assert!(ALL.len() <= u32::BITS as usize, "one bit for each feature");
 
 /// The gates of this process, set at startup.
-static CHOSEN: OnceLock<Gates> = OnceLock::new();
+static ENABLED: OnceLock<Gates> = OnceLock::new();
 
 /// Which features are on, a bit for each.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -64,13 +64,13 @@ impl Gates {
 
     /// Sets the gates of this process before it serves. Later calls have no effect.
     pub fn choose(self) {
-        let _set_already = CHOSEN.set(self);
+        let _set_already = ENABLED.set(self);
     }
 }
 
 /// Whether a feature is on.
 pub fn is_on(gate: Gate) -> bool {
-    CHOSEN.get().is_some_and(|gates| gates.0 & bit(gate) != 0)
+    ENABLED.get().is_some_and(|gates| gates.0 & bit(gate) != 0)
 }
 
 #[cfg(test)]

@@ -3,7 +3,9 @@
 
 pub mod clock;
 pub mod codec;
+mod compat;
 pub mod gates;
+pub mod go_format;
 pub mod limits;
 pub mod metadata;
 pub mod names;
@@ -11,6 +13,5 @@ pub mod object;
 pub mod patch;
 pub mod request;
 pub mod schema;
-pub mod shown;
 pub mod status;
 pub mod value;

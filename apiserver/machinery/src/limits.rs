@@ -34,16 +34,16 @@ const _: () = assert!(GZIP_MIN_BYTES <= LIST_AHEAD_BYTES);
 
 /// Protobuf item lengths cached per core. They fit a 9 MB table and cover three times the pods of
 /// the largest supported cluster.
-pub const KEPT_LENGTHS: usize = 450_000;
+pub const CACHED_LENGTHS: usize = 450_000;
 
 /// Bytes of protobuf encodings cached per core: over ten thousand pods. Larger lists are cached in
 /// part.
-pub const KEPT_MESSAGE_BYTES: usize = 32 * 1024 * 1024;
+pub const CACHED_MESSAGE_BYTES: usize = 32 * 1024 * 1024;
 
 /// Stored bytes of the objects that admission reads on every write (namespaces, service accounts,
 /// quotas, classes), cached in decoded form per core: a few thousand objects. Decoded objects are
 /// several times larger.
-pub const KEPT_OBJECT_BYTES: usize = 4 * 1024 * 1024;
+pub const CACHED_OBJECT_BYTES: usize = 4 * 1024 * 1024;
 
 /// Stored bytes of recently written objects, cached in decoded form for their next update: a few
 /// thousand pods.
@@ -51,7 +51,7 @@ pub const WRITTEN_OBJECT_BYTES: usize = 2 * 1024 * 1024;
 
 /// How long a core keeps an unused node index. Kubelets list at startup and after an outage, so
 /// lookups come in bursts. In between, the index would cost memory per pod and work per change.
-pub const BY_NODE_KEPT: Duration = Duration::from_secs(600);
+pub const BY_NODE_IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The Node authorizer scans a namespace with up to this many pods instead of building the node
 /// index.
@@ -59,8 +59,8 @@ pub const BY_NODE_FEW: usize = 100;
 
 /// How many lists may wait for the node index, and how long each waits for it to catch up. Beyond
 /// either limit a list scans all objects.
-pub const BY_NODE_QUESTIONS: usize = 10_000;
-pub const BY_NODE_PATIENCE_MS: u64 = 1000;
+pub const BY_NODE_WAITERS: usize = 10_000;
+pub const BY_NODE_TIMEOUT_MS: u64 = 1000;
 
 /// Bytes of events taken from the store at once by a watch.
 pub const WATCH_BATCH_BYTES: usize = 1024 * 1024;
@@ -75,7 +75,7 @@ pub const FEED_SLICE: usize = 128;
 
 /// After this long without a change, a feed drops its recent changes and reports the store's
 /// progress to its watches.
-pub const FEED_REST: Duration = Duration::from_secs(5);
+pub const FEED_IDLE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// How long a lease is reused for new objects, in seconds, and so how late they may expire. Matches
 /// kube-apiserver's `--lease-reuse-duration-seconds`.
@@ -93,7 +93,7 @@ pub const HEARTBEAT_BYTES: usize = 4 << 10;
 
 /// Objects per core whose latest revision is known to have passed validation and so qualifies for
 /// the heartbeat fast path. 25 to 57 bytes each, 52 MB at most.
-pub const VOUCHED_OBJECTS: usize = 1_800_000;
+pub const VALIDATED_OBJECTS: usize = 1_800_000;
 
 /// Tries to find a free name for `generateName`: kube-apiserver's number.
 pub const GENERATE_NAME_TRIES: usize = 8;
@@ -130,13 +130,13 @@ pub const CHECKED_PODS_MS: u64 = 1000;
 
 /// The largest webhook response: several times the largest object, for patches and converted
 /// objects.
-pub const WEBHOOK_ANSWER_BYTES: usize = 8 * BODY_BYTES;
+pub const WEBHOOK_RESPONSE_BYTES: usize = 8 * BODY_BYTES;
 
 /// Redirects of a webhook that are followed, as by Go's client.
 pub const WEBHOOK_REDIRECTS: usize = 10;
 
 /// Stored bytes sent to a conversion webhook per request. A single object may exceed it.
-pub const CONVERSION_BYTES: usize = WEBHOOK_ANSWER_BYTES / 4;
+pub const CONVERSION_BYTES: usize = WEBHOOK_RESPONSE_BYTES / 4;
 
 /// Verified tokens cached per core, in each of two generations: more than the service accounts that
 /// are active at once, and a few megabytes.
@@ -147,10 +147,10 @@ pub const VERIFIED_TOKENS: usize = 2048;
 pub const CONTROLLER_TASKS: usize = 1_000_000;
 
 /// Concurrent controller workers: enough to share commits.
-pub const CONTROLLER_HANDS: usize = 16;
+pub const CONTROLLER_WORKERS: usize = 16;
 
 /// Authorization webhook decisions cached per core, in each of two generations.
-pub const WEBHOOK_ANSWERS: usize = 4096;
+pub const WEBHOOK_DECISIONS: usize = 4096;
 
 /// Token webhook results cached per core, in each of two generations.
 pub const REVIEWED_TOKENS: usize = 2048;
@@ -160,7 +160,7 @@ pub const REVIEWED_TOKENS: usize = 2048;
 pub const RELATED_OBJECTS: usize = 32 * 1024;
 
 /// The timeout of one request to an external etcd: longer than an election.
-pub const REMOTE_PATIENCE: Duration = Duration::from_secs(10);
+pub const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Attempts, and the pause between them, when no external etcd endpoint responds: enough to outlast
 /// an election.
@@ -178,10 +178,10 @@ pub const REMOTE_PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 pub const AUDIT_WAITING_BYTES: usize = 128 << 20;
 
 /// How long shutdown waits for the audit webhook to accept the buffered events.
-pub const AUDIT_FAREWELL: Duration = Duration::from_secs(3);
+pub const AUDIT_FLUSH_TIMEOUT: Duration = Duration::from_secs(3);
 
 const _: () = assert!(FEED_SLICE < FEED_CHANGES, "watches have their turn before changes are gone");
 
 /// How long a health check waits for the bootstrap objects before it fails. They take about 20 ms,
 /// a failed probe is repeated much later, and a kubelet's probe times out after a second.
-pub const HEALTH_PATIENCE: Duration = Duration::from_millis(250);
+pub const HEALTH_BOOTSTRAP_WAIT: Duration = Duration::from_millis(250);

@@ -30,9 +30,9 @@ pub fn known_finalizers(object: &Object) -> Vec<FieldError> {
     let unknown = names.filter_map(|(index, name)| {
         let name = name.as_str().unwrap_or("");
         let is_known = name.contains('/') || STANDARD_FINALIZERS.contains(&name);
-        let why = "name is neither a standard finalizer name nor is it fully qualified";
+        let reason = "name is neither a standard finalizer name nor is it fully qualified";
         let field = format!("metadata.finalizers[{index}]");
-        (!is_known).then(|| FieldError::invalid(field, name, why))
+        (!is_known).then(|| FieldError::invalid(field, name, reason))
     });
     unknown.collect()
 }
@@ -46,10 +46,10 @@ pub fn finalizer_warnings(object: &Object, old: Option<&Object>) -> Vec<String> 
     added.dedup();
     let mut warnings = Vec::new();
     for name in &added {
-        let mut warn = |why: &str| {
-            warnings.push(format!("metadata.finalizers: {}: {why}", quoted(name)));
+        let mut warn = |reason: &str| {
+            warnings.push(format!("metadata.finalizers: {}: {reason}", quoted(name)));
         };
-        names::qualified_name(name).iter().for_each(|why| warn(why));
+        names::qualified_name(name).iter().for_each(|reason| warn(reason));
         if !name.contains('/') && !STANDARD_FINALIZERS.contains(&name.as_str()) {
             let path = if name.contains('.') { " including a path (/)" } else { "" };
             warn(&format!(
@@ -67,33 +67,33 @@ pub fn validate(object: &Object, namespaced: bool, name_rule: NameRule) -> Vec<F
     let metadata = object::metadata(object).unwrap_or(&empty);
     let generate_name = object::text(metadata, "generateName");
     if !generate_name.is_empty() {
-        for why in name_rule(&names::masked_trailing_dash(generate_name)) {
-            errors.push(FieldError::invalid("metadata.generateName", generate_name, why));
+        for reason in name_rule(&names::masked_trailing_dash(generate_name)) {
+            errors.push(FieldError::invalid("metadata.generateName", generate_name, reason));
         }
     }
     let name = object::text(metadata, "name");
     if name.is_empty() {
-        let why = "name or generateName is required";
-        errors.push(FieldError::required("metadata.name", why));
+        let reason = "name or generateName is required";
+        errors.push(FieldError::required("metadata.name", reason));
     } else {
-        for why in name_rule(name) {
-            errors.push(FieldError::invalid("metadata.name", name, why));
+        for reason in name_rule(name) {
+            errors.push(FieldError::invalid("metadata.name", name, reason));
         }
     }
     let namespace = object::text(metadata, "namespace");
     if namespaced && namespace.is_empty() {
         errors.push(FieldError::required("metadata.namespace", ""));
     } else if namespaced {
-        for why in names::dns_label(namespace) {
-            errors.push(FieldError::invalid("metadata.namespace", namespace, why));
+        for reason in names::dns_label(namespace) {
+            errors.push(FieldError::invalid("metadata.namespace", namespace, reason));
         }
     } else if !namespace.is_empty() {
         errors.push(FieldError::forbidden("metadata.namespace", "not allowed on this type"));
     }
     let generation = metadata.get("generation").and_then(Value::as_i64).unwrap_or(0);
     if generation < 0 {
-        let why = "must be greater than or equal to 0";
-        errors.push(FieldError::invalid("metadata.generation", generation, why));
+        let reason = "must be greater than or equal to 0";
+        errors.push(FieldError::invalid("metadata.generation", generation, reason));
     }
     errors.extend(labels(object::map(metadata, "labels"), "metadata.labels"));
     errors.extend(annotations(object::map(metadata, "annotations")));
@@ -106,12 +106,12 @@ pub fn validate(object: &Object, namespaced: bool, name_rule: NameRule) -> Vec<F
 pub fn labels(labels: Option<&Object>, field: &str) -> Vec<FieldError> {
     let mut errors = Vec::new();
     for (key, value) in labels.into_iter().flatten() {
-        for why in names::qualified_name(key) {
-            errors.push(FieldError::invalid(field, key.as_str(), why));
+        for reason in names::qualified_name(key) {
+            errors.push(FieldError::invalid(field, key.as_str(), reason));
         }
         let value = value.as_str().unwrap_or("");
-        for why in names::label_value(value) {
-            errors.push(FieldError::invalid(field, value, why));
+        for reason in names::label_value(value) {
+            errors.push(FieldError::invalid(field, value, reason));
         }
     }
     errors
@@ -124,8 +124,8 @@ pub fn annotations(annotations: Option<&Object>) -> Vec<FieldError> {
     let mut bytes = 0;
     for (key, value) in annotations.into_iter().flatten() {
         let lower_case = key.to_lowercase();
-        for why in names::qualified_name(&lower_case) {
-            errors.push(FieldError::invalid(FIELD, key.as_str(), why));
+        for reason in names::qualified_name(&lower_case) {
+            errors.push(FieldError::invalid(FIELD, key.as_str(), reason));
         }
         bytes += key.len() + value.as_str().map_or(0, str::len);
     }
@@ -140,13 +140,13 @@ fn finalizers(finalizers: &[Value]) -> Vec<FieldError> {
     let mut errors = Vec::new();
     let names: Vec<&str> = finalizers.iter().filter_map(Value::as_str).collect();
     for name in &names {
-        for why in names::qualified_name(name) {
-            errors.push(FieldError::invalid(FIELD, *name, why));
+        for reason in names::qualified_name(name) {
+            errors.push(FieldError::invalid(FIELD, *name, reason));
         }
     }
     if names.contains(&ORPHAN_FINALIZER) && names.contains(&FOREGROUND_FINALIZER) {
-        let why = "finalizer orphan and foregroundDeletion cannot be both set";
-        errors.push(FieldError::invalid(FIELD, Value::from(finalizers), why));
+        let reason = "finalizer orphan and foregroundDeletion cannot be both set";
+        errors.push(FieldError::invalid(FIELD, Value::from(finalizers), reason));
     }
     errors
 }
@@ -161,8 +161,8 @@ fn owner_references(references: Option<&Value>) -> Vec<FieldError> {
         let (group, version) =
             text("apiVersion").split_once('/').unwrap_or(("", text("apiVersion")));
         if version.is_empty() || version.contains('/') {
-            let (field, why) = (format!("{FIELD}.apiVersion"), "version must not be empty");
-            errors.push(FieldError::invalid(field, text("apiVersion"), why));
+            let (field, reason) = (format!("{FIELD}.apiVersion"), "version must not be empty");
+            errors.push(FieldError::invalid(field, text("apiVersion"), reason));
         }
         for name in ["kind", "name", "uid"] {
             if text(name).is_empty() {
@@ -171,21 +171,21 @@ fn owner_references(references: Option<&Value>) -> Vec<FieldError> {
             }
         }
         if text("kind") == "Event" && (group.is_empty() || group == "events.k8s.io") {
-            let why = format!("{group}/{version}, Kind=Event is disallowed from being an owner");
-            let shown = owner_text(reference);
-            errors.push(FieldError::invalid_raw(FIELD, &shown, why));
+            let reason = format!("{group}/{version}, Kind=Event is disallowed from being an owner");
+            let formatted = owner_text(reference);
+            errors.push(FieldError::invalid_raw(FIELD, &formatted, reason));
         }
         if reference.get("controller") == Some(&Value::Bool(true)) {
             let this = text("name").to_owned();
             if let Some(first) = &controller {
-                let shown: Vec<String> =
+                let formatted: Vec<String> =
                     all.iter().filter_map(Value::as_object).map(owner_text).collect();
-                let why = format!(
+                let reason = format!(
                     "Only one reference can have Controller set to true. Found \"true\" in references for {first} and {}",
                     controller_text(reference, &this)
                 );
-                let shown = format!("[{}]", shown.join(","));
-                errors.push(FieldError::invalid_raw(FIELD, &shown, why));
+                let formatted = format!("[{}]", formatted.join(","));
+                errors.push(FieldError::invalid_raw(FIELD, &formatted, reason));
             } else {
                 controller = Some(controller_text(reference, &this));
             }
@@ -215,28 +215,28 @@ pub fn dedup_owner_references(object: &mut Object) -> Vec<String> {
         return Vec::new();
     };
     let mut repeated = Vec::new();
-    let mut kept: Vec<Value> = Vec::with_capacity(references.len());
+    let mut unique: Vec<Value> = Vec::with_capacity(references.len());
     for reference in references.drain(..) {
-        if kept.contains(&reference) {
+        if unique.contains(&reference) {
             let uid = reference.get("uid").and_then(Value::as_str).unwrap_or("").to_owned();
             repeated.push(uid);
         } else {
-            kept.push(reference);
+            unique.push(reference);
         }
     }
-    *references = kept;
+    *references = unique;
     repeated
 }
 
 /// Fields of metadata that only the server may change.
-const KEPT_BY_SERVER: [&str; 2] = ["deletionTimestamp", "deletionGracePeriodSeconds"];
+const SERVER_OWNED: [&str; 2] = ["deletionTimestamp", "deletionGracePeriodSeconds"];
 
 /// Copies the server-owned fields from the old object before validation.
 pub fn carry_over(new: &mut Object, old: &Object) {
     let empty = Object::new();
     let old = object::metadata(old).unwrap_or(&empty);
     let new = object::metadata_mut(new);
-    for name in KEPT_BY_SERVER {
+    for name in SERVER_OWNED {
         object::copy_field(old, new, name);
     }
     for name in ["creationTimestamp", "uid", "namespace"] {
@@ -261,19 +261,19 @@ pub fn validate_update(new: &Object, old: &Object) -> Vec<FieldError> {
             .map(Value::to_string)
             .collect();
         if !added.is_empty() {
-            let why = format!(
+            let reason = format!(
                 "no new finalizers can be added if the object is being deleted, found new finalizers []string{{{}}}",
                 added.join(", ")
             );
-            errors.push(FieldError::forbidden("metadata.finalizers", why));
+            errors.push(FieldError::forbidden("metadata.finalizers", reason));
         }
     }
     for name in ["name", "namespace", "uid", "creationTimestamp"] {
         let (now, before) = (new.get(name), old.get(name));
         if !object::same(now, before) {
             let value = now.cloned().unwrap_or(Value::from(""));
-            let why = "field is immutable";
-            errors.push(FieldError::invalid(format!("metadata.{name}"), value, why));
+            let reason = "field is immutable";
+            errors.push(FieldError::invalid(format!("metadata.{name}"), value, reason));
         }
     }
     errors.extend(labels(object::map(new, "labels"), "metadata.labels"));

@@ -43,13 +43,13 @@ fn is_qualified_part(text: &str) -> bool {
         && bytes.last().is_some_and(u8::is_ascii_alphanumeric)
 }
 
-fn check(text: &str, limit_bytes: usize, fits: bool, why: &str) -> Vec<String> {
+fn check(text: &str, limit_bytes: usize, fits: bool, reason: &str) -> Vec<String> {
     let mut errors = Vec::new();
     if text.len() > limit_bytes {
         errors.push(too_long(limit_bytes));
     }
     if !fits {
-        errors.push(why.to_owned());
+        errors.push(reason.to_owned());
     }
     errors
 }
@@ -62,8 +62,8 @@ pub fn dns_subdomain(name: &str) -> Vec<String> {
 /// The name of a namespace or a service.
 pub fn dns_label(name: &str) -> Vec<String> {
     let dots_are_all = name.split('.').all(is_label);
-    let why = if dots_are_all { "must not contain dots" } else { LABEL_TEXT };
-    check(name, LABEL_BYTES, is_label(name), why)
+    let reason = if dots_are_all { "must not contain dots" } else { LABEL_TEXT };
+    check(name, LABEL_BYTES, is_label(name), reason)
 }
 
 /// A DNS label that starts with a letter (RFC 1035).
@@ -109,7 +109,9 @@ pub fn qualified_name(key: &str) -> Vec<String> {
             if prefix.is_empty() {
                 errors.push("prefix part must be non-empty".to_owned());
             } else {
-                errors.extend(dns_subdomain(prefix).iter().map(|why| format!("prefix part {why}")));
+                errors.extend(
+                    dns_subdomain(prefix).iter().map(|reason| format!("prefix part {reason}")),
+                );
             }
             name
         }

@@ -109,10 +109,10 @@ impl ApiError {
     }
 
     /// A 500 with the reason `InternalError`.
-    pub fn internal_error(why: &str) -> ApiError {
-        let message = format!("Internal error occurred: {why}");
+    pub fn internal_error(detail_text: &str) -> ApiError {
+        let message = format!("Internal error occurred: {detail_text}");
         let mut details = Map::new();
-        details.insert("causes", json!([{"message": why}]));
+        details.insert("causes", json!([{"message": detail_text}]));
         ApiError::new(StatusCode::INTERNAL_SERVER_ERROR, "InternalError", message)
             .with_details(details)
     }
@@ -137,8 +137,8 @@ impl ApiError {
 
     /// Turns an AlreadyExists error into the one for an exhausted `generateName`.
     pub fn without_a_free_name(mut self) -> ApiError {
-        let why = ", the server was not able to generate a unique name for the object";
-        self.0.message.push_str(why);
+        let detail_text = ", the server was not able to generate a unique name for the object";
+        self.0.message.push_str(detail_text);
         self.0.retry_after_seconds = Some(1);
         let details = self.0.details.get_or_insert_default();
         details.insert("retryAfterSeconds", 1.into());
@@ -154,19 +154,21 @@ impl ApiError {
         )
     }
 
-    pub fn conflict(resource: Named<'_>, name: &str, why: &str) -> ApiError {
-        let message =
-            format!("Operation cannot be fulfilled on {} \"{name}\": {why}", resource.qualified());
+    pub fn conflict(resource: Named<'_>, name: &str, detail_text: &str) -> ApiError {
+        let message = format!(
+            "Operation cannot be fulfilled on {} \"{name}\": {detail_text}",
+            resource.qualified()
+        );
         ApiError::new(StatusCode::CONFLICT, "Conflict", message)
             .with_details(resource.details(name))
     }
 
     /// Forbidden by admission or by a rule of the resource.
-    pub fn forbidden(resource: Named<'_>, name: &str, why: &str) -> ApiError {
+    pub fn forbidden(resource: Named<'_>, name: &str, detail_text: &str) -> ApiError {
         let message = if name.is_empty() {
-            format!("{} is forbidden: {why}", resource.qualified())
+            format!("{} is forbidden: {detail_text}", resource.qualified())
         } else {
-            format!("{} \"{name}\" is forbidden: {why}", resource.qualified())
+            format!("{} \"{name}\" is forbidden: {detail_text}", resource.qualified())
         };
         ApiError::new(StatusCode::FORBIDDEN, "Forbidden", message)
             .with_details(resource.details(name))
@@ -329,18 +331,19 @@ impl FieldError {
         value: impl Into<Value>,
         detail: impl std::fmt::Display,
     ) -> FieldError {
-        let text = shown(&value.into());
+        let text = formatted(&value.into());
         FieldError::build(FieldErrorKind::Invalid, field, format!("{text}: {detail}"))
     }
 
     /// Like [`invalid`](Self::invalid), with a preformatted value.
     pub fn invalid_raw(
         field: impl Into<String>,
-        shown: &str,
+        formatted: &str,
         detail: impl std::fmt::Display,
     ) -> FieldError {
         let detail = detail.to_string();
-        let text = if detail.is_empty() { shown.to_owned() } else { format!("{shown}: {detail}") };
+        let text =
+            if detail.is_empty() { formatted.to_owned() } else { format!("{formatted}: {detail}") };
         FieldError::build(FieldErrorKind::Invalid, field, text)
     }
 
@@ -350,7 +353,7 @@ impl FieldError {
         supported: &[&str],
     ) -> FieldError {
         let quoted: Vec<String> = supported.iter().map(|one| format!("\"{one}\"")).collect();
-        let text = shown(&value.into());
+        let text = formatted(&value.into());
         FieldError::build(
             FieldErrorKind::NotSupported,
             field,
@@ -363,47 +366,58 @@ impl FieldError {
     }
 
     /// Validation of the field failed with an internal error.
-    pub fn internal(field: impl Into<String>, why: impl std::fmt::Display) -> FieldError {
-        FieldError::build(FieldErrorKind::Internal, field, why.to_string())
+    pub fn internal(field: impl Into<String>, detail_text: impl std::fmt::Display) -> FieldError {
+        FieldError::build(FieldErrorKind::Internal, field, detail_text.to_string())
     }
 
     pub fn duplicate(field: impl Into<String>, value: impl Into<Value>) -> FieldError {
-        FieldError::build(FieldErrorKind::Duplicate, field, shown(&value.into()))
+        FieldError::build(FieldErrorKind::Duplicate, field, formatted(&value.into()))
     }
 
     pub fn not_found(field: impl Into<String>, value: impl Into<Value>) -> FieldError {
-        FieldError::build(FieldErrorKind::NotFound, field, shown(&value.into()))
+        FieldError::build(FieldErrorKind::NotFound, field, formatted(&value.into()))
     }
 
     /// Like [`not_found`](Self::not_found), with an explanation.
     pub fn not_found_because(
         field: impl Into<String>,
         value: impl Into<Value>,
-        why: &str,
+        detail_text: &str,
     ) -> FieldError {
-        let text = format!("{}: {why}", shown(&value.into()));
+        let text = format!("{}: {detail_text}", formatted(&value.into()));
         FieldError::build(FieldErrorKind::NotFound, field, text)
     }
 
     /// An invalid value that is left out of the message.
-    pub fn invalid_unshown(field: impl Into<String>, why: impl std::fmt::Display) -> FieldError {
-        FieldError::build(FieldErrorKind::Invalid, field, why.to_string())
+    pub fn invalid_without_value(
+        field: impl Into<String>,
+        detail_text: impl std::fmt::Display,
+    ) -> FieldError {
+        FieldError::build(FieldErrorKind::Invalid, field, detail_text.to_string())
     }
 
     /// Like [`not_supported`](Self::not_supported), with a preformatted value.
     pub fn not_supported_raw(
         field: impl Into<String>,
-        shown: &str,
+        formatted: &str,
         supported: &[&str],
     ) -> FieldError {
         let quoted: Vec<String> = supported.iter().map(|one| format!("\"{one}\"")).collect();
-        let text = format!("{shown}: supported values: {}", quoted.join(", "));
+        let text = format!("{formatted}: supported values: {}", quoted.join(", "));
         FieldError::build(FieldErrorKind::NotSupported, field, text)
     }
 
     /// A duplicate with a preformatted value. The explanation may be empty.
-    pub fn duplicate_raw(field: impl Into<String>, shown: &str, why: &str) -> FieldError {
-        let text = if why.is_empty() { shown.to_owned() } else { format!("{shown}: {why}") };
+    pub fn duplicate_raw(
+        field: impl Into<String>,
+        formatted: &str,
+        detail_text: &str,
+    ) -> FieldError {
+        let text = if detail_text.is_empty() {
+            formatted.to_owned()
+        } else {
+            format!("{formatted}: {detail_text}")
+        };
         FieldError::build(FieldErrorKind::Duplicate, field, text)
     }
 
@@ -434,7 +448,7 @@ impl FieldError {
     }
 
     /// Whether the value is malformed, so that further rules cannot be evaluated on it.
-    pub fn is_of_form(&self) -> bool {
+    pub fn is_structural(&self) -> bool {
         matches!(
             self.kind,
             FieldErrorKind::NotSupported
@@ -478,7 +492,7 @@ impl FieldError {
     }
 }
 
-fn shown(value: &Value) -> String {
+fn formatted(value: &Value) -> String {
     match value {
         Value::String(text) => quoted(text),
         other => other.to_string(),
@@ -525,7 +539,7 @@ mod tests {
     }
 
     #[test]
-    fn repeated_texts_are_said_once_but_counted_as_causes() {
+    fn repeated_messages_appear_once_but_count_as_causes() {
         let one = FieldError::invalid("metadata.uid", "u", "field is immutable");
         let error = ApiError::invalid(CONFIG_MAP, "x", &[one.clone(), one]);
         assert_eq!(

@@ -53,8 +53,8 @@ pub fn encode(object: &Object) -> Bytes {
     let mut out = Vec::with_capacity(1024);
     write_fields(object, &mut out, |name, value, out| match value {
         Value::Object(metadata) if name == "metadata" => {
-            let kept = metadata.iter().filter(|(name, _)| *name != "resourceVersion");
-            write_members(kept, out, write_value);
+            let stored_fields = metadata.iter().filter(|(name, _)| *name != "resourceVersion");
+            write_members(stored_fields, out, write_value);
         }
         _ => write_value(name, value, out),
     });
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn protobuf_is_told_apart() {
+    fn protobuf_is_detected() {
         assert!(matches!(decode(b"/k", b"k8s\0x", 1), Err(ValueError::Protobuf { .. })));
         assert!(matches!(decode(b"/k", b"[]", 1), Err(ValueError::Malformed { .. })));
     }

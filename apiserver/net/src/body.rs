@@ -22,7 +22,7 @@ pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Response extension: asks the client to open a new connection for its next request.
 #[derive(Debug, Clone, Copy)]
-pub struct ConnectAnew;
+pub struct GoAway;
 
 /// A response body.
 ///
@@ -30,7 +30,7 @@ pub struct ConnectAnew;
 /// only while the connection can send more, and is dropped when the client disconnects.
 pub struct BoxedBody {
     inner: Inner,
-    is_effective: bool,
+    has_side_effects: bool,
 }
 
 enum Inner {
@@ -50,17 +50,17 @@ impl fmt::Debug for BoxedBody {
 
 impl BoxedBody {
     fn of(inner: Inner) -> BoxedBody {
-        BoxedBody { inner, is_effective: false }
+        BoxedBody { inner, has_side_effects: false }
     }
 
     /// Marks the response to a request that may have changed state. If it cannot be buffered, the
     /// client must not be told that a retry is safe.
-    pub(super) fn effective(self) -> BoxedBody {
-        BoxedBody { is_effective: true, ..self }
+    pub(super) fn with_side_effects(self) -> BoxedBody {
+        BoxedBody { has_side_effects: true, ..self }
     }
 
-    pub(super) fn is_effective(&self) -> bool {
-        self.is_effective
+    pub(super) fn has_side_effects(&self) -> bool {
+        self.has_side_effects
     }
 
     /// An empty body.
@@ -82,10 +82,10 @@ impl BoxedBody {
 
     /// Holds `guard` until a streamed body ends or the client disconnects. A buffered body drops it
     /// at once.
-    pub fn keeping<K: 'static>(self, kept: K) -> BoxedBody {
+    pub fn with_guard<K: 'static>(self, guard: K) -> BoxedBody {
         match self.inner {
             Inner::Whole { .. } => self,
-            Inner::Streamed(body) => BoxedBody::new(Keeping { body, kept: Some(kept) }),
+            Inner::Streamed(body) => BoxedBody::new(GuardedBody { body, guard: Some(guard) }),
         }
     }
 
@@ -104,7 +104,7 @@ impl BoxedBody {
     }
 
     /// The length of a buffered body; 0 for a streamed one.
-    pub(super) fn kept_bytes(&self) -> usize {
+    pub(super) fn buffered_bytes(&self) -> usize {
         match &self.inner {
             Inner::Whole { data, .. } => data.as_ref().map_or(0, Bytes::len),
             Inner::Streamed(_) => 0,
@@ -168,14 +168,14 @@ impl Body for BoxedBody {
 }
 
 /// A body that holds a guard until it ends.
-struct Keeping<K> {
+struct GuardedBody<K> {
     body: Pin<Box<dyn Body<Data = Bytes, Error = BoxError>>>,
-    kept: Option<K>,
+    guard: Option<K>,
 }
 
-impl<K> Unpin for Keeping<K> {}
+impl<K> Unpin for GuardedBody<K> {}
 
-impl<K> Body for Keeping<K> {
+impl<K> Body for GuardedBody<K> {
     type Data = Bytes;
     type Error = BoxError;
 
@@ -185,7 +185,7 @@ impl<K> Body for Keeping<K> {
     ) -> Poll<Option<Result<Frame<Bytes>, BoxError>>> {
         let frame = self.body.as_mut().poll_frame(context);
         if !matches!(frame, Poll::Pending | Poll::Ready(Some(Ok(_)))) {
-            self.kept = None;
+            self.guard = None;
         }
         frame
     }
@@ -295,14 +295,14 @@ where
         });
         let Some(frame) = next.await? else { break };
         let Ok(data) = frame.into_data() else { continue };
-        pace.came(data.len());
+        pace.record(data.len());
         let length = first.len() + joined.len() + data.len();
         if length > limit {
             return Err(CollectError::TooLarge { limit });
         }
         held.set(length);
-        let is_much = length > HELD_BYTES_ALWAYS && held::pressure() == Pressure::Over;
-        if is_much || held.total() > RECEIVED_BYTES_PER_CORE {
+        let is_over_budget = length > HELD_BYTES_ALWAYS && held::pressure() == Pressure::Over;
+        if is_over_budget || held.total() > RECEIVED_BYTES_PER_CORE {
             return Err(CollectError::Busy);
         }
         if first.is_empty() && joined.is_empty() {
@@ -339,25 +339,27 @@ mod tests {
             (&["ab", "cd", "ef"], 6, Some("abcdef")),
             (&["ab", "cd", "ef"], 5, None),
         ] {
-            let answer = collect(chunks(parts), limit).now_or_never().expect("nothing to wait for");
-            match (answer, expected) {
+            let result = collect(chunks(parts), limit).now_or_never().expect("nothing to wait for");
+            match (result, expected) {
                 (Ok(bytes), Some(expected)) => assert_eq!(bytes, expected),
-                (Err(CollectError::TooLarge { limit: told }), None) => assert_eq!(told, limit),
+                (Err(CollectError::TooLarge { limit: reported }), None) => {
+                    assert_eq!(reported, limit)
+                }
                 (other, expected) => panic!("{parts:?} {limit}: {other:?}, not {expected:?}"),
             }
         }
     }
 
     #[test]
-    fn a_core_receives_so_much_at_a_time() {
+    fn received_bytes_are_bounded_per_core() {
         let mut others = Held::received();
         for (held, good) in
             [(RECEIVED_BYTES_PER_CORE - 3, true), (RECEIVED_BYTES_PER_CORE - 2, false)]
         {
             others.set(held);
-            let answer =
+            let result =
                 collect(chunks(&["ab", "c"]), 9).now_or_never().expect("nothing to wait for");
-            match answer {
+            match result {
                 Ok(bytes) if good => assert_eq!(bytes, "abc"),
                 Err(CollectError::Busy) if !good => {}
                 other => panic!("{held}: {other:?}"),
@@ -368,8 +370,8 @@ mod tests {
 
     #[test]
     fn a_declared_length_is_refused_before_it_is_read() {
-        let answer = collect(BoxedBody::full("abcdef"), 5).now_or_never();
-        assert!(matches!(answer, Some(Err(CollectError::TooLarge { limit: 5 }))));
+        let result = collect(BoxedBody::full("abcdef"), 5).now_or_never();
+        assert!(matches!(result, Some(Err(CollectError::TooLarge { limit: 5 }))));
     }
 
     #[test]

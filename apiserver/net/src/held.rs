@@ -10,7 +10,7 @@ use std::thread::LocalKey;
 use super::limits;
 
 /// Bytes reserved by all cores.
-static DRAWN: AtomicUsize = AtomicUsize::new(0);
+static RESERVED: AtomicUsize = AtomicUsize::new(0);
 /// Bytes that may be reserved before load is shed.
 static BUDGET: AtomicUsize = AtomicUsize::new(limits::HELD_BYTES);
 
@@ -20,15 +20,15 @@ thread_local! {
     /// Bytes of connections: unsent output, unread input and connection state.
     static CONNECTIONS: Cell<usize> = const { Cell::new(0) };
     /// This core's reservation for both.
-    static DRAWN_HERE: Drawn = const { Drawn(Cell::new(0)) };
+    static RESERVED_BY_CORE: Reserved = const { Reserved(Cell::new(0)) };
 }
 
 /// Released when its core exits.
-struct Drawn(Cell<usize>);
+struct Reserved(Cell<usize>);
 
-impl Drop for Drawn {
+impl Drop for Reserved {
     fn drop(&mut self) {
-        DRAWN.fetch_sub(self.0.get(), Ordering::Relaxed);
+        RESERVED.fetch_sub(self.0.get(), Ordering::Relaxed);
     }
 }
 
@@ -49,10 +49,10 @@ pub fn set_budget(bytes: usize) {
 
 /// The budget usage across all cores.
 pub fn pressure() -> Pressure {
-    let (drawn, budget) = (DRAWN.load(Ordering::Relaxed), BUDGET.load(Ordering::Relaxed));
-    if drawn >= budget {
+    let (reserved, budget) = (RESERVED.load(Ordering::Relaxed), BUDGET.load(Ordering::Relaxed));
+    if reserved >= budget {
         Pressure::Over
-    } else if drawn > budget / 2 {
+    } else if reserved > budget / 2 {
         Pressure::High
     } else {
         Pressure::Low
@@ -85,7 +85,7 @@ impl Held {
         // No underflow: the total includes this share.
         self.total.set(self.total.get() - self.bytes + bytes);
         self.bytes = bytes;
-        draw(RECEIVED.get() + CONNECTIONS.get());
+        reserve(RECEIVED.get() + CONNECTIONS.get());
     }
 
     /// The size of this share.
@@ -106,20 +106,20 @@ impl Drop for Held {
 }
 
 /// Grows or shrinks this core's reservation to cover `bytes`.
-fn draw(bytes: usize) {
+fn reserve(bytes: usize) {
     let piece = limits::HELD_PIECE_BYTES;
-    DRAWN_HERE.with(|Drawn(drawn)| {
-        let before = drawn.get();
+    RESERVED_BY_CORE.with(|Reserved(reserved)| {
+        let before = reserved.get();
         if bytes > before {
             let more = (bytes - before).next_multiple_of(piece);
-            DRAWN.fetch_add(more, Ordering::Relaxed);
-            drawn.set(before + more);
+            RESERVED.fetch_add(more, Ordering::Relaxed);
+            reserved.set(before + more);
         } else if before - bytes >= 2 * piece {
             // Keep one spare chunk, so that usage near a chunk boundary does not reserve on every
             // change.
             let less = (before - bytes) / piece * piece - piece;
-            DRAWN.fetch_sub(less, Ordering::Relaxed);
-            drawn.set(before - less);
+            RESERVED.fetch_sub(less, Ordering::Relaxed);
+            reserved.set(before - less);
         }
     });
 }
@@ -148,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parts_add_up_and_are_given_back() {
+    fn shares_add_up_and_are_released() {
         let (mut one, mut other) = (Held::received(), Held::received());
         let mut apart = Held::connection();
         one.set(3);
@@ -163,9 +163,9 @@ mod tests {
     }
 
     #[test]
-    fn a_core_draws_in_pieces() {
+    fn a_core_reserves_in_chunks() {
         let piece = limits::HELD_PIECE_BYTES;
-        let drawn = || DRAWN_HERE.with(|drawn| drawn.0.get());
+        let reserved = || RESERVED_BY_CORE.with(|reserved| reserved.0.get());
         let mut held = Held::connection();
         for (bytes, expected) in [
             (1, piece),
@@ -178,7 +178,7 @@ mod tests {
             (2, piece),
         ] {
             held.set(bytes);
-            assert_eq!(drawn(), expected, "{bytes}");
+            assert_eq!(reserved(), expected, "{bytes}");
         }
     }
 

@@ -69,7 +69,7 @@ impl fmt::Debug for Memory {
 impl ConnectionInfo {
     /// Returns this connection's cached `T`, creating it on first use.
     pub fn remembered<T: 'static>(&self, make: impl FnOnce() -> T) -> Rc<T> {
-        let known = self.memory.0.borrow().iter().find_map(|kept| kept.clone().downcast().ok());
+        let known = self.memory.0.borrow().iter().find_map(|entry| entry.clone().downcast().ok());
         known.unwrap_or_else(|| {
             let made = Rc::new(make());
             self.memory.0.borrow_mut().push(made.clone());
@@ -151,7 +151,7 @@ impl Server {
                 .await
                 .ok_or(ConnectionError::Silent)??,
         };
-        let handler = move |request, info| guarded(handler(request, info));
+        let handler = move |request, info| catch_panic(handler(request, info));
         match protocol {
             Protocol::Http1 => Box::pin(self.serve_http1(stream, prefix, info, handler)).await,
             Protocol::Http2 => {
@@ -186,15 +186,15 @@ impl Server {
         let lines = RequestLines::new(between_bodies.clone());
         let (buffer, timer) = (self.buffer.clone(), self.timer.clone());
         let stream = HyperStream::new(stream, prefix, buffer, timer, lines);
-        let asked = Rc::new(Cell::new(false));
-        let has_asked = asked.clone();
+        let saw_request = Rc::new(Cell::new(false));
+        let has_seen_request = saw_request.clone();
         let takeover = info.takeover.clone();
         let service = service_fn(move |request: Request<Incoming>| {
-            asked.set(true);
+            saw_request.set(true);
             between_bodies.set(request.body().is_end_stream());
             let body = |body| RequestBody::Http1(body, between_bodies.clone());
-            let answer = handler(request.map(body), info.clone());
-            async move { Ok::<_, Infallible>(answer.await) }
+            let response = handler(request.map(body), info.clone());
+            async move { Ok::<_, Infallible>(response.await) }
         });
         let mut connection = self.http1().serve_connection(stream, service);
         let mut shutdown = pin!(self.shutdown.requested());
@@ -213,7 +213,7 @@ impl Server {
                 return Poll::Pending;
             }
             head = None;
-            if has_asked.get() {
+            if has_seen_request.get() {
                 return Poll::Pending;
             }
             Poll::Ready(Some(Err(ConnectionError::SlowHead)))
@@ -223,13 +223,13 @@ impl Server {
             Some(Ok(())) => {}
             None => {
                 Pin::new(&mut connection).graceful_shutdown();
-                return bounded(connection).await;
+                return finish_within_grace(connection).await;
             }
         }
         if let Some(next) = takeover.take() {
             let parts = connection.into_parts();
-            let going_on = next(parts.io.into_raw(parts.read_buf));
-            select(going_on, pin!(self.shutdown.requested())).await;
+            let upgraded = next(parts.io.into_raw(parts.read_buf));
+            select(upgraded, pin!(self.shutdown.requested())).await;
         }
         Ok(())
     }
@@ -250,21 +250,21 @@ impl Server {
 /// Turns a handler panic into a 500 for that request. State that is unsafe after a panic protects
 /// itself: the store aborts the process. Not an `async fn`, which would store the handler's future
 /// twice.
-fn guarded<F>(answer: F) -> impl Future<Output = Response<BoxedBody>>
+fn catch_panic<F>(response: F) -> impl Future<Output = Response<BoxedBody>>
 where
     F: Future<Output = Response<BoxedBody>>,
 {
-    AssertUnwindSafe(answer).catch_unwind().map(|answer| {
-        answer.unwrap_or_else(|_| {
-            let mut answer = Response::new(BoxedBody::full("internal server error\n"));
-            *answer.status_mut() = StatusCode::INTERNAL_SERVER_ERROR;
-            answer
+    AssertUnwindSafe(response).catch_unwind().map(|response| {
+        response.unwrap_or_else(|_| {
+            let mut response = Response::new(BoxedBody::full("internal server error\n"));
+            *response.status_mut() = StatusCode::INTERNAL_SERVER_ERROR;
+            response
         })
     })
 }
 
 /// Drives a draining connection for at most the shutdown grace period.
-async fn bounded<C>(connection: C) -> Result<(), ConnectionError>
+async fn finish_within_grace<C>(connection: C) -> Result<(), ConnectionError>
 where
     C: Future<Output = Result<(), hyper::Error>>,
 {
@@ -298,15 +298,15 @@ mod tests {
 
     #[test]
     fn a_panic_costs_one_request() {
-        let panics = guarded(async { panic!("on purpose") });
-        let answer = panics.now_or_never().expect("no waiting");
-        assert_eq!(answer.status(), StatusCode::INTERNAL_SERVER_ERROR);
-        let works = guarded(async { Response::new(BoxedBody::empty()) });
+        let panics = catch_panic(async { panic!("on purpose") });
+        let response = panics.now_or_never().expect("no waiting");
+        assert_eq!(response.status(), StatusCode::INTERNAL_SERVER_ERROR);
+        let works = catch_panic(async { Response::new(BoxedBody::empty()) });
         assert_eq!(works.now_or_never().expect("no waiting").status(), StatusCode::OK);
     }
 
     #[test]
-    fn the_preface_tells_http2_from_http1() {
+    fn the_preface_distinguishes_http2_from_http1() {
         for (sent, protocol) in [
             (&b"GET / HTTP/1.1\r\n\r\n"[..], Protocol::Http1),
             (b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", Protocol::Http2),

@@ -4,10 +4,10 @@
 //! connection's facts and returns a possibly streamed response. This layer knows neither etcd nor
 //! Kubernetes.
 
-pub mod bell;
 pub mod body;
 pub mod bounds;
 pub mod client;
+mod compat;
 pub mod grpc;
 pub mod held;
 pub mod http;
@@ -26,8 +26,9 @@ mod refuse;
 mod request_line;
 mod rt;
 pub mod tls;
+pub mod wake_flag;
 
-pub use body::{BoxError, BoxedBody, ConnectAnew, RequestBody};
+pub use body::{BoxError, BoxedBody, GoAway, RequestBody};
 pub use bounds::Bounds;
 pub use http::{ConnectionInfo, Server};
 

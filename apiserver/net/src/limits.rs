@@ -94,7 +94,7 @@ pub const TLS_HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 pub const SENT_MESSAGE_BYTES: usize = i32::MAX as usize;
 
 /// How often handshakes check for changed certificate files. Each check is a system call per file.
-pub const FILE_LOOK_MS: u64 = 1000;
+pub const FILE_CHECK_INTERVAL_MS: u64 = 1000;
 
 /// Files written this recently are reread, because some file systems have one-second timestamps
 /// that would hide a second change.

@@ -18,7 +18,7 @@ use mainstay_engine::runtime::{spawn_local, timer};
 use super::body::{BoxedBody, RequestBody};
 use super::http::{ConnectionInfo, Server};
 use super::limits;
-pub use super::refuse::Gate;
+pub use super::refuse::ConnectionLimiter;
 use super::refuse::refuse;
 use super::tls::Acceptor;
 use crate::listen_url::ListenAddress;
@@ -78,7 +78,7 @@ impl Drop for Open {
 pub async fn serve<H, F>(
     server: Server,
     listener: Listener,
-    gate: Arc<Gate>,
+    limiter: Arc<ConnectionLimiter>,
     acceptor: Option<Acceptor>,
     handler: H,
 ) where
@@ -86,7 +86,7 @@ pub async fn serve<H, F>(
     F: Future<Output = Response<BoxedBody>> + 'static,
 {
     let open = Rc::new(Cell::new(0));
-    accept(server, listener, gate, acceptor, handler, &open).await;
+    accept(server, listener, limiter, acceptor, handler, &open).await;
     drain(&open).await;
 }
 
@@ -94,7 +94,7 @@ pub async fn serve<H, F>(
 async fn accept<H, F>(
     server: Server,
     listener: Listener,
-    gate: Arc<Gate>,
+    limiter: Arc<ConnectionLimiter>,
     acceptor: Option<Acceptor>,
     handler: H,
     open: &Rc<Cell<usize>>,
@@ -113,8 +113,8 @@ async fn accept<H, F>(
         };
         match accepted {
             Ok(stream) => {
-                let Some(admitted) = gate.enter() else {
-                    gate.say(timer::monotonic_ms());
+                let Some(admitted) = limiter.enter() else {
+                    limiter.log_refusal(timer::monotonic_ms());
                     refuse(stream, acceptor.is_some(), &refusing, server.buffer());
                     continue;
                 };

@@ -15,25 +15,25 @@ pub enum LogLevel {
     Debug,
 }
 
-static LEAST: AtomicU8 = AtomicU8::new(LogLevel::Info as u8);
+static MINIMUM_LEVEL: AtomicU8 = AtomicU8::new(LogLevel::Info as u8);
 
 /// Sets the minimum severity that is logged.
 pub fn set_level(level: LogLevel) {
-    LEAST.store(level as u8, Ordering::Relaxed);
+    MINIMUM_LEVEL.store(level as u8, Ordering::Relaxed);
 }
 
 /// Writes one line.
 pub fn write(level: LogLevel, text: Arguments<'_>) {
-    if level as u8 <= LEAST.load(Ordering::Relaxed) {
+    if level as u8 <= MINIMUM_LEVEL.load(Ordering::Relaxed) {
         // A closed standard error loses the line but must not end the process.
         let _lost = std::io::Write::write_fmt(
             &mut std::io::stderr(),
-            format_args!("mainstay: {}: {text}\n", word(level)),
+            format_args!("mainstay: {}: {text}\n", level_name(level)),
         );
     }
 }
 
-fn word(level: LogLevel) -> &'static str {
+fn level_name(level: LogLevel) -> &'static str {
     match level {
         LogLevel::Error => "error",
         LogLevel::Warn => "warning",

@@ -26,7 +26,7 @@ impl Default for Pace {
 
 impl Pace {
     /// Records received bytes.
-    pub(super) fn came(&mut self, bytes: usize) {
+    pub(super) fn record(&mut self, bytes: usize) {
         self.bytes += bytes;
     }
 
@@ -71,10 +71,10 @@ mod tests {
     }
 
     #[test]
-    fn who_brings_too_little_in_a_window_is_too_slow() {
+    fn too_few_bytes_in_a_window_is_too_slow() {
         let mut context = Context::from_waker(std::task::Waker::noop());
         let enough = limits::BODY_PACE_BYTES;
-        for (came, expected) in [
+        for (record, expected) in [
             (&[enough][..], false),
             (&[enough, enough], false),
             (&[enough, enough - 1], true),
@@ -82,13 +82,13 @@ mod tests {
         ] {
             let mut pace = Pace { sleep, ..Pace::default() };
             let mut too_slow = pace.is_too_slow(&mut context);
-            for &bytes in came {
+            for &bytes in record {
                 assert!(!too_slow);
-                pace.came(bytes);
+                pace.record(bytes);
                 PASSED.set(1);
                 too_slow = pace.is_too_slow(&mut context);
             }
-            assert_eq!(too_slow, expected, "{came:?}");
+            assert_eq!(too_slow, expected, "{record:?}");
         }
     }
 }

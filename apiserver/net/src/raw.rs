@@ -80,18 +80,18 @@ async fn copy(
 }
 
 /// A stream preceded by bytes that were already read from it.
-pub(super) struct Begun<S> {
+pub(super) struct Prefixed<S> {
     first: Bytes,
     stream: S,
 }
 
-impl<S> Begun<S> {
-    pub(super) fn new(first: Bytes, stream: S) -> Begun<S> {
-        Begun { first, stream }
+impl<S> Prefixed<S> {
+    pub(super) fn new(first: Bytes, stream: S) -> Prefixed<S> {
+        Prefixed { first, stream }
     }
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Begun<S> {
+impl<S: AsyncRead + Unpin> AsyncRead for Prefixed<S> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -106,7 +106,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for Begun<S> {
     }
 }
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for Begun<S> {
+impl<S: AsyncWrite + Unpin> AsyncWrite for Prefixed<S> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,

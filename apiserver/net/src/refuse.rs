@@ -20,16 +20,16 @@ use crate::log::LogLevel;
 
 /// Counts the connections of one listener across all cores.
 #[derive(Debug)]
-pub struct Gate {
+pub struct ConnectionLimiter {
     most: usize,
     open: AtomicUsize,
     refused: AtomicU64,
     /// When a refusal was last logged.
-    said_ms: AtomicU64,
+    logged_ms: AtomicU64,
 }
 
 /// An admitted connection, counted until dropped.
-pub(super) struct Admitted(Arc<Gate>);
+pub(super) struct Admitted(Arc<ConnectionLimiter>);
 
 impl Drop for Admitted {
     fn drop(&mut self) {
@@ -37,33 +37,33 @@ impl Drop for Admitted {
     }
 }
 
-impl Gate {
+impl ConnectionLimiter {
     /// Creates a limiter for `most` concurrent connections.
-    pub fn new(most: usize) -> Arc<Gate> {
+    pub fn new(most: usize) -> Arc<ConnectionLimiter> {
         let never = u64::MAX;
-        Arc::new(Gate {
+        Arc::new(ConnectionLimiter {
             most,
             open: AtomicUsize::new(0),
             refused: AtomicU64::new(0),
-            said_ms: AtomicU64::new(never),
+            logged_ms: AtomicU64::new(never),
         })
     }
 
     /// Admits a connection; `None` if the limit or the memory budget is reached.
-    pub(super) fn enter(self: &Arc<Gate>) -> Option<Admitted> {
+    pub(super) fn enter(self: &Arc<ConnectionLimiter>) -> Option<Admitted> {
         let open = self.open.fetch_add(1, Ordering::Relaxed);
         let admitted = Admitted(self.clone());
         (open < self.most && held::pressure() != Pressure::Over).then_some(admitted)
     }
 
     /// Counts a refusal and logs it, rate-limited.
-    pub(super) fn say(&self, now_ms: u64) {
+    pub(super) fn log_refusal(&self, now_ms: u64) {
         let refused = self.refused.fetch_add(1, Ordering::Relaxed) + 1;
-        let said_ms = self.said_ms.load(Ordering::Relaxed);
+        let logged_ms = self.logged_ms.load(Ordering::Relaxed);
         let is_due =
-            said_ms == u64::MAX || now_ms.saturating_sub(said_ms) >= limits::REFUSAL_LOG_MS;
+            logged_ms == u64::MAX || now_ms.saturating_sub(logged_ms) >= limits::REFUSAL_LOG_MS;
         let swap = |_| {
-            self.said_ms.compare_exchange(said_ms, now_ms, Ordering::Relaxed, Ordering::Relaxed)
+            self.logged_ms.compare_exchange(logged_ms, now_ms, Ordering::Relaxed, Ordering::Relaxed)
         };
         if is_due && swap(()).is_ok() {
             let (open, most) = (self.open.load(Ordering::Relaxed), self.most);
@@ -91,27 +91,27 @@ where
     busy.set(busy.get() + 1);
     let (busy, buffer) = (busy.clone(), buffer.clone());
     spawn_local(async move {
-        let told = tell(stream, &buffer);
-        let _gone_or_slow = timer::timeout(limits::REFUSAL_TIMEOUT, told).await;
+        let refusal = send_refusal(stream, &buffer);
+        let _gone_or_slow = timer::timeout(limits::REFUSAL_TIMEOUT, refusal).await;
         busy.set(busy.get() - 1);
     });
 }
 
-async fn tell<S>(mut stream: S, buffer: &ReadBuffer) -> io::Result<()>
+async fn send_refusal<S>(mut stream: S, buffer: &ReadBuffer) -> io::Result<()>
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
     let (protocol, _) = http::detect(&mut stream).await?;
-    let mut words = BytesMut::new();
+    let mut message = BytesMut::new();
     match protocol {
-        Protocol::Http1 => words.extend_from_slice(
+        Protocol::Http1 => message.extend_from_slice(
             b"HTTP/1.1 503 Service Unavailable\r\ncontent-type: text/plain\r\n\
               content-length: 21\r\nretry-after: 1\r\nconnection: close\r\n\r\n\
               too many connections\n",
         ),
-        Protocol::Http2 => too_many_connections(&mut words),
+        Protocol::Http2 => too_many_connections(&mut message),
     }
-    stream.write_all(&words).await?;
+    stream.write_all(&message).await?;
     stream.flush().await?;
     stream.close().await?;
     driver::linger(&mut stream, Box::pin(timer::sleep(limits::LINGER)), buffer).await;
@@ -123,23 +123,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn so_many_are_let_in_at_a_time() {
-        let gate = Gate::new(2);
-        let first = gate.enter().expect("room");
-        let _second = gate.enter().expect("room");
-        assert!(gate.enter().is_none());
-        assert!(gate.enter().is_none(), "who is refused takes no room");
+    fn concurrent_connections_are_limited() {
+        let limiter = ConnectionLimiter::new(2);
+        let first = limiter.enter().expect("room");
+        let _second = limiter.enter().expect("room");
+        assert!(limiter.enter().is_none());
+        assert!(limiter.enter().is_none(), "who is refused takes no room");
         drop(first);
-        assert!(gate.enter().is_some());
+        assert!(limiter.enter().is_some());
     }
 
     #[test]
-    fn the_log_hears_of_it_now_and_then() {
-        let gate = Gate::new(0);
-        for (now_ms, said_ms) in [(5, 5), (6, 5), (5 + limits::REFUSAL_LOG_MS, 10_005)] {
-            gate.say(now_ms);
-            assert_eq!(gate.said_ms.load(Ordering::Relaxed), said_ms);
+    fn refusals_are_logged_at_intervals() {
+        let limiter = ConnectionLimiter::new(0);
+        for (now_ms, logged_ms) in [(5, 5), (6, 5), (5 + limits::REFUSAL_LOG_MS, 10_005)] {
+            limiter.log_refusal(now_ms);
+            assert_eq!(limiter.logged_ms.load(Ordering::Relaxed), logged_ms);
         }
-        assert_eq!(gate.refused.load(Ordering::Relaxed), 3);
+        assert_eq!(limiter.refused.load(Ordering::Relaxed), 3);
     }
 }

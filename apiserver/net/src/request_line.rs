@@ -43,16 +43,16 @@ impl RequestLines {
     }
 
     /// The chunk with its request line encoded; `None` if it needs no change.
-    pub(super) fn mend(&mut self, chunk: &[u8]) -> Option<Bytes> {
+    pub(super) fn rewrite(&mut self, chunk: &[u8]) -> Option<Bytes> {
         if !(self.inside || self.between_bodies.get() && begins_request(chunk)) {
             return None;
         }
         let end = chunk.iter().position(|byte| *byte == b'\n');
         self.inside = end.is_none();
         let (line, rest) = chunk.split_at(end.unwrap_or(chunk.len()));
-        let mut mended = encode_raw(line)?;
-        mended.extend_from_slice(rest);
-        Some(mended.into())
+        let mut rewritten = encode_raw(line)?;
+        rewritten.extend_from_slice(rest);
+        Some(rewritten.into())
     }
 }
 
@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_request_lines_are_mended() {
+    fn only_request_lines_are_rewritten() {
         for (chunks, is_between, expected) in [
             (
                 &["GET /a?b>1 HTTP/1.1\r\nX: >\r\n\r\n"][..],
@@ -84,11 +84,13 @@ mod tests {
             (&["", "GET /\r\n"], true, "GET /\r\n"),
         ] {
             let mut lines = RequestLines::new(Rc::new(Cell::new(is_between)));
-            let mended: Vec<u8> = chunks
+            let rewritten: Vec<u8> = chunks
                 .iter()
-                .flat_map(|chunk| lines.mend(chunk.as_bytes()).unwrap_or_else(|| (*chunk).into()))
+                .flat_map(|chunk| {
+                    lines.rewrite(chunk.as_bytes()).unwrap_or_else(|| (*chunk).into())
+                })
                 .collect();
-            assert_eq!(String::from_utf8(mended).unwrap(), expected);
+            assert_eq!(String::from_utf8(rewritten).unwrap(), expected);
         }
     }
 }

@@ -15,7 +15,7 @@ use futures_util::io::{AsyncRead, AsyncWrite};
 use mainstay_engine::runtime::{spawn_local, timer};
 
 use super::limits;
-use super::raw::{Begun, Duplex, RawStream};
+use super::raw::{Duplex, Prefixed, RawStream};
 use super::request_line::RequestLines;
 
 /// The read buffer shared by a core's connections.
@@ -44,7 +44,7 @@ impl<S> HyperStream<S> {
         timer: CoreTimer,
         mut lines: RequestLines,
     ) -> HyperStream<S> {
-        let prefix = lines.mend(&prefix).unwrap_or(prefix);
+        let prefix = lines.rewrite(&prefix).unwrap_or(prefix);
         HyperStream { stream, prefix, buffer, timer, stalled: None, lines }
     }
 
@@ -58,7 +58,7 @@ impl<S> HyperStream<S> {
             if self.prefix.is_empty() { read } else { [read, self.prefix].concat().into() };
         match unread.is_empty() {
             true => Box::new(self.stream),
-            false => Box::new(Begun::new(unread, self.stream)),
+            false => Box::new(Prefixed::new(unread, self.stream)),
         }
     }
 }
@@ -82,10 +82,10 @@ impl<S: AsyncRead + Unpin> hyper::rt::Read for HyperStream<S> {
         let length = buffer.len().min(into.remaining());
         match Pin::new(&mut this.stream).poll_read(context, &mut buffer[..length]) {
             Poll::Ready(Ok(read)) => {
-                if let Some(mut mended) = this.lines.mend(&buffer[..read]) {
-                    let first = mended.split_to(mended.len().min(into.remaining()));
+                if let Some(mut rewritten) = this.lines.rewrite(&buffer[..read]) {
+                    let first = rewritten.split_to(rewritten.len().min(into.remaining()));
                     into.put_slice(&first);
-                    this.prefix = mended;
+                    this.prefix = rewritten;
                 } else {
                     into.put_slice(&buffer[..read]);
                 }

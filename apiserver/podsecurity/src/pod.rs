@@ -39,8 +39,8 @@ impl<'a> Pod<'a> {
     }
 
     /// The names of the containers that satisfy a predicate.
-    pub(crate) fn containers_that(self, is_so: impl Fn(Container<'a>) -> bool) -> Vec<&'a str> {
-        self.containers().filter(|one| is_so(*one)).map(|one| one.name()).collect()
+    pub(crate) fn containers_that(self, predicate: impl Fn(Container<'a>) -> bool) -> Vec<&'a str> {
+        self.containers().filter(|one| predicate(*one)).map(|one| one.name()).collect()
     }
 
     pub(crate) fn volumes(self) -> impl Iterator<Item = &'a Map> {
@@ -52,7 +52,7 @@ impl<'a> Pod<'a> {
     }
 
     /// Whether the pod runs in a user namespace, where its root is unprivileged on the node.
-    pub(crate) fn has_own_users(self) -> bool {
+    pub(crate) fn has_user_namespace(self) -> bool {
         self.spec["hostUsers"] == false
     }
 }

@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn who_labels_an_exempt_namespace_is_told() {
+    fn labelling_an_exempt_namespace_warns() {
         let labels = json!({"pod-security.kubernetes.io/enforce": "baseline"});
         let labels = labels.as_object();
         let (policy, _) = Policy::of_labels(labels, Policy::default());

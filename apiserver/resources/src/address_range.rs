@@ -11,7 +11,7 @@ pub struct AddressRange {
 }
 
 /// The most addresses of one range that can be indexed.
-const MOST: u64 = 1 << 62;
+const MAX_USABLE: u64 = 1 << 62;
 
 /// The text is not a usable CIDR range.
 #[derive(Debug, thiserror::Error)]
@@ -47,8 +47,8 @@ impl AddressRange {
         if !(8..=all_bits - 2).contains(&prefix_bits) {
             return Err(error());
         }
-        let of_host = (1u128 << (all_bits - prefix_bits)) - 1;
-        Ok(AddressRange { is_v6, network: number(address) & !of_host, prefix_bits })
+        let host_mask = (1u128 << (all_bits - prefix_bits)) - 1;
+        Ok(AddressRange { is_v6, network: number(address) & !host_mask, prefix_bits })
     }
 
     fn as_address(self, number: u128) -> IpAddr {
@@ -73,7 +73,7 @@ impl AddressRange {
         let all_bits = if self.is_v6 { 128 } else { 32 };
         let all = 1u128 << (all_bits - self.prefix_bits);
         let usable = if self.is_v6 { all - 1 } else { all - 2 };
-        u64::try_from(usable).map_or(MOST, |usable| usable.min(MOST))
+        u64::try_from(usable).map_or(MAX_USABLE, |usable| usable.min(MAX_USABLE))
     }
 
     /// The allocatable address with this zero-based index.
@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ranges_know_their_addresses() {
+    fn range_bounds_and_membership() {
         for (text, usable, first, last, outside) in [
             ("10.0.0.0/24", 254, "10.0.0.1", "10.0.0.254", "10.0.0.255"),
             ("10.0.0.77/30", 2, "10.0.0.77", "10.0.0.78", "10.0.0.76"),
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn ranges_lie_in_each_other() {
+    fn range_containment() {
         let range = |text| AddressRange::parse(text).unwrap();
         for (one, other, expected) in [
             ("10.0.0.0/16", "10.0.0.0/24", true),
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_has_one_range_of_a_family() {
+    fn at_most_one_range_per_family() {
         let families = |text| ServiceRanges::parse(text).map(ServiceRanges::families).ok();
         assert_eq!(families("10.0.0.0/24"), Some(vec!["IPv4"]));
         assert_eq!(families("fd00::/112,10.0.0.0/24"), Some(vec!["IPv6", "IPv4"]));

@@ -4,7 +4,7 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use super::rules::annotations::APP_ARMOR;
+use super::validation::annotations::APP_ARMOR;
 
 /// Sets the profile of each container that has an annotation and no field, unless the pod-level
 /// profile is the same. Returns deprecation warnings.

@@ -29,13 +29,13 @@ pub(super) fn strategy(plural: &str) -> Strategy {
         "replicasets" => Strategy { defaults: default_replica_set, ..workload },
         "statefulsets" => Strategy {
             defaults: default_stateful_set,
-            prepare_create: |object| drop_most_unavailable(object, &Object::new()),
-            prepare_update: drop_most_unavailable,
+            prepare_create: |object| drop_max_unavailable(object, &Object::new()),
+            prepare_update: drop_max_unavailable,
             ..workload
         },
         "daemonsets" => Strategy {
             defaults: default_daemon_set,
-            prepare_update: keep_template_count,
+            prepare_update: update_template_generation,
             ..workload
         },
         _ => Strategy::default(),
@@ -46,7 +46,7 @@ const TEMPLATE: [&str; 2] = ["spec", "template"];
 
 /// Drops `maxUnavailable`, which is behind the MaxUnavailableStatefulSet gate, unless it is already
 /// in use.
-fn drop_most_unavailable(new: &mut Object, old: &Object) {
+fn drop_max_unavailable(new: &mut Object, old: &Object) {
     let path = ["spec", "updateStrategy", "rollingUpdate", "maxUnavailable"];
     if !disabled::in_use(old, &path)
         && let Some(Value::Object(strategy)) =
@@ -131,7 +131,7 @@ fn default_daemon_set(object: &mut Object) {
 const TEMPLATE_GENERATION: &str = "deprecated.daemonset.template.generation";
 
 /// Increments the template generation annotation when the template changes.
-fn keep_template_count(new: &mut Object, old: &Object) {
+fn update_template_generation(new: &mut Object, old: &Object) {
     disabled::drop_from_template(new, &TEMPLATE);
     let path = ["metadata", "annotations", TEMPLATE_GENERATION];
     let before: i64 = object::text_at(old, &path).parse().unwrap_or(1);

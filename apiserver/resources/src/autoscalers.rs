@@ -3,7 +3,7 @@
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::Object;
-use mainstay_machinery::{object, shown};
+use mainstay_machinery::{go_format, object};
 
 use super::convert::canonicalize;
 
@@ -15,22 +15,22 @@ const BEHAVIOR: &str = "autoscaling.alpha.kubernetes.io/behavior";
 pub const CARRIED: [&str; 4] = [METRICS, CURRENT_METRICS, CONDITIONS, BEHAVIOR];
 const PERCENTAGE: &str = "targetCPUUtilizationPercentage";
 const CURRENT_PERCENTAGE: &str = "currentCPUUtilizationPercentage";
-const USUAL_PERCENTAGE: i64 = 80;
+const DEFAULT_PERCENTAGE: i64 = 80;
 
 /// Sets the defaults of either version.
 pub(super) fn default(autoscaler: &mut Object) {
     object::default(object::map_mut(autoscaler, "spec"), "minReplicas", 1);
     if object::text(autoscaler, "apiVersion") == "autoscaling/v1" {
-        let others = carried(autoscaler, METRICS, "[]autoscaling.v1.MetricSpec");
+        let others = read_annotation(autoscaler, METRICS, "[]autoscaling.v1.MetricSpec");
         if others.as_array().is_none_or(Vec::is_empty) {
-            object::default(object::map_mut(autoscaler, "spec"), PERCENTAGE, USUAL_PERCENTAGE);
+            object::default(object::map_mut(autoscaler, "spec"), PERCENTAGE, DEFAULT_PERCENTAGE);
         }
         return;
     }
-    drop_carried(autoscaler);
+    drop_round_trip_annotations(autoscaler);
     let spec = object::map_mut(autoscaler, "spec");
     if object::list(spec, "metrics").is_empty() {
-        spec.insert("metrics", json!([processor_time(&json!(USUAL_PERCENTAGE))]));
+        spec.insert("metrics", json!([cpu_metric(&json!(DEFAULT_PERCENTAGE))]));
     }
     if let Some(Value::Object(behavior)) = spec.get_mut("behavior") {
         let percent = json!({"type": "Percent", "value": 100, "periodSeconds": 15});
@@ -48,7 +48,7 @@ fn default_scaling(rules: &mut Object, policies: Value) {
 }
 
 /// The CPU utilization metric, the only one that `v1` has a field for.
-fn processor_time(percentage: &Value) -> Value {
+fn cpu_metric(percentage: &Value) -> Value {
     let target = json!({"type": "Utilization", "averageUtilization": percentage});
     json!({"type": "Resource", "resource": {"name": "cpu", "target": target}})
 }
@@ -63,7 +63,7 @@ fn percentage<'a>(metric: &'a Value, of: &str) -> Option<&'a Value> {
 
 /// From `autoscaling/v2` to `autoscaling/v1`.
 pub(super) fn to_v1(autoscaler: &mut Object) {
-    drop_carried(autoscaler);
+    drop_round_trip_annotations(autoscaler);
     let spec = object::map_mut(autoscaler, "spec");
     let behavior = spec.remove("behavior").unwrap_or_default();
     let metrics = into_list(spec.remove("metrics"));
@@ -88,7 +88,7 @@ pub(super) fn to_v1(autoscaler: &mut Object) {
     ] {
         if value.is_object() || !object_list(&value).is_empty() {
             let annotations = object::map_mut(object::metadata_mut(autoscaler), "annotations");
-            annotations.insert(name, shown::text(kind, &value).into());
+            annotations.insert(name, go_format::text(kind, &value).into());
         }
     }
     canonicalize(autoscaler, "autoscaling", "v1");
@@ -96,18 +96,19 @@ pub(super) fn to_v1(autoscaler: &mut Object) {
 
 /// From `autoscaling/v1` to `autoscaling/v2`.
 pub fn to_v2(autoscaler: &mut Object) {
-    let mut metrics = into_list(Some(carried(autoscaler, METRICS, "[]autoscaling.v1.MetricSpec")));
-    metrics.iter_mut().for_each(name_target);
-    let current = carried(autoscaler, CURRENT_METRICS, "[]autoscaling.v1.MetricStatus");
-    let conditions = carried(autoscaler, CONDITIONS, "[]autoscaling.v1.Condition");
-    let behavior = carried(autoscaler, BEHAVIOR, "?autoscaling.Behavior");
-    drop_carried(autoscaler);
+    let mut metrics =
+        into_list(Some(read_annotation(autoscaler, METRICS, "[]autoscaling.v1.MetricSpec")));
+    metrics.iter_mut().for_each(infer_target_type);
+    let current = read_annotation(autoscaler, CURRENT_METRICS, "[]autoscaling.v1.MetricStatus");
+    let conditions = read_annotation(autoscaler, CONDITIONS, "[]autoscaling.v1.Condition");
+    let behavior = read_annotation(autoscaler, BEHAVIOR, "?autoscaling.Behavior");
+    drop_round_trip_annotations(autoscaler);
     let spec = object::map_mut(autoscaler, "spec");
     if let Some(percentage) = spec.remove(PERCENTAGE).filter(|value| !value.is_null()) {
-        metrics.push(processor_time(&percentage));
+        metrics.push(cpu_metric(&percentage));
     }
     if metrics.is_empty() {
-        metrics.push(processor_time(&json!(USUAL_PERCENTAGE)));
+        metrics.push(cpu_metric(&json!(DEFAULT_PERCENTAGE)));
     }
     spec.insert("metrics", metrics.into());
     if behavior.as_object().is_some_and(|behavior| !behavior.is_empty()) {
@@ -129,7 +130,7 @@ pub fn to_v2(autoscaler: &mut Object) {
 }
 
 /// Decodes a round-trip annotation. Returns null if it is absent or invalid.
-fn carried(autoscaler: &Object, name: &str, kind: &'static str) -> Value {
+fn read_annotation(autoscaler: &Object, name: &str, kind: &'static str) -> Value {
     let text = object::text_at(autoscaler, &["metadata", "annotations", name]);
     let value: Value = serde_json::from_str(text).unwrap_or_default();
     let is_list = kind.starts_with("[]");
@@ -138,10 +139,10 @@ fn carried(autoscaler: &Object, name: &str, kind: &'static str) -> Value {
         Value::Object(_) => !is_list,
         _ => false,
     };
-    if fits { shown::read(kind, &value) } else { Value::Null }
+    if fits { go_format::read(kind, &value) } else { Value::Null }
 }
 
-fn drop_carried(autoscaler: &mut Object) {
+fn drop_round_trip_annotations(autoscaler: &mut Object) {
     let metadata = object::metadata_mut(autoscaler);
     let Some(Value::Object(annotations)) = metadata.get_mut("annotations") else { return };
     CARRIED.iter().for_each(|name| drop(annotations.remove(name)));
@@ -151,7 +152,7 @@ fn drop_carried(autoscaler: &mut Object) {
 }
 
 /// Infers the type of a target from the fields that are set, because `v1` does not record it.
-fn name_target(metric: &mut Value) {
+fn infer_target_type(metric: &mut Value) {
     for field in ["object", "pods", "resource", "containerResource", "external"] {
         let Some(Value::Object(target)) =
             metric.get_mut(field).and_then(|one| one.get_mut("target"))
@@ -193,7 +194,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_is_lost_on_the_way_to_the_older_version_and_back() {
+    fn v2_round_trips_through_v1() {
         let metric = |kind: &str, field: &str, source: Value| json!({"type": kind, field: source});
         let average = json!({"type": "AverageValue", "averageValue": "10"});
         let reference = json!({"kind": "Deployment", "name": "d", "apiVersion": "apps/v1"});
@@ -208,7 +209,7 @@ mod tests {
                         "metric": {"name": "r"}, "target": {"type": "Value", "value": "5"},
                     })),
                     metric("External", "external", json!({"metric": {"name": "e"}, "target": average})),
-                    processor_time(&json!(70)),
+                    cpu_metric(&json!(70)),
                 ],
                 "behavior": {"scaleUp": {"selectPolicy": "Max", "policies": [
                     {"type": "Pods", "value": 4, "periodSeconds": 15}]}},
@@ -238,12 +239,12 @@ mod tests {
     }
 
     #[test]
-    fn annotations_that_can_not_be_read_are_passed_over() {
+    fn invalid_annotations_are_ignored() {
         for text in ["", "x", "[1]", "{}", "[[[["] {
             let mut old =
                 into_object(json!({"metadata": {"annotations": {METRICS: text}}, "spec": {}}));
             to_v2(&mut old);
-            assert_eq!(old["spec"]["metrics"], json!([processor_time(&json!(80))]), "{text}");
+            assert_eq!(old["spec"]["metrics"], json!([cpu_metric(&json!(80))]), "{text}");
         }
     }
 }

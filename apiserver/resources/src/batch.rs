@@ -8,25 +8,25 @@ use super::pods::default_pod_template;
 use super::{Strategy, disabled};
 
 pub(super) fn strategy(plural: &str) -> Strategy {
-    let usual = Strategy { generation: true, ..Strategy::default() };
+    let base = Strategy { generation: true, ..Strategy::default() };
     match plural {
         "jobs" => Strategy {
             defaults: default_job,
             prepare_create: |job| {
-                select_own_pods(job);
+                generate_selector(job);
                 disabled::drop_from_template(job, &JOB_TEMPLATE);
             },
             prepare_update: |new, _| disabled::drop_from_template(new, &JOB_TEMPLATE),
             orphans_by_default: true,
-            ..usual
+            ..base
         },
         "cronjobs" => Strategy {
             defaults: default_cron_job,
             prepare_create: |cron_job| disabled::drop_from_template(cron_job, &CRON_JOB_TEMPLATE),
             prepare_update: |new, _| disabled::drop_from_template(new, &CRON_JOB_TEMPLATE),
-            ..usual
+            ..base
         },
-        _ => usual,
+        _ => base,
     }
 }
 
@@ -70,7 +70,7 @@ fn default_failure_policy(spec: &mut Object) {
 }
 
 /// Generates the selector and the pod labels from the Job's UID, unless `manualSelector` is set.
-fn select_own_pods(job: &mut Object) {
+fn generate_selector(job: &mut Object) {
     let uid = object::uid(job).to_owned();
     let name = object::name(job).to_owned();
     let spec = object::map_mut(job, "spec");
@@ -114,7 +114,7 @@ mod tests {
     fn a_job_selects_its_own_pods() {
         let mut job = into_object(json!({"metadata": {"name": "j", "uid": "u"}, "spec": {}}));
         default_job(&mut job);
-        select_own_pods(&mut job);
+        generate_selector(&mut job);
         let labels = &job["spec"]["template"]["metadata"]["labels"];
         assert_eq!(labels["batch.kubernetes.io/job-name"], "j");
         assert_eq!(

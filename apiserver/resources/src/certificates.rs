@@ -7,20 +7,20 @@ use mainstay_machinery::schema::Resource;
 use mainstay_machinery::status::FieldError;
 
 /// The conditions set through `/approval`. All others are set through `/status`.
-const OF_APPROVAL: [&str; 2] = ["Approved", "Denied"];
+const APPROVAL_CONDITIONS: [&str; 2] = ["Approved", "Denied"];
 
 /// Whether the resource is `certificatesigningrequests`.
 pub fn are_of(resource: &Resource) -> bool {
     resource.group == "certificates.k8s.io" && resource.plural == "certificatesigningrequests"
 }
 
-fn is_of_approval(condition: &Value) -> bool {
-    condition["type"].as_str().is_some_and(|kind| OF_APPROVAL.contains(&kind))
+fn is_approval_condition(condition: &Value) -> bool {
+    condition["type"].as_str().is_some_and(|kind| APPROVAL_CONDITIONS.contains(&kind))
 }
 
 /// Prepares an update through `/approval`, which changes only the approval conditions.
 pub fn approve(new: &mut Object, old: &Object, now: &str) {
-    merge_conditions(new, old, now, is_of_approval);
+    merge_conditions(new, old, now, is_approval_condition);
     let mut status = object::map(old, "status").cloned().unwrap_or_default();
     let own = object::map(new, "status").cloned().unwrap_or_default();
     object::copy_field(&own, &mut status, "conditions");
@@ -31,7 +31,7 @@ pub fn approve(new: &mut Object, old: &Object, now: &str) {
 
 /// Prepares an update through `/status`, which preserves the approval conditions.
 pub fn set_status(new: &mut Object, old: &Object, now: &str) {
-    merge_conditions(new, old, now, |condition| !is_of_approval(condition));
+    merge_conditions(new, old, now, |condition| !is_approval_condition(condition));
 }
 
 /// Takes the conditions that may change from the new object and the others from the old one, and
@@ -71,11 +71,11 @@ pub fn check(object: &Object) -> Vec<FieldError> {
     for (index, condition) in conditions.iter().enumerate() {
         let text = |name: &str| condition[name].as_str().unwrap_or("");
         let field = |name: &str| format!("status.conditions[{index}].{name}");
-        let is_settled = matches!(text("type"), "Approved" | "Denied" | "Failed");
+        let is_final = matches!(text("type"), "Approved" | "Denied" | "Failed");
         if text("type").is_empty() {
             errors.push(FieldError::required(field("type"), ""));
         }
-        if is_settled && text("status") != "True" {
+        if is_final && text("status") != "True" {
             errors.push(FieldError::not_supported(field("status"), text("status"), &["True"]));
         }
         let other = match text("type") {
@@ -84,8 +84,8 @@ pub fn check(object: &Object) -> Vec<FieldError> {
             _ => continue,
         };
         if conditions[..index].iter().any(|condition| condition["type"] == other) {
-            let why = "Approved and Denied conditions are mutually exclusive";
-            errors.push(FieldError::invalid(field("type"), text("type"), why));
+            let detail = "Approved and Denied conditions are mutually exclusive";
+            errors.push(FieldError::invalid(field("type"), text("type"), detail));
         }
     }
     errors
@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn approvals_have_a_door_of_their_own() {
+    fn approval_conditions_change_only_through_approval() {
         let old =
             into_object(json!({"status": {"conditions": [{"type": "Failed", "status": "True"}]}}));
         let wanted = json!({"status": {"certificate": "x", "conditions": [

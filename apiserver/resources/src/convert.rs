@@ -6,7 +6,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::{GroupVersionKind, Schema};
 
 use super::autoscalers;
-use super::previews::older_devices;
+use super::prerelease::older_devices;
 
 /// Converts an object from one API version to another.
 pub fn convert(object: &mut Object, from: &str, to: &str) {
@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn events_keep_their_facts() {
+    fn events_round_trip() {
         let core = into_object(json!({
             "apiVersion": "v1", "kind": "Event", "metadata": {"name": "e"},
             "involvedObject": {"kind": "Pod"}, "message": "m", "reason": "r",

@@ -10,22 +10,22 @@ use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{names, object};
 
 use super::pods::default_pod_template;
-use super::{Strategy, amounts, disabled, storage};
+use super::{Strategy, disabled, quantities, storage};
 
 pub(super) fn strategy(plural: &str) -> Strategy {
-    let usual = Strategy::default();
+    let base = Strategy::default();
     match plural {
         "configmaps" => Strategy {
             validate: validate_config_map,
             validate_update: validate_config_map_update,
             renewed: &[["data", "*"]],
-            ..usual
+            ..base
         },
         "secrets" => Strategy {
             defaults: default_secret,
             validate: validate_secret,
             validate_update: validate_secret_update,
-            ..usual
+            ..base
         },
         "namespaces" => Strategy {
             defaults: |namespace| {
@@ -35,7 +35,7 @@ pub(super) fn strategy(plural: &str) -> Strategy {
             prepare_create: prepare_namespace,
             prepare_update: keep_namespace_finalizers,
             name_rule: names::dns_label,
-            ..usual
+            ..base
         },
         "nodes" => Strategy {
             defaults: default_node,
@@ -48,26 +48,26 @@ pub(super) fn strategy(plural: &str) -> Strategy {
             },
             keeps_status_on_create: true,
             renewed_conditions: &["lastHeartbeatTime", "lastTransitionTime"],
-            ..usual
+            ..base
         },
         "serviceaccounts" => Strategy {
             prepare_create: name_secrets_only,
             prepare_update: |new, _| name_secrets_only(new),
             returns_deleted: true,
-            ..usual
+            ..base
         },
         "events" => Strategy {
             create_on_update: true,
             expires: true,
             repeated: &["count", "lastTimestamp"],
-            ..usual
+            ..base
         },
-        "endpoints" => Strategy { defaults: default_endpoints, create_on_update: true, ..usual },
+        "endpoints" => Strategy { defaults: default_endpoints, create_on_update: true, ..base },
         "limitranges" => Strategy {
             defaults: default_limit_range,
             prepare_create: name_limit_range,
             create_on_update: true,
-            ..usual
+            ..base
         },
         "podtemplates" => Strategy {
             defaults: |object| default_pod_template(object::map_mut(object, "template")),
@@ -76,7 +76,7 @@ pub(super) fn strategy(plural: &str) -> Strategy {
             create_on_update: true,
             generation: true,
             returns_deleted: true,
-            ..usual
+            ..base
         },
         "replicationcontrollers" => Strategy {
             defaults: default_replication_controller,
@@ -84,18 +84,18 @@ pub(super) fn strategy(plural: &str) -> Strategy {
             prepare_update: |new, _| disabled::drop_from_template(new, &["spec", "template"]),
             generation: true,
             orphans_by_default: true,
-            ..usual
+            ..base
         },
         "persistentvolumeclaims" | "persistentvolumes" => storage::core_strategy(plural),
         "resourcequotas" => Strategy {
             defaults: |quota| {
-                amounts::round_all(quota, "spec", &["hard"]);
-                amounts::round_all(quota, "status", &["hard", "used"]);
+                quantities::round_all(quota, "spec", &["hard"]);
+                quantities::round_all(quota, "status", &["hard", "used"]);
             },
             returns_deleted: true,
-            ..usual
+            ..base
         },
-        _ => usual,
+        _ => base,
     }
 }
 
@@ -115,8 +115,8 @@ fn decoded_bytes(map: Option<&Object>) -> usize {
 fn validate_keys(map: Option<&Object>, field: &str) -> Vec<FieldError> {
     let mut errors = Vec::new();
     for (key, _) in map.into_iter().flatten() {
-        for why in names::config_key(key) {
-            errors.push(FieldError::invalid(format!("{field}[{key}]"), key.as_str(), why));
+        for detail in names::config_key(key) {
+            errors.push(FieldError::invalid(format!("{field}[{key}]"), key.as_str(), detail));
         }
     }
     errors
@@ -127,8 +127,8 @@ fn validate_config_map(object: &Object) -> Vec<FieldError> {
     let mut errors = validate_keys(data, "data");
     for (key, _) in data.into_iter().flatten() {
         if binary.is_some_and(|binary| binary.contains_key(key)) {
-            let why = "duplicate of key present in binaryData";
-            errors.push(FieldError::invalid(format!("data[{key}]"), key.as_str(), why));
+            let detail = "duplicate of key present in binaryData";
+            errors.push(FieldError::invalid(format!("data[{key}]"), key.as_str(), detail));
         }
     }
     errors.extend(validate_keys(binary, "binaryData"));
@@ -143,13 +143,13 @@ fn immutable_fields(new: &Object, old: &Object, fields: &[&str]) -> Vec<FieldErr
     if old.get("immutable") != Some(&Value::Bool(true)) {
         return errors;
     }
-    let why = "field is immutable when `immutable` is set";
+    let detail = "field is immutable when `immutable` is set";
     if new.get("immutable") != Some(&Value::Bool(true)) {
-        errors.push(FieldError::forbidden("immutable", why));
+        errors.push(FieldError::forbidden("immutable", detail));
     }
     for field in fields {
         if !object::same(new.get(field), old.get(field)) {
-            errors.push(FieldError::forbidden(*field, why));
+            errors.push(FieldError::forbidden(*field, detail));
         }
     }
     errors
@@ -194,9 +194,9 @@ fn json_data(data: Option<&Object>, key: &str) -> Option<FieldError> {
     };
     let bytes = STANDARD.decode(encoded).unwrap_or_default();
     let kind = match mainstay_json::parser::parse(&bytes) {
-        Err(why) => {
-            let why = why.to_string();
-            return Some(FieldError::invalid(field, "<secret contents redacted>", why));
+        Err(detail) => {
+            let detail = detail.to_string();
+            return Some(FieldError::invalid(field, "<secret contents redacted>", detail));
         }
         Ok(Node::Object(_) | Node::Null) => return None,
         Ok(Node::List(_)) => "array",
@@ -204,9 +204,9 @@ fn json_data(data: Option<&Object>, key: &str) -> Option<FieldError> {
         Ok(Node::Boolean(_)) => "bool",
         Ok(_) => "number",
     };
-    let why =
+    let detail =
         format!("json: cannot unmarshal {kind} into Go value of type map[string]interface {{}}");
-    Some(FieldError::invalid(field, "<secret contents redacted>", why))
+    Some(FieldError::invalid(field, "<secret contents redacted>", detail))
 }
 
 fn validate_secret(object: &Object) -> Vec<FieldError> {
@@ -279,8 +279,8 @@ fn default_node(object: &mut Object) {
         if let Some(capacity) = status.get("capacity").cloned() {
             object::default(status, "allocatable", capacity);
         }
-        amounts::round(status, "capacity");
-        amounts::round(status, "allocatable");
+        quantities::round(status, "capacity");
+        quantities::round(status, "allocatable");
     }
     let spec = object::map_mut(object, "spec");
     let first = object::list(spec, "podCIDRs").first().cloned();
@@ -353,7 +353,7 @@ fn default_limit_range(object: &mut Object) {
     }
     for limit in limits.iter_mut().filter_map(Value::as_object_mut) {
         for field in ["max", "min", "default", "defaultRequest", "maxLimitRequestRatio"] {
-            amounts::round(limit, field);
+            quantities::round(limit, field);
         }
     }
 }
@@ -401,7 +401,7 @@ mod tests {
     }
 
     #[test]
-    fn config_maps_have_a_size() {
+    fn config_map_size_is_limited() {
         let large = into_object(json!({"data": {"a": "x".repeat(DATA_BYTES + 1)}}));
         assert_eq!(
             validate_config_map(&large)[0].message(),
@@ -412,7 +412,7 @@ mod tests {
     }
 
     #[test]
-    fn immutable_means_it() {
+    fn immutable_config_maps_refuse_changes() {
         let old = into_object(json!({"immutable": true, "data": {"a": "1"}}));
         let new = into_object(json!({"data": {"a": "2"}}));
         assert_eq!(validate_config_map_update(&new, &old).len(), 2);

@@ -7,18 +7,18 @@ use mainstay_machinery::{gates, object};
 
 use super::pods::for_each;
 
-fn drops(gate: Gate) -> bool {
+fn is_disabled(gate: Gate) -> bool {
     !gates::is_on(gate)
 }
 
 /// Drops disabled fields from the spec of a pod or pod template.
 pub(super) fn drop_from_pod_spec(spec: &mut Object) {
-    if drops(Gate::GenericWorkload) {
+    if is_disabled(Gate::GenericWorkload) {
         spec.remove("schedulingGroup");
     }
     for field in ["containers", "initContainers", "ephemeralContainers"] {
         for_each(spec, field, |container| {
-            if drops(Gate::ContainerStopSignals)
+            if is_disabled(Gate::ContainerStopSignals)
                 && let Some(Value::Object(lifecycle)) = container.get_mut("lifecycle")
                 && lifecycle.remove("stopSignal").is_some()
                 && lifecycle.is_empty()
@@ -30,10 +30,10 @@ pub(super) fn drop_from_pod_spec(spec: &mut Object) {
     for_each(spec, "volumes", |volume| {
         if let Some(Value::Object(projected)) = volume.get_mut("projected") {
             for_each(projected, "sources", |source| {
-                if drops(Gate::ClusterTrustBundleProjection) {
+                if is_disabled(Gate::ClusterTrustBundleProjection) {
                     source.remove("clusterTrustBundle");
                 }
-                if drops(Gate::PodCertificateRequest) {
+                if is_disabled(Gate::PodCertificateRequest) {
                     source.remove("podCertificate");
                 }
             });
@@ -43,14 +43,14 @@ pub(super) fn drop_from_pod_spec(spec: &mut Object) {
 
 /// Drops disabled fields from the pod template at `path`.
 pub(super) fn drop_from_template(object: &mut Object, path: &[&str]) {
-    let mut place = object;
+    let mut current = object;
     for name in path.iter().chain(&["spec"]) {
-        match place.get_mut(name) {
-            Some(Value::Object(next)) => place = next,
+        match current.get_mut(name) {
+            Some(Value::Object(next)) => current = next,
             _ => return,
         }
     }
-    drop_from_pod_spec(place);
+    drop_from_pod_spec(current);
 }
 
 /// Removes fields from the optional structure `owner`.
@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_off_falls() {
+    fn disabled_fields_are_dropped() {
         let mut job = into_object(json!({"spec": {"template": {"spec": {
             "schedulingGroup": {"podGroupName": "g"},
             "containers": [{"name": "c", "lifecycle": {"stopSignal": "SIGTERM"}}],

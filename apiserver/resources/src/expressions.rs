@@ -11,7 +11,7 @@ pub const REQUEST_RESOURCE: &str = "authorizer.requestResource";
 
 /// The type that an expression must evaluate to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Wanted {
+pub enum ResultType {
     Anything,
     Bool,
     Text,
@@ -24,7 +24,7 @@ pub enum Wanted {
 
 /// The variables available to the expressions of one webhook or policy.
 #[derive(Debug, Clone)]
-pub struct Language {
+pub struct CelEnvironment {
     has_params: bool,
     has_authorizer: bool,
     has_patches: bool,
@@ -44,17 +44,17 @@ pub struct Expression {
 
 /// Why an expression could not be evaluated.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Problem {
+pub enum ExpressionError {
     Failed(String),
     /// The cost budget is exhausted; no further expression of the policy is evaluated.
     OutOfBudget,
 }
 
-impl fmt::Display for Problem {
+impl fmt::Display for ExpressionError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self {
-            Problem::Failed(why) => why,
-            Problem::OutOfBudget => {
+            ExpressionError::Failed(reason) => reason,
+            ExpressionError::OutOfBudget => {
                 "validation failed due to running out of cost budget, no further validation rules will be run"
             }
         })
@@ -76,10 +76,10 @@ impl Expression {
     }
 }
 
-impl Language {
+impl CelEnvironment {
     /// The environment of a webhook's `matchConditions`.
-    pub fn of_webhook() -> Language {
-        Language {
+    pub fn of_webhook() -> CelEnvironment {
+        CelEnvironment {
             has_params: false,
             has_authorizer: true,
             has_patches: false,
@@ -91,32 +91,32 @@ impl Language {
 
     /// The environment of a policy, type-checked against one kind. `params` is `Some` if the policy
     /// takes parameters, and holds their schema if that is known.
-    pub fn typed(object: Arc<Declared>, params: Option<Option<Arc<Declared>>>) -> Language {
-        Language {
+    pub fn typed(object: Arc<Declared>, params: Option<Option<Arc<Declared>>>) -> CelEnvironment {
+        CelEnvironment {
             object: Some(object),
             params: params.clone().flatten(),
-            ..Language::of_policy(params.is_some())
+            ..CelEnvironment::of_policy(params.is_some())
         }
     }
 
     /// The environment of a policy.
-    pub fn of_policy(has_params: bool) -> Language {
-        Language { has_params, variables: Some(Vec::new()), ..Language::of_webhook() }
+    pub fn of_policy(has_params: bool) -> CelEnvironment {
+        CelEnvironment { has_params, variables: Some(Vec::new()), ..CelEnvironment::of_webhook() }
     }
 
     /// This environment without `variables`, for match conditions.
-    pub fn without_variables(&self) -> Language {
-        Language { variables: None, ..self.clone() }
+    pub fn without_variables(&self) -> CelEnvironment {
+        CelEnvironment { variables: None, ..self.clone() }
     }
 
     /// This environment without `authorizer`, for message expressions.
-    pub fn without_authorizer(&self) -> Language {
-        Language { has_authorizer: false, ..self.clone() }
+    pub fn without_authorizer(&self) -> CelEnvironment {
+        CelEnvironment { has_authorizer: false, ..self.clone() }
     }
 
     /// This environment with the patch types, for mutations.
-    pub fn with_patches(&self) -> Language {
-        Language { has_patches: true, ..self.clone() }
+    pub fn with_patches(&self) -> CelEnvironment {
+        CelEnvironment { has_patches: true, ..self.clone() }
     }
 
     /// Lets later expressions use this one as `variables.NAME`.
@@ -151,33 +151,33 @@ impl Language {
         if self.has_patches { environment.with_patches() } else { environment }
     }
 
-    pub fn compile(&self, text: &str, wanted: Wanted) -> Expression {
+    pub fn compile(&self, text: &str, expected_type: ResultType) -> Expression {
         let compiled = mainstay_cel::compile(text, &self.environment());
         let program = match compiled {
             Err(errors) => Err(format!("compilation failed: {errors}")),
-            Ok(program) => wanted.check(program.of()).map(|()| program),
+            Ok(program) => expected_type.check(program.of()).map(|()| program),
         };
         Expression { text: text.to_owned(), program }
     }
 }
 
-impl Wanted {
+impl ResultType {
     fn check(self, found: &Type) -> Result<(), String> {
         let name = type_name(found);
-        let wanted = match self {
-            Wanted::Anything => return Ok(()),
-            Wanted::Bool => "bool",
-            Wanted::Text => "string",
-            Wanted::Object => "Object",
-            Wanted::Patches => "list(JSONPatch)",
-            Wanted::TextOrNull if matches!(found, Type::String | Type::Null) => return Ok(()),
-            Wanted::TextOrNull => {
+        let expected_type = match self {
+            ResultType::Anything => return Ok(()),
+            ResultType::Bool => "bool",
+            ResultType::Text => "string",
+            ResultType::Object => "Object",
+            ResultType::Patches => "list(JSONPatch)",
+            ResultType::TextOrNull if matches!(found, Type::String | Type::Null) => return Ok(()),
+            ResultType::TextOrNull => {
                 return Err(format!("must evaluate to one of [string null_type] but got {name}"));
             }
         };
-        match name == wanted {
+        match name == expected_type {
             true => Ok(()),
-            false => Err(format!("must evaluate to {wanted} but got {name}")),
+            false => Err(format!("must evaluate to {expected_type} but got {name}")),
         }
     }
 }
@@ -291,31 +291,35 @@ mod tests {
     use super::*;
 
     #[test]
-    fn problems_are_told_as_kube_apiserver_does() {
-        let language = Language::of_policy(false);
-        for (text, wanted, expected) in [
-            ("object.metadata.name == 'a'", Wanted::Bool, None),
-            ("1", Wanted::Bool, Some("must evaluate to bool but got int")),
-            ("request.userInfo.username", Wanted::Text, None),
+    fn errors_match_kube_apiserver() {
+        let language = CelEnvironment::of_policy(false);
+        for (text, expected_type, expected) in [
+            ("object.metadata.name == 'a'", ResultType::Bool, None),
+            ("1", ResultType::Bool, Some("must evaluate to bool but got int")),
+            ("request.userInfo.username", ResultType::Text, None),
             (
                 "1",
-                Wanted::TextOrNull,
+                ResultType::TextOrNull,
                 Some("must evaluate to one of [string null_type] but got int"),
             ),
-            ("authorizer.group('').resource('pods').check('get').allowed()", Wanted::Bool, None),
-            ("authorizer.requestResource.check('x').allowed()", Wanted::Bool, None),
-            ("namespaceObject.metadata.labels['a'] == 'b'", Wanted::Bool, None),
+            (
+                "authorizer.group('').resource('pods').check('get').allowed()",
+                ResultType::Bool,
+                None,
+            ),
+            ("authorizer.requestResource.check('x').allowed()", ResultType::Bool, None),
+            ("namespaceObject.metadata.labels['a'] == 'b'", ResultType::Bool, None),
         ] {
-            assert_eq!(language.compile(text, wanted).problem(), expected, "{text}");
+            assert_eq!(language.compile(text, expected_type).problem(), expected, "{text}");
         }
-        let unknown = language.compile("params.x", Wanted::Anything);
+        let unknown = language.compile("params.x", ResultType::Anything);
         assert!(unknown.problem().unwrap().starts_with("compilation failed: ERROR: <input>:1:1"));
         let language = language.with_patches();
-        for (text, wanted) in [
-            ("Object{spec: Object.spec{replicas: 1}}", Wanted::Object),
-            ("[JSONPatch{op: 'add', path: '/a', value: 'b'}]", Wanted::Patches),
+        for (text, expected_type) in [
+            ("Object{spec: Object.spec{replicas: 1}}", ResultType::Object),
+            ("[JSONPatch{op: 'add', path: '/a', value: 'b'}]", ResultType::Patches),
         ] {
-            assert_eq!(language.compile(text, wanted).problem(), None, "{text}");
+            assert_eq!(language.compile(text, expected_type).problem(), None, "{text}");
         }
     }
 }

@@ -50,10 +50,10 @@ pub fn check(group: &str, plural: &str, new: &Object, old: &Object) -> Vec<Field
         }
         errors.push(match refusal {
             Immutable => {
-                let shown = now.cloned().unwrap_or(Value::Null);
-                FieldError::invalid(*name, shown, "field is immutable")
+                let value = now.cloned().unwrap_or(Value::Null);
+                FieldError::invalid(*name, value, "field is immutable")
             }
-            Forbidden(why) => FieldError::forbidden(*name, why),
+            Forbidden(detail) => FieldError::forbidden(*name, detail),
         });
     }
     errors
@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn changes_of_fields_that_never_change() {
+    fn immutable_fields_cannot_change() {
         let class = |provisioner: &str| into_object(json!({"provisioner": provisioner}));
         let group = "storage.k8s.io";
         assert!(check(group, "storageclasses", &class("a"), &class("a")).is_empty());

@@ -2,12 +2,12 @@
 //! and warnings.
 
 pub mod address_range;
-mod amounts;
 pub mod app_armor;
 mod apps;
 pub mod autoscalers;
 mod batch;
 pub mod certificates;
+mod compat;
 pub mod convert;
 mod core;
 mod disabled;
@@ -15,14 +15,15 @@ pub mod expressions;
 pub mod fields;
 pub mod flow_control_defaults;
 pub mod immutable;
+mod match_label_keys;
 mod pods;
 mod policies;
-pub mod previews;
-pub mod rules;
-mod selecting;
+pub mod prerelease;
+mod quantities;
 mod services;
 mod storage;
 pub mod table;
+pub mod validation;
 mod volumes;
 pub mod warnings;
 
@@ -148,7 +149,7 @@ impl Default for Strategy {
 
 impl Strategy {
     /// Whether writes to this subresource can take the heartbeat fast path.
-    pub fn has_renewals(&self, subresource: &str) -> bool {
+    pub fn has_heartbeats(&self, subresource: &str) -> bool {
         match subresource {
             "" => !self.renewed.is_empty() || !self.repeated.is_empty(),
             "status" => !self.renewed_conditions.is_empty(),
@@ -161,7 +162,7 @@ impl Strategy {
 pub fn strategy_of(resource: &Resource) -> Strategy {
     match (resource.group.as_str(), resource.version.as_str()) {
         ("resource.k8s.io", "v1beta1") => {
-            previews::older_devices::strategy_of_version(&resource.plural)
+            prerelease::older_devices::strategy_of_version(&resource.plural)
         }
         (group, _) => strategy(group, &resource.plural),
     }
@@ -170,12 +171,12 @@ pub fn strategy_of(resource: &Resource) -> Strategy {
 /// The strategy of the resource `plural` in `group`.
 pub fn strategy(group: &str, plural: &str) -> Strategy {
     let mut strategy = group_strategy(group, plural);
-    rules::attach(group, plural, &mut strategy);
+    validation::attach(group, plural, &mut strategy);
     strategy
 }
 
 fn group_strategy(group: &str, plural: &str) -> Strategy {
-    if let Some(strategy) = previews::strategy(group, plural) {
+    if let Some(strategy) = prerelease::strategy(group, plural) {
         return strategy;
     }
     match (group, plural) {

@@ -5,7 +5,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::quantity::Quantity;
 
-use super::{Strategy, amounts, disabled, selecting, volumes};
+use super::{Strategy, disabled, match_label_keys, quantities, volumes};
 
 const DEFAULT_GRACE_SECONDS: i64 = 30;
 
@@ -14,22 +14,22 @@ pub(super) fn strategy() -> Strategy {
         defaults: default_pod,
         prepare_create: prepare_pod,
         prepare_update: |pod, _| disabled::drop_from_pod_spec(object::map_mut(pod, "spec")),
-        prepare_subresource: keep_other_parts,
+        prepare_subresource: prepare_subresource,
         generation: true,
         returns_deleted: true,
-        grace_seconds: |pod, asked| Some(grace_seconds(pod, asked)),
+        grace_seconds: |pod, requested| Some(grace_seconds(pod, requested)),
         ..Strategy::default()
     }
 }
 
 /// The deletion grace period. It is zero for a pod that is unscheduled or has terminated.
-fn grace_seconds(pod: &Object, asked: Option<i64>) -> i64 {
+fn grace_seconds(pod: &Object, requested: Option<i64>) -> i64 {
     let own = object::at(pod, &["spec", "terminationGracePeriodSeconds"]).and_then(Value::as_i64);
     let ended = matches!(object::text_at(pod, &["status", "phase"]), "Failed" | "Succeeded");
     if object::text_at(pod, &["spec", "nodeName"]).is_empty() || ended {
         return 0;
     }
-    match asked.or(own).unwrap_or(DEFAULT_GRACE_SECONDS) {
+    match requested.or(own).unwrap_or(DEFAULT_GRACE_SECONDS) {
         negative if negative < 0 => 1,
         seconds => seconds,
     }
@@ -37,7 +37,7 @@ fn grace_seconds(pod: &Object, asked: Option<i64>) -> i64 {
 
 fn default_pod(pod: &mut Object) {
     if let Some(Value::Object(status)) = pod.get_mut("status") {
-        mirror_address(status);
+        sync_pod_ip(status);
     }
     let spec = object::map_mut(pod, "spec");
     object::default(spec, "enableServiceLinks", true);
@@ -49,27 +49,28 @@ fn default_pod(pod: &mut Object) {
             for_each(spec, field, |container| for_each(container, "ports", default_host_port));
         }
     }
-    default_pod_amounts(spec);
+    default_pod_resources(spec);
 }
 
 /// Defaults pod-level requests and limits from those of the containers.
-fn default_pod_amounts(spec: &mut Object) {
+fn default_pod_resources(spec: &mut Object) {
     const SHARED: [&str; 2] = ["cpu", "memory"];
     const HUGE_PAGES: &str = "hugepages-";
     let Some(resources) = object::map(spec, "resources") else { return };
-    let mut limits = amounts::read(resources.get("limits"));
-    let mut requests = amounts::read(resources.get("requests"));
+    let mut limits = quantities::read(resources.get("limits"));
+    let mut requests = quantities::read(resources.get("requests"));
     if limits.is_empty() && requests.is_empty() {
         return;
     }
-    for (name, amount) in amounts::of_containers(spec, "limits") {
+    for (name, amount) in quantities::of_containers(spec, "limits") {
         if name.starts_with(HUGE_PAGES) && !requests.contains_key(&name) {
             limits.entry(name).or_insert(amount);
         }
     }
     if !limits.is_empty() {
-        let asked = amounts::of_containers(spec, "requests");
-        for (name, amount) in asked.into_iter().filter(|(name, _)| SHARED.contains(&name.as_str()))
+        let requested = quantities::of_containers(spec, "requests");
+        for (name, amount) in
+            requested.into_iter().filter(|(name, _)| SHARED.contains(&name.as_str()))
         {
             requests.entry(name).or_insert(amount);
         }
@@ -106,17 +107,17 @@ fn default_pod_spec(spec: &mut Object) {
     object::default_text(spec, "schedulerName", "default-scheduler");
     object::default(spec, "terminationGracePeriodSeconds", DEFAULT_GRACE_SECONDS);
     object::default(spec, "securityContext", json!({}));
-    mirror_service_account(spec);
+    sync_service_account(spec);
     for field in ["initContainers", "containers", "ephemeralContainers"] {
         for_each(spec, field, default_container);
     }
     for_each(spec, "volumes", volumes::default_pod_volume);
-    amounts::round(spec, "overhead");
-    amounts::round_all(spec, "resources", &["limits", "requests"]);
+    quantities::round(spec, "overhead");
+    quantities::round_all(spec, "resources", &["limits", "requests"]);
 }
 
 /// `serviceAccount` is a deprecated alias of `serviceAccountName`.
-fn mirror_service_account(spec: &mut Object) {
+fn sync_service_account(spec: &mut Object) {
     let name = match object::text(spec, "serviceAccountName") {
         "" => object::text(spec, "serviceAccount").to_owned(),
         name => name.to_owned(),
@@ -129,7 +130,7 @@ fn mirror_service_account(spec: &mut Object) {
 
 /// `podIP` is the first of `podIPs`. If they differ, `podIP` wins, because an older client updates
 /// only that field.
-fn mirror_address(status: &mut Object) {
+fn sync_pod_ip(status: &mut Object) {
     let first = object::list(status, "podIPs").first();
     let first = first.and_then(|address| address["ip"].as_str()).unwrap_or("").to_owned();
     let own = object::text(status, "podIP").to_owned();
@@ -152,7 +153,7 @@ fn default_container(container: &mut Object) {
     let policy =
         if is_latest(object::text(container, "image")) { "Always" } else { "IfNotPresent" };
     object::default_text(container, "imagePullPolicy", policy);
-    amounts::round_all(container, "resources", &["limits", "requests"]);
+    quantities::round_all(container, "resources", &["limits", "requests"]);
     object::default_text(container, "terminationMessagePath", "/dev/termination-log");
     object::default_text(container, "terminationMessagePolicy", "File");
     for_each(container, "ports", |port| object::default_text(port, "protocol", "TCP"));
@@ -179,7 +180,7 @@ fn default_container(container: &mut Object) {
 }
 
 /// The maximum length of an image name.
-const MOST_IMAGE_BYTES: usize = 255;
+const MAX_IMAGE_BYTES: usize = 255;
 
 /// Whether an image's tag is `latest`, explicitly or by default. An invalid reference has no tag.
 pub(super) fn is_latest(image: &str) -> bool {
@@ -204,7 +205,7 @@ pub(super) fn is_latest(image: &str) -> bool {
         is_bounded && !mixed.iter().any(|sequence| part.contains(sequence))
     };
     let is_good = path.bytes().all(fits) && path.split('/').all(is_word);
-    if !is_good || name.len() > MOST_IMAGE_BYTES {
+    if !is_good || name.len() > MAX_IMAGE_BYTES {
         return false;
     }
     tag.map_or(digest.is_none(), |tag| tag == "latest")
@@ -246,7 +247,7 @@ fn default_requests(container: &mut Object) {
 
 fn prepare_pod(pod: &mut Object) {
     disabled::drop_from_pod_spec(object::map_mut(pod, "spec"));
-    selecting::select_by_own_labels(pod);
+    match_label_keys::merge_into_selectors(pod);
     let class = quality_of_service(pod);
     let mut status = json!({"phase": "Pending", "qosClass": class});
     if !object::list_at(pod, &["spec", "schedulingGates"]).is_empty() {
@@ -260,14 +261,14 @@ fn prepare_pod(pod: &mut Object) {
 }
 
 /// `/resize` changes only resources, and `/ephemeralcontainers` only the ephemeral containers.
-fn keep_other_parts(subresource: &str, new: &mut Object, old: &Object) {
-    let wanted = object::map(new, "spec").cloned().unwrap_or_default();
+fn prepare_subresource(subresource: &str, new: &mut Object, old: &Object) {
+    let new_spec = object::map(new, "spec").cloned().unwrap_or_default();
     let mut spec = object::map(old, "spec").cloned().unwrap_or_default();
     if subresource == "ephemeralcontainers" {
-        object::copy_field(&wanted, &mut spec, "ephemeralContainers");
+        object::copy_field(&new_spec, &mut spec, "ephemeralContainers");
     } else {
         for field in ["initContainers", "containers"] {
-            let resized = object::list(&wanted, field);
+            let resized = object::list(&new_spec, field);
             for_each_named(&mut spec, field, resized, |container, resized| {
                 for part in ["resources", "resizePolicy"] {
                     object::copy_field(resized, container, part);
@@ -385,13 +386,13 @@ mod tests {
             ),
         ] {
             let mut status = into_object(status);
-            mirror_address(&mut status);
+            sync_pod_ip(&mut status);
             assert_eq!(Value::Object(status), expected);
         }
     }
 
     #[test]
-    fn classes_of_service() {
+    fn qos_classes() {
         for (resources, expected) in [
             (json!({}), "BestEffort"),
             (json!({"requests": {"cpu": "1"}}), "Burstable"),
@@ -407,13 +408,13 @@ mod tests {
 
     #[test]
     fn grace() {
-        for (pod, asked, expected) in [
+        for (pod, requested, expected) in [
             (json!({"spec": {}}), None, 0),
             (json!({"spec": {"nodeName": "n", "terminationGracePeriodSeconds": 7}}), None, 7),
             (json!({"spec": {"nodeName": "n"}}), Some(-5), 1),
             (json!({"spec": {"nodeName": "n"}, "status": {"phase": "Failed"}}), Some(5), 0),
         ] {
-            assert_eq!(grace_seconds(&into_object(pod), asked), expected);
+            assert_eq!(grace_seconds(&into_object(pod), requested), expected);
         }
     }
 }

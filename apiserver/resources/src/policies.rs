@@ -9,7 +9,7 @@ use mainstay_machinery::{gates, names, object};
 use super::{Strategy, autoscalers, disabled};
 
 pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
-    let usual = Strategy::default();
+    let base = Strategy::default();
     match (group, plural) {
         ("admissionregistration.k8s.io", _) => Strategy {
             defaults: match plural {
@@ -20,13 +20,13 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
             },
             generation: true,
             unconditional_update: false,
-            ..usual
+            ..base
         },
-        ("apiregistration.k8s.io", _) => Strategy { defaults: default_api_service, ..usual },
-        ("autoscaling", _) => Strategy { defaults: autoscalers::default, ..usual },
+        ("apiregistration.k8s.io", _) => Strategy { defaults: default_api_service, ..base },
+        ("autoscaling", _) => Strategy { defaults: autoscalers::default, ..base },
         // The spec of a CertificateSigningRequest, including its requester, is immutable.
         ("certificates.k8s.io", _) => {
-            Strategy { prepare_update: |new, old| object::copy_field(old, new, "spec"), ..usual }
+            Strategy { prepare_update: |new, old| object::copy_field(old, new, "spec"), ..base }
         }
         ("coordination.k8s.io", "leases") => Strategy {
             prepare_create: drop_election,
@@ -34,7 +34,7 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
             create_on_update: true,
             unconditional_update: false,
             renewed: &[["spec", "renewTime"]],
-            ..usual
+            ..base
         },
         ("discovery.k8s.io", "endpointslices") => Strategy {
             defaults: default_endpoint_slice,
@@ -46,7 +46,7 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
             },
             generation: true,
             generation_counts: &["labels"],
-            ..usual
+            ..base
         },
         ("flowcontrol.apiserver.k8s.io", "flowschemas") => Strategy {
             defaults: |schema| {
@@ -56,15 +56,15 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
                 }
             },
             generation: true,
-            ..usual
+            ..base
         },
         ("flowcontrol.apiserver.k8s.io", _) => {
-            Strategy { defaults: default_priority_level, generation: true, ..usual }
+            Strategy { defaults: default_priority_level, generation: true, ..base }
         }
         ("networking.k8s.io", "networkpolicies") => {
-            Strategy { defaults: default_network_policy, generation: true, ..usual }
+            Strategy { defaults: default_network_policy, generation: true, ..base }
         }
-        ("networking.k8s.io", "ingresses") => Strategy { generation: true, ..usual },
+        ("networking.k8s.io", "ingresses") => Strategy { generation: true, ..base },
         ("networking.k8s.io", "ingressclasses") => Strategy {
             defaults: |class| {
                 let spec = object::map_mut(class, "spec");
@@ -73,34 +73,34 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
                 }
             },
             generation: true,
-            ..usual
+            ..base
         },
         ("node.k8s.io", "runtimeclasses") => {
-            Strategy { create_on_update: true, unconditional_update: false, ..usual }
+            Strategy { create_on_update: true, unconditional_update: false, ..base }
         }
         ("policy", "poddisruptionbudgets") => {
-            Strategy { generation: true, unconditional_update: false, ..usual }
+            Strategy { generation: true, unconditional_update: false, ..base }
         }
         ("rbac.authorization.k8s.io", _) => Strategy {
             defaults: default_role_binding,
             create_on_update: true,
             name_rule: names::path_segment,
-            ..usual
+            ..base
         },
         ("resource.k8s.io", "deviceclasses") => {
-            Strategy { generation: true, returns_deleted: true, ..usual }
+            Strategy { generation: true, returns_deleted: true, ..base }
         }
         ("resource.k8s.io", "resourceslices") => Strategy {
             prepare_create: prepare_slice,
             prepare_update: |new, _| drop_disabled_devices(new),
             generation: true,
             returns_deleted: true,
-            ..usual
+            ..base
         },
         ("resource.k8s.io", "resourceclaims") => Strategy {
             defaults: |claim| default_devices(object::map_mut(claim, "spec")),
             returns_deleted: true,
-            ..usual
+            ..base
         },
         ("resource.k8s.io", _) => Strategy {
             defaults: |template| {
@@ -108,7 +108,7 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
                 default_devices(object::map_mut(spec, "spec"));
             },
             returns_deleted: true,
-            ..usual
+            ..base
         },
         ("scheduling.k8s.io", "priorityclasses") => Strategy {
             defaults: |class| {
@@ -116,9 +116,9 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
             },
             generation: true,
             generation_is_fixed: true,
-            ..usual
+            ..base
         },
-        _ => usual,
+        _ => base,
     }
 }
 

@@ -11,7 +11,7 @@ pub(super) fn strategy() -> Strategy {
         defaults: default_service,
         prepare_update: |new, old| {
             keep_addresses(new, old);
-            drop_what_the_old_type_had(new, old);
+            drop_type_dependent_fields(new, old);
         },
         name_rule: names::dns_label,
         create_on_update: true,
@@ -84,7 +84,7 @@ fn keep_addresses(new: &mut Object, old: &Object) {
 
 /// When the type changes, drops the fields that only the old type uses, unless the client changed
 /// them too.
-fn drop_what_the_old_type_had(new: &mut Object, old: &Object) {
+fn drop_type_dependent_fields(new: &mut Object, old: &Object) {
     let empty = Object::new();
     let before = object::map(old, "spec").unwrap_or(&empty);
     let spec = object::map_mut(new, "spec");

@@ -5,11 +5,11 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use super::{Strategy, amounts, disabled, volumes};
+use super::{Strategy, disabled, quantities, volumes};
 
 /// Strategies of the storage resources in the core group.
 pub(super) fn core_strategy(plural: &str) -> Strategy {
-    let usual = Strategy { returns_deleted: true, ..Strategy::default() };
+    let base = Strategy { returns_deleted: true, ..Strategy::default() };
     match plural {
         "persistentvolumes" => Strategy {
             defaults: default_volume,
@@ -18,28 +18,28 @@ pub(super) fn core_strategy(plural: &str) -> Strategy {
                 let status = json!({"phase": "Pending", "lastPhaseTransitionTime": now});
                 volume.insert("status", status);
             },
-            ..usual
+            ..base
         },
         _ => Strategy {
             defaults: |claim| {
                 volumes::default_claim_spec(object::map_mut(claim, "spec"));
-                amounts::round_all(claim, "status", &["capacity", "allocatedResources"]);
+                quantities::round_all(claim, "status", &["capacity", "allocatedResources"]);
                 default_phase(claim, "Pending");
             },
-            prepare_update: |new, old| settle_sources(object::map_mut(new, "spec"), old),
+            prepare_update: |new, old| normalize_data_sources(object::map_mut(new, "spec"), old),
             prepare_create: |claim| {
-                settle_sources(object::map_mut(claim, "spec"), &Object::new());
+                normalize_data_sources(object::map_mut(claim, "spec"), &Object::new());
                 claim.insert("status", json!({"phase": "Pending"}));
             },
             first_update_writes: true,
-            ..usual
+            ..base
         },
     }
 }
 
 /// Strategies of `storage.k8s.io`.
 pub(super) fn strategy(plural: &str) -> Strategy {
-    let usual = Strategy::default();
+    let base = Strategy::default();
     match plural {
         "csinodes" | "volumeattachments" => Strategy {
             defaults: |object| {
@@ -51,16 +51,16 @@ pub(super) fn strategy(plural: &str) -> Strategy {
             },
             unconditional_update: false,
             returns_deleted: true,
-            ..usual
+            ..base
         },
-        "csistoragecapacities" => Strategy { unconditional_update: false, ..usual },
+        "csistoragecapacities" => Strategy { unconditional_update: false, ..base },
         "storageclasses" => Strategy {
             defaults: |class| {
                 object::default(class, "reclaimPolicy", "Delete");
                 object::default(class, "volumeBindingMode", "Immediate");
             },
             returns_deleted: true,
-            ..usual
+            ..base
         },
         "csidrivers" => Strategy {
             defaults: default_driver,
@@ -75,16 +75,16 @@ pub(super) fn strategy(plural: &str) -> Strategy {
             generation: true,
             generation_begins_unset: true,
             returns_deleted: true,
-            ..usual
+            ..base
         },
-        "volumeattributesclasses" => Strategy { returns_deleted: true, ..usual },
-        _ => usual,
+        "volumeattributesclasses" => Strategy { returns_deleted: true, ..base },
+        _ => base,
     }
 }
 
 /// Fills in `dataSource` and `dataSourceRef` from each other. `dataSource` alone may name only a
 /// claim or a snapshot.
-fn settle_sources(spec: &mut Object, old: &Object) {
+fn normalize_data_sources(spec: &mut Object, old: &Object) {
     const SHARED: [&str; 3] = ["apiGroup", "kind", "name"];
     const KNOWN: [(&str, &str); 2] =
         [("", "PersistentVolumeClaim"), ("snapshot.storage.k8s.io", "VolumeSnapshot")];
@@ -129,12 +129,12 @@ pub fn stamp_phase(new: &mut Object, old: &Object, now: &str) {
     let at = |object: &Object, name: &str| object::at(object, &["status", name]).cloned();
     let (phase, time) = (at(new, "phase") == at(old, "phase"), at(new, TIME));
     let own = time.filter(|time| !time.is_null());
-    let kept = match (phase, own) {
+    let stamp = match (phase, own) {
         (true, None) => at(old, TIME),
         (false, own) if own.is_none() || own == at(old, TIME) => Some(now.into()),
         _ => return,
     };
-    if let Some(time) = kept {
+    if let Some(time) = stamp {
         object::map_mut(new, "status").insert(TIME, time);
     }
 }
@@ -144,7 +144,7 @@ fn default_volume(volume: &mut Object) {
     let spec = object::map_mut(volume, "spec");
     object::default_text(spec, "persistentVolumeReclaimPolicy", "Retain");
     object::default(spec, "volumeMode", "Filesystem");
-    amounts::round(spec, "capacity");
+    quantities::round(spec, "capacity");
     volumes::default_source(spec);
 }
 

@@ -4,8 +4,8 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use super::amounts;
 use super::pods::{for_each, is_latest};
+use super::quantities;
 
 /// The mode of files in volumes, 0644.
 const DEFAULT_FILE_MODE: i64 = 420;
@@ -43,7 +43,7 @@ pub(super) fn default_source(volume: &mut Object) {
 /// Defaults of a claim's spec.
 pub(super) fn default_claim_spec(spec: &mut Object) {
     object::default(spec, "volumeMode", "Filesystem");
-    amounts::round_all(spec, "resources", &["limits", "requests"]);
+    quantities::round_all(spec, "resources", &["limits", "requests"]);
 }
 
 /// Defaults of a volume of a pod.

@@ -61,12 +61,13 @@ impl AuthorizationFlags {
         let has_webhook = modes.contains(&Mode::Webhook);
         match &self.authorization_webhook_config_file {
             None if has_webhook => {
-                let why = "authorization-mode Webhook's authorization config file not passed";
-                return Err(why.to_owned());
+                let message = "authorization-mode Webhook's authorization config file not passed";
+                return Err(message.to_owned());
             }
             Some(_) if !has_webhook => {
-                let why = "cannot specify --authorization-webhook-config-file without mode Webhook";
-                return Err(why.to_owned());
+                let message =
+                    "cannot specify --authorization-webhook-config-file without mode Webhook";
+                return Err(message.to_owned());
             }
             _ => {}
         }

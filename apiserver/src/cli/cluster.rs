@@ -73,7 +73,7 @@ pub struct ClusterFlags {
 
 impl ClusterFlags {
     /// Whether these flags enable clustering.
-    pub fn ask_for_company(&self) -> bool {
+    pub fn is_clustered(&self) -> bool {
         !self.listen_peer_urls.is_empty()
             || self.initial_cluster.is_some()
             || self.initial_cluster_state == ClusterState::Existing
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn who_asks_for_company() {
+    fn flags_that_enable_clustering() {
         for (flags, expected) in [
             (&[][..], false),
             (&["--name=a", "--initial-advertise-peer-urls=http://a:1"], false),
@@ -194,14 +194,14 @@ mod tests {
             (&["--force-new-cluster=false"], false),
         ] {
             let flags = store(flags).expect("good flags");
-            assert_eq!(flags.cluster.ask_for_company(), expected);
+            assert_eq!(flags.cluster.is_clustered(), expected);
             let listeners = flags.cluster.peer_listeners().expect("a good default");
             assert_eq!(listeners.len(), 1);
         }
     }
 
     #[test]
-    fn three_members_agree_on_who_they_are() {
+    fn three_members_derive_the_same_ids() {
         let cluster = "--initial-cluster=a=http://a:1,b=http://b:1,c=http://c:1";
         let mut own = Vec::new();
         let mut ids = Vec::new();

@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_line_for_etcd_is_taken() {
+    fn etcd_command_line_is_accepted() {
         // kubeadm's command line.
         let flags = store(&[
             "--advertise-client-urls=https://192.0.2.10:2379",
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn what_would_mean_something_else_is_refused() {
+    fn unsupported_flags_and_values_are_refused() {
         for (flags, expected) in [
             (&["--auto-compaction-mode=hourly"][..], "periodic"),
             (&["--max-txn-ops=0"], "10000"),

@@ -157,7 +157,7 @@ mod tests {
     use crate::cli::{Cli, Command};
 
     #[test]
-    fn a_command_line_for_kube_apiserver_is_taken() {
+    fn kube_apiserver_command_line_is_accepted() {
         // kubeadm's command line, plus some common additions.
         let arguments = [
             "mainstay",

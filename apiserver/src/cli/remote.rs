@@ -50,7 +50,7 @@ impl ServersOverride {
 }
 
 /// Flags in `StoreFlags` that also apply without a store.
-pub(super) const OF_USE: [&str; 10] = [
+pub(super) const SHARED_FLAGS: [&str; 10] = [
     "feature-gates",
     "data-dir",
     "cores",

@@ -33,7 +33,7 @@ impl<T: Table> WithoutEffect<T> {
     /// The flags that were set, each with the reason why it has no effect.
     pub fn reasons(&self) -> impl Iterator<Item = (&'static str, &'static str)> + '_ {
         let given = |(name, ..): &&Flag| self.0.contains(name);
-        T::FLAGS.iter().filter(given).map(|(name, _, why)| (*name, *why))
+        T::FLAGS.iter().filter(given).map(|(name, _, reason)| (*name, *reason))
     }
 
     /// Lists all names, for `--help`.
@@ -57,11 +57,11 @@ impl<T: Table> FromArgMatches for WithoutEffect<T> {
 
 impl<T: Table> Args for WithoutEffect<T> {
     fn augment_args(command: Command) -> Command {
-        let argument = |(name, kind, why): &Flag| {
+        let argument = |(name, kind, reason): &Flag| {
             let argument = Arg::new(*name)
                 .long(*name)
                 .action(ArgAction::Append)
-                .help(format!("No effect: {why}"))
+                .help(format!("No effect: {reason}"))
                 .hide(true);
             let argument = match T::WERE_EXPERIMENTAL.contains(name) {
                 true => argument.alias(format!("experimental-{name}")),

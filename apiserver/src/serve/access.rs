@@ -10,13 +10,13 @@ use mainstay_gate::front_proxy::Headers;
 use mainstay_gate::issuer::Issuer;
 use mainstay_gate::oidc::{Authenticator, Claim, Source};
 use mainstay_gate::token_file::TokenFile;
-use mainstay_kube::authn::Vouchers;
+use mainstay_kube::authn::Authorities;
 use mainstay_kube::authn::settings::{Anonymous, FrontProxy, Settings};
 use mainstay_kube::authn::webhook::TokenWebhook;
 use mainstay_kube::authz::authorizers::{Authorizer, Verdict};
 use mainstay_kube::authz::configuration;
 use mainstay_kube::authz::webhook::Webhook;
-use mainstay_kube::outside::Reviewer;
+use mainstay_kube::external::Reviewer;
 use mainstay_kube::{authn, authz};
 use mainstay_net::pki::{PROXY_CLIENT, Pki};
 use mainstay_net::tls::{Files, Reloading, Rules};
@@ -34,8 +34,8 @@ fn read<T>(
     parse: impl FnOnce(&[u8]) -> Result<T, String>,
 ) -> Result<T, ServeError> {
     let content = std::fs::read(path).map_err(|error| error.to_string());
-    content.and_then(|content| parse(&content)).map_err(|why| {
-        ServeError::Access(format!("--{flag}: {path}: {why}", path = path.display()))
+    content.and_then(|content| parse(&content)).map_err(|reason| {
+        ServeError::Access(format!("--{flag}: {path}: {reason}", path = path.display()))
     })
 }
 
@@ -89,8 +89,8 @@ fn providers(
     })?;
     if let Some((enabled, paths)) = configuration.anonymous {
         if flags.anonymous_auth.is_some() {
-            let why = "anonymous: Forbidden: --anonymous-auth flag cannot be set when anonymous field is configured in authentication configuration file";
-            return Err(ServeError::Access(why.to_owned()));
+            let reason = "anonymous: Forbidden: --anonymous-auth flag cannot be set when anonymous field is configured in authentication configuration file";
+            return Err(ServeError::Access(reason.to_owned()));
         }
         anonymous = Anonymous { enabled, paths: paths.into_iter().collect() };
     }
@@ -103,8 +103,8 @@ fn provider(flags: &ProviderFlags) -> Result<Option<Authenticator>, ServeError> 
         return Ok(None);
     };
     if !issuer.starts_with("https://") {
-        let why = format!("--oidc-issuer-url: {issuer}: URL scheme must be https");
-        return Err(ServeError::Access(why));
+        let reason = format!("--oidc-issuer-url: {issuer}: URL scheme must be https");
+        return Err(ServeError::Access(reason));
     }
     let authorities = flags
         .oidc_ca_file
@@ -147,20 +147,20 @@ fn webhook(flags: &ProviderFlags) -> Result<Option<TokenWebhook>, ServeError> {
 
 fn reviewer(flag: &str, path: &Path) -> Result<Reviewer, ServeError> {
     configuration::reviewer(path, WEBHOOK_TIMEOUT)
-        .map_err(|why| ServeError::Access(format!("--{flag}: {why}")))
+        .map_err(|reason| ServeError::Access(format!("--{flag}: {reason}")))
 }
 
 fn issuer(flags: &AuthenticationFlags, pki: &Pki) -> Result<Issuer, ServeError> {
     let names = &flags.service_account_issuer;
     for (at, name) in names.iter().enumerate() {
-        let why = if name.is_empty() {
+        let reason = if name.is_empty() {
             "service-account-issuer should not be an empty string".to_owned()
         } else if names[..at].contains(name) {
             format!("service-account-issuer {name:?} is already specified")
         } else {
             continue;
         };
-        return Err(ServeError::Access(why));
+        return Err(ServeError::Access(reason));
     }
     let signing_key = match &flags.service_account_signing_key_file {
         Some(path) => {
@@ -168,21 +168,21 @@ fn issuer(flags: &AuthenticationFlags, pki: &Pki) -> Result<Issuer, ServeError> 
         }
         None => pki.service_account_key.clone(),
     };
-    let mut checked_by = Vec::new();
+    let mut verification_keys = Vec::new();
     for path in &flags.service_account_key_file {
-        checked_by.push(read("service-account-key-file", path, |content| {
+        verification_keys.push(read("service-account-key-file", path, |content| {
             mainstay_gate::key::from_pem(content).map(|_| content.to_vec())
         })?);
     }
-    Issuer::new(names, &flags.api_audiences, &signing_key, &checked_by).map_err(|why| {
-        ServeError::Access(format!("the key for the tokens of service accounts: {why}"))
+    Issuer::new(names, &flags.api_audiences, &signing_key, &verification_keys).map_err(|reason| {
+        ServeError::Access(format!("the key for the tokens of service accounts: {reason}"))
     })
 }
 
 fn front_proxy(flags: &ServeFlags, pki: &Pki) -> Result<Option<FrontProxy>, ServeError> {
     let own = &flags.authentication.front_proxy;
     let Some(authority) = &own.requestheader_client_ca_file else { return Ok(None) };
-    let vouchers = |whose, client_authorities: Vec<PathBuf>| {
+    let verifier = |whose, client_authorities: Vec<PathBuf>| {
         let files = Files {
             certificate: pki.files.server_certificate.clone(),
             key: pki.files.server_key.clone(),
@@ -191,7 +191,7 @@ fn front_proxy(flags: &ServeFlags, pki: &Pki) -> Result<Option<FrontProxy>, Serv
             named: Vec::new(),
         };
         let rules = Rules { policy: flags.store.tls.policy(), ..Rules::default() };
-        Reloading::made_by(Vouchers::make, whose, files, rules)
+        Reloading::made_by(Authorities::make, whose, files, rules)
     };
     let clients = [Some(&pki.files.authority), flags.client_ca_file.as_ref()];
     Ok(Some(FrontProxy {
@@ -202,8 +202,8 @@ fn front_proxy(flags: &ServeFlags, pki: &Pki) -> Result<Option<FrontProxy>, Serv
             extra_prefix: own.requestheader_extra_headers_prefix.clone(),
         },
         allowed_names: own.requestheader_allowed_names.clone(),
-        authorities: vouchers("the front proxy's authorities", vec![authority.clone()])?,
-        client_authorities: vouchers(
+        authorities: verifier("the front proxy's authorities", vec![authority.clone()])?,
+        client_authorities: verifier(
             "the clients' authorities",
             clients.into_iter().flatten().cloned().collect(),
         )?,
@@ -217,10 +217,10 @@ pub(super) fn told_to_others(flags: &ServeFlags, pki: &Pki) -> Vec<(&'static str
     let files = [Some(&pki.files.authority), flags.client_ca_file.as_ref()].into_iter().flatten();
     // Unreadable files are reported when the listener loads them.
     let clients = files.filter_map(|file| std::fs::read_to_string(file).ok()).collect();
-    let mut told = vec![("client-ca-file", clients)];
+    let mut extension_config = vec![("client-ca-file", clients)];
     if let Some(path) = &own.requestheader_client_ca_file {
         let list = |texts: &[String]| mainstay_json::json!(texts).to_string();
-        told.extend([
+        extension_config.extend([
             ("requestheader-allowed-names", list(&own.requestheader_allowed_names)),
             ("requestheader-client-ca-file", std::fs::read_to_string(path).unwrap_or_default()),
             ("requestheader-extra-headers-prefix", list(&own.requestheader_extra_headers_prefix)),
@@ -233,7 +233,7 @@ pub(super) fn told_to_others(flags: &ServeFlags, pki: &Pki) -> Vec<(&'static str
         // else.
         let list = |text: &str| mainstay_json::json!([text]).to_string();
         let authority = String::from_utf8_lossy(&pki.authority).into_owned();
-        told.extend([
+        extension_config.extend([
             ("requestheader-allowed-names", list(PROXY_CLIENT)),
             ("requestheader-client-ca-file", authority),
             ("requestheader-extra-headers-prefix", list("X-Remote-Extra-")),
@@ -242,7 +242,7 @@ pub(super) fn told_to_others(flags: &ServeFlags, pki: &Pki) -> Vec<(&'static str
             ("requestheader-username-headers", list("X-Remote-User")),
         ]);
     }
-    told
+    extension_config
 }
 
 /// The authorizer chain.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use mainstay_engine::cluster::{Initial, MemberInfo, MemberUpdate};
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{Company, Opened, timer};
+use mainstay_engine::runtime::{ClusterConfig, Opened, timer};
 use mainstay_engine::{Store, StoreError};
 use mainstay_net::log;
 use mainstay_net::log::LogLevel;
@@ -19,13 +19,16 @@ const PUBLISH_INTERVAL: Duration = Duration::from_millis(250);
 
 /// How long startup waits to join the cluster, as in etcd. After that, the member serves what it
 /// can without a quorum.
-const READY_WAIT: Duration = Duration::from_secs(5);
-const READY_LOOK: Duration = Duration::from_millis(5);
+const READY_TIMEOUT: Duration = Duration::from_secs(5);
+const READY_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The cluster configuration, or `None` for a standalone member.
-pub(super) fn company(flags: &StoreFlags, opened: &Opened) -> Result<Option<Company>, ServeError> {
+pub(super) fn cluster_config(
+    flags: &StoreFlags,
+    opened: &Opened,
+) -> Result<Option<ClusterConfig>, ServeError> {
     let failed = |error| ServeError::Store { data_dir: flags.data_dir.clone(), error };
-    if !flags.cluster.ask_for_company() && !opened.had_company().map_err(failed)? {
+    if !flags.cluster.is_clustered() && !opened.was_clustered().map_err(failed)? {
         return Ok(None);
     }
     let initial = match flags.cluster.initial(&flags.name) {
@@ -39,7 +42,7 @@ pub(super) fn company(flags: &StoreFlags, opened: &Opened) -> Result<Option<Comp
     let listeners = ports::reserve(&listeners)?;
     let tls = PeerTlsOptions::of_flags(&flags.cluster.peer_tls, flags.tls.policy());
     let network = network(&listeners, &tls).map_err(ServeError::PeerNetwork)?;
-    Ok(Some(Company { options, network, metrics: mainstay_etcd::metrics::server().peers() }))
+    Ok(Some(ClusterConfig { options, network, metrics: mainstay_etcd::metrics::server().peers() }))
 }
 
 /// Publishes this member's name and client URLs, retrying until the membership shows them.
@@ -56,25 +59,25 @@ pub(super) async fn publish(
         client_urls: Some(client_urls.clone()),
         ..MemberUpdate::default()
     };
-    let says_so =
+    let is_published =
         |info: &MemberInfo| info.id == id && info.name == name && info.client_urls == client_urls;
-    let mut told = None;
+    let mut last_error = None;
     while !shutdown.is_requested() {
-        if store.members(false).await.is_ok_and(|members| members.iter().any(says_so)) {
+        if store.members(false).await.is_ok_and(|members| members.iter().any(is_published)) {
             return;
         }
         if store.leader() != 0
             && let Err(error) = store.update_member(update.clone()).await
-            && told.as_ref() != Some(&error)
+            && last_error.as_ref() != Some(&error)
         {
-            tell_unpublished(&error);
-            told = Some(error);
+            log_publish_failure(&error);
+            last_error = Some(error);
         }
         timer::timeout(PUBLISH_INTERVAL, shutdown.requested()).await;
     }
 }
 
-fn tell_unpublished(error: &StoreError) {
+fn log_publish_failure(error: &StoreError) {
     log::write(
         LogLevel::Warn,
         format_args!("this member's client URLs are not published yet: {error}"),
@@ -91,10 +94,10 @@ pub(super) async fn wait_until_ready(store: &Store, shutdown: &Shutdown) {
     };
     let known = async {
         while !is_known().await && !shutdown.is_requested() {
-            timer::sleep(READY_LOOK).await;
+            timer::sleep(READY_POLL_INTERVAL).await;
         }
     };
-    if timer::timeout(READY_WAIT, known).await.is_none() {
+    if timer::timeout(READY_TIMEOUT, known).await.is_none() {
         log::write(
             LogLevel::Warn,
             format_args!(

@@ -21,12 +21,12 @@ use crate::cli::{ServeFlags, StoreFlags};
 const AUTHORITY: &[u8] = b"pki/authority";
 
 /// How often cores check whether the listeners are prepared.
-const LOOK_INTERVAL: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Initial and maximum delay between attempts to read or propose the authority. The initial one is
 /// short because a proposal commits quickly.
-const AGREE_SOON: Duration = Duration::from_millis(5);
-const AGREE_INTERVAL: Duration = Duration::from_millis(200);
+const RETRY_INITIAL: Duration = Duration::from_millis(5);
+const RETRY_MAX: Duration = Duration::from_millis(200);
 
 /// The inputs for preparing the listeners.
 pub(super) struct Plan {
@@ -34,12 +34,12 @@ pub(super) struct Plan {
     pub(super) kubernetes: Option<ServeFlags>,
     /// The certificates to generate, if any.
     pub(super) pki: Option<Arc<pki::Request>>,
-    made: OnceLock<Made>,
+    prepared: OnceLock<Prepared>,
 }
 
 /// The prepared listeners and the startup banner.
 #[derive(Clone)]
-pub(super) struct Made {
+pub(super) struct Prepared {
     pub(super) etcd: Vec<EtcdPort>,
     pub(super) kubernetes: Option<KubePort>,
     pub(super) banner: String,
@@ -52,7 +52,7 @@ impl Plan {
         pki: Option<pki::Request>,
     ) -> Plan {
         let (flags, kubernetes) = (flags.clone(), kubernetes.cloned());
-        Plan { flags, kubernetes, pki: pki.map(Arc::new), made: OnceLock::new() }
+        Plan { flags, kubernetes, pki: pki.map(Arc::new), prepared: OnceLock::new() }
     }
 
     /// Whether certificates are needed and there is no CA to sign them.
@@ -72,28 +72,32 @@ impl Plan {
             _ => None,
         };
         let banner = banner(&self.flags, kubernetes.as_ref().zip(pki.as_ref()));
-        let _first = self.made.set(Made { etcd, kubernetes, banner });
+        let _first = self.prepared.set(Prepared { etcd, kubernetes, banner });
         Ok(())
     }
 
     /// Waits for the prepared listeners. Returns `None` on failure or shutdown.
-    pub(super) async fn made(&self, core: &Core, banner: &Banner) -> Option<Made> {
+    pub(super) async fn prepared(&self, core: &Core, banner: &Banner) -> Option<Prepared> {
         if core.number == 0
-            && self.made.get().is_none()
-            && let Err(error) = self.make_with_others(&core.store, &core.shutdown).await
+            && self.prepared.get().is_none()
+            && let Err(error) = self.make_with_cluster_authority(&core.store, &core.shutdown).await
         {
             let _first = banner.failure.set(error.to_string());
             core.shutdown.request();
         }
-        while self.made.get().is_none() {
-            if timer::timeout(LOOK_INTERVAL, core.shutdown.requested()).await.is_some() {
+        while self.prepared.get().is_none() {
+            if timer::timeout(POLL_INTERVAL, core.shutdown.requested()).await.is_some() {
                 return None;
             }
         }
-        self.made.get().cloned()
+        self.prepared.get().cloned()
     }
 
-    async fn make_with_others(&self, store: &Store, shutdown: &Shutdown) -> Result<(), ServeError> {
+    async fn make_with_cluster_authority(
+        &self,
+        store: &Store,
+        shutdown: &Shutdown,
+    ) -> Result<(), ServeError> {
         let data_dir = &self.flags.data_dir;
         let Some(shared) = agree(store, None, shutdown).await? else { return Ok(()) };
         shared.write(data_dir)?;
@@ -114,7 +118,7 @@ impl Plan {
             Err(error) => Err(error),
         };
         match shared {
-            Ok((own, Some(all))) if own != all => tell_of_difference(&data_dir),
+            Ok((own, Some(all))) if own != all => warn_about_different_authority(&data_dir),
             Ok(_) => {}
             Err(error) => {
                 log::write(LogLevel::Warn, format_args!("the authority is not shared: {error}"));
@@ -123,7 +127,7 @@ impl Plan {
     }
 }
 
-fn tell_of_difference(data_dir: &Path) {
+fn warn_about_different_authority(data_dir: &Path) {
     log::write(
         LogLevel::Warn,
         format_args!(
@@ -143,7 +147,7 @@ async fn agree(
     shutdown: &Shutdown,
 ) -> Result<Option<Shared>, PkiError> {
     let mut own = own;
-    let mut pause = AGREE_SOON;
+    let mut pause = RETRY_INITIAL;
     loop {
         let document = store.document(AUTHORITY).await;
         if let Some(shared) = document.as_deref().and_then(Shared::decode) {
@@ -168,6 +172,6 @@ async fn agree(
         if timer::timeout(pause, shutdown.requested()).await.is_some() {
             return Ok(None);
         }
-        pause = (2 * pause).min(AGREE_INTERVAL);
+        pause = (2 * pause).min(RETRY_MAX);
     }
 }

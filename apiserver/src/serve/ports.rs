@@ -9,7 +9,7 @@ use mainstay_engine::runtime::net::{self, Listener, UnixSocket};
 use mainstay_kube::KubeOptions;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
-use mainstay_net::listener::{Gate, PortError};
+use mainstay_net::listener::{ConnectionLimiter, PortError};
 use mainstay_net::pki::Pki;
 use mainstay_net::tls::{Files, NamedFiles, Reloading, Rules};
 use mainstay_net::{BoxedBody, RequestBody, grpc};
@@ -21,7 +21,7 @@ use crate::cli::{NamedCertificate, ServeFlags, StoreFlags};
 #[derive(Clone)]
 pub(super) struct KubePort {
     pub(super) address: SocketAddr,
-    pub(super) gate: Arc<Gate>,
+    pub(super) gate: Arc<ConnectionLimiter>,
     pub(super) tls: Arc<Reloading>,
     pub(super) options: KubeOptions,
 }
@@ -29,14 +29,14 @@ pub(super) struct KubePort {
 /// One etcd API listener.
 #[derive(Clone)]
 pub(super) struct EtcdPort {
-    pub(super) place: Arc<Place>,
-    pub(super) gate: Arc<Gate>,
+    pub(super) endpoint: Arc<Endpoint>,
+    pub(super) gate: Arc<ConnectionLimiter>,
     pub(super) tls: Option<Arc<Reloading>>,
     pub(super) serves: Serves,
 }
 
 /// An address that all cores listen on.
-pub(super) struct Place {
+pub(super) struct Endpoint {
     address: ListenAddress,
     unix_mode: u32,
     /// The first core creates the Unix socket, and the last one removes it.
@@ -54,9 +54,9 @@ pub(super) enum Serves {
     Monitoring,
 }
 
-impl Place {
-    pub(super) fn new(address: ListenAddress, unix_mode: u32) -> Arc<Place> {
-        Arc::new(Place { address, unix_mode, unix: Mutex::default() })
+impl Endpoint {
+    pub(super) fn new(address: ListenAddress, unix_mode: u32) -> Arc<Endpoint> {
+        Arc::new(Endpoint { address, unix_mode, unix: Mutex::default() })
     }
 
     /// Starts listening on the current core.
@@ -88,9 +88,9 @@ impl Serves {
             | (Serves::Http, false) => None,
             (Serves::Grpc, false) => {
                 let text = "only gRPC is served here; HTTP is on --listen-client-http-urls\n";
-                let mut answer = Response::new(BoxedBody::full(text));
-                *answer.status_mut() = StatusCode::NOT_FOUND;
-                Some(answer)
+                let mut response = Response::new(BoxedBody::full(text));
+                *response.status_mut() = StatusCode::NOT_FOUND;
+                Some(response)
             }
             (Serves::Http, true) => {
                 let text = "only HTTP is served here; gRPC is on --listen-client-urls";
@@ -125,8 +125,8 @@ pub(super) fn etcd(flags: &StoreFlags, pki: Option<&Pki>) -> Result<Vec<EtcdPort
         None => None,
     };
     let port = |url: &ListenUrl, serves| EtcdPort {
-        place: Place::new(url.address.clone(), flags.unix_socket_mode),
-        gate: Gate::new(flags.bounds.max_connections),
+        endpoint: Endpoint::new(url.address.clone(), flags.unix_socket_mode),
+        gate: ConnectionLimiter::new(flags.bounds.max_connections),
         tls: tls.clone().filter(|_| url.tls),
         serves,
     };
@@ -139,11 +139,11 @@ pub(super) fn etcd(flags: &StoreFlags, pki: Option<&Pki>) -> Result<Vec<EtcdPort
 
 fn etcd_tls(flags: &StoreFlags, pki: &Pki) -> Result<Arc<Reloading>, ServeError> {
     let tls = &flags.tls;
-    let asks = tls.asks_for_certificates();
+    let required = tls.asks_for_certificates();
     let files = Files {
         certificate: or(&tls.cert_file, &pki.files.server_certificate),
         key: or(&tls.key_file, &pki.files.server_key),
-        client_authorities: asks
+        client_authorities: required
             .then(|| or(&tls.trusted_ca_file, &pki.files.authority))
             .into_iter()
             .collect(),
@@ -152,7 +152,7 @@ fn etcd_tls(flags: &StoreFlags, pki: &Pki) -> Result<Arc<Reloading>, ServeError>
     };
     let rules = Rules {
         policy: tls.policy(),
-        client_required: asks,
+        client_required: required,
         allowed: tls.allowed_names(),
         without_http2: false,
     };

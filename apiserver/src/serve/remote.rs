@@ -7,8 +7,8 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::{Arc, OnceLock};
 
 use futures_util::future::join;
-use mainstay_engine::runtime::{self, Post};
-use mainstay_kube::storage::parted::Parted;
+use mainstay_engine::runtime::{self, StorelessCore};
+use mainstay_kube::storage::prefix_router::PrefixRouter;
 use mainstay_kube::storage::remote::Remote;
 use mainstay_kube::storage::{Storage, keys};
 use mainstay_kube::{Kube, compaction};
@@ -20,16 +20,16 @@ use mainstay_net::tls::Acceptor;
 use mainstay_net::{Bounds, Server, held, listener, log, open_files, pki};
 use time::OffsetDateTime;
 
-use super::ports::{self, KubePort, Place};
+use super::ports::{self, Endpoint, KubePort};
 use super::{
-    Banner, ServeError, absolute, choose_api, kube_port, listen, pki_request, reachable, renew,
-    wait_for_bootstrap,
+    Banner, ServeError, absolute, choose_api, kube_port, listen, pki_request, reachable,
+    renew_certificates, wait_for_bootstrap,
 };
 use crate::cli::{ApiserverFlags, ServersOverride};
 
 /// What every core needs.
 #[derive(Clone)]
-struct Doors {
+struct CoreConfig {
     port: KubePort,
     bounds: Bounds,
     servers: Vec<http::Uri>,
@@ -38,7 +38,7 @@ struct Doors {
     route: Route,
     banner: Arc<Banner>,
     text: Arc<str>,
-    renewal: Arc<pki::Request>,
+    certificates: Arc<pki::Request>,
 }
 
 /// `mainstay apiserver`: the Kubernetes API only.
@@ -69,7 +69,7 @@ pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
         kubeconfig.display(),
     );
     let parts = parts(&flags.etcd_servers_overrides, &port)?;
-    let doors = Doors {
+    let config = CoreConfig {
         port,
         bounds: serve.store.bounds.of_kubernetes(),
         servers: flags.etcd_servers.clone(),
@@ -77,10 +77,10 @@ pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
         route: Route { address: None, tls: Arc::new(tls_options(flags)?) },
         banner: Arc::new(Banner { ready_cores: AtomicUsize::new(0), failure: OnceLock::new() }),
         text: text.into(),
-        renewal: Arc::new(request),
+        certificates: Arc::new(request),
     };
-    let (banner, data_dir) = (doors.banner.clone(), serve.store.data_dir.clone());
-    runtime::run_without_store(serve.store.cores, move |post| open(post, doors.clone()))
+    let (banner, data_dir) = (config.banner.clone(), serve.store.data_dir.clone());
+    runtime::run_without_store(serve.store.cores, move |post| open(post, config.clone()))
         .map_err(|error| ServeError::Store { data_dir, error })?;
     match banner.failure.get() {
         Some(failure) => Err(ServeError::Door(failure.clone())),
@@ -106,11 +106,11 @@ fn parts(
     overrides: &[ServersOverride],
     port: &KubePort,
 ) -> Result<Vec<(String, Vec<http::Uri>)>, ServeError> {
-    let refuse = |one: &ServersOverride, why: &str| {
+    let refuse = |one: &ServersOverride, reason: &str| {
         let name = format!("{}/{}", one.group, one.resource);
-        ServeError::Flag(format!("--etcd-servers-overrides: {name} {why}"))
+        ServeError::Flag(format!("--etcd-servers-overrides: {name} {reason}"))
     };
-    let place = |one: &ServersOverride| {
+    let position = |one: &ServersOverride| {
         let mut rows = Schema::builtin().resources().iter();
         let row = rows.find(|row| row.group == one.group && row.plural == one.resource);
         let row = row.filter(|row| row.stored).ok_or_else(|| refuse(one, "is not a resource"))?;
@@ -122,16 +122,20 @@ fn parts(
         }
         Ok((keys::directory(&row.storage_prefix, ""), one.servers.clone()))
     };
-    overrides.iter().map(place).collect()
+    overrides.iter().map(position).collect()
 }
 
 /// Connects this core to a cluster and waits for it to respond. Returns `None` at shutdown.
-async fn storage(post: &Post, doors: &Doors, servers: &[http::Uri]) -> Option<Rc<dyn Storage>> {
+async fn storage(
+    post: &StorelessCore,
+    config: &CoreConfig,
+    servers: &[http::Uri],
+) -> Option<Rc<dyn Storage>> {
     // Each core starts with a different member.
-    let calls = match Calls::new(servers, &doors.route, post.number) {
+    let calls = match Calls::new(servers, &config.route, post.number) {
         Ok(calls) => calls,
         Err(error) => {
-            let _first = doors.banner.failure.set(format!("--etcd-servers: {error}"));
+            let _first = config.banner.failure.set(format!("--etcd-servers: {error}"));
             post.shutdown.request();
             return None;
         }
@@ -150,48 +154,48 @@ async fn storage(post: &Post, doors: &Doors, servers: &[http::Uri]) -> Option<Rc
 }
 
 /// Combines all clusters into one storage, and starts compaction for the override clusters.
-async fn all_storage(post: &Post, doors: &Doors) -> Option<Rc<dyn Storage>> {
-    let rest = storage(post, doors, &doors.servers).await?;
+async fn all_storage(post: &StorelessCore, config: &CoreConfig) -> Option<Rc<dyn Storage>> {
+    let rest = storage(post, config, &config.servers).await?;
     let mut parts = Vec::new();
-    for (directory, servers) in &doors.parts {
-        let part = storage(post, doors, servers).await?;
+    for (directory, servers) in &config.parts {
+        let part = storage(post, config, servers).await?;
         parts.push((directory.clone(), part.clone()));
-        if let (0, Some(interval)) = (post.number, doors.port.options.terms.history) {
+        if let (0, Some(interval)) = (post.number, config.port.options.terms.history) {
             let shutdown = post.shutdown.clone();
             runtime::spawn_local(async move {
                 compaction::run(&*part, &shutdown, interval).await;
             });
         }
     }
-    Some(if parts.is_empty() { rest } else { Rc::new(Parted::new(rest, parts)) })
+    Some(if parts.is_empty() { rest } else { Rc::new(PrefixRouter::new(rest, parts)) })
 }
 
 /// Starts the listener on one core and serves until shutdown.
-async fn open(post: Post, doors: Doors) {
+async fn open(post: StorelessCore, config: CoreConfig) {
     let shutdown = &post.shutdown;
-    let place = Place::new(ListenAddress::Tcp(doors.port.address), 0);
-    let Some(listener) = listen(shutdown, &doors.banner, &place) else { return };
-    let Some(storage) = all_storage(&post, &doors).await else { return };
-    let kube = Kube::on(storage, None, shutdown.clone(), doors.port.options);
+    let position = Endpoint::new(ListenAddress::Tcp(config.port.address), 0);
+    let Some(listener) = listen(shutdown, &config.banner, &position) else { return };
+    let Some(storage) = all_storage(&post, &config).await else { return };
+    let kube = Kube::on(storage, None, shutdown.clone(), config.port.options);
     kube.registry.admission.charges.expect_others();
-    kube.start_following(post.number == 0);
+    kube.start_informers(post.number == 0);
     if post.number == 0 {
         kube.start_background();
-        runtime::spawn_local(renew(doors.renewal));
+        runtime::spawn_local(renew_certificates(config.certificates));
     }
     let served = kube.clone();
     let serving = listener::serve(
-        Server::new(shutdown.clone(), doors.bounds),
+        Server::new(shutdown.clone(), config.bounds),
         listener,
-        doors.port.gate,
-        Some(Acceptor::new(doors.port.tls)),
+        config.port.gate,
+        Some(Acceptor::new(config.port.tls)),
         move |request, connection| served.clone().handle(request, connection),
     );
     let ready = async {
         if post.number == 0 {
             wait_for_bootstrap(&kube).await;
         }
-        doors.banner.core_is_ready(post.cores, &doors.text);
+        config.banner.core_is_ready(post.cores, &config.text);
     };
     join(ready, pin!(serving)).await;
     if post.number == 0 {

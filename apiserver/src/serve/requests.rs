@@ -8,22 +8,22 @@ use mainstay_kube::audit::log::Log;
 use mainstay_kube::audit::policy::Policy;
 use mainstay_kube::audit::webhook::Webhook;
 use mainstay_kube::audit::{Auditor, waiting};
-use mainstay_kube::browsers::Browsers;
+use mainstay_kube::cors::CorsPolicy;
 use mainstay_kube::fairness::shared::{Settings, Shared};
+use mainstay_kube::options::ServingOptions;
 use mainstay_kube::storage::encryption::reload::Configured;
-use mainstay_kube::terms::Terms;
 use mainstay_machinery::limits::AUDIT_WAITING_BYTES;
 
 use super::ServeError;
 use crate::cli::{AuditFlags, EncryptionFlags, RequestFlags, ServeFlags};
 
-pub(super) fn terms(all: &ServeFlags) -> Result<Arc<Terms>, ServeError> {
+pub(super) fn terms(all: &ServeFlags) -> Result<Arc<ServingOptions>, ServeError> {
     let flags = &all.requests;
     let directives = &flags.strict_transport_security_directives;
-    Ok(Arc::new(Terms {
+    Ok(Arc::new(ServingOptions {
         longest_request: flags.request_timeout,
         shortest_watch_seconds: flags.min_request_timeout,
-        browsers: Browsers::new(&flags.cors_allowed_origins, directives)
+        browsers: CorsPolicy::new(&flags.cors_allowed_origins, directives)
             .map_err(ServeError::Flag)?,
         connect_anew: flags.goaway_chance,
         history: Some(all.kubernetes.etcd_compaction_interval).filter(|time| !time.is_zero()),
@@ -31,7 +31,7 @@ pub(super) fn terms(all: &ServeFlags) -> Result<Arc<Terms>, ServeError> {
 }
 
 /// Configures graceful shutdown.
-pub(super) fn set_end(shutdown: &Shutdown, flags: &RequestFlags) {
+pub(super) fn configure_shutdown(shutdown: &Shutdown, flags: &RequestFlags) {
     shutdown.set_delay(flags.shutdown_delay_duration);
     if flags.shutdown_send_retry_after {
         shutdown.finish_work(flags.request_timeout);
@@ -66,7 +66,7 @@ pub(super) fn audit(flags: &AuditFlags) -> Result<Option<Arc<Auditor>>, ServeErr
     });
     let webhook = flags.audit_webhook_config_file.as_ref().map(|path| {
         let first_pause = flags.audit_webhook_initial_backoff;
-        let webhook = Webhook::read(path, first_pause, gathering(flags));
+        let webhook = Webhook::read(path, first_pause, batch_settings(flags));
         webhook.map(Arc::new).map_err(ServeError::Flag)
     });
     let (log, webhook) = (log.transpose()?, webhook.transpose()?);
@@ -90,7 +90,7 @@ pub(super) fn audit(flags: &AuditFlags) -> Result<Option<Arc<Auditor>>, ServeErr
 }
 
 /// Batching settings for the audit webhook.
-fn gathering(flags: &AuditFlags) -> waiting::Settings {
+fn batch_settings(flags: &AuditFlags) -> waiting::Settings {
     let rate = (
         flags.audit_webhook_batch_throttle_qps,
         f64::from(flags.audit_webhook_batch_throttle_burst),

@@ -25,9 +25,12 @@ const ETCD_QUOTA: &str = "--quota-backend-bytes=17179869184";
 pub fn run(options: &CatchUpOptions) -> Result<ExitCode, String> {
     cli::check_members(options.members, 2)?;
     if options.members == limits::MEMBERS_MAX {
-        return Err(format!("--members {}: the cluster is at the member limit, so none can be added", options.members));
+        return Err(format!(
+            "--members {}: the cluster is at the member limit, so none can be added",
+            options.members
+        ));
     }
-    let peers: Vec<Peer> = peers_of(&options.peers)?.into_iter().map(with_room).collect();
+    let peers: Vec<Peer> = peers_of(&options.peers)?.into_iter().map(with_quota).collect();
     let (fill, load) = (fill_plan(options)?, load_plan(options)?);
     let mut report = Report {
         facts: Facts::collect(&options.dir),
@@ -56,7 +59,7 @@ pub fn run(options: &CatchUpOptions) -> Result<ExitCode, String> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn with_room(mut peer: Peer) -> Peer {
+fn with_quota(mut peer: Peer) -> Peer {
     let given = peer.arguments.iter().any(|flag| flag.starts_with("--quota-backend-bytes"));
     if peer.kind == PeerKind::Etcd && !given {
         peer.arguments.push(ETCD_QUOTA.to_owned());
@@ -122,13 +125,13 @@ mod tests {
     }
 
     #[test]
-    fn etcd_is_given_room() {
+    fn etcd_gets_a_larger_quota() {
         for (peer, expected) in [
             ("e=etcd:/e", vec![ETCD_QUOTA]),
             ("e=etcd:/e --quota-backend-bytes=1", vec!["--quota-backend-bytes=1"]),
             ("m=mainstay:/m", vec![]),
         ] {
-            assert_eq!(with_room(Peer::parse(peer).unwrap()).arguments, expected);
+            assert_eq!(with_quota(Peer::parse(peer).unwrap()).arguments, expected);
         }
     }
 }

@@ -8,7 +8,9 @@ use serde::Serialize;
 use crate::cli::CatchUpOptions;
 use crate::compare::fleet::Fleet;
 use crate::compare::peer::Peer;
-use crate::load::recorder::Measures;
+#[doc(hidden)]
+pub use crate::compat::catchup_measure::*;
+use crate::load::recorder::Metrics;
 use crate::load::run::{self, Finished, Observer, Plan};
 use crate::load::worker::key_shape;
 use crate::result::figures::Latencies;
@@ -16,7 +18,7 @@ use crate::{interrupt, limits};
 
 /// Client latency during one phase.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-pub struct Felt {
+pub struct PhaseLatency {
     /// Acknowledged writes.
     pub operations: u64,
     /// Their latencies, from the time at which each should have been sent.
@@ -44,7 +46,7 @@ pub struct Outcome {
     /// Bytes that the new member wrote to disk until then.
     pub written_bytes: f64,
     /// Latency before, during and after the catch-up.
-    pub felt: [Felt; 3],
+    pub felt: [PhaseLatency; 3],
     /// Writes that failed or could not be sent in time.
     pub failed: u64,
     /// Latency per interval.
@@ -54,7 +56,7 @@ pub struct Outcome {
 }
 
 const BEFORE: usize = 0;
-const MEANWHILE: usize = 1;
+const DURING: usize = 1;
 const AFTER: usize = 2;
 
 /// Measures a fresh cluster of `peer`. `fill` writes the keys; `load` runs during the catch-up.
@@ -76,7 +78,7 @@ pub fn measure(
     check(peer, &filled)?;
 
     let phase = Phase::default();
-    let mut watcher = Watcher::new(&phase);
+    let mut watcher = PhaseObserver::new(&phase);
     let joined = std::thread::scope(|scope| {
         let loading = scope.spawn(|| run::run(&load, &mut watcher));
         let joined = join(&mut fleet, options, &phase);
@@ -98,7 +100,7 @@ pub fn measure(
             * (key_shape(&fill).length() + fill.value_size_bytes) as f64,
         caught_up_seconds: (joined.caught_up - joined.added).as_secs_f64(),
         written_bytes: joined.written_bytes,
-        felt: watcher.felt.map(|measures| Felt {
+        felt: watcher.felt.map(|measures| PhaseLatency {
             operations: measures.operations(),
             latency: Latencies::of(&measures.latencies),
         }),
@@ -126,7 +128,7 @@ struct Joined {
 fn join(fleet: &mut Fleet, options: &CatchUpOptions, phase: &Phase) -> Result<Joined, String> {
     std::thread::sleep(options.beside);
     let (member, added) = fleet.add()?;
-    phase.now.store(MEANWHILE, Ordering::Relaxed);
+    phase.now.store(DURING, Ordering::Relaxed);
     let caught_up = wait(fleet, member, added + options.patience)?;
     phase.now.store(AFTER, Ordering::Relaxed);
     let process = fleet.processes().last().copied().unwrap_or_default();
@@ -139,10 +141,10 @@ fn join(fleet: &mut Fleet, options: &CatchUpOptions, phase: &Phase) -> Result<Jo
 fn wait(fleet: &Fleet, member: usize, deadline: Instant) -> Result<Instant, String> {
     let leader = fleet.leader()?;
     loop {
-        let wanted = fleet.status(leader);
+        let target = fleet.status(leader);
         let found = fleet.status(member);
-        if let Some((wanted, found)) = wanted.zip(found)
-            && found.revision >= wanted.revision
+        if let Some((target, found)) = target.zip(found)
+            && found.revision >= target.revision
         {
             return Ok(Instant::now());
         }
@@ -151,7 +153,7 @@ fn wait(fleet: &Fleet, member: usize, deadline: Instant) -> Result<Instant, Stri
         }
         if !fleet.is_alive(member) || Instant::now() > deadline {
             return Err(format!(
-                "the new member has not caught up: it is at {found:?}, the leader at {wanted:?}; \
+                "the new member has not caught up: it is at {found:?}, the leader at {target:?}; \
                  logs:\n{}",
                 fleet.log_end()
             ));
@@ -167,31 +169,31 @@ struct Phase {
     enough: AtomicBool,
 }
 
-struct Watcher<'a> {
+struct PhaseObserver<'a> {
     phase: &'a Phase,
     begun: Option<Instant>,
     /// The phase when the interval began.
     last: usize,
-    felt: [Measures; 3],
+    felt: [Metrics; 3],
     points: Vec<Point>,
 }
 
-impl<'a> Watcher<'a> {
+impl<'a> PhaseObserver<'a> {
     fn new(phase: &'a Phase) -> Self {
-        let felt = [(); 3].map(|()| Measures::default());
+        let felt = [(); 3].map(|()| Metrics::default());
         Self { phase, begun: None, last: BEFORE, felt, points: Vec::new() }
     }
 }
 
-impl Observer for Watcher<'_> {
+impl Observer for PhaseObserver<'_> {
     fn begin(&mut self) {
         self.begun = Some(Instant::now());
     }
 
-    fn interval(&mut self, start: Duration, length: Duration, measures: &Measures) {
+    fn interval(&mut self, start: Duration, length: Duration, measures: &Metrics) {
         let now = self.phase.now.load(Ordering::Relaxed);
         // An interval that spans a phase change overlaps the catch-up.
-        let phase = if now == self.last { now } else { MEANWHILE };
+        let phase = if now == self.last { now } else { DURING };
         self.last = now;
         self.felt[phase].add(measures);
         self.points.push(Point {
@@ -210,13 +212,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_interval_in_which_a_phase_ends_counts_as_meanwhile() {
+    fn interval_spanning_a_phase_change_counts_as_catch_up() {
         let phase = Phase::default();
-        let mut watcher = Watcher::new(&phase);
-        for (number, now) in [BEFORE, BEFORE, MEANWHILE, MEANWHILE, AFTER, AFTER].iter().enumerate()
-        {
+        let mut watcher = PhaseObserver::new(&phase);
+        for (number, now) in [BEFORE, BEFORE, DURING, DURING, AFTER, AFTER].iter().enumerate() {
             phase.now.store(*now, Ordering::Relaxed);
-            let mut measures = Measures::default();
+            let mut measures = Metrics::default();
             measures.success(Duration::from_millis(number as u64 + 1));
             let second = Duration::from_secs(1);
             watcher.interval(second * number as u32, second, &measures);

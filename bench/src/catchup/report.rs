@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use serde::Serialize;
 
-use super::measure::{Felt, Outcome, Point};
+use super::measure::{Outcome, PhaseLatency, Point};
 use crate::compare::chart::escape;
 use crate::compare::comparison::{PeerFacts, Unit};
 use crate::compare::facts::Facts;
@@ -51,15 +51,15 @@ const ROWS: [Row; 12] = [
     ("Failed or unsent writes", |outcome| grouped(outcome.failed as f64, 0)),
 ];
 
-fn p50(felt: &Felt) -> String {
+fn p50(felt: &PhaseLatency) -> String {
     Unit::Microseconds.format(felt.latency.p50_us)
 }
 
-fn p99(felt: &Felt) -> String {
+fn p99(felt: &PhaseLatency) -> String {
     Unit::Microseconds.format(felt.latency.p99_us)
 }
 
-fn max(felt: &Felt) -> String {
+fn max(felt: &PhaseLatency) -> String {
     Unit::Microseconds.format(felt.latency.max_us)
 }
 
@@ -150,14 +150,14 @@ fn chart(outcomes: &[Outcome]) -> String {
         );
     }
     for (number, outcome) in outcomes.iter().enumerate() {
-        let place = |point: &Point| format!("{:.1},{:.1}", x(point.seconds), y(point.p99_ms));
-        let places: Vec<String> = outcome.points.iter().map(place).collect();
+        let coordinate = |point: &Point| format!("{:.1},{:.1}", x(point.seconds), y(point.p99_ms));
+        let coordinates: Vec<String> = outcome.points.iter().map(coordinate).collect();
         let [added, caught_up] = outcome.marks;
         let _ = write!(
             out,
             "<polyline class=\"line c{number}\" points=\"{}\"><title>{}</title></polyline>\
              <rect class=\"bar c{number}\" x=\"{:.1}\" y=\"{:.1}\" width=\"{:.1}\" height=\"6\"/>",
-            places.join(" "),
+            coordinates.join(" "),
             escape(&outcome.peer),
             x(added),
             HEIGHT - BOTTOM + 8.0 + 9.0 * number as f64,
@@ -174,7 +174,7 @@ mod tests {
     use crate::result::figures::Latencies;
 
     fn example() -> Report {
-        let felt = |p99_us| Felt {
+        let felt = |p99_us| PhaseLatency {
             operations: 1000,
             latency: Latencies {
                 p50_us: 400.0,
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn the_text_tells_every_figure() {
+    fn text_contains_every_figure() {
         let text = text(&example());
         for part in
             ["One more for 3 with 1,000,000 keys", "8.0 s", "128.0 MiB", "1.50 ms", "30.00 ms"]
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn the_page_is_whole_and_escaped() {
+    fn page_is_complete_and_escaped() {
         let page = page(&example());
         assert!(page.ends_with("</main></body></html>\n"));
         assert!(page.contains("new &lt;1&gt;") && !page.contains("new <1>"));

@@ -60,10 +60,10 @@ impl Plane {
     }
 
     fn path(&self, points: impl Iterator<Item = (f64, f64)>) -> String {
-        let places = points.map(|(percentile, latency_us)| {
+        let coordinates = points.map(|(percentile, latency_us)| {
             format!("{:.1},{:.1}", self.x(halvings(percentile)), self.y(latency_us))
         });
-        places.collect::<Vec<_>>().join(" ")
+        coordinates.collect::<Vec<_>>().join(" ")
     }
 }
 
@@ -89,8 +89,8 @@ pub fn curves(title: &str, curves: &[Curve<'_>]) -> String {
         );
     }
     for (number, curve) in curves.iter().enumerate() {
-        for wanted in DOTS {
-            dot(&mut out, &plane, number, curve, wanted);
+        for percentile in DOTS {
+            dot(&mut out, &plane, number, curve, percentile);
         }
     }
     out.push_str("</svg>");
@@ -146,8 +146,10 @@ fn tick_label(microseconds: f64) -> String {
     format!("{} {unit}", (value * 1000.0).round() / 1000.0)
 }
 
-fn dot(out: &mut String, plane: &Plane, number: usize, curve: &Curve<'_>, wanted: f64) {
-    let Some(point) = curve.points.iter().find(|point| point.percentile >= wanted) else { return };
+fn dot(out: &mut String, plane: &Plane, number: usize, curve: &Curve<'_>, percentile: f64) {
+    let Some(point) = curve.points.iter().find(|point| point.percentile >= percentile) else {
+        return;
+    };
     if !halvings(point.percentile).is_finite() {
         return;
     }
@@ -341,14 +343,14 @@ mod tests {
         assert_eq!(lines.len(), 2);
         for line in lines {
             let points = line.split("points=\"").nth(1).unwrap().split('"').next().unwrap();
-            let places: Vec<(f64, f64)> = points
+            let coordinates: Vec<(f64, f64)> = points
                 .split(' ')
-                .map(|place| place.split_once(',').unwrap())
+                .map(|coordinate| coordinate.split_once(',').unwrap())
                 .map(|(x, y)| (x.parse().unwrap(), y.parse().unwrap()))
                 .collect();
-            assert_eq!(places.len(), 6);
-            assert!(places.is_sorted_by(|a, b| a.0 < b.0 && a.1 > b.1), "{places:?}");
-            assert!(places.iter().all(|(x, y)| {
+            assert_eq!(coordinates.len(), 6);
+            assert!(coordinates.is_sorted_by(|a, b| a.0 < b.0 && a.1 > b.1), "{coordinates:?}");
+            assert!(coordinates.iter().all(|(x, y)| {
                 (LEFT..=WIDTH - RIGHT).contains(x) && (TOP..=CURVE_HEIGHT - BOTTOM).contains(y)
             }));
         }

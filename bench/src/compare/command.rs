@@ -11,7 +11,7 @@ use super::comparison::{Comparison, PeerFacts};
 use super::facts::{self, Facts};
 use super::measure::{self, Request};
 use super::page;
-use super::peer::{MemberPlace, Peer, PeerKind};
+use super::peer::{MemberConfig, Peer, PeerKind};
 use crate::cli::{self, Cli, Command, CompareOptions, PeerOptions};
 use crate::load::run::Plan;
 use crate::result::summary::{grouped, microseconds};
@@ -41,7 +41,7 @@ pub fn run(options: &CompareOptions) -> Result<ExitCode, String> {
     );
     let facts_of = |peer| match options.kube.is_empty() {
         true => peer_facts(peer, options.members),
-        false => door_facts(peer),
+        false => api_server_facts(peer),
     };
     let mut comparison = Comparison {
         facts: Facts::collect(&options.dir),
@@ -148,8 +148,8 @@ pub fn peers_of(options: &PeerOptions) -> Result<Vec<Peer>, String> {
             store: None,
         };
         peers.push(plain("etcd", PeerKind::Etcd, &options.etcd_bin));
-        let beside_us = std::env::current_exe().ok().map(|path| path.with_file_name("mainstay"));
-        let mainstay = match (&options.mainstay_bin, beside_us) {
+        let sibling = std::env::current_exe().ok().map(|path| path.with_file_name("mainstay"));
+        let mainstay = match (&options.mainstay_bin, sibling) {
             (Some(path), _) => path.clone(),
             (None, Some(path)) if path.exists() => path,
             _ => "mainstay".into(),
@@ -172,11 +172,11 @@ pub fn peers_of(options: &PeerOptions) -> Result<Vec<Peer>, String> {
 pub fn peer_facts(peer: &Peer, members: usize) -> PeerFacts {
     let urls = (0..members).map(|member| format!("m{member}=http://127.0.0.1:0"));
     let cluster = urls.collect::<Vec<_>>().join(",");
-    let place = MemberPlace { name: "m0", ports: [0, 0], cluster: &cluster, state: "new" };
+    let position = MemberConfig { name: "m0", ports: [0, 0], cluster: &cluster, state: "new" };
     let directory = Path::new("DIR");
     let flags = match members {
-        1 => peer.flags(directory, place.ports),
-        _ => peer.member_flags(directory, &place),
+        1 => peer.flags(directory, position.ports),
+        _ => peer.member_flags(directory, &position),
     };
     let flags = flags.join(" ");
     PeerFacts {
@@ -193,7 +193,7 @@ fn program(peer: &Peer) -> impl std::fmt::Display {
 
 /// The version and command line of an API server. The ellipsis stands for the flags that
 /// `ApiServer::start` adds.
-fn door_facts(peer: &Peer) -> PeerFacts {
+fn api_server_facts(peer: &Peer) -> PeerFacts {
     let mut version = facts::version(&peer.path);
     if let Some(store) = &peer.store {
         version = format!("{version}, with {}", facts::version(&store.path));
@@ -278,14 +278,14 @@ mod tests {
         let options =
             options("--clients 1,64 --workloads put,lease-flood --duration 3s -- --value-size 99");
         let plans = plans(&options).unwrap();
-        let seen: Vec<_> = plans.iter().map(|plan| (plan.kind.name(), plan.clients)).collect();
-        assert_eq!(seen, [("put", 1), ("put", 64), ("lease-flood", 1), ("lease-flood", 64)]);
+        let actual: Vec<_> = plans.iter().map(|plan| (plan.kind.name(), plan.clients)).collect();
+        assert_eq!(actual, [("put", 1), ("put", 64), ("lease-flood", 1), ("lease-flood", 64)]);
         assert_eq!(plans[0].value_size_bytes, 99);
         assert_eq!(plans[0].end, crate::load::run::End::After(Duration::from_secs(3)));
     }
 
     #[test]
-    fn a_missing_etcd_is_told_with_the_way_to_get_it() {
+    fn missing_etcd_error_explains_how_to_install_it() {
         let error = peers_of(&options("--etcd-bin /no/etcd").peers).unwrap_err();
         assert!(error.contains("apt-get install etcd-server"), "{error}");
         let error = peers_of(&options("--peer a=etcd:/x --peer a=etcd:/x").peers).unwrap_err();

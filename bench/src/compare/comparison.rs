@@ -4,6 +4,8 @@ use serde::Serialize;
 
 use super::facts::Facts;
 use super::statistics::Spread;
+#[doc(hidden)]
+pub use crate::compat::compare_comparison::*;
 use crate::result::figures::Figures;
 use crate::result::summary::{grouped, microseconds};
 
@@ -179,9 +181,9 @@ pub static IDLE_CPU: Metric =
     metric("CPU when idle", Unit::Percent, false, |run| run.idle_cpu_percent);
 
 /// The metrics of the client-side table.
-pub static SEEN: [&Metric; 5] = [&THROUGHPUT, &P50, &P99, &P999, &SLOWEST];
+pub static CLIENT_METRICS: [&Metric; 5] = [&THROUGHPUT, &P50, &P99, &P999, &SLOWEST];
 /// The metrics of the cost table.
-pub static SPENT: [&Metric; 6] = [&CPU, &CORES, &MEMORY_PEAK, &DISK, &LOADER, &OTHERS];
+pub static COST_METRICS: [&Metric; 6] = [&CPU, &CORES, &MEMORY_PEAK, &DISK, &LOADER, &OTHERS];
 /// The metrics of the summary table.
 pub static SHORT: [&Metric; 6] = [&THROUGHPUT, &P50, &P99, &CPU, &MEMORY_PEAK, &DISK];
 /// The metrics drawn as bars for each workload.
@@ -284,14 +286,14 @@ pub mod tests {
 
     use super::*;
     use crate::cli::{Cli, Command};
-    use crate::load::recorder::Measures;
+    use crate::load::recorder::Metrics;
     use crate::load::run::Finished;
 
     /// A run with `operations` in a second, latencies growing evenly up to `slowest_us`.
     fn run(peer: &str, clients: usize, round: usize, operations: u64, slowest_us: u64) -> Run {
         let cli = Cli::try_parse_from(["bench", "etcd", "--endpoints", "a:1"]).unwrap();
         let Command::Etcd(options) = cli.command else { panic!("the etcd command") };
-        let mut measures = Measures::default();
+        let mut measures = Metrics::default();
         for number in 1..=operations {
             measures.success(Duration::from_micros(slowest_us * number / operations));
         }

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use bytes::{Bytes, BytesMut};
 
-use super::peer::{MemberPlace, Peer};
+use super::peer::{MemberConfig, Peer};
 use super::server::{DATA, ScratchDirectory, Server, free_ports};
 use crate::limits;
 use crate::load::grpc::{CallError, Channel, Endpoint, Method};
@@ -16,7 +16,7 @@ use crate::load::wire;
 const UNAVAILABLE: u32 = 14;
 
 /// A running member, or the data directory of a stopped one.
-enum Seat {
+enum MemberState {
     Running(Server),
     Down(ScratchDirectory),
     /// Stopped, without a data directory.
@@ -29,7 +29,7 @@ pub struct Fleet {
     parent: PathBuf,
     label: String,
     ports: Vec<[u16; 2]>,
-    seats: Vec<Seat>,
+    states: Vec<MemberState>,
     ready_after: Duration,
 }
 
@@ -58,13 +58,13 @@ impl Fleet {
             parent: parent.to_owned(),
             label: label.to_owned(),
             ports: Vec::new(),
-            seats: Vec::new(),
+            states: Vec::new(),
             ready_after: Duration::ZERO,
         };
         if members == 1 {
             let server = Server::start(peer, ScratchDirectory::create(parent, label)?)?;
             fleet.ready_after = server.ready_after();
-            fleet.seats.push(Seat::Running(server));
+            fleet.states.push(MemberState::Running(server));
             return Ok(fleet);
         }
         let started = Instant::now();
@@ -74,7 +74,7 @@ impl Fleet {
         for member in 0..members {
             let directory = fleet.directory(member)?;
             let server = fleet.spawn(member, directory, "new")?;
-            fleet.seats.push(Seat::Running(server));
+            fleet.states.push(MemberState::Running(server));
         }
         (0..members).try_for_each(|member| fleet.wait_ready(member))?;
         fleet.ready_after = started.elapsed();
@@ -99,14 +99,14 @@ impl Fleet {
     ) -> Result<Server, String> {
         let (name, cluster) = (format!("m{member}"), self.initial_cluster());
         let ports = self.ports[member];
-        let place = MemberPlace { name: &name, ports, cluster: &cluster, state };
-        let flags = self.peer.member_flags(&directory.path().join(DATA), &place);
+        let config = MemberConfig { name: &name, ports, cluster: &cluster, state };
+        let flags = self.peer.member_flags(&directory.path().join(DATA), &config);
         Server::spawn(&self.peer, &flags, ports[0], directory)
     }
 
     fn wait_ready(&mut self, member: usize) -> Result<(), String> {
-        match &mut self.seats[member] {
-            Seat::Running(server) => server.wait_ready(&self.peer),
+        match &mut self.states[member] {
+            MemberState::Running(server) => server.wait_ready(&self.peer),
             _ => Err(format!("member {member} of {} does not run", self.peer.name)),
         }
     }
@@ -114,7 +114,7 @@ impl Fleet {
     /// How many members there are, running or not.
     #[must_use]
     pub fn size(&self) -> usize {
-        self.seats.len()
+        self.states.len()
     }
 
     /// The time from the first start until all members had responded.
@@ -124,8 +124,8 @@ impl Fleet {
     }
 
     fn running(&self) -> impl Iterator<Item = (usize, &Server)> {
-        self.seats.iter().enumerate().filter_map(|(member, seat)| match seat {
-            Seat::Running(server) => Some((member, server)),
+        self.states.iter().enumerate().filter_map(|(member, state)| match state {
+            MemberState::Running(server) => Some((member, server)),
             _ => None,
         })
     }
@@ -159,8 +159,8 @@ impl Fleet {
 
     /// Stops all members with SIGTERM, then SIGKILL after a timeout.
     pub fn stop(self) {
-        for seat in self.seats {
-            if let Seat::Running(server) = seat {
+        for state in self.states {
+            if let MemberState::Running(server) = state {
                 server.stop();
             }
         }
@@ -190,16 +190,18 @@ impl Fleet {
     /// Requests a member's status.
     #[must_use]
     pub fn status(&self, member: usize) -> Option<Status> {
-        match self.seats.get(member)? {
-            Seat::Running(server) => status(server.endpoint()),
+        match self.states.get(member)? {
+            MemberState::Running(server) => status(server.endpoint()),
             _ => None,
         }
     }
 
     /// Ends a member by SIGKILL; its directory stays.
     pub fn kill(&mut self, member: usize) {
-        self.seats[member] = match std::mem::replace(&mut self.seats[member], Seat::Gone) {
-            Seat::Running(server) => server.end(libc::SIGKILL).map_or(Seat::Gone, Seat::Down),
+        self.states[member] = match std::mem::replace(&mut self.states[member], MemberState::Gone) {
+            MemberState::Running(server) => {
+                server.end(libc::SIGKILL).map_or(MemberState::Gone, MemberState::Down)
+            }
             other => other,
         };
     }
@@ -209,10 +211,12 @@ impl Fleet {
     /// # Errors
     /// It does not start or respond.
     pub fn restart(&mut self, member: usize) -> Result<(), String> {
-        let Seat::Down(directory) = std::mem::replace(&mut self.seats[member], Seat::Gone) else {
+        let MemberState::Down(directory) =
+            std::mem::replace(&mut self.states[member], MemberState::Gone)
+        else {
             return Err(format!("member {member} of {} was not killed", self.peer.name));
         };
-        self.seats[member] = Seat::Running(self.spawn(member, directory, "new")?);
+        self.states[member] = MemberState::Running(self.spawn(member, directory, "new")?);
         self.wait_ready(member)
     }
 
@@ -229,10 +233,10 @@ impl Fleet {
         let deadline = Instant::now() + limits::LEADER_TIMEOUT;
         loop {
             let leader = self.leader()?;
-            let Seat::Running(server) = &self.seats[leader] else {
+            let MemberState::Running(server) = &self.states[leader] else {
                 return Err("the leader does not run".to_owned());
             };
-            match ask(server.endpoint(), Method::MemberAdd, &request) {
+            match call(server.endpoint(), Method::MemberAdd, &request) {
                 Ok(_) => break,
                 // etcd rejects MemberAdd until the members have been connected for a few seconds.
                 Err(CallError::Status { code: UNAVAILABLE, .. }) if Instant::now() < deadline => {
@@ -246,15 +250,15 @@ impl Fleet {
         let directory = self.directory(member)?;
         let started = Instant::now();
         let server = self.spawn(member, directory, "existing")?;
-        self.seats.push(Seat::Running(server));
+        self.states.push(MemberState::Running(server));
         Ok((member, started))
     }
 
     /// Whether the process of a member still runs.
     #[must_use]
     pub fn is_alive(&self, member: usize) -> bool {
-        match &self.seats[member] {
-            Seat::Running(server) => crate::proc::sample(server.process()).is_ok(),
+        match &self.states[member] {
+            MemberState::Running(server) => crate::proc::sample(server.process()).is_ok(),
             _ => false,
         }
     }
@@ -271,18 +275,18 @@ fn agreed(statuses: &[(usize, Status)], size: usize) -> Option<usize> {
 }
 
 fn status(endpoint: &Endpoint) -> Option<Status> {
-    let answer = ask(endpoint, Method::Status, &[]).ok()?;
-    let header = wire::message(&answer, 1).ok()??;
+    let response = call(endpoint, Method::Status, &[]).ok()?;
+    let header = wire::message(&response, 1).ok()??;
     Some(Status {
         member: wire::number(header, 2).ok()?,
-        leader: wire::number(&answer, 4).ok()?,
+        leader: wire::number(&response, 4).ok()?,
         revision: wire::number(header, 3).ok()?,
-        term: wire::number(&answer, 6).ok()?,
+        term: wire::number(&response, 6).ok()?,
     })
 }
 
 /// Makes one unary call on a new connection.
-fn ask(endpoint: &Endpoint, method: Method, message: &[u8]) -> Result<Bytes, CallError> {
+fn call(endpoint: &Endpoint, method: Method, message: &[u8]) -> Result<Bytes, CallError> {
     let mut frame = BytesMut::with_capacity(message.len() + 5);
     frame.extend_from_slice(&[0]);
     frame.extend_from_slice(&(message.len() as u32).to_be_bytes());
@@ -303,7 +307,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_leader_is_one_that_most_agree_on() {
+    fn leader_needs_a_majority() {
         let status = |member, leader, term| Status { member, leader, revision: 1, term };
         for (statuses, expected) in [
             (&[(0, status(1, 2, 5)), (1, status(2, 2, 5)), (2, status(3, 2, 5))][..], Some(1)),

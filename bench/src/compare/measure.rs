@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use super::comparison::Run;
 use super::fleet::Fleet;
 use super::peer::Peer;
-use crate::kube::door::Door;
+use crate::kube::api_server::ApiServer;
 use crate::load::command::Cpu;
 use crate::load::run::{self, Kind, Observer, Plan};
 use crate::proc::{self, Sample};
@@ -32,17 +32,17 @@ pub struct Request<'a> {
 /// The system under test: a store, or an API server with its store.
 enum Subject {
     Store(Fleet),
-    Door(Door),
+    Door(ApiServer),
 }
 
 impl Subject {
     /// Starts the servers and sets the plan's endpoints.
     fn start(request: &Request<'_>, label: &str, plan: &mut Plan) -> Result<Self, String> {
         if let Kind::Kube(_) = plan.kind {
-            let door = Door::start(request.peer, request.parent, label)?;
-            plan.endpoints = vec![door.target().endpoint.clone()];
-            plan.target = Some(door.target().clone());
-            return Ok(Self::Door(door));
+            let api_server = ApiServer::start(request.peer, request.parent, label)?;
+            plan.endpoints = vec![api_server.target().endpoint.clone()];
+            plan.target = Some(api_server.target().clone());
+            return Ok(Self::Door(api_server));
         }
         let fleet = Fleet::start(request.peer, request.parent, label, request.members)?;
         plan.endpoints = fleet.endpoints()?;
@@ -52,28 +52,28 @@ impl Subject {
     fn processes(&self) -> Vec<u32> {
         match self {
             Self::Store(fleet) => fleet.processes(),
-            Self::Door(door) => door.processes(),
+            Self::Door(api_server) => api_server.processes(),
         }
     }
 
     fn log_end(&self) -> String {
         match self {
             Self::Store(fleet) => fleet.log_end(),
-            Self::Door(door) => door.log_end(),
+            Self::Door(api_server) => api_server.log_end(),
         }
     }
 
     fn ready_after(&self) -> Duration {
         match self {
             Self::Store(fleet) => fleet.ready_after(),
-            Self::Door(door) => door.ready_after(),
+            Self::Door(api_server) => api_server.ready_after(),
         }
     }
 
     fn stop(self) {
         match self {
             Self::Store(fleet) => fleet.stop(),
-            Self::Door(door) => door.stop(),
+            Self::Door(api_server) => api_server.stop(),
         }
     }
 }
@@ -121,12 +121,12 @@ pub fn measure(request: &Request<'_>) -> Result<Run, String> {
 
 /// Lets the server idle. Returns its CPU use in percent of one core, and a final sample.
 fn idle(subject: &Subject, time: Duration) -> Result<(f64, Sample), String> {
-    let look = || {
+    let sample = || {
         proc::sample_all(&subject.processes()).map_err(|error| format!("the server ended: {error}"))
     };
-    let (before, started) = (look()?, Instant::now());
+    let (before, started) = (sample()?, Instant::now());
     std::thread::sleep(time);
-    let after = look()?;
+    let after = sample()?;
     let share = (after.cpu - before.cpu).as_secs_f64() / started.elapsed().as_secs_f64().max(1e-9);
     Ok((share * 100.0, after))
 }

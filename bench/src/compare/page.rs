@@ -227,7 +227,7 @@ fn describe(comparison: &Comparison, workload: &str) -> String {
     let Some(run) = comparison.runs.iter().find(|run| run.workload == workload) else {
         return String::new();
     };
-    let asked = &run.figures.asked;
+    let requested = &run.figures.asked;
     let what = match workload {
         "put" => "Puts of random keys",
         "txn-put" => {
@@ -271,7 +271,7 @@ fn describe(comparison: &Comparison, workload: &str) -> String {
         "kube-watch" => "From when the update of a ConfigMap is due to its arrival at a watcher",
         _ => "",
     };
-    let pace = match asked.rate {
+    let pace = match requested.rate {
         Some(rate) => format!(
             "{} requests a second offered, latency from the intended time of each",
             grouped(rate, 0)
@@ -280,13 +280,13 @@ fn describe(comparison: &Comparison, workload: &str) -> String {
     };
     format!(
         "{what}; {}; {pace}; {} s measured after {} s of warm-up.",
-        match asked.value_size_bytes {
-            0 => format!("{} objects of each kind", grouped(asked.key_space as f64, 0)),
+        match requested.value_size_bytes {
+            0 => format!("{} objects of each kind", grouped(requested.key_space as f64, 0)),
             bytes =>
-                format!("{} keys, values of {bytes} bytes", grouped(asked.key_space as f64, 0)),
+                format!("{} keys, values of {bytes} bytes", grouped(requested.key_space as f64, 0)),
         },
         run.figures.window_seconds.round(),
-        asked.warm_up_seconds
+        requested.warm_up_seconds
     )
 }
 
@@ -297,8 +297,8 @@ fn numbers(out: &mut String, comparison: &Comparison) {
          it. First what clients saw, then what it took.</p>",
         comparison.rounds
     );
-    number_table(out, comparison, &comparison::SEEN, true);
-    number_table(out, comparison, &comparison::SPENT, false);
+    number_table(out, comparison, &comparison::CLIENT_METRICS, true);
+    number_table(out, comparison, &comparison::COST_METRICS, false);
 }
 
 fn number_table(out: &mut String, comparison: &Comparison, metrics: &[&Metric], errors: bool) {
@@ -396,7 +396,7 @@ mod tests {
     use crate::compare::comparison::tests::example;
 
     #[test]
-    fn the_page_is_whole_and_needs_nothing_else() {
+    fn page_is_complete_and_self_contained() {
         let page = page(&example());
         for part in ["<!doctype html>", "</html>", "prefers-color-scheme", "viewport", "In short"] {
             assert!(page.contains(part), "{part}");
@@ -420,7 +420,7 @@ mod tests {
     }
 
     #[test]
-    fn clusters_are_told_from_single_servers() {
+    fn page_names_the_cluster_size() {
         let mut example = example();
         assert!(!page(&example).contains("cluster"));
         example.members = 3;
@@ -440,7 +440,7 @@ mod tests {
     }
 
     #[test]
-    fn a_busy_machine_is_told_first() {
+    fn page_warns_of_a_busy_machine() {
         let mut example = example();
         assert!(!page(&example).contains("Other processes"));
         example.runs[3].other_cores = 1.26;

@@ -2,6 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+#[doc(hidden)]
+pub use crate::compat::compare_peer::*;
+
 /// How a server is started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PeerKind {
@@ -30,7 +33,7 @@ pub struct Peer {
 
 /// The cluster settings of one member.
 #[derive(Clone, Copy, Debug)]
-pub struct MemberPlace<'a> {
+pub struct MemberConfig<'a> {
     /// `--name`
     pub name: &'a str,
     /// For clients and for peers.
@@ -101,7 +104,7 @@ impl Peer {
 
     /// The flags for a member of a cluster, with etcd's names for everything.
     #[must_use]
-    pub fn member_flags(&self, directory: &Path, member: &MemberPlace<'_>) -> Vec<String> {
+    pub fn member_flags(&self, directory: &Path, member: &MemberConfig<'_>) -> Vec<String> {
         let client_url = format!("http://127.0.0.1:{}", member.ports[0]);
         let peer_url = format!("http://127.0.0.1:{}", member.ports[1]);
         let mut flags: Vec<String> = match self.kind {
@@ -205,7 +208,7 @@ mod tests {
 
     #[test]
     fn members_of_both_kinds_take_the_same_flags() {
-        let member = MemberPlace {
+        let member = MemberConfig {
             name: "m1",
             ports: [1, 2],
             cluster: "m0=http://a:2,m1=http://b:2",
@@ -225,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_binary_says_how_to_get_it() {
+    fn missing_binary_error_explains_how_to_install_it() {
         let error = Peer::parse("e=etcd:/no/such/etcd").unwrap().locate().unwrap_err();
         assert!(error.contains("etcd-server") && error.contains("/no/such/etcd"), "{error}");
         assert!(find(Path::new("sh")).is_some());

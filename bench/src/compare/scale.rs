@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn percentiles_have_places() {
+    fn percentile_positions() {
         for (percentile, expected) in [(0.0, 0.0), (50.0, 1.0), (75.0, 2.0), (99.0, 6.643_856)] {
             assert!((halvings(percentile) - expected).abs() < 1e-5, "{percentile}");
         }

@@ -112,7 +112,7 @@ impl Server {
     /// # Errors
     /// It exits early or is not ready in time; includes the end of its log.
     pub fn wait_ready(&mut self, peer: &Peer) -> Result<(), String> {
-        self.wait_answer().map_err(|error| {
+        self.wait_for_response().map_err(|error| {
             format!("{}: {error}; the end of its log:\n{}", peer.name, self.log_end())
         })?;
         self.ready_after = self.started.elapsed();
@@ -169,7 +169,7 @@ impl Server {
         self.directory.take()
     }
 
-    fn wait_answer(&mut self) -> Result<(), String> {
+    fn wait_for_response(&mut self) -> Result<(), String> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()
@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_scratch_directory_goes_with_its_owner() {
+    fn scratch_directory_is_removed_on_drop() {
         let directory = scratch("test-scratch");
         let path = directory.path().to_owned();
         std::fs::write(path.join("file"), b"x").unwrap();
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_ends_early_is_told_with_its_log() {
+    fn early_exit_is_reported_with_the_log() {
         let peer = Peer::parse("wrong=mainstay:/bin/ls --no-such-flag").unwrap();
         let directory = scratch("test-early");
         let path = directory.path().to_owned();

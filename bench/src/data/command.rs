@@ -33,7 +33,7 @@ pub fn run(options: &DataOptions) -> Result<ExitCode, String> {
     for peer in &peers {
         eprintln!("{}: writing {} keys, restarting twice", peer.name, fill.key_space);
         report.filled.push(measure::fill(peer, &fill, options.settle, &options.dir)?);
-        stop_if_asked()?;
+        check_interrupt()?;
     }
     for peer in peers.iter().filter(|_| rewrite.is_some()) {
         let Some(plan) = &rewrite else { break };
@@ -44,7 +44,7 @@ pub fn run(options: &DataOptions) -> Result<ExitCode, String> {
             options.rewrite.as_secs()
         );
         report.rewritten.push(measure::rewrite(peer, plan, &options.dir)?);
-        stop_if_asked()?;
+        check_interrupt()?;
     }
     print!("{}", report::text(&report));
     let write = |path: &std::path::Path, bytes: &[u8]| {
@@ -61,7 +61,7 @@ pub fn run(options: &DataOptions) -> Result<ExitCode, String> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn stop_if_asked() -> Result<(), String> {
+fn check_interrupt() -> Result<(), String> {
     if interrupt::requested() {
         return Err("stopped; no report was written".to_owned());
     }
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_rewritten_unless_asked() {
+    fn zero_duration_skips_the_rewrite() {
         assert!(rewrite_plan(&options("--rewrite 0s")).unwrap().is_none());
     }
 

@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::compare::peer::Peer;
 use crate::compare::server::{ScratchDirectory, Server};
 use crate::limits;
-use crate::load::recorder::Measures;
+use crate::load::recorder::Metrics;
 use crate::load::run::{self, Observer, Plan};
 use crate::proc::{self, Sample};
 
@@ -171,7 +171,7 @@ struct Memory {
 }
 
 impl Observer for Memory {
-    fn interval(&mut self, start: Duration, length: Duration, measures: &Measures) {
+    fn interval(&mut self, start: Duration, length: Duration, measures: &Metrics) {
         let operations = measures.operations() as f64;
         self.operations += operations;
         // If the server has exited, its clients report that.
@@ -237,13 +237,14 @@ mod tests {
     #[test]
     fn memory_is_noted_interval_by_interval() {
         let mut memory = Memory { process: std::process::id(), operations: 0.0, points: vec![] };
-        let mut measures = Measures::default();
+        let mut measures = Metrics::default();
         measures.success(Duration::from_millis(1));
         memory.interval(Duration::ZERO, Duration::from_secs(2), &measures);
         memory.interval(Duration::from_secs(2), Duration::from_secs(1), &measures);
         assert_eq!(memory.operations, 2.0);
-        let seen: Vec<_> = memory.points.iter().map(|point| (point.seconds, point.rate)).collect();
-        assert_eq!(seen, [(2.0, 0.5), (3.0, 1.0)]);
+        let actual: Vec<_> =
+            memory.points.iter().map(|point| (point.seconds, point.rate)).collect();
+        assert_eq!(actual, [(2.0, 0.5), (3.0, 1.0)]);
         assert!(memory.points.iter().all(|point| point.resident_bytes > 0.0));
     }
 }

@@ -179,13 +179,13 @@ fn memory_chart(rewritten: &[Rewritten]) -> String {
         );
     }
     for (number, of) in rewritten.iter().enumerate() {
-        let place =
+        let coordinate =
             |point: &Point| format!("{:.1},{:.1}", x(point.seconds), y(point.resident_bytes));
-        let places: Vec<String> = of.points.iter().map(place).collect();
+        let coordinates: Vec<String> = of.points.iter().map(coordinate).collect();
         let _ = write!(
             out,
             "<polyline class=\"line c{number}\" points=\"{}\"><title>{}</title></polyline>",
-            places.join(" "),
+            coordinates.join(" "),
             escape(&of.peer)
         );
     }
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table_tells_every_figure() {
+    fn table_contains_every_figure() {
         let text = text(&example());
         for part in ["1,000,000 keys of 512 bytes", "new <1>", "1.40", "800 ms", "48.6 MiB"] {
             assert!(text.contains(part), "{part} is missing in\n{text}");
@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn the_page_is_whole_and_escaped() {
+    fn page_is_complete_and_escaped() {
         let page = page(&example());
         assert!(page.ends_with("</main></body></html>\n"));
         assert!(page.contains("new &lt;1&gt;") && !page.contains("new <1>"));

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
-use super::prober::{self, Prober, Seen};
+use super::prober::{self, ProbeResults, Prober};
 use crate::cli::FailoverOptions;
 use crate::compare::fleet::Fleet;
 use crate::compare::peer::Peer;
@@ -79,8 +79,8 @@ pub fn measure(peer: &Peer, options: &FailoverOptions) -> Result<Outcome, String
     Ok(outcome)
 }
 
-fn times_ms(seen: &Seen) -> impl Iterator<Item = f64> {
-    seen.answers.iter().map(|answer| (answer.answered - answer.sent).as_secs_f64() * 1e3)
+fn times_ms(results: &ProbeResults) -> impl Iterator<Item = f64> {
+    results.answers.iter().map(|ack| (ack.answered - ack.sent).as_secs_f64() * 1e3)
 }
 
 fn kill(fleet: &mut Fleet, prober: &Prober) -> Result<(Kill, BTreeMap<String, u64>), String> {
@@ -88,27 +88,27 @@ fn kill(fleet: &mut Fleet, prober: &Prober) -> Result<(Kill, BTreeMap<String, u6
     let killed = Instant::now();
     fleet.kill(leader);
     // Writes sent while the leader was dying may still have been acknowledged by it.
-    let first = wait_for_answer(prober, Instant::now())?;
+    let first = wait_for_ack(prober, Instant::now())?;
     // Another gap may follow the first acknowledgement.
     std::thread::sleep(limits::GAP_TAIL);
-    let seen = prober.take();
-    let answers: Vec<Instant> = seen.answers.iter().map(|answer| answer.answered).collect();
-    let gap = prober::longest_gap(&answers, killed);
+    let results = prober.take();
+    let responses: Vec<Instant> = results.answers.iter().map(|ack| ack.answered).collect();
+    let gap = prober::longest_gap(&responses, killed);
     let restarted = Instant::now();
     fleet.restart(leader)?;
     let kill = Kill {
         gap_ms: gap.as_secs_f64() * 1e3,
         first_answer_ms: first.duration_since(killed).as_secs_f64() * 1e3,
-        failed: seen.failures.len() as u64,
+        failed: results.failures.len() as u64,
         back_ms: restarted.elapsed().as_secs_f64() * 1e3,
     };
-    Ok((kill, prober::count(&seen.failures)))
+    Ok((kill, prober::count(&results.failures)))
 }
 
-fn wait_for_answer(prober: &Prober, since: Instant) -> Result<Instant, String> {
+fn wait_for_ack(prober: &Prober, since: Instant) -> Result<Instant, String> {
     while since.elapsed() < limits::GAP_MAX {
-        if let Some(answered) = prober.answered_since(since) {
-            return Ok(answered);
+        if let Some(responded) = prober.acknowledged_since(since) {
+            return Ok(responded);
         }
         std::thread::sleep(Duration::from_millis(5));
     }

@@ -10,6 +10,8 @@ use std::time::{Duration, Instant};
 
 use bytes::BytesMut;
 
+#[doc(hidden)]
+pub use crate::compat::failover_prober::*;
 use crate::limits;
 use crate::load::grpc::{Channel, Endpoint, Method};
 use crate::load::template::{self, KeyShape, Template};
@@ -20,7 +22,7 @@ const VALUE: [u8; 128] = [b'v'; 128];
 
 /// An acknowledged write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Answer {
+pub struct Ack {
     /// When it was sent.
     pub sent: Instant,
     /// When it was acknowledged.
@@ -29,16 +31,16 @@ pub struct Answer {
 
 /// The results of the writes.
 #[derive(Clone, Debug, Default)]
-pub struct Seen {
+pub struct ProbeResults {
     /// The acknowledged writes, in order of acknowledgement.
-    pub answers: Vec<Answer>,
+    pub answers: Vec<Ack>,
     /// The time and kind of each failure.
     pub failures: Vec<(Instant, String)>,
 }
 
 /// A running prober.
 pub struct Prober {
-    seen: Arc<Mutex<Seen>>,
+    results: Arc<Mutex<ProbeResults>>,
     stop: Arc<AtomicBool>,
     thread: std::thread::JoinHandle<Result<(), String>>,
 }
@@ -53,27 +55,27 @@ impl Prober {
         every: Duration,
         timeout: Duration,
     ) -> Result<Self, String> {
-        let (seen, stop) = (Arc::new(Mutex::default()), Arc::new(AtomicBool::new(false)));
-        let (told, ends) = (seen.clone(), stop.clone());
+        let (results, stop) = (Arc::new(Mutex::default()), Arc::new(AtomicBool::new(false)));
+        let (thread_results, thread_stop) = (results.clone(), stop.clone());
         let thread = std::thread::Builder::new()
             .name("prober".to_owned())
-            .spawn(move || run(&endpoints, every, timeout, &told, &ends))
+            .spawn(move || run(&endpoints, every, timeout, &thread_results, &thread_stop))
             .map_err(|error| format!("cannot start a thread: {error}"))?;
-        Ok(Self { seen, stop, thread })
+        Ok(Self { results, stop, thread })
     }
 
     /// Takes the results since the last call.
     #[must_use]
-    pub fn take(&self) -> Seen {
-        std::mem::take(&mut self.seen.lock().unwrap_or_else(PoisonError::into_inner))
+    pub fn take(&self) -> ProbeResults {
+        std::mem::take(&mut self.results.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// When the first write sent after `moment` was acknowledged. Keeps the results.
     #[must_use]
-    pub fn answered_since(&self, moment: Instant) -> Option<Instant> {
-        let seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
-        let after = seen.answers.iter().filter(|answer| answer.sent > moment);
-        after.map(|answer| answer.answered).min()
+    pub fn acknowledged_since(&self, moment: Instant) -> Option<Instant> {
+        let results = self.results.lock().unwrap_or_else(PoisonError::into_inner);
+        let after = results.answers.iter().filter(|ack| ack.sent > moment);
+        after.map(|ack| ack.answered).min()
     }
 
     /// Stops the prober.
@@ -90,7 +92,7 @@ fn run(
     endpoints: &[Endpoint],
     every: Duration,
     timeout: Duration,
-    seen: &Arc<Mutex<Seen>>,
+    results: &Arc<Mutex<ProbeResults>>,
     stop: &Arc<AtomicBool>,
 ) -> Result<(), String> {
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -105,7 +107,7 @@ fn run(
             lanes.push(Rc::new(Lane { channel, broken: Cell::new(false) }));
         }
         let template = Rc::new(template::put(&KeyShape::new("/mainstay-bench/", KEYS), &VALUE));
-        let state = Rc::new(State { template, seen: seen.clone(), on_their_way: Cell::new(0) });
+        let state = Rc::new(State { template, results: results.clone(), in_flight: Cell::new(0) });
         let mut ticks = tokio::time::interval(every);
         ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
         let mut number = 0u64;
@@ -115,7 +117,7 @@ fn run(
             let lane = (0..lanes.len()).map(|offset| &lanes[(turn + offset) % lanes.len()]);
             // Skip members that are reconnecting.
             let Some(lane) = lane.into_iter().find(|lane| !lane.broken.get()) else { continue };
-            if state.on_their_way.get() < limits::PROBES_MAX {
+            if state.in_flight.get() < limits::PROBES_MAX {
                 tokio::task::spawn_local(probe(lane.clone(), state.clone(), number, timeout));
             }
             number += 1;
@@ -132,32 +134,32 @@ struct Lane {
 
 struct State {
     template: Rc<Template>,
-    seen: Arc<Mutex<Seen>>,
-    on_their_way: Cell<usize>,
+    results: Arc<Mutex<ProbeResults>>,
+    in_flight: Cell<usize>,
 }
 
 async fn probe(lane: Rc<Lane>, state: Rc<State>, number: u64, timeout: Duration) {
     thread_local!(static BUFFER: RefCell<BytesMut> = RefCell::new(BytesMut::new()));
     let frame = BUFFER
         .with(|buffer| state.template.render(number % KEYS, number, 0, &mut buffer.borrow_mut()));
-    state.on_their_way.set(state.on_their_way.get() + 1);
+    state.in_flight.set(state.in_flight.get() + 1);
     let (sent, generation) = (Instant::now(), lane.channel.link().generation());
     let result = lane.channel.unary(Method::Put, frame, timeout).await;
     let now = Instant::now();
-    state.on_their_way.set(state.on_their_way.get() - 1);
+    state.in_flight.set(state.in_flight.get() - 1);
     {
-        let mut seen = state.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut results = state.results.lock().unwrap_or_else(PoisonError::into_inner);
         match &result {
-            Ok(_) => seen.answers.push(Answer { sent, answered: now }),
-            Err(error) => seen.failures.push((now, error.to_string())),
+            Ok(_) => results.answers.push(Ack { sent, answered: now }),
+            Err(error) => results.failures.push((now, error.to_string())),
         }
     }
     if result.is_err_and(|error| error.breaks_connection()) && !lane.broken.replace(true) {
         // Reconnect until the member is back.
-        let mut seen = generation;
+        let mut results = generation;
         while lane.channel.link().generation() == generation {
-            lane.channel.link().recover(seen).await;
-            seen = lane.channel.link().generation();
+            lane.channel.link().recover(results).await;
+            results = lane.channel.link().generation();
         }
         lane.broken.set(false);
     }
@@ -166,9 +168,9 @@ async fn probe(lane: Rc<Lane>, state: Rc<State>, number: u64, timeout: Duration)
 /// The longest time without an acknowledgement after `from`. It starts at the last acknowledgement
 /// before `from`, or at `from` if there is none.
 #[must_use]
-pub fn longest_gap(answers: &[Instant], from: Instant) -> Duration {
-    let before = answers.iter().copied().filter(|at| *at <= from).max().unwrap_or(from);
-    let mut sorted: Vec<Instant> = answers.iter().copied().filter(|at| *at > from).collect();
+pub fn longest_gap(responses: &[Instant], from: Instant) -> Duration {
+    let before = responses.iter().copied().filter(|at| *at <= from).max().unwrap_or(from);
+    let mut sorted: Vec<Instant> = responses.iter().copied().filter(|at| *at > from).collect();
     sorted.push(before);
     sorted.sort_unstable();
     sorted.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or_default()
@@ -192,12 +194,12 @@ mod tests {
     fn the_gap_spans_from_the_last_answer_before_to_the_next_one() {
         let start = Instant::now();
         let at = |ms| start + Duration::from_millis(ms);
-        let answers = [0, 500, 505, 510, 1700, 1705, 1800].map(at);
+        let responses = [0, 500, 505, 510, 1700, 1705, 1800].map(at);
         for (from, expected_ms) in [(512, 1190), (510, 1190), (1702, 95), (1, 1190), (508, 1190)] {
             let expected = Duration::from_millis(expected_ms);
-            assert_eq!(longest_gap(&answers, at(from)), expected, "{from}");
+            assert_eq!(longest_gap(&responses, at(from)), expected, "{from}");
         }
         // No acknowledgement precedes `from`.
-        assert_eq!(longest_gap(&answers[4..], at(520)), Duration::from_millis(1180));
+        assert_eq!(longest_gap(&responses[4..], at(520)), Duration::from_millis(1180));
     }
 }

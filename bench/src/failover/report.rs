@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn the_text_tells_gaps_and_failures() {
+    fn text_contains_gaps_and_failures() {
         let text = text(&example());
         for part in ["30 kills of the leader of 3", "1.01 s", "1.5 ms", "old: 90 x no answer"] {
             assert!(text.contains(part), "{part} is missing in\n{text}");
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn the_page_is_whole_and_escaped() {
+    fn page_is_complete_and_escaped() {
         let page = page(&example());
         assert!(page.ends_with("</main></body></html>\n"));
         assert!(page.contains("new &lt;1&gt;") && !page.contains("new <1>"));

@@ -8,6 +8,8 @@ use http::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_TYPE, USER_AGENT};
 use http::{HeaderValue, Method, Request, StatusCode, Version};
 
 use super::config::Target;
+#[doc(hidden)]
+pub use crate::compat::kube_client::*;
 use crate::limits;
 use crate::load::grpc::CallError;
 use crate::load::link::Link;
@@ -21,7 +23,7 @@ pub const STRATEGIC_MERGE: HeaderValue =
     HeaderValue::from_static("application/strategic-merge-patch+json");
 
 /// A request to an API server.
-pub struct Ask<'a> {
+pub struct ApiRequest<'a> {
     /// The HTTP method.
     pub method: Method,
     /// Path and query.
@@ -36,7 +38,7 @@ pub struct Ask<'a> {
     pub body: Bytes,
 }
 
-impl<'a> Ask<'a> {
+impl<'a> ApiRequest<'a> {
     /// A request with a JSON body.
     #[must_use]
     pub fn json(method: Method, path: &'a str, body: impl Into<Bytes>) -> Self {
@@ -80,7 +82,7 @@ impl Client {
     /// No complete response arrived in time.
     pub async fn ask(
         &self,
-        ask: Ask<'_>,
+        ask: ApiRequest<'_>,
         timeout: Duration,
     ) -> Result<(StatusCode, Bytes), CallError> {
         let work = async {
@@ -94,7 +96,7 @@ impl Client {
     ///
     /// # Errors
     /// No complete response arrived in time, or its status is an error.
-    pub async fn call(&self, ask: Ask<'_>, timeout: Duration) -> Result<Bytes, CallError> {
+    pub async fn call(&self, ask: ApiRequest<'_>, timeout: Duration) -> Result<Bytes, CallError> {
         let (status, body) = self.ask(ask, timeout).await?;
         success(status, &body)?;
         Ok(body)
@@ -104,7 +106,7 @@ impl Client {
     ///
     /// # Errors
     /// The connection broke.
-    pub async fn start(&self, ask: Ask<'_>) -> Result<(StatusCode, RecvStream), CallError> {
+    pub async fn start(&self, ask: ApiRequest<'_>) -> Result<(StatusCode, RecvStream), CallError> {
         let request = Request::builder()
             .method(ask.method)
             .version(Version::HTTP_2)
@@ -117,12 +119,12 @@ impl Client {
         };
         let request = if ask.gzip { request.header(ACCEPT_ENCODING, "gzip") } else { request };
         let request = request.body(()).map_err(|_| CallError::Protocol("the path makes no URI"))?;
-        let (answer, mut stream) =
+        let (response, mut stream) =
             self.link.ready().await?.send_request(request, ask.body.is_empty())?;
         if !ask.body.is_empty() {
             stream.send_data(ask.body, true)?;
         }
-        let (head, body) = answer.await?.into_parts();
+        let (head, body) = response.await?.into_parts();
         Ok((head.status, body))
     }
 }

@@ -13,7 +13,7 @@ use time::OffsetDateTime;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 
-use super::client::{Ask, Client, JSON, PROTOBUF, STRATEGIC_MERGE, success};
+use super::client::{ApiRequest, Client, JSON, PROTOBUF, STRATEGIC_MERGE, success};
 use super::lists::Lister;
 use super::mix::{Action, Mix};
 use super::nodes::Authority;
@@ -42,20 +42,20 @@ pub async fn run(
     // Nodes connect after their objects have been created.
     let connections = if mix.as_nodes { connections.min(16) } else { connections };
     let connected = connect(shared, mix, connections).await.map_err(|error| error.to_string())?;
-    surroundings(shared, &connected[0]).await.map_err(|error| error.to_string())?;
-    let mut players = Vec::new();
+    create_namespaces(shared, &connected[0]).await.map_err(|error| error.to_string())?;
+    let mut workers = Vec::new();
     let mut preparing = JoinSet::new();
     for (position, client) in (number..plan.clients).step_by(plan.threads).enumerate() {
         let connection = connected[position % connections].clone();
-        let mut player = Player::new(shared.clone(), connection, mix, client as u64);
-        preparing.spawn_local(async move { player.prepare().await.map(|()| player) });
+        let mut worker = Worker::new(shared.clone(), connection, mix, client as u64);
+        preparing.spawn_local(async move { worker.prepare().await.map(|()| worker) });
     }
     while let Some(prepared) = preparing.join_next().await {
         let prepared = prepared.map_err(|error| error.to_string())?;
-        players.push(prepared.map_err(|error| format!("cannot prepare: {error}"))?);
+        workers.push(prepared.map_err(|error| format!("cannot prepare: {error}"))?);
     }
     if mix.as_nodes {
-        become_nodes(shared, &mut players).await.map_err(|error| error.to_string())?;
+        become_nodes(shared, &mut workers).await.map_err(|error| error.to_string())?;
     }
     let watches = open_watches(number, shared, mix, &connected).await;
     let (measuring, idle) = watches.map_err(|error| format!("cannot watch: {error}"))?;
@@ -65,14 +65,14 @@ pub async fn run(
     tokio::time::sleep_until(start.start.into()).await;
 
     // Background tasks end when this function returns.
-    let mut beside = JoinSet::new();
+    let mut background = JoinSet::new();
     measuring
         .into_iter()
-        .for_each(|watch| drop(beside.spawn_local(watch.measure(context.clone()))));
-    idle.into_iter().for_each(|watch| drop(beside.spawn_local(watch.idle(context.clone()))));
-    let mut playing = JoinSet::new();
-    players.into_iter().for_each(|player| drop(playing.spawn_local(player.play(context.clone()))));
-    let all_ended = async { while playing.join_next().await.is_some() {} };
+        .for_each(|watch| drop(background.spawn_local(watch.measure(context.clone()))));
+    idle.into_iter().for_each(|watch| drop(background.spawn_local(watch.idle(context.clone()))));
+    let mut working = JoinSet::new();
+    workers.into_iter().for_each(|worker| drop(working.spawn_local(worker.run(context.clone()))));
+    let all_ended = async { while working.join_next().await.is_some() {} };
     tokio::select! {
         () = all_ended => {}
         () = context.drive() => {}
@@ -99,36 +99,36 @@ fn accept(mix: &Mix) -> HeaderValue {
     if mix.protobuf { PROTOBUF } else { JSON }
 }
 
-async fn become_nodes(shared: &Shared, players: &mut [Player]) -> Result<(), Box<dyn Error>> {
+async fn become_nodes(shared: &Shared, workers: &mut [Worker]) -> Result<(), Box<dyn Error>> {
     let target = shared.plan.target.as_ref().ok_or("no API server is named")?;
     let authority = Authority::read(&target.certificates)?;
-    for player in players {
-        let target = authority.as_node(target, player.number)?;
-        player.client = Rc::new(Client::open(&target, accept(player.mix)).await?);
+    for worker in workers {
+        let target = authority.as_node(target, worker.number)?;
+        worker.client = Rc::new(Client::open(&target, accept(worker.mix)).await?);
     }
     Ok(())
 }
 
 /// Creates the namespaces, and the service account that a controller would create.
-async fn surroundings(shared: &Shared, client: &Client) -> Result<(), CallError> {
+async fn create_namespaces(shared: &Shared, client: &Client) -> Result<(), CallError> {
     for (path, object) in [
         ("/api/v1/namespaces", objects::namespace(objects::NAMESPACE)),
         ("/api/v1/namespaces", objects::namespace(objects::LEASE_NAMESPACE)),
         (SERVICE_ACCOUNTS, objects::service_account()),
     ] {
-        make(client, shared, path, object).await?;
+        create(client, shared, path, object).await?;
     }
     Ok(())
 }
 
 /// Creates an object unless it exists. Returns the created object.
-async fn make(
+async fn create(
     client: &Client,
     shared: &Shared,
     path: &str,
     object: String,
 ) -> Result<Option<Bytes>, CallError> {
-    let ask = Ask::json(Method::POST, path, object);
+    let ask = ApiRequest::json(Method::POST, path, object);
     match client.ask(ask, shared.plan.request_timeout).await? {
         (StatusCode::CONFLICT, _) => Ok(None),
         (status, body) => success(status, &body).map(|()| Some(body)),
@@ -180,7 +180,7 @@ impl Owned {
 }
 
 /// One client.
-struct Player {
+struct Worker {
     shared: Arc<Shared>,
     client: Rc<Client>,
     mix: &'static Mix,
@@ -193,7 +193,7 @@ struct Player {
     names_made: u64,
 }
 
-impl Player {
+impl Worker {
     fn new(shared: Arc<Shared>, client: Rc<Client>, mix: &'static Mix, number: u64) -> Self {
         let random = Random::new(shared.plan.seed.wrapping_mul(0x1000_0001).wrapping_add(number));
         let (leases, config_maps, events) = Default::default();
@@ -216,15 +216,15 @@ impl Player {
         let (keys, step) = (self.shared.plan.key_space, self.shared.plan.clients as u64);
         for number in (self.number..keys).step_by(step as usize) {
             if self.mix.has(&[Action::NodeStatus]) || self.mix.watches_per_node > 0 {
-                make(&self.client, &self.shared, NODES, objects::node(number)).await?;
+                create(&self.client, &self.shared, NODES, objects::node(number)).await?;
             }
             if self.mix.has(&Action::READ_PODS) {
                 let pod = objects::pod(&pod_name(number), Some(&objects::node_of_pod(number)));
-                make(&self.client, &self.shared, PODS, pod).await?;
+                create(&self.client, &self.shared, PODS, pod).await?;
             }
             if self.mix.has(&[Action::EventRepeat]) {
                 let name = pod_name(number);
-                make(&self.client, &self.shared, EVENTS, objects::event(&name, &name)).await?;
+                create(&self.client, &self.shared, EVENTS, objects::event(&name, &name)).await?;
                 self.events.objects.push((number, Bytes::new()));
             }
             if self.mix.has(&[Action::Lease]) {
@@ -242,13 +242,13 @@ impl Player {
 
     /// Creates an object, or reads it if it exists.
     async fn own(&self, folder: &str, path: &str, object: String) -> Result<Bytes, CallError> {
-        match make(&self.client, &self.shared, folder, object).await? {
+        match create(&self.client, &self.shared, folder, object).await? {
             Some(made) => Ok(made),
-            None => self.client.call(Ask::get(path), self.shared.plan.request_timeout).await,
+            None => self.client.call(ApiRequest::get(path), self.shared.plan.request_timeout).await,
         }
     }
 
-    async fn play(mut self, context: Rc<Context>) {
+    async fn run(mut self, context: Rc<Context>) {
         while let Some(intended) = context.next().await {
             let generation = self.client.link().generation();
             let point = self.random.below(self.mix.total());
@@ -302,14 +302,21 @@ impl Player {
             }
             Action::GetPod => {
                 let path = format!("{PODS}/{}", pod_name(number));
-                self.timed(context, "get", Ask::get(&path), intended).await
+                self.timed(context, "get", ApiRequest::get(&path), intended).await
             }
-            Action::ListPods => self.timed(context, "list", Ask::get(PODS), intended).await,
+            Action::ListPods => self.timed(context, "list", ApiRequest::get(PODS), intended).await,
             Action::CompressedPods => {
-                self.timed(context, "list", Ask { gzip: true, ..Ask::get(PODS) }, intended).await
+                self.timed(
+                    context,
+                    "list",
+                    ApiRequest { gzip: true, ..ApiRequest::get(PODS) },
+                    intended,
+                )
+                .await
             }
             Action::PageOfPods => {
-                self.timed(context, "page", Ask::get(&format!("{PODS}?limit=500")), intended).await
+                self.timed(context, "page", ApiRequest::get(&format!("{PODS}?limit=500")), intended)
+                    .await
             }
             Action::PodsOfNode => lister.of_node(number).await.map(listed),
             Action::PodsWithLabel => lister.with_label(number).await.map(listed),
@@ -318,7 +325,7 @@ impl Player {
             Action::StreamPods => lister.stream().await.map(listed),
             Action::Event => {
                 let (pod, own) = (pod_name(number), self.new_name());
-                let ask = Ask::json(Method::POST, EVENTS, objects::event(&own, &pod));
+                let ask = ApiRequest::json(Method::POST, EVENTS, objects::event(&own, &pod));
                 self.timed(context, "event", ask, intended).await
             }
             Action::EventRepeat => self.repeat_event(context, intended).await,
@@ -355,14 +362,14 @@ impl Player {
         let name = self.new_name();
         let node = objects::node_name(self.random.below(self.shared.plan.key_space));
         let path = format!("{PODS}/{name}");
-        let create = Ask::json(Method::POST, PODS, objects::pod(&name, None));
+        let create = ApiRequest::json(Method::POST, PODS, objects::pod(&name, None));
         self.timed(context, "pod-create", create, intended).await?;
         let (binding, status) = (format!("{path}/binding"), format!("{path}/status"));
-        let bind = Ask::json(Method::POST, &binding, objects::binding(&name, &node));
+        let bind = ApiRequest::json(Method::POST, &binding, objects::binding(&name, &node));
         self.timed(context, "pod-bind", bind, Instant::now()).await?;
         let run = patch(&status, objects::pod_status_patch());
         self.timed(context, "pod-status", run, Instant::now()).await?;
-        let delete = Ask::json(Method::DELETE, &path, r#"{"gracePeriodSeconds":0}"#);
+        let delete = ApiRequest::json(Method::DELETE, &path, r#"{"gracePeriodSeconds":0}"#);
         self.timed(context, "pod-delete", delete, Instant::now()).await
     }
 
@@ -370,7 +377,7 @@ impl Player {
         &self,
         context: &Context,
         part: &'static str,
-        ask: Ask<'_>,
+        ask: ApiRequest<'_>,
         intended: Instant,
     ) -> Result<(), CallError> {
         self.client.call(ask, self.shared.plan.request_timeout).await?;
@@ -395,15 +402,18 @@ enum What<'a> {
 
 impl What<'_> {
     /// The update request: the object as received, with the change applied.
-    fn ask<'p>(&self, path: &'p str, object: &[u8]) -> Option<Ask<'p>> {
+    fn ask<'p>(&self, path: &'p str, object: &[u8]) -> Option<ApiRequest<'p>> {
         match self {
             What::Member(member, text) => {
                 let body = objects::with_member(object, member, text)?;
-                Some(Ask::json(Method::PUT, path, body))
+                Some(ApiRequest::json(Method::PUT, path, body))
             }
             What::RenewTime(now) => {
                 let body = protobuf::with_renew_time(object, *now)?;
-                Some(Ask { content_type: PROTOBUF, ..Ask::json(Method::PUT, path, body) })
+                Some(ApiRequest {
+                    content_type: PROTOBUF,
+                    ..ApiRequest::json(Method::PUT, path, body)
+                })
             }
         }
     }
@@ -431,7 +441,7 @@ async fn update(
         match client.ask(ask, timeout).await? {
             (StatusCode::CONFLICT, _) => {
                 context.recorder().with(|measures| measures.conflicts += 1);
-                *object = client.call(Ask::get(&path), timeout).await?;
+                *object = client.call(ApiRequest::get(&path), timeout).await?;
             }
             (status, body) => {
                 success(status, &body)?;
@@ -457,8 +467,8 @@ fn record(context: &Context, part: &'static str, intended: Instant) {
     });
 }
 
-fn patch(path: &str, body: String) -> Ask<'_> {
-    Ask { content_type: STRATEGIC_MERGE, ..Ask::json(Method::PATCH, path, body) }
+fn patch(path: &str, body: String) -> ApiRequest<'_> {
+    ApiRequest { content_type: STRATEGIC_MERGE, ..ApiRequest::json(Method::PATCH, path, body) }
 }
 
 fn pod_name(number: u64) -> String {

@@ -91,9 +91,9 @@ pub fn read(path: &Path) -> Result<Target, String> {
 
 fn parse(text: &str, base: &Path) -> Result<Target, String> {
     let config: Kubeconfig = serde_saphyr::from_str(text).map_err(|error| error.to_string())?;
-    let wanted = &config.current_context;
-    let context = config.contexts.iter().find(|context| &context.name == wanted);
-    let context = &context.ok_or_else(|| format!("no context {wanted:?}"))?.context;
+    let current = &config.current_context;
+    let context = config.contexts.iter().find(|context| &context.name == current);
+    let context = &context.ok_or_else(|| format!("no context {current:?}"))?.context;
     let cluster = config.clusters.iter().find(|cluster| cluster.name == context.cluster);
     let cluster = &cluster.ok_or_else(|| format!("no cluster {:?}", context.cluster))?.cluster;
     let user = config.users.iter().find(|user| user.name == context.user);

@@ -6,7 +6,7 @@ use std::time::Duration;
 use http::HeaderValue;
 use memchr::memmem;
 
-use super::client::{Ask, Client, success};
+use super::client::{ApiRequest, Client, success};
 use super::objects::{self, PODS};
 use crate::load::grpc::CallError;
 
@@ -50,7 +50,8 @@ impl Lister<'_> {
         accept: Option<&'static str>,
         word: &str,
     ) -> Result<(), CallError> {
-        let ask = Ask { accept: accept.map(HeaderValue::from_static), ..Ask::get(path) };
+        let ask =
+            ApiRequest { accept: accept.map(HeaderValue::from_static), ..ApiRequest::get(path) };
         let list = self.client.call(ask, self.timeout).await?;
         memmem::find(&list, word.as_bytes())
             .map(drop)
@@ -64,7 +65,7 @@ impl Lister<'_> {
             "{PODS}?watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true"
         );
         let work = async {
-            let (status, mut body) = self.client.start(Ask::get(&path)).await?;
+            let (status, mut body) = self.client.start(ApiRequest::get(&path)).await?;
             let mut tail = Vec::new();
             while let Some(chunk) = body.data().await.transpose()? {
                 success(status, &chunk)?;

@@ -172,9 +172,9 @@ impl Mix {
 
     fn read(path: &Path) -> Result<Self, String> {
         let known = Self::BUILT_IN.join(", ");
-        let failed = |why: &dyn std::fmt::Display| {
+        let failed = |reason: &dyn std::fmt::Display| {
             format!(
-                "{} is neither a built-in mix ({known}) nor a file of one: {why}",
+                "{} is neither a built-in mix ({known}) nor a file of one: {reason}",
                 path.display()
             )
         };

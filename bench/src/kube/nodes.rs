@@ -39,13 +39,13 @@ impl Authority {
     /// # Errors
     /// The certificate cannot be signed.
     pub fn as_node(&self, target: &Target, number: u64) -> Result<Target, Box<dyn Error>> {
-        let mut wanted = CertificateParams::default();
+        let mut parameters = CertificateParams::default();
         let name = format!("system:node:{}", objects::node_name(number));
-        wanted.distinguished_name.push(DnType::CommonName, name);
-        wanted.distinguished_name.push(DnType::OrganizationName, "system:nodes");
-        wanted.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
+        parameters.distinguished_name.push(DnType::CommonName, name);
+        parameters.distinguished_name.push(DnType::OrganizationName, "system:nodes");
+        parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         let key = KeyPair::generate()?;
-        let chain = vec![wanted.signed_by(&key, &self.0)?.into()];
+        let chain = vec![parameters.signed_by(&key, &self.0)?.into()];
         let mut target = target.clone();
         let config = Arc::make_mut(&mut target.tls.config);
         let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());

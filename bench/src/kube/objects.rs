@@ -185,9 +185,9 @@ pub fn pod_status_patch() -> String {
 /// that name.
 #[must_use]
 pub fn string_member(document: &[u8], name: &str) -> Option<Range<usize>> {
-    let wanted = format!("\"{name}\":\"");
-    let found = memchr::memmem::find(document, wanted.as_bytes())?;
-    let start = found + wanted.len();
+    let needle = format!("\"{name}\":\"");
+    let found = memchr::memmem::find(document, needle.as_bytes())?;
+    let start = found + needle.len();
     let length = document[start..].iter().position(|byte| *byte == b'"')?;
     Some(start..start + length)
 }
@@ -196,8 +196,8 @@ pub fn string_member(document: &[u8], name: &str) -> Option<Range<usize>> {
 /// it has received.
 #[must_use]
 pub fn with_member(document: &[u8], name: &str, text: &str) -> Option<Vec<u8>> {
-    let place = string_member(document, name)?;
-    Some([&document[..place.start], text.as_bytes(), &document[place.end..]].concat())
+    let range = string_member(document, name)?;
+    Some([&document[..range.start], text.as_bytes(), &document[range.end..]].concat())
 }
 
 #[cfg(test)]

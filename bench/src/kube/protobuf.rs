@@ -24,22 +24,22 @@ pub fn with_renew_time(document: &[u8], now: OffsetDateTime) -> Option<Vec<u8>> 
 /// Writes a message with another value at the end of a path of field numbers; `None` when it has no
 /// such field or is no message.
 fn replace(message: &[u8], path: &[u64], value: &[u8], out: &mut Vec<u8>) -> Option<()> {
-    let (wanted, rest) = path.split_first()?;
+    let (target, rest) = path.split_first()?;
     let mut found = None;
     for field in Fields::of(message) {
         match field.ok()? {
-            (place, Field::Bytes(inner)) if place == *wanted => {
+            (tag, Field::Bytes(inner)) if tag == *target => {
                 found = Some(());
                 if rest.is_empty() {
-                    bytes(out, place, value);
+                    bytes(out, tag, value);
                     continue;
                 }
                 let mut changed = Vec::with_capacity(inner.len() + 12);
                 replace(inner, rest, value, &mut changed)?;
-                bytes(out, place, &changed);
+                bytes(out, tag, &changed);
             }
-            (place, Field::Bytes(inner)) => bytes(out, place, inner),
-            (place, Field::Varint(value)) => number(out, place, value),
+            (tag, Field::Bytes(inner)) => bytes(out, tag, inner),
+            (tag, Field::Varint(value)) => number(out, tag, value),
             (_, Field::Fixed) => return None,
         }
     }

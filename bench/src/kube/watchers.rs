@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use bytes::BytesMut;
 use h2::RecvStream;
 
-use super::client::{Ask, Client};
+use super::client::{ApiRequest, Client};
 use super::objects::{self, CONFIG_MAPS, string_member};
 use crate::load::grpc::CallError;
 use crate::load::worker::Context;
@@ -42,7 +42,7 @@ impl Watch {
     /// # Errors
     /// When it is refused or does not begin in time.
     pub async fn open(client: &Client, path: &str, timeout: Duration) -> Result<Self, CallError> {
-        let opened = tokio::time::timeout(timeout, client.start(Ask::get(path))).await;
+        let opened = tokio::time::timeout(timeout, client.start(ApiRequest::get(path))).await;
         let (status, body) = opened.unwrap_or(Err(CallError::Timeout))?;
         super::client::success(status, b"a watch was refused")?;
         Ok(Self { body })
@@ -53,7 +53,7 @@ impl Watch {
     /// # Errors
     /// As [`Watch::open`].
     pub async fn config_maps(client: &Client, timeout: Duration) -> Result<Self, CallError> {
-        let list = client.call(Ask::get(&format!("{CONFIG_MAPS}?limit=1")), timeout).await?;
+        let list = client.call(ApiRequest::get(&format!("{CONFIG_MAPS}?limit=1")), timeout).await?;
         let revision = string_member(&list, "resourceVersion")
             .and_then(|at| std::str::from_utf8(&list[at]).ok())
             .ok_or(CallError::Protocol("a list without a resourceVersion"))?;

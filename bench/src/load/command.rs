@@ -9,11 +9,11 @@ use std::time::{Duration, SystemTime};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
-use super::recorder::Measures;
+use super::recorder::Metrics;
 use super::run::{self, End, Observer, Plan};
 use crate::cli::{EtcdOptions, OutputOptions};
 use crate::proc::{self, Sample};
-use crate::result::figures::{Asked, Figures};
+use crate::result::figures::{Figures, Parameters};
 use crate::result::hdr_log::HdrLog;
 use crate::result::percentiles::distribution;
 use crate::result::summary::{grouped, summary};
@@ -38,13 +38,13 @@ pub fn run_plan(plan: &Plan, options: &OutputOptions, server: &[u32]) -> Result<
     proc::sample_all(server).map_err(|error| format!("--server-pids: {error}"))?;
     let bar = bar(plan, options.quiet);
     let server = Server { processes: server.to_vec(), samples: [Sample::default(); 2] };
-    let mut watcher = Watcher { plan, bar, log, cpu: Cpu::default(), server };
-    let finished = run::run(plan, &mut watcher).map_err(|error| error.to_string())?;
-    watcher.bar.finish_and_clear();
-    let figures = Figures::of(plan, &finished, watcher.cpu.spent());
+    let mut observer = RunObserver { plan, bar, log, cpu: Cpu::default(), server };
+    let finished = run::run(plan, &mut observer).map_err(|error| error.to_string())?;
+    observer.bar.finish_and_clear();
+    let figures = Figures::of(plan, &finished, observer.cpu.spent());
     print!("{}", summary(&figures));
-    print!("{}", watcher.server.summary(finished.window_operations));
-    if let (Some(mut log), Some(path)) = (watcher.log.take(), &options.hdr_log) {
+    print!("{}", observer.server.summary(finished.window_operations));
+    if let (Some(mut log), Some(path)) = (observer.log.take(), &options.hdr_log) {
         log.finish().map_err(|error| format!("{}: {error}", path.display()))?;
     }
     if let Some(path) = &options.percentiles {
@@ -96,7 +96,7 @@ struct Server {
 }
 
 impl Server {
-    fn look(&mut self, moment: usize) {
+    fn sample(&mut self, moment: usize) {
         self.samples[moment] = proc::sample_all(&self.processes).unwrap_or_default();
     }
 
@@ -115,7 +115,7 @@ impl Server {
     }
 }
 
-struct Watcher<'a> {
+struct RunObserver<'a> {
     plan: &'a Plan,
     bar: ProgressBar,
     log: Option<HdrLog<BufWriter<File>>>,
@@ -123,17 +123,17 @@ struct Watcher<'a> {
     server: Server,
 }
 
-impl Observer for Watcher<'_> {
+impl Observer for RunObserver<'_> {
     fn begin(&mut self) {
         self.cpu.begin();
-        self.server.look(0);
+        self.server.sample(0);
         if let Some(log) = &mut self.log {
-            let asked = serde_json::to_string(&Asked::of(self.plan)).unwrap_or_default();
-            log.begin(&format!("mainstay-bench, nanoseconds, {asked}"), SystemTime::now());
+            let parameters = serde_json::to_string(&Parameters::of(self.plan)).unwrap_or_default();
+            log.begin(&format!("mainstay-bench, nanoseconds, {parameters}"), SystemTime::now());
         }
     }
 
-    fn interval(&mut self, start: Duration, length: Duration, measures: &Measures) {
+    fn interval(&mut self, start: Duration, length: Duration, measures: &Metrics) {
         let rate = measures.operations() as f64 / length.as_secs_f64().max(1e-9);
         let errors = match measures.error_count() {
             0 => String::new(),
@@ -153,7 +153,7 @@ impl Observer for Watcher<'_> {
     }
 
     fn end(&mut self) {
-        self.server.look(1);
+        self.server.sample(1);
         self.cpu.end();
     }
 }

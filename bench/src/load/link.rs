@@ -66,15 +66,15 @@ impl Link {
 
     /// Reconnects after a pause, unless another client has done so since `failed_generation`. A
     /// failure is not reported: the next call fails and is counted.
-    pub async fn recover(&self, seen: u64) {
+    pub async fn recover(&self, failed_generation: u64) {
         tokio::time::sleep(limits::RECONNECT_PAUSE).await;
         let _one_at_a_time = self.reconnecting.lock().await;
-        if self.generation.get() != seen {
+        if self.generation.get() != failed_generation {
             return;
         }
         if let Ok(sender) = connect(&self.endpoint, self.tls.as_ref()).await {
             self.sender.replace(sender);
-            self.generation.set(seen + 1);
+            self.generation.set(failed_generation + 1);
         }
     }
 }

@@ -7,11 +7,13 @@ use std::time::Duration;
 
 use hdrhistogram::Histogram;
 
+#[doc(hidden)]
+pub use crate::compat::load_recorder::*;
 use crate::limits::{ERROR_KINDS_MAX, LATENCY_DIGITS, LATENCY_NS_MAX};
 
 /// The measurements of some stretch of time.
 #[derive(Clone, Debug)]
-pub struct Measures {
+pub struct Metrics {
     /// Latencies of successful operations in nanoseconds; their number is the operations'.
     pub latencies: Histogram<u64>,
     /// The same by kind of request, where a load mixes several.
@@ -24,7 +26,7 @@ pub struct Measures {
     pub puts: u64,
 }
 
-impl Default for Measures {
+impl Default for Metrics {
     fn default() -> Self {
         let (parts, errors) = (BTreeMap::new(), BTreeMap::new());
         Self { latencies: new_histogram(), parts, errors, conflicts: 0, puts: 0 }
@@ -41,7 +43,7 @@ fn nanoseconds(latency: Duration) -> u64 {
     u64::try_from(latency.as_nanos()).unwrap_or(LATENCY_NS_MAX).max(1)
 }
 
-impl Measures {
+impl Metrics {
     /// Counts a successful operation.
     pub fn success(&mut self, latency: Duration) {
         self.latencies.saturating_record(nanoseconds(latency));
@@ -99,17 +101,17 @@ impl Measures {
 /// once per interval: it is practically never contended.
 #[derive(Default)]
 pub struct Recorder {
-    slot: Mutex<Measures>,
+    slot: Mutex<Metrics>,
 }
 
 impl Recorder {
     /// Records into the current interval.
-    pub fn with(&self, record: impl FnOnce(&mut Measures)) {
+    pub fn with(&self, record: impl FnOnce(&mut Metrics)) {
         record(&mut self.slot.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
     /// Takes the current interval away and starts the next with the (emptied) `spare`.
-    pub fn take(&self, spare: Measures) -> Measures {
+    pub fn take(&self, spare: Metrics) -> Metrics {
         let mut slot = self.slot.lock().unwrap_or_else(PoisonError::into_inner);
         std::mem::replace(&mut slot, spare)
     }
@@ -117,10 +119,10 @@ impl Recorder {
 
 /// Merges the current interval of all threads.
 #[must_use]
-pub fn collect(recorders: &[std::sync::Arc<Recorder>]) -> Measures {
-    let mut merged = Measures::default();
+pub fn collect(recorders: &[std::sync::Arc<Recorder>]) -> Metrics {
+    let mut merged = Metrics::default();
     for recorder in recorders {
-        merged.add(&recorder.take(Measures::default()));
+        merged.add(&recorder.take(Metrics::default()));
     }
     merged
 }
@@ -135,10 +137,10 @@ mod tests {
     fn slots_merge_and_start_empty_again() {
         let recorders = [Arc::new(Recorder::default()), Arc::new(Recorder::default())];
         for (recorder, micros) in recorders.iter().zip([100, 300]) {
-            recorder.with(|measures| {
-                measures.success(Duration::from_micros(micros));
-                measures.failure("no answer");
-                measures.conflicts += 1;
+            recorder.with(|metrics| {
+                metrics.success(Duration::from_micros(micros));
+                metrics.failure("no answer");
+                metrics.conflicts += 1;
             });
         }
         let merged = collect(&recorders);
@@ -151,21 +153,21 @@ mod tests {
 
     #[test]
     fn error_kinds_are_bounded() {
-        let mut measures = Measures::default();
+        let mut metrics = Metrics::default();
         for number in 0..1000 {
-            measures.failure(&format!("kind {number}"));
+            metrics.failure(&format!("kind {number}"));
         }
-        assert_eq!(measures.error_count(), 1000);
-        assert_eq!(measures.errors.len(), ERROR_KINDS_MAX + 1);
-        assert_eq!(measures.errors["other"], 1000 - ERROR_KINDS_MAX as u64);
+        assert_eq!(metrics.error_count(), 1000);
+        assert_eq!(metrics.errors.len(), ERROR_KINDS_MAX + 1);
+        assert_eq!(metrics.errors["other"], 1000 - ERROR_KINDS_MAX as u64);
     }
 
     #[test]
     fn latencies_beyond_the_bounds_are_kept_at_the_bounds() {
-        let mut measures = Measures::default();
-        measures.success(Duration::ZERO);
-        measures.success(Duration::from_secs(100_000));
-        assert_eq!(measures.operations(), 2);
-        assert!(measures.latencies.max() >= LATENCY_NS_MAX);
+        let mut metrics = Metrics::default();
+        metrics.success(Duration::ZERO);
+        metrics.success(Duration::from_secs(100_000));
+        assert_eq!(metrics.operations(), 2);
+        assert!(metrics.latencies.max() >= LATENCY_NS_MAX);
     }
 }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 use thiserror::Error;
 
 use super::grpc::Endpoint;
-use super::recorder::{self, Measures, Recorder};
+use super::recorder::{self, Metrics, Recorder};
 use super::worker::{self, Shared, Start};
 use crate::kube::config::Target;
 use crate::kube::mix::Mix;
@@ -119,7 +119,7 @@ pub trait Observer {
     /// The measuring window begins.
     fn begin(&mut self) {}
     /// An interval of it ended: where it began in the window, how long it was, what it measured.
-    fn interval(&mut self, _start: Duration, _length: Duration, _measures: &Measures) {}
+    fn interval(&mut self, _start: Duration, _length: Duration, _measures: &Metrics) {}
     /// About ten times a second: the time since the window began and the operations until the
     /// last interval.
     fn progress(&mut self, _elapsed: Duration, _operations: u64) {}
@@ -141,7 +141,7 @@ pub struct Finished {
     /// Operations completed within it.
     pub window_operations: u64,
     /// Everything recorded since it began, including requests that completed after its end.
-    pub measures: Measures,
+    pub measures: Metrics,
     /// Requests that an open loop should have sent within the window but could not.
     pub unsent: u64,
     /// A signal stopped the run early.
@@ -265,7 +265,7 @@ struct Window<'a> {
     issued_at_begin: u64,
     interval_start: Instant,
     closed: Option<(Duration, u64, u64)>, // length, operations, unsent
-    total: Measures,
+    total: Metrics,
     interrupted: bool,
 }
 
@@ -281,7 +281,7 @@ impl<'a> Window<'a> {
             issued_at_begin: 0,
             interval_start: begin,
             closed: None,
-            total: Measures::default(),
+            total: Metrics::default(),
             interrupted: false,
         }
     }

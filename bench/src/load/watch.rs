@@ -109,8 +109,8 @@ async fn receive(context: Rc<Context>, mut stream: Stream) {
         let puts = *expected.borrow();
         if let Some(puts) = puts {
             let all = puts * stream.watchers;
-            let patience = context.shared().plan.request_timeout;
-            let give_up = *missing_at.get_or_insert_with(|| Instant::now() + patience);
+            let timeout = context.shared().plan.request_timeout;
+            let give_up = *missing_at.get_or_insert_with(|| Instant::now() + timeout);
             if received >= all || Instant::now() >= give_up {
                 let missing = all.saturating_sub(received);
                 if missing > 0 {

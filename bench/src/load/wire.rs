@@ -4,6 +4,9 @@
 
 use thiserror::Error;
 
+#[doc(hidden)]
+pub use crate::compat::load_wire::*;
+
 /// Bytes that are no protobuf message.
 #[derive(Clone, Copy, Debug, Error, PartialEq, Eq)]
 #[error("the response is no valid protobuf message")]
@@ -117,7 +120,7 @@ pub fn varint_width(value: u64) -> usize {
 
 /// The relevant fields of a `PutResponse` or `TxnResponse`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct WriteAnswer {
+pub struct WriteResponse {
     /// The revision in the header; for a successful write, the write's revision.
     pub revision: i64,
     /// `TxnResponse.succeeded`; false for other responses.
@@ -127,19 +130,19 @@ pub struct WriteAnswer {
 }
 
 /// Reads a `PutResponse` or a `TxnResponse`.
-pub fn write_answer(response: &[u8]) -> Result<WriteAnswer, WireError> {
-    let mut answer = WriteAnswer::default();
+pub fn write_response(response: &[u8]) -> Result<WriteResponse, WireError> {
+    let mut parsed = WriteResponse::default();
     for field in Fields::of(response) {
         match field? {
-            (1, Field::Bytes(header)) => answer.revision = number(header, 3)? as i64,
-            (2, Field::Varint(succeeded)) => answer.succeeded = succeeded != 0,
-            (3, Field::Bytes(operation)) if answer.current_revision.is_none() => {
-                answer.current_revision = range_revision(operation)?;
+            (1, Field::Bytes(header)) => parsed.revision = number(header, 3)? as i64,
+            (2, Field::Varint(succeeded)) => parsed.succeeded = succeeded != 0,
+            (3, Field::Bytes(operation)) if parsed.current_revision.is_none() => {
+                parsed.current_revision = range_revision(operation)?;
             }
             _ => {}
         }
     }
-    Ok(answer)
+    Ok(parsed)
 }
 
 /// The number of key-value pairs in a `RangeResponse`.
@@ -208,12 +211,12 @@ mod tests {
     #[test]
     fn damaged_messages_are_errors_and_never_panics() {
         for bytes in [&[0x80][..], &[0x0a, 5, 1], &[0x0b], &[0x09, 1, 2], &[0xff; 11], &[0x0a]] {
-            assert_eq!(write_answer(bytes), Err(WireError), "{bytes:02x?}");
+            assert_eq!(write_response(bytes), Err(WireError), "{bytes:02x?}");
         }
     }
 
     #[test]
-    fn answers_as_prost_encodes_them_are_read() {
+    fn responses_encoded_by_prost_are_parsed() {
         let header =
             Some(ResponseHeader { cluster_id: 9, member_id: 8, revision: 70_000, raft_term: 2 });
         let pair = |mod_revision| KeyValue {
@@ -241,8 +244,8 @@ mod tests {
             (failed(vec![pair(41)]).encode_to_vec(), false, Some(41)),
             (failed(vec![]).encode_to_vec(), false, Some(0)),
         ] {
-            let expected = WriteAnswer { revision: 70_000, succeeded, current_revision };
-            assert_eq!(write_answer(&message), Ok(expected));
+            let expected = WriteResponse { revision: 70_000, succeeded, current_revision };
+            assert_eq!(write_response(&message), Ok(expected));
         }
         let list = range(vec![pair(1), pair(2), pair(3)]);
         assert_eq!(range_length(&list.encode_to_vec()), Ok(3));

@@ -135,10 +135,11 @@ async fn prepare(
                 }
                 next.set(index + shared.plan.threads as u64);
                 let frame = template.render(index, index, 0, &mut buffer);
-                let answer = channel.unary(Method::Put, frame, shared.plan.request_timeout).await?;
-                let answer = wire::write_answer(&answer)
+                let response =
+                    channel.unary(Method::Put, frame, shared.plan.request_timeout).await?;
+                let response = wire::write_response(&response)
                     .map_err(|_| CallError::Protocol("not a PutResponse"))?;
-                shared.revisions[index as usize].store(answer.revision, Ordering::Relaxed);
+                shared.revisions[index as usize].store(response.revision, Ordering::Relaxed);
             }
         });
     }
@@ -343,8 +344,8 @@ async fn operation(
 ) -> Result<u32, CallError> {
     let mut request = workload.next(random, &mut context.buffer.borrow_mut());
     for conflicts in 0..limits::CONFLICT_RETRIES_MAX {
-        let answer = call(context, channel, request).await?;
-        match workload.finish(&answer) {
+        let response = call(context, channel, request).await?;
+        match workload.finish(&response) {
             Ok(Outcome::Done) => return Ok(conflicts),
             Ok(Outcome::Conflict) => {
                 request = workload.again(random, &mut context.buffer.borrow_mut());

@@ -66,7 +66,7 @@ impl Workload for Puts {
     }
 
     fn finish(&mut self, response: &[u8]) -> Result<Outcome, WireError> {
-        wire::write_answer(response).map(|_| Outcome::Done)
+        wire::write_response(response).map(|_| Outcome::Done)
     }
 }
 
@@ -155,13 +155,13 @@ impl Workload for Updates {
     }
 
     fn finish(&mut self, response: &[u8]) -> Result<Outcome, WireError> {
-        let answer = wire::write_answer(response)?;
+        let parsed = wire::write_response(response)?;
         let known = &self.revisions[self.current as usize];
-        if answer.succeeded {
-            known.fetch_max(answer.revision, Ordering::Relaxed);
+        if parsed.succeeded {
+            known.fetch_max(parsed.revision, Ordering::Relaxed);
             return Ok(Outcome::Done);
         }
-        let current = answer.current_revision.ok_or(WireError)?;
+        let current = parsed.current_revision.ok_or(WireError)?;
         known.store(current, Ordering::Relaxed);
         Ok(Outcome::Conflict)
     }
@@ -188,17 +188,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn own_keys_go_round_and_never_meet_those_of_another_client() {
-        let mut seen = std::collections::BTreeMap::new();
+    fn owned_keys_cycle_and_are_disjoint() {
+        let mut owners = std::collections::BTreeMap::new();
         for first in 0..3u64 {
             let mut choice = KeyChoice::Own { next: first, first, step: 3, key_space: 10 };
             let mut random = Random::new(1);
             for _ in 0..40 {
                 let key = choice.pick(&mut random);
-                assert_eq!(*seen.entry(key).or_insert(first), first);
+                assert_eq!(*owners.entry(key).or_insert(first), first);
             }
         }
-        assert_eq!(seen.len(), 10, "every key is written");
+        assert_eq!(owners.len(), 10, "every key is written");
     }
 
     #[test]

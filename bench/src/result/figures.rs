@@ -7,6 +7,8 @@ use hdrhistogram::Histogram;
 use serde::Serialize;
 
 use super::curve::{self, Point};
+#[doc(hidden)]
+pub use crate::compat::result_figures::*;
 use crate::load::run::{End, Finished, Kind, Plan};
 
 /// Latencies in microseconds.
@@ -56,7 +58,7 @@ impl Latencies {
 
 /// The parameters of a run.
 #[derive(Clone, Debug, Serialize)]
-pub struct Asked {
+pub struct Parameters {
     /// Workload name.
     pub workload: &'static str,
     /// Servers, `host:port`.
@@ -92,7 +94,7 @@ pub struct Asked {
     pub serializable: bool,
 }
 
-impl Asked {
+impl Parameters {
     /// Reads a plan.
     #[must_use]
     pub fn of(plan: &Plan) -> Self {
@@ -144,7 +146,7 @@ impl Part {
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
     /// The parameters of the run.
-    pub asked: Asked,
+    pub asked: Parameters,
     /// Begin of the measuring window, Unix time.
     pub began_unix_seconds: f64,
     /// Length of the measuring window.
@@ -182,7 +184,7 @@ impl Figures {
         let began = finished.began_at.duration_since(UNIX_EPOCH).unwrap_or_default();
         let operations = finished.window_operations.max(1) as f64;
         Self {
-            asked: Asked::of(plan),
+            asked: Parameters::of(plan),
             began_unix_seconds: began.as_secs_f64(),
             window_seconds: finished.window.as_secs_f64(),
             operations: finished.measures.operations(),

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 use hdrhistogram::serialization::V2DeflateSerializer;
 use hdrhistogram::serialization::interval_log::IntervalLogWriterBuilder;
 
-use crate::load::recorder::Measures;
+use crate::load::recorder::Metrics;
 
 /// A log that keeps the first error until the end, so that a full disk does not stop a run.
 pub struct HdrLog<W: Write> {
@@ -35,7 +35,7 @@ impl<W: Write> HdrLog<W> {
     }
 
     /// Writes one interval; `start` counts from the begin.
-    pub fn interval(&mut self, start: Duration, length: Duration, measures: &Measures) {
+    pub fn interval(&mut self, start: Duration, length: Duration, measures: &Metrics) {
         let mut serializer = V2DeflateSerializer::new();
         // Without any setting this writes no head, only the interval's line.
         let written = IntervalLogWriterBuilder::new()
@@ -80,10 +80,10 @@ mod tests {
         let mut bytes = Vec::new();
         let mut log = HdrLog::new(&mut bytes);
         log.begin("put, 8 clients", SystemTime::UNIX_EPOCH + Duration::from_secs(1_700_000_000));
-        let intervals: Vec<Measures> = [&[100u64, 200, 300][..], &[], &[5_000_000]]
+        let intervals: Vec<Metrics> = [&[100u64, 200, 300][..], &[], &[5_000_000]]
             .iter()
             .map(|micros| {
-                let mut measures = Measures::default();
+                let mut measures = Metrics::default();
                 micros.iter().for_each(|us| measures.success(Duration::from_micros(*us)));
                 measures
             })
@@ -121,11 +121,11 @@ mod tests {
     }
 
     #[test]
-    fn a_full_disk_is_told_at_the_end() {
+    fn write_error_is_reported_by_finish() {
         let mut small = [0u8; 64];
         let mut log = HdrLog::new(&mut small[..]);
         log.begin("put", SystemTime::UNIX_EPOCH);
-        log.interval(Duration::ZERO, Duration::from_secs(1), &Measures::default());
+        log.interval(Duration::ZERO, Duration::from_secs(1), &Metrics::default());
         assert!(log.finish().is_err());
     }
 }

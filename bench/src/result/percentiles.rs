@@ -48,11 +48,11 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::load::recorder::Measures;
+    use crate::load::recorder::Metrics;
 
     #[test]
     fn a_distribution_counts_everything_and_ends_at_the_maximum() {
-        let mut measures = Measures::default();
+        let mut measures = Metrics::default();
         (1..=1000).for_each(|micros| measures.success(Duration::from_micros(micros)));
         let text = distribution(&measures.latencies);
         let rows: Vec<Vec<f64>> = text

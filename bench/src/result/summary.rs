@@ -2,23 +2,23 @@
 
 use std::fmt::Write;
 
-use super::figures::{Asked, Figures};
+use super::figures::{Figures, Parameters};
 
 /// Formats the load, throughput, latency and errors of a run.
 #[must_use]
 pub fn summary(figures: &Figures) -> String {
     let mut out = String::new();
-    let asked = &figures.asked;
-    let operation = if asked.watchers.is_some() { "events" } else { "operations" };
+    let requested = &figures.asked;
+    let operation = if requested.watchers.is_some() { "events" } else { "operations" };
     let _ = writeln!(
         out,
         "{}: {} {operation} in {:.2} s, {} a second",
-        asked.workload,
+        requested.workload,
         grouped(figures.operations as f64, 0),
         figures.window_seconds,
         grouped(figures.operations_per_second, 0),
     );
-    let _ = writeln!(out, "  load     {}", load(asked));
+    let _ = writeln!(out, "  load     {}", load(requested));
     let latency = &figures.latency;
     if figures.operations > 0 {
         let _ = writeln!(
@@ -72,18 +72,22 @@ pub fn summary(figures: &Figures) -> String {
     out
 }
 
-fn load(asked: &Asked) -> String {
+fn load(requested: &Parameters) -> String {
     let mut text = format!(
         "{} clients, {} connections, {} threads, {} keys, values of {} B",
-        asked.clients, asked.connections, asked.threads, asked.key_space, asked.value_size_bytes
+        requested.clients,
+        requested.connections,
+        requested.threads,
+        requested.key_space,
+        requested.value_size_bytes
     );
-    if let Some(watchers) = asked.watchers {
+    if let Some(watchers) = requested.watchers {
         let _ = write!(text, ", {watchers} watchers");
     }
-    if let Some(limit) = asked.list_limit {
+    if let Some(limit) = requested.list_limit {
         let _ = write!(text, ", lists of at most {limit} keys");
     }
-    match asked.rate {
+    match requested.rate {
         Some(rate) => {
             let _ = write!(
                 text,

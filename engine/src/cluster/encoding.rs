@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_and_nothing_else_is() {
+    fn round_trips_and_rejects_malformed_content() {
         let content = info().encode();
         assert_eq!(MemberInfo::decode(&content), Some(info()));
         for end in 0..content.len() {

@@ -41,7 +41,7 @@ impl Attachments {
     }
 
     /// Updates the attachment of a key whose newest version changed from `before` to `after`.
-    pub fn follow(&mut self, key: &[u8], before: Option<&Record>, after: Option<&Record>) {
+    pub fn update_key(&mut self, key: &[u8], before: Option<&Record>, after: Option<&Record>) {
         let lease_of = |record: Option<&Record>| record.map_or(0, Record::lease);
         let (before, after) = (lease_of(before), lease_of(after));
         if before == after {

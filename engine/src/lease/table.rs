@@ -47,7 +47,7 @@ enum State {
     Granting,
     Granted,
     /// Expired or revoked, but the revocation is not committed yet.
-    Ending,
+    Revoking,
 }
 
 /// A lease's time.
@@ -208,14 +208,15 @@ impl LeaseTable {
             .get_mut(&id)
             .filter(|lease| lease.state == State::Granted)
             .ok_or(StoreError::LeaseNotFound(id))?;
-        lease.state = State::Ending;
+        lease.state = State::Revoking;
         Ok(Control::LeaseRevoke { id })
     }
 
     /// Cancels a revocation that was not logged. [`expired`](Self::expired) returns an expired
     /// lease again.
     pub fn abandon_revoke(&mut self, id: LeaseId) {
-        if let Some(lease) = self.leases.get_mut(&id).filter(|lease| lease.state == State::Ending) {
+        if let Some(lease) = self.leases.get_mut(&id).filter(|lease| lease.state == State::Revoking)
+        {
             lease.state = State::Granted;
             self.enqueue(id);
         }
@@ -236,7 +237,7 @@ impl LeaseTable {
                 continue;
             }
             if lease.expires_ms <= now_ms {
-                lease.state = State::Ending;
+                lease.state = State::Revoking;
                 ended.push(id);
             } else {
                 self.enqueue(id);
@@ -274,11 +275,11 @@ impl LeaseTable {
     /// Each lease's id, TTL and committed remaining seconds, in id order, for snapshots. Applying a
     /// grant and a checkpoint restores one.
     pub fn entries(&self) -> impl Iterator<Item = (LeaseId, i64, i64)> {
-        self.entries_behind(None)
+        self.entries_after(None)
     }
 
     /// The [`entries`](Self::entries) with larger ids.
-    pub fn entries_behind(
+    pub fn entries_after(
         &self,
         after: Option<LeaseId>,
     ) -> impl Iterator<Item = (LeaseId, i64, i64)> {

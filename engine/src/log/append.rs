@@ -1,7 +1,7 @@
 //! Assigns positions and headers to WAL frames, without I/O.
 
 use super::frame::{FrameHeader, FrameKind, frame_bytes, seal};
-use super::replay::{Place, Reached};
+use super::replay::{FramePosition, Reached};
 use super::scan::{KnownEnd, LogEnd};
 use super::terms::Terms;
 use crate::limits;
@@ -125,7 +125,12 @@ impl Appender {
 
     /// Writes the next frame's header into `frame`, which holds the whole padded frame, and returns
     /// its position.
-    pub fn place(&mut self, meta: &FrameMeta, durable_position: u64, frame: &mut [u8]) -> Place {
+    pub fn place(
+        &mut self,
+        meta: &FrameMeta,
+        durable_position: u64,
+        frame: &mut [u8],
+    ) -> FramePosition {
         assert_eq!(frame.len(), frame_bytes(meta.payload_length as usize));
         self.place_beginning(meta, durable_position, frame)
     }
@@ -137,7 +142,7 @@ impl Appender {
         meta: &FrameMeta,
         durable_position: u64,
         beginning: &mut [u8],
-    ) -> Place {
+    ) -> FramePosition {
         let frame_bytes = frame_bytes(meta.payload_length as usize) as u64;
         assert_eq!(self.at_segment_start(), meta.kind.begins_segment());
         assert!(self.fits(frame_bytes), "the caller changes segments first");
@@ -167,7 +172,7 @@ impl Appender {
         self.position += 1;
         self.offset += frame_bytes;
         self.reached = reached;
-        Place {
+        FramePosition {
             kind: header.kind,
             segment: header.segment,
             offset,

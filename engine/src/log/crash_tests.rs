@@ -247,10 +247,10 @@ impl Writer {
             payload_crc: payload_crc(payload),
             entry,
         };
-        let place = self.appender.place(&meta, durable_position, &mut bytes);
+        let location = self.appender.place(&meta, durable_position, &mut bytes);
         self.writes.push(Write {
-            segment: place.segment as usize,
-            offset: place.offset as usize,
+            segment: location.segment as usize,
+            offset: location.offset as usize,
             position: self.appender.position(),
             durable_position,
             bytes,
@@ -284,13 +284,13 @@ fn sample_of_a_cluster() -> Vec<Write> {
     for size in [100, 5000, 300] {
         writer.append_entry(&mut reached, 1, size);
     }
-    let kept = reached;
+    let common = reached;
     writer.append_hard_state(HardState { term: 1, vote: 2, commit: 2 });
     for size in [10, 4100] {
         writer.append_entry(&mut reached, 1, size);
     }
     writer.append_hard_state(HardState { term: 2, vote: 3, commit: 2 });
-    reached = kept;
+    reached = common;
     writer.append_entry(&mut reached, 2, 200);
     writer.append_membership(&mut reached, &[1, 2, 3, 4]);
     writer.append_entry(&mut reached, 2, 6000);
@@ -304,26 +304,26 @@ fn sample_of_a_cluster() -> Vec<Write> {
 }
 
 /// Visits every possible crash image, with the number of acknowledged and in-flight writes.
-fn for_every_crash(writes: &[Write], mut look: impl FnMut(&Image, usize, usize)) -> usize {
+fn for_every_crash(writes: &[Write], mut inspect: impl FnMut(&Image, usize, usize)) -> usize {
     let mut images = 0;
     for recycled in [false, true] {
         let mut acknowledged_image = Image::unused(recycled);
         for acknowledged in 0..=writes.len() {
-            let flying = in_flight(writes, acknowledged);
+            let unacknowledged = in_flight(writes, acknowledged);
             // Tear each in-flight write at each sector, keeping either part, with every subset of
             // the other writes.
-            for torn in 0..flying.len() {
-                for others in 0..1 << flying.len() {
-                    for cut in 0..=flying[torn].sectors() {
+            for torn in 0..unacknowledged.len() {
+                for others in 0..1 << unacknowledged.len() {
+                    for cut in 0..=unacknowledged[torn].sectors() {
                         for tail in [false, true] {
                             let mut image = acknowledged_image.clone();
-                            for (number, write) in flying.iter().enumerate() {
+                            for (number, write) in unacknowledged.iter().enumerate() {
                                 image.apply(write, |sector| match number == torn {
                                     true => (sector < cut) != tail,
                                     false => others & (1 << number) != 0,
                                 });
                             }
-                            look(&image, acknowledged, flying.len());
+                            inspect(&image, acknowledged, unacknowledged.len());
                             images += 1;
                         }
                     }
@@ -340,8 +340,8 @@ fn for_every_crash(writes: &[Write], mut look: impl FnMut(&Image, usize, usize))
 #[test]
 fn every_crash_recovers_to_what_the_acknowledgements_allow() {
     let writes = sample();
-    let images = for_every_crash(&writes, |image, acknowledged, flying| {
-        check(image, &writes, acknowledged, flying);
+    let images = for_every_crash(&writes, |image, acknowledged, unacknowledged| {
+        check(image, &writes, acknowledged, unacknowledged);
     });
     assert!(images > 2000, "{images}");
 }
@@ -394,9 +394,9 @@ fn the_log_of_a_member_means_after_every_crash_what_was_written() {
     kinds.dedup();
     assert_eq!(kinds, [1, 2, 3, 4, 5], "every kind of frame");
     let voter = Voter { id: 1, memberships: meaning(&[]).memberships, ..Voter::default() };
-    let mut seen = BTreeSet::new();
-    let images = for_every_crash(&writes, |image, acknowledged, flying| {
-        check(image, &writes, acknowledged, flying);
+    let mut prefixes = BTreeSet::new();
+    let images = for_every_crash(&writes, |image, acknowledged, unacknowledged| {
+        check(image, &writes, acknowledged, unacknowledged);
         let commitment = Commitment::HardState(voter.clone());
         let mut replay = Replay::new(image.scanner(None), commitment);
         let mut applied = 0;
@@ -407,7 +407,7 @@ fn the_log_of_a_member_means_after_every_crash_what_was_written() {
         let replayed = replay.finish();
         let count = replayed.end.position as usize;
         let expected = meaning(&writes[..count]);
-        seen.insert(count);
+        prefixes.insert(count);
         let base = expected.begins_after;
         let terms = |upto: u64| -> Vec<(u64, u64)> {
             let known = (base + 1..=upto).map(|index| (index, replayed.terms.at(index)));
@@ -424,14 +424,14 @@ fn the_log_of_a_member_means_after_every_crash_what_was_written() {
             replayed.pending.iter().map(|entry| (entry.index, entry.term)).collect();
         assert_eq!(pending[..], expected.entries[(commit - base) as usize..]);
     });
-    assert_eq!(seen.len(), writes.len() + 1, "every prefix: {images} images");
+    assert_eq!(prefixes.len(), writes.len() + 1, "every prefix: {images} images");
 }
 
-fn check(image: &Image, writes: &[Write], acknowledged: usize, flying: usize) {
+fn check(image: &Image, writes: &[Write], acknowledged: usize, unacknowledged: usize) {
     let end = image.recover(writes).unwrap_or_else(|error| panic!("{acknowledged}: {error}"));
     let count = end.position as usize;
     assert!(count >= acknowledged, "lost an acknowledged write: {count} of {acknowledged}");
-    assert!(count <= acknowledged + flying);
+    assert!(count <= acknowledged + unacknowledged);
 }
 
 #[test]
@@ -460,7 +460,7 @@ fn damage_before_an_acknowledgement_is_reported_at_its_place() {
                     // A damaged first block is reported at the end of the previous segment.
                     let (expected_file, expected_offset) = match (write.segment, write.offset) {
                         (2, 0) => (1, end_of_segment(&writes, 1)),
-                        place => place,
+                        position => position,
                     };
                     assert_eq!(file, file_name(expected_file as u64), "byte {byte}");
                     assert_eq!(offset as usize, expected_offset, "byte {byte}");
@@ -492,10 +492,10 @@ fn a_lost_or_misplaced_acknowledged_write_is_reported() {
             let found = image.recover(&writes);
             assert!(matches!(found, Err(LogError::Corrupt { .. })), "{lost} {found:?}");
             // An intact frame from another position is detected too.
-            let mut stranger = writes[(lost + 1) % known_durable].clone();
-            (stranger.segment, stranger.offset) = (writes[lost].segment, writes[lost].offset);
-            stranger.bytes.truncate(writes[lost].bytes.len());
-            image.apply(&stranger, |_| true);
+            let mut misplaced = writes[(lost + 1) % known_durable].clone();
+            (misplaced.segment, misplaced.offset) = (writes[lost].segment, writes[lost].offset);
+            misplaced.bytes.truncate(writes[lost].bytes.len());
+            image.apply(&misplaced, |_| true);
             let found = image.recover(&writes);
             assert!(matches!(found, Err(LogError::Corrupt { .. })), "{lost} {found:?}");
         }

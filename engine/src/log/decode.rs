@@ -427,7 +427,7 @@ mod tests {
         }
 
         #[test]
-        fn any_bytes_give_an_answer(
+        fn arbitrary_bytes_never_panic(
             bytes in vec(any::<u8>(), 0..400), before in any::<i64>(), after in any::<i64>(),
         ) {
             let empty =
@@ -447,12 +447,12 @@ mod tests {
         }
 
         #[test]
-        fn damaged_bytes_give_an_answer(
-            batch in batch(), place in any::<prop::sample::Index>(), flip in 1..=255u8,
+        fn damaged_bytes_never_panic(
+            batch in batch(), offset in any::<prop::sample::Index>(), flip in 1..=255u8,
         ) {
             let mut payload = encode(&batch).payload;
-            let place = place.index(payload.len());
-            payload[place] ^= flip;
+            let offset = offset.index(payload.len());
+            payload[offset] ^= flip;
             if let Ok(decoded) = decode(&header(&batch), &payload) {
                 // Anything that decodes must be encodable.
                 encode(&decoded);
@@ -464,7 +464,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_name_place_and_expectation() {
+    fn errors_name_offset_and_expectation() {
         let empty =
             Batch { index: 1, term: 1, revision_before: 5, revision_after: 6, items: vec![] };
         for (bytes, offset, expected) in [

@@ -4,6 +4,8 @@
 //! rebuilt. See storage-format.md for the layout.
 
 use super::frame::seed;
+#[doc(hidden)]
+pub use crate::compat::log_key_index::*;
 use crate::record::Revision;
 
 /// The only supported file version. Files of other versions are rebuilt.
@@ -21,7 +23,7 @@ const MAGIC: [u8; 4] = *b"MSKI";
 
 /// One change of a key. Sorts in file order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct KeyPlace {
+pub struct KeyPosition {
     /// [`placement::hash`](crate::placement::hash) of the key.
     pub hash: u64,
     /// Revisions since the segment's [`base`](Header::base).
@@ -108,7 +110,7 @@ impl Header {
 }
 
 /// Encodes a file from sorted entries.
-pub fn encode(header: &Header, entries: &[KeyPlace], salt: u64) -> Vec<u8> {
+pub fn encode(header: &Header, entries: &[KeyPosition], salt: u64) -> Vec<u8> {
     assert_eq!(header.entries, entries.len() as u64);
     assert!(entries.is_sorted());
     let mut bytes = Vec::with_capacity(header.file_bytes() as usize);
@@ -130,7 +132,7 @@ pub fn encode(header: &Header, entries: &[KeyPlace], salt: u64) -> Vec<u8> {
 
 /// A block of entries that was read and checked.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Block(Vec<KeyPlace>);
+pub struct Block(Vec<KeyPosition>);
 
 impl Block {
     /// Decodes block `number`, counted from 0 after the header.
@@ -147,7 +149,7 @@ impl Block {
         }
         let before = number * BLOCK_ITEMS as u64;
         let count = header.entries.saturating_sub(before).min(BLOCK_ITEMS as u64) as usize;
-        let items = items.chunks_exact(ITEM_BYTES).take(count).map(|item| KeyPlace {
+        let items = items.chunks_exact(ITEM_BYTES).take(count).map(|item| KeyPosition {
             hash: u64_at(item, 0),
             age: u32_at(item, 8),
             block: u32_at(item, 12),
@@ -168,8 +170,8 @@ pub fn find_last<E>(
     hash: u64,
     age: u32,
     mut read: impl FnMut(u64) -> Result<Block, E>,
-) -> Result<Option<(u64, KeyPlace)>, E> {
-    let wanted = KeyPlace { hash, age, block: u32::MAX };
+) -> Result<Option<(u64, KeyPosition)>, E> {
+    let target = KeyPosition { hash, age, block: u32::MAX };
     // The entry, if any, is in blocks `low..high` or is the last one before `low`.
     let (mut low, mut high, mut step) = (0, header.blocks(), 1);
     let mut guess = ((u128::from(hash) * u128::from(high)) >> 64) as u64;
@@ -177,7 +179,7 @@ pub fn find_last<E>(
     let mut best = None;
     while low < high {
         let Block(items) = read(guess)?;
-        let upto = items.partition_point(|item| *item <= wanted);
+        let upto = items.partition_point(|item| *item <= target);
         if let Some(last) = upto.checked_sub(1) {
             best = Some((guess * BLOCK_ITEMS as u64 + last as u64, items[last]));
             low = guess + 1;
@@ -206,7 +208,7 @@ pub fn find_before<E>(
     number: u64,
     hash: u64,
     read: impl FnOnce(u64) -> Result<Block, E>,
-) -> Result<Option<(u64, KeyPlace)>, E> {
+) -> Result<Option<(u64, KeyPosition)>, E> {
     let Some(number) = number.checked_sub(1) else { return Ok(None) };
     let Block(items) = read(number / BLOCK_ITEMS as u64)?;
     let item = items.get((number % BLOCK_ITEMS as u64) as usize).copied();
@@ -246,17 +248,17 @@ mod tests {
     }
 
     /// Changes of some keys, sorted.
-    fn places(random: &mut Random, keys: usize, changes: usize) -> Vec<KeyPlace> {
+    fn positions(random: &mut Random, keys: usize, changes: usize) -> Vec<KeyPosition> {
         let hashes: Vec<u64> = (0..keys.max(1)).map(|_| random.next()).collect();
-        let mut places: Vec<KeyPlace> = (0..changes)
-            .map(|change| KeyPlace {
+        let mut positions: Vec<KeyPosition> = (0..changes)
+            .map(|change| KeyPosition {
                 hash: hashes[random.below(hashes.len())],
                 age: 1 + change as u32 / 3,
                 block: 1 + change as u32 / 5,
             })
             .collect();
-        places.sort_unstable();
-        places
+        positions.sort_unstable();
+        positions
     }
 
     fn read_back(bytes: &[u8], number: u64) -> Result<Block, KeyIndexDefect> {
@@ -270,15 +272,15 @@ mod tests {
         for seed in 0..60 {
             let mut random = Random(seed);
             let (keys, changes) = ([1, 7, 3000][seed as usize % 3], random.below(6000));
-            let places = places(&mut random, keys, changes);
-            let header = header(places.len());
-            let bytes = encode(&header, &places, SALT);
+            let positions = positions(&mut random, keys, changes);
+            let header = header(positions.len());
+            let bytes = encode(&header, &positions, SALT);
             assert_eq!(bytes.len() as u64, header.file_bytes());
             assert_eq!(Header::decode(&bytes, SALT, 26), Ok(header));
             let mut reads = 0;
             for _ in 0..50 {
-                let hash = match places.get(random.below(places.len() + 1)) {
-                    Some(place) => place.hash,
+                let hash = match positions.get(random.below(positions.len() + 1)) {
+                    Some(position) => position.hash,
                     None => random.next(),
                 };
                 let age = random.below(2100) as u32;
@@ -287,15 +289,15 @@ mod tests {
                     read_back(&bytes, number)
                 };
                 let found = find_last(&header, hash, age, read).unwrap();
-                let upto = places.partition_point(|p| (p.hash, p.age) <= (hash, age));
-                let last = upto.checked_sub(1).filter(|&last| places[last].hash == hash);
-                let expected = last.map(|last| (last as u64, places[last]));
+                let upto = positions.partition_point(|p| (p.hash, p.age) <= (hash, age));
+                let last = upto.checked_sub(1).filter(|&last| positions[last].hash == hash);
+                let expected = last.map(|last| (last as u64, positions[last]));
                 assert_eq!(found, expected, "seed {seed}");
                 if let Some((number, _)) = found {
                     let before = find_before(number, hash, |block| read_back(&bytes, block));
                     let before_last = last.and_then(|last| last.checked_sub(1));
-                    let expected = before_last.filter(|&last| places[last].hash == hash);
-                    let expected = expected.map(|last| (last as u64, places[last]));
+                    let expected = before_last.filter(|&last| positions[last].hash == hash);
+                    let expected = expected.map(|last| (last as u64, positions[last]));
                     assert_eq!(before, Ok(expected), "seed {seed}");
                 }
             }
@@ -305,8 +307,8 @@ mod tests {
 
     #[test]
     fn no_flipped_bit_goes_unnoticed() {
-        let places = places(&mut Random(1), 40, 300);
-        let bytes = encode(&header(places.len()), &places, SALT);
+        let positions = positions(&mut Random(1), 40, 300);
+        let bytes = encode(&header(positions.len()), &positions, SALT);
         let intact = |bytes: &[u8]| (0..2).all(|number| read_back(bytes, number).is_ok());
         assert!(intact(&bytes));
         let last_item = 2 * INDEX_BLOCK_BYTES + 45 * ITEM_BYTES;
@@ -332,17 +334,17 @@ mod tests {
 
     /// The encoding must match the golden file; any change needs a new version.
     #[test]
-    fn version_1_is_what_it_was() {
+    fn version_1_matches_the_golden_file() {
         let golden = include_bytes!("key_index_v1.bin");
-        let place = |hash, age, block| KeyPlace { hash, age, block };
-        let places = [
-            place(1, 1, 1),
-            place(1, 3, 2),
-            place(0x8000_0000_0000_0000, 2, 1),
-            place(u64::MAX, 4, 9),
+        let position = |hash, age, block| KeyPosition { hash, age, block };
+        let positions = [
+            position(1, 1, 1),
+            position(1, 3, 2),
+            position(0x8000_0000_0000_0000, 2, 1),
+            position(u64::MAX, 4, 9),
         ];
-        assert_eq!(encode(&header(4), &places, SALT), golden);
+        assert_eq!(encode(&header(4), &positions, SALT), golden);
         let found = find_last(&header(4), 1, 2, |number| read_back(golden, number));
-        assert_eq!(found, Ok(Some((0, places[0]))));
+        assert_eq!(found, Ok(Some((0, positions[0]))));
     }
 }

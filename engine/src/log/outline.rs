@@ -3,7 +3,7 @@
 
 use super::error::LogError;
 use super::frame::{BLOCK_BYTES, FrameHeader, HEADER_BYTES, ReadHeader, frame_bytes, read_header};
-use super::replay::Place;
+use super::replay::FramePosition;
 use super::segment::SegmentBytes;
 
 /// Read size: covers sixteen minimal frames, or one header of a large frame.
@@ -26,8 +26,8 @@ pub fn outline(
     segment: &impl SegmentBytes,
     salt: u64,
     next: &FrameHeader,
-) -> Result<Vec<Place>, LogError> {
-    let mut places: Vec<Place> = Vec::new();
+) -> Result<Vec<FramePosition>, LogError> {
+    let mut positions: Vec<FramePosition> = Vec::new();
     let mut window = Vec::new();
     let mut window_start = 0;
     let (mut offset, mut before): (u64, Option<ReadHeader>) = (0, None);
@@ -35,10 +35,10 @@ pub fn outline(
         if before.is_some_and(|last| {
             last.header.position + 1 == next.position && last.crc == next.previous_crc
         }) {
-            return Ok(places);
+            return Ok(positions);
         }
         let held = window_start + window.len() as u64;
-        if offset + HEADER_BYTES as u64 > held || places.is_empty() {
+        if offset + HEADER_BYTES as u64 > held || positions.is_empty() {
             let available = segment.length().saturating_sub(offset);
             window.resize(available.min(READ_BYTES as u64) as usize, 0);
             window_start = offset;
@@ -58,7 +58,7 @@ pub fn outline(
         };
         let header = found.header;
         let end = offset + frame_bytes(header.payload_length as usize) as u64;
-        places.push(Place {
+        positions.push(FramePosition {
             kind: header.kind,
             segment: header.segment,
             offset,

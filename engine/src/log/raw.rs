@@ -18,14 +18,14 @@ const HEAD_BYTES: usize = 128;
 pub struct RawBatch {
     header: FrameHeader,
     payload: Vec<u8>,
-    changes: Vec<ChangePlace>,
+    changes: Vec<ChangePosition>,
     /// Each with the number of changes before it.
     controls: Vec<(usize, Control)>,
 }
 
 /// The location of a change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct ChangePlace {
+struct ChangePosition {
     /// The key's [`placement::hash`].
     hash: u64,
     revision: Revision,
@@ -50,7 +50,7 @@ impl RawBatch {
             Walked::Change { offset, change } => {
                 let offset = u32::try_from(offset).expect("a payload's length is of 32 bits");
                 let hash = placement::hash(change.key);
-                changes.push(ChangePlace { hash, revision: change.revision, offset });
+                changes.push(ChangePosition { hash, revision: change.revision, offset });
             }
             Walked::Control(control) => controls.push((changes.len(), control)),
         })?;
@@ -98,7 +98,7 @@ impl RawBatch {
 
     /// Its approximate size in memory.
     pub fn bytes(&self) -> usize {
-        self.payload.len() + self.changes.len() * size_of::<ChangePlace>()
+        self.payload.len() + self.changes.len() * size_of::<ChangePosition>()
     }
 
     pub fn controls(&self) -> impl Iterator<Item = &Control> {
@@ -107,23 +107,23 @@ impl RawBatch {
 
     /// The key hashes of all changes, in order.
     pub fn hashes(&self) -> impl Iterator<Item = u64> {
-        self.changes.iter().map(|place| place.hash)
+        self.changes.iter().map(|position| position.hash)
     }
 
     /// Visits, in order, all controls and the changes whose key hash is `wanted`.
     pub fn steps<'a>(&'a self, wanted: impl Fn(u64) -> bool, mut visit: impl FnMut(Step<'a>)) {
         let mut controls = self.controls.iter().peekable();
-        for (number, place) in self.changes.iter().enumerate() {
+        for (number, position) in self.changes.iter().enumerate() {
             while let Some((_, control)) = controls.next_if(|(before, _)| *before <= number) {
                 visit(Step::Control(control));
             }
             if let Some(soon) = self.changes.get(number + AHEAD).filter(|soon| wanted(soon.hash)) {
                 prefetch::from(self.payload[soon.offset as usize..].as_ptr(), HEAD_BYTES);
             }
-            if wanted(place.hash) {
+            if wanted(position.hash) {
                 let change =
-                    decode::change_at(&self.payload, place.offset as usize, place.revision);
-                visit(Step::Change(place.hash, change.expect("it was read there before")));
+                    decode::change_at(&self.payload, position.offset as usize, position.revision);
+                visit(Step::Change(position.hash, change.expect("it was read there before")));
             }
         }
         controls.for_each(|(_, control)| visit(Step::Control(control)));
@@ -179,15 +179,15 @@ mod tests {
         let payload: Vec<u8> = encode(&batch).payload;
         let raw = RawBatch::read(header(&batch, &payload), payload).unwrap();
         let without = placement::hash(b"b");
-        let mut seen = Vec::new();
+        let mut visited = Vec::new();
         raw.steps(
             |hash| hash != without,
             |step| match step {
                 Step::Change(hash, change) => {
                     assert_eq!(hash, placement::hash(change.key));
-                    seen.push(format!("{:?} {}", change.to_record(), change.revision));
+                    visited.push(format!("{:?} {}", change.to_record(), change.revision));
                 }
-                Step::Control(control) => seen.push(format!("{control:?}")),
+                Step::Control(control) => visited.push(format!("{control:?}")),
             },
         );
         let mut expected = Vec::new();
@@ -202,7 +202,7 @@ mod tests {
                 Item::Deletion(_) => unreachable!("there is none"),
             }
         }
-        assert_eq!(seen, expected);
+        assert_eq!(visited, expected);
         assert_eq!(raw.controls().count(), 3);
         assert_eq!(raw.to_batch(), batch);
     }

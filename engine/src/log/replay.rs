@@ -13,6 +13,8 @@ use super::raw::RawBatch;
 use super::scan::{CutTail, LogEnd, ScannedFrame, Scanner};
 use super::segment::{Restart, SegmentBytes};
 use super::terms::Terms;
+#[doc(hidden)]
+pub use crate::compat::log_replay::*;
 use crate::effect::Batch;
 use crate::limits;
 use crate::record::Revision;
@@ -30,7 +32,7 @@ pub enum Commitment {
 
 impl Commitment {
     /// Whether any known membership includes another member.
-    pub fn has_company(&self) -> bool {
+    pub fn is_clustered(&self) -> bool {
         match self {
             Commitment::EveryEntry => false,
             Commitment::HardState(voter) => {
@@ -104,7 +106,7 @@ pub struct Replayed {
 
 /// A frame's position, for the history index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Place {
+pub struct FramePosition {
     pub kind: FrameKind,
     pub segment: u64,
     pub offset: u64,
@@ -142,7 +144,7 @@ pub struct Replay<S> {
     begins_after: Option<Reached>,
     behind: Behind,
     /// The snapshot does not match the log. Cleared if the mismatching entry is overwritten.
-    misfit_behind: Option<LogError>,
+    snapshot_mismatch: Option<LogError>,
     /// The position of the newest entry.
     reached: Reached,
     applied: Reached,
@@ -150,7 +152,7 @@ pub struct Replay<S> {
     /// The memberships from the log and those known beforehand.
     memberships: Vec<(u64, Membership)>,
     damaged: Vec<Damage>,
-    places: Vec<Place>,
+    positions: Vec<FramePosition>,
 }
 
 impl<S: SegmentBytes> Replay<S> {
@@ -168,13 +170,13 @@ impl<S: SegmentBytes> Replay<S> {
             pending_bytes: 0,
             begins_after: None,
             behind: Behind::default(),
-            misfit_behind: None,
+            snapshot_mismatch: None,
             reached: Reached::default(),
             applied: Reached::default(),
             terms: Terms::default(),
             memberships,
             damaged: Vec::new(),
-            places: Vec::new(),
+            positions: Vec::new(),
         }
     }
 
@@ -200,7 +202,7 @@ impl<S: SegmentBytes> Replay<S> {
             }
             match self.scanner.next_frame()? {
                 Some(frame) => self.take(frame)?,
-                None => return self.misfit_behind.take().map_or(Ok(None), Err),
+                None => return self.snapshot_mismatch.take().map_or(Ok(None), Err),
             }
         }
     }
@@ -208,7 +210,7 @@ impl<S: SegmentBytes> Replay<S> {
     fn next_committed(&mut self) -> Option<Pending> {
         let committed = match &self.commitment {
             Commitment::EveryEntry => u64::MAX,
-            Commitment::HardState(voter) if self.is_alone(voter) => u64::MAX,
+            Commitment::HardState(voter) if self.is_sole_voter(voter) => u64::MAX,
             Commitment::HardState(voter) => self.hard_state.commit.max(voter.commit),
         };
         self.pending.pop_front_if(|first| {
@@ -217,7 +219,7 @@ impl<S: SegmentBytes> Replay<S> {
     }
 
     /// Whether this member is the only one in the newest membership.
-    fn is_alone(&self, voter: &Voter) -> bool {
+    fn is_sole_voter(&self, voter: &Voter) -> bool {
         self.memberships.last().is_some_and(|(_, membership)| {
             membership.members() == [voter.id]
                 && !membership.is_joint()
@@ -241,8 +243,8 @@ impl<S: SegmentBytes> Replay<S> {
     }
 
     /// Takes the positions of the frames read since the last call, in log order.
-    pub fn take_places(&mut self) -> Vec<Place> {
-        std::mem::take(&mut self.places)
+    pub fn take_positions(&mut self) -> Vec<FramePosition> {
+        std::mem::take(&mut self.positions)
     }
 
     /// The result, after [`next_batch`](Replay::next_batch) returned `None`.
@@ -270,11 +272,11 @@ impl<S: SegmentBytes> Replay<S> {
 
     fn take(&mut self, frame: ScannedFrame) -> Result<(), LogError> {
         let (segment, offset) = (frame.header.segment, frame.offset);
-        self.places.push(place_of(&frame));
-        self.follow(frame).map_err(|reason| inconsistent(segment, offset, reason))
+        self.positions.push(position_of(&frame));
+        self.apply_frame(frame).map_err(|reason| inconsistent(segment, offset, reason))
     }
 
-    fn follow(&mut self, frame: ScannedFrame) -> Result<(), String> {
+    fn apply_frame(&mut self, frame: ScannedFrame) -> Result<(), String> {
         let ScannedFrame { header, payload, offset, is_damaged } = frame;
         match header.kind {
             FrameKind::SegmentStart => self.begin_segment(&header, offset),
@@ -291,7 +293,7 @@ impl<S: SegmentBytes> Replay<S> {
                 Ok(())
             }
             FrameKind::Entry | FrameKind::Membership => {
-                if let Some(reason) = self.misfit(&header) {
+                if let Some(reason) = self.mismatch(&header) {
                     return Err(reason);
                 }
                 self.reached = Reached::by(&header);
@@ -303,7 +305,7 @@ impl<S: SegmentBytes> Replay<S> {
                 }
                 self.note_damage(&header, is_damaged);
                 self.note_membership(&header, &payload, is_damaged)?;
-                self.wait(header, payload, is_damaged)
+                self.queue_pending(header, payload, is_damaged)
             }
         }
     }
@@ -322,7 +324,7 @@ impl<S: SegmentBytes> Replay<S> {
             return Ok(());
         }
         if begins_with.index < self.reached.index {
-            self.go_back(begins_with)?;
+            self.truncate_to(begins_with)?;
         }
         let fits = begins_with.index == self.reached.index
             && begins_with.revision == self.reached.revision;
@@ -336,7 +338,7 @@ impl<S: SegmentBytes> Replay<S> {
     }
 
     /// Discards the entries after `to`.
-    fn go_back(&mut self, to: Reached) -> Result<(), String> {
+    fn truncate_to(&mut self, to: Reached) -> Result<(), String> {
         let known = self.terms.at(to.index).filter(|&term| term == to.term);
         if self.commitment == Commitment::EveryEntry
             || to.index < self.applied.index
@@ -359,7 +361,7 @@ impl<S: SegmentBytes> Replay<S> {
         self.terms.truncate(to.index);
         self.reached = to;
         if to.index < self.behind.index {
-            self.misfit_behind = None;
+            self.snapshot_mismatch = None;
         }
         Ok(())
     }
@@ -370,7 +372,7 @@ impl<S: SegmentBytes> Replay<S> {
         self.pending.clear();
         self.pending_bytes = 0;
         self.damaged.clear();
-        self.misfit_behind = None;
+        self.snapshot_mismatch = None;
         self.memberships.retain(|(index, _)| *index > header.index);
         self.memberships.insert(0, (header.index, membership));
         self.terms = Terms::new(reached.index, reached.term);
@@ -402,16 +404,21 @@ impl<S: SegmentBytes> Replay<S> {
         }
         let membership = Membership::decode(payload).ok_or("a membership that makes no sense")?;
         // A membership known from a snapshot applied at that index but may originate earlier.
-        let place = self.memberships.partition_point(|(index, _)| *index < header.index);
-        match self.memberships.get_mut(place) {
+        let slot = self.memberships.partition_point(|(index, _)| *index < header.index);
+        match self.memberships.get_mut(slot) {
             Some(known) if known.0 == header.index => known.1 = membership,
-            _ => self.memberships.insert(place, (header.index, membership)),
+            _ => self.memberships.insert(slot, (header.index, membership)),
         }
         Ok(())
     }
 
     /// Queues an entry until it is committed.
-    fn wait(&mut self, header: FrameHeader, payload: Vec<u8>, damaged: bool) -> Result<(), String> {
+    fn queue_pending(
+        &mut self,
+        header: FrameHeader,
+        payload: Vec<u8>,
+        damaged: bool,
+    ) -> Result<(), String> {
         let too_many = self.pending_bytes > limits::PENDING_BYTES;
         if too_many && !damaged {
             // Peers have it, so it need not stay in memory until it commits.
@@ -438,11 +445,11 @@ impl<S: SegmentBytes> Replay<S> {
         if found.index == self.behind.index && found.index > 0 && found != self.behind {
             let reason =
                 format!("{found:?} was reached where the snapshot begins with {:?}", self.behind);
-            self.misfit_behind = Some(inconsistent(header.segment, offset, reason));
+            self.snapshot_mismatch = Some(inconsistent(header.segment, offset, reason));
         }
     }
 
-    fn misfit(&self, header: &FrameHeader) -> Option<String> {
+    fn mismatch(&self, header: &FrameHeader) -> Option<String> {
         let (index, revision_before) = (header.index, header.revision_before);
         let expected = self.reached.index + 1;
         if index != expected {
@@ -503,9 +510,9 @@ pub fn entry_of(header: &FrameHeader, payload: Bytes) -> LogEntry {
 /// The payload of a frame without items.
 pub const EMPTY_BATCH: [u8; 1] = [0];
 
-fn place_of(frame: &ScannedFrame) -> Place {
+fn position_of(frame: &ScannedFrame) -> FramePosition {
     let header = &frame.header;
-    Place {
+    FramePosition {
         kind: header.kind,
         segment: header.segment,
         offset: frame.offset,

@@ -132,7 +132,7 @@ impl<S: SegmentBytes> Scanner<S> {
     }
 
     /// Yields acknowledged entries with damaged payloads, marked as such, instead of failing.
-    pub fn put_up_with_damage(self) -> Scanner<S> {
+    pub fn tolerate_damage(self) -> Scanner<S> {
         Scanner { damages_left: limits::DAMAGED_ENTRIES, ..self }
     }
 
@@ -168,7 +168,7 @@ impl<S: SegmentBytes> Scanner<S> {
             self.offset = 0;
             return self.next_frame();
         }
-        self.judge_end(defect)?;
+        self.classify_end(defect)?;
         self.finished = true;
         Ok(None)
     }
@@ -254,7 +254,7 @@ impl<S: SegmentBytes> Scanner<S> {
             None => {
                 // Look for proof in later frames. The stale ranges only matter at the real end.
                 let (bytes, segments) = (self.stale_bytes, self.stale_segments);
-                let proof = self.look_behind(missing, "");
+                let proof = self.scan_tail(missing, "");
                 (self.stale_bytes, self.stale_segments) = (bytes, segments);
                 match proof {
                     Ok(_) => false,
@@ -296,7 +296,7 @@ impl<S: SegmentBytes> Scanner<S> {
     }
 
     /// Decides whether a missing frame is the end of the log or damage.
-    fn judge_end(&mut self, defect: String) -> Result<(), LogError> {
+    fn classify_end(&mut self, defect: String) -> Result<(), LogError> {
         let missing = self.position + 1;
         let first = &self.segments[self.current];
         if self.position == 0 && first.sequence() > 1 {
@@ -318,7 +318,7 @@ impl<S: SegmentBytes> Scanner<S> {
                 return Err(self.corrupt(defect, evidence));
             }
         }
-        let frames = self.look_behind(missing, &defect)?;
+        let frames = self.scan_tail(missing, &defect)?;
         if frames > 0 || defect == FrameDefect::PayloadChecksum.to_string() {
             self.cut = Some(CutTail {
                 file: self.segments[self.current].name(),
@@ -332,7 +332,7 @@ impl<S: SegmentBytes> Scanner<S> {
 
     /// Scans for intact frames after the missing one and counts those that were in flight. Fails if
     /// one proves that `missing` was acknowledged.
-    fn look_behind(&mut self, missing: u64, defect: &str) -> Result<u64, LogError> {
+    fn scan_tail(&mut self, missing: u64, defect: &str) -> Result<u64, LogError> {
         let mut frames = 0;
         for number in self.current..self.segments.len() {
             let from = if number == self.current { self.offset } else { 0 };

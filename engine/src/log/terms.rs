@@ -65,8 +65,8 @@ impl Terms {
     /// Makes `index` the base. Does nothing if it is out of range.
     pub fn compact(&mut self, index: u64) {
         let Some(term) = self.at(index) else { return };
-        let behind = self.runs.partition_point(|run| run.0 <= index + 1);
-        self.runs.drain(..behind.saturating_sub(1));
+        let covered = self.runs.partition_point(|run| run.0 <= index + 1);
+        self.runs.drain(..covered.saturating_sub(1));
         match self.runs.first_mut() {
             _ if index == self.last => self.runs.clear(),
             Some(run) => run.0 = run.0.max(index + 1),

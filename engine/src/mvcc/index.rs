@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use super::journal::Journal;
+use super::compaction_queue::CompactionQueue;
 use super::order::Order;
-use super::version::{Entries, Handle, Left, Seen, Superseded, Versions};
+use super::version::{Entries, Handle, Left, Superseded, Versions, Visible};
 use crate::error::StoreError;
 use crate::hash_index::HashIndex;
 use crate::placement;
@@ -36,7 +36,7 @@ pub struct Mvcc {
     pub(super) floor: Revision,
     /// Keys with a superseded version, by the superseding revision, until the floor reaches it.
     /// Stale entries are harmless.
-    pub(super) superseded: Journal,
+    pub(super) superseded: CompactionQueue,
     /// Keys whose newest version is a tombstone below the floor, by revision. They remain until
     /// compaction, so that older reads find the key.
     pub(super) tombstones: BTreeSet<(Revision, Handle)>,
@@ -69,8 +69,8 @@ impl Mvcc {
     }
 
     /// A key's state at `revision`; see [`check_revision`](Self::check_revision).
-    pub fn get_at(&self, key: &[u8], revision: Revision) -> Seen<'_> {
-        self.find(key).map_or(Seen::Nothing, |versions| versions.at(revision))
+    pub fn get_at(&self, key: &[u8], revision: Revision) -> Visible<'_> {
+        self.find(key).map_or(Visible::Nothing, |versions| versions.at(revision))
     }
 
     /// Whether history at `revision` can be read, when the store is at `current`.

@@ -4,8 +4,8 @@
 //! any such state.
 
 mod compaction;
+mod compaction_queue;
 mod index;
-mod journal;
 mod order;
 pub mod range;
 mod restoring;
@@ -17,7 +17,10 @@ pub use index::{Mvcc, Usage, check_revision};
 pub use range::{Chunk, CountChunk, Lookup, Settled, SettledChunk};
 pub use restoring::Restoring;
 pub use transaction::{Evaluation, Gathered, View, evaluate, fill_in_past, past_ranges};
-pub use version::Seen;
+pub use version::Visible;
 
 #[cfg(test)]
 pub(crate) mod tests;
+
+#[doc(hidden)]
+pub use crate::compat::mvcc::*;

@@ -76,13 +76,13 @@ impl Order {
     ) {
         let key = entries.get(handle).key();
         let leaf = self.leaf_mut(key);
-        let place = leaf.handles.partition_point(|&other| entries.get(other).key() < key);
-        leaf.handles.insert(place, handle);
+        let slot = leaf.handles.partition_point(|&other| entries.get(other).key() < key);
+        leaf.handles.insert(slot, handle);
         leaf.live += usize::from(live);
         leaf.settled = leaf.settled.max(revision);
         if leaf.handles.len() > LEAF {
             // Keys often arrive in ascending order; then leave the lower leaf full.
-            let cut = if place == LEAF { LEAF } else { LEAF / 2 };
+            let cut = if slot == LEAF { LEAF } else { LEAF / 2 };
             let upper = leaf.handles.split_off(cut);
             let lives = |&&handle: &&Handle| !entries.get(handle).newest().is_tombstone();
             let live = upper.iter().filter(lives).count();
@@ -105,8 +105,8 @@ impl Order {
         let mut last = self.leaves.last_entry().expect("the first bound is empty");
         let leaf = last.get_mut();
         let key = entries.get(handle).key();
-        let behind = leaf.handles.last().is_some_and(|&last| entries.get(last).key() < key);
-        if !behind || leaf.handles.len() >= LEAF {
+        let is_last = leaf.handles.last().is_some_and(|&last| entries.get(last).key() < key);
+        if !is_last || leaf.handles.len() >= LEAF {
             return self.insert(entries, handle, live, revision);
         }
         leaf.handles.push(handle);
@@ -153,9 +153,9 @@ impl Order {
     pub(super) fn remove(&mut self, entries: &Entries, handle: Handle, live: bool) {
         let key = entries.get(handle).key();
         let leaf = self.leaf_mut(key);
-        let place = leaf.handles.partition_point(|&other| entries.get(other).key() < key);
-        assert!(leaf.handles.get(place) == Some(&handle), "the order holds every key");
-        leaf.handles.remove(place);
+        let slot = leaf.handles.partition_point(|&other| entries.get(other).key() < key);
+        assert!(leaf.handles.get(slot) == Some(&handle), "the order holds every key");
+        leaf.handles.remove(slot);
         leaf.live -= usize::from(live);
         if leaf.handles.len() <= SMALL {
             self.join_next(key);

@@ -7,7 +7,9 @@ use bytes::Bytes;
 
 use super::index::Mvcc;
 use super::order::Order;
-use super::version::{Seen, Versions, fetching_ahead};
+use super::version::{Versions, Visible, fetching_ahead};
+#[doc(hidden)]
+pub use crate::compat::mvcc_range::*;
 use crate::record::{Record, Revision};
 use crate::request::{KeyRange, RangeRequest, RangeResponse, SortDirection, SortTarget};
 
@@ -48,9 +50,9 @@ impl Chunk {
         }
         let known = std::mem::take(&mut self.records);
         let mut known = known.into_iter().enumerate().peekable();
-        let places = std::mem::take(&mut self.unresolved).into_iter().map(|(place, _)| place);
-        for (place, found) in places.zip(found) {
-            while let Some((_, record)) = known.next_if(|&(index, _)| index < place) {
+        let slots = std::mem::take(&mut self.unresolved).into_iter().map(|(slot, _)| slot);
+        for (slot, found) in slots.zip(found) {
+            while let Some((_, record)) = known.next_if(|&(index, _)| index < slot) {
                 self.records.push(record);
             }
             self.records.extend(found.filter(|record| !record.is_tombstone()));
@@ -62,24 +64,24 @@ impl Chunk {
 impl Chunk {
     /// Keeps only the records that satisfy `keep`.
     pub fn retain(&mut self, keep: impl Fn(&Record) -> bool) {
-        let mut kept = 0;
-        let mut places = Vec::with_capacity(self.records.len() + 1);
+        let mut count_before = 0;
+        let mut slots = Vec::with_capacity(self.records.len() + 1);
         for record in &self.records {
-            places.push(kept);
-            kept += usize::from(keep(record));
+            slots.push(count_before);
+            count_before += usize::from(keep(record));
         }
-        places.push(kept);
-        self.unresolved.iter_mut().for_each(|(place, _)| *place = places[*place]);
+        slots.push(count_before);
+        self.unresolved.iter_mut().for_each(|(slot, _)| *slot = slots[*slot]);
         self.records.retain(keep);
     }
 }
 
 impl CountChunk {
-    fn add(&mut self, key: &[u8], seen: Seen<'_>) {
-        match seen {
-            Seen::Live(_) | Seen::Evicted { lived: true, .. } => self.count += 1,
-            Seen::Nothing => {}
-            Seen::Evicted { upto, lived: false } => {
+    fn add(&mut self, key: &[u8], visible: Visible<'_>) {
+        match visible {
+            Visible::Live(_) | Visible::Evicted { lived: true, .. } => self.count += 1,
+            Visible::Nothing => {}
+            Visible::Evicted { upto, lived: false } => {
                 let key = Bytes::copy_from_slice(key);
                 self.unresolved.push(Lookup { key, revision: upto });
             }
@@ -167,9 +169,9 @@ impl Mvcc {
         for versions in versions.by_ref().take(max_keys.max(1)) {
             last = Some(versions.key());
             match versions.at(revision) {
-                Seen::Live(record) => chunk.records.push(record.clone()),
-                Seen::Nothing => {}
-                Seen::Evicted { upto, .. } => {
+                Visible::Live(record) => chunk.records.push(record.clone()),
+                Visible::Nothing => {}
+                Visible::Evicted { upto, .. } => {
                     let key = Bytes::copy_from_slice(versions.key());
                     let lookup = Lookup { key, revision: upto };
                     chunk.unresolved.push((chunk.records.len(), lookup));
@@ -280,7 +282,7 @@ pub fn records_needed(request: &RangeRequest) -> Option<usize> {
 
 /// Builds a response as etcd does: filter, sort, then limit. `records` are in key order and number
 /// at least [`records_needed`]. `count` is the number of keys in the range.
-pub fn answer(
+pub fn build_response(
     request: &RangeRequest,
     mut records: Vec<Record>,
     count: usize,

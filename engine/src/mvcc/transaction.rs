@@ -6,7 +6,7 @@
 use std::cell::Cell;
 
 use super::index::check_revision;
-use super::range::answer;
+use super::range::build_response;
 use crate::effect::Change;
 use crate::error::StoreError;
 use crate::limits::{DELETE_KEY_BYTES, DELETE_OVERHEAD_BYTES};
@@ -55,20 +55,20 @@ pub fn evaluate(
     take_revision: impl FnOnce() -> Revision,
     transaction: &Transaction,
 ) -> Evaluation {
-    let looked = Looked { view, newest: Cell::new(0) };
+    let tracked = TrackedView { view, newest: Cell::new(0) };
     let mut branches = Vec::new();
-    choose_branches(&looked, transaction, &mut branches);
+    choose_branches(&tracked, transaction, &mut branches);
     let mut path = branches.iter().copied();
-    let mut so_far = SoFar { operations: Vec::new(), room: DELETE_KEY_BYTES };
-    if let Err(error) = check(&looked, committed, transaction, &mut path, &mut so_far) {
+    let mut checked = Checked { operations: Vec::new(), room: DELETE_KEY_BYTES };
+    if let Err(error) = check(&tracked, committed, transaction, &mut path, &mut checked) {
         return Evaluation {
             result: Err(error),
             changes: Vec::new(),
-            visible_at: looked.newest.get(),
+            visible_at: tracked.newest.get(),
         };
     }
     let mut run = Run {
-        looked: &looked,
+        tracked: &tracked,
         written: Written::default(),
         take: Some(take_revision),
         revision: 0,
@@ -76,10 +76,10 @@ pub fn evaluate(
     let mut response = run.transaction(transaction, &mut branches.iter().copied());
     let changes = run.written.into_changes();
     let (revision, before, visible_at) = if changes.is_empty() {
-        let now = committed.max(looked.newest.get());
-        (now, now, looked.newest.get())
+        let now = committed.max(tracked.newest.get());
+        (now, now, tracked.newest.get())
     } else {
-        assert!(run.revision > looked.newest.get().max(committed), "revisions ascend");
+        assert!(run.revision > tracked.newest.get().max(committed), "revisions ascend");
         (run.revision, run.revision - 1, run.revision)
     };
     fill_in_revisions(&mut response, revision, before);
@@ -87,12 +87,12 @@ pub fn evaluate(
 }
 
 /// A view that tracks the newest revision read.
-struct Looked<'a, V> {
+struct TrackedView<'a, V> {
     view: &'a V,
     newest: Cell<Revision>,
 }
 
-impl<V: View> Looked<'_, V> {
+impl<V: View> TrackedView<'_, V> {
     fn note(&self, record: &Record) {
         self.newest.set(self.newest.get().max(record.mod_revision()));
     }
@@ -121,15 +121,15 @@ impl<V: View> Looked<'_, V> {
 
 /// Evaluates all compares, outer transactions first, with one entry per transaction.
 fn choose_branches<V: View>(
-    looked: &Looked<'_, V>,
+    tracked: &TrackedView<'_, V>,
     transaction: &Transaction,
     branches: &mut Vec<bool>,
 ) {
-    let succeeded = transaction.compares.iter().all(|compare| holds(looked, compare));
+    let succeeded = transaction.compares.iter().all(|compare| holds(tracked, compare));
     branches.push(succeeded);
     for operation in branch(transaction, succeeded) {
         if let Operation::Transaction(nested) = operation {
-            choose_branches(looked, nested, branches);
+            choose_branches(tracked, nested, branches);
         }
     }
 }
@@ -146,11 +146,11 @@ fn next_branch<'a>(
     (succeeded, branch(transaction, succeeded))
 }
 
-fn holds<V: View>(looked: &Looked<'_, V>, compare: &Compare) -> bool {
+fn holds<V: View>(tracked: &TrackedView<'_, V>, compare: &Compare) -> bool {
     if let KeyRange::Single(key) = &compare.range {
-        return holds_for(compare, looked.newest(key).as_ref());
+        return holds_for(compare, tracked.newest(key).as_ref());
     }
-    let records = looked.newest_in(&compare.range);
+    let records = tracked.newest_in(&compare.range);
     if records.is_empty() {
         return holds_for(compare, None);
     }
@@ -178,7 +178,7 @@ fn holds_for(compare: &Compare, record: Option<&Record>) -> bool {
 }
 
 /// The operations that passed their checks, in order.
-struct SoFar<'a> {
+struct Checked<'a> {
     operations: Vec<&'a Operation>,
     /// Bytes of keys that may still be deleted.
     room: usize,
@@ -186,59 +186,59 @@ struct SoFar<'a> {
 
 /// Fails with the error of the first invalid operation.
 fn check<'a, V: View>(
-    looked: &Looked<'_, V>,
+    tracked: &TrackedView<'_, V>,
     committed: Revision,
     transaction: &'a Transaction,
     path: &mut impl Iterator<Item = bool>,
-    so_far: &mut SoFar<'a>,
+    checked: &mut Checked<'a>,
 ) -> Result<(), StoreError> {
     for operation in next_branch(transaction, path).1 {
         match operation {
             Operation::Range(_) => {}
             Operation::Past(past) => {
-                check_revision(past.revision, looked.view.compacted_revision(), committed)?;
+                check_revision(past.revision, tracked.view.compacted_revision(), committed)?;
                 past.outcome.as_ref().map_err(Clone::clone)?;
             }
             Operation::Put(put) => {
                 let keeps = put.ignore_value || put.ignore_lease;
-                if keeps && !will_exist(looked, &put.key, &so_far.operations) {
+                if keeps && !will_exist(tracked, &put.key, &checked.operations) {
                     return Err(StoreError::KeyNotFound);
                 }
-                if !put.ignore_lease && put.lease != 0 && !looked.view.lease_exists(put.lease) {
+                if !put.ignore_lease && put.lease != 0 && !tracked.view.lease_exists(put.lease) {
                     return Err(StoreError::LeaseNotFound(put.lease));
                 }
             }
             Operation::DeleteRange(delete) => {
                 let mut bytes = 0;
-                looked.view.newest_in(&delete.range, &mut |record| {
+                tracked.view.newest_in(&delete.range, &mut |record| {
                     let live = !record.is_tombstone();
                     bytes += if live { record.key().len() + DELETE_OVERHEAD_BYTES } else { 0 };
                 });
-                so_far.room = so_far.room.checked_sub(bytes).ok_or(StoreError::TooLarge)?;
+                checked.room = checked.room.checked_sub(bytes).ok_or(StoreError::TooLarge)?;
             }
             Operation::Transaction(nested) => {
-                check(looked, committed, nested, path, so_far)?;
+                check(tracked, committed, nested, path, checked)?;
                 continue;
             }
         }
-        so_far.operations.push(operation);
+        checked.operations.push(operation);
     }
     Ok(())
 }
 
 /// Whether `key` exists once the `earlier` operations are done.
-fn will_exist<V: View>(looked: &Looked<'_, V>, key: &[u8], earlier: &[&Operation]) -> bool {
+fn will_exist<V: View>(tracked: &TrackedView<'_, V>, key: &[u8], earlier: &[&Operation]) -> bool {
     let last = earlier.iter().rev().find_map(|operation| match operation {
         Operation::Put(put) if put.key == key => Some(true),
         Operation::DeleteRange(delete) if delete.range.contains(key) => Some(false),
         _ => None,
     });
-    last.unwrap_or_else(|| looked.newest(key).is_some())
+    last.unwrap_or_else(|| tracked.newest(key).is_some())
 }
 
 /// The execution phase, which cannot fail.
 struct Run<'a, V, F> {
-    looked: &'a Looked<'a, V>,
+    tracked: &'a TrackedView<'a, V>,
     written: Written,
     take: Option<F>,
     /// 0 until the revision is taken.
@@ -272,7 +272,7 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
         assert!(request.revision <= 0, "older revisions are read before the transaction");
         let records = self.live_in(&request.range);
         let count = records.len();
-        answer(request, records, count, self.revision)
+        build_response(request, records, count, self.revision)
     }
 
     fn past(&mut self, past: &Past) -> RangeResponse {
@@ -281,7 +281,7 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
     }
 
     fn put(&mut self, put: &Put) -> Option<Record> {
-        let base = self.looked.newest(&put.key);
+        let base = self.tracked.newest(&put.key);
         let current = self.written.newest(&put.key).map_or_else(
             || base.clone(),
             |record| (!record.is_tombstone()).then(|| record.clone()),
@@ -309,7 +309,7 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
             let revision = self.take_revision();
             // A version that this transaction wrote is not the previous one.
             let base = if record.mod_revision() == revision {
-                self.looked.newest(record.key())
+                self.tracked.newest(record.key())
             } else {
                 Some(record.clone())
             };
@@ -324,7 +324,7 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
 
     /// The live records in a range after the operations so far, by key.
     fn live_in(&mut self, range: &KeyRange) -> Vec<Record> {
-        let base = self.looked.newest_in(range);
+        let base = self.tracked.newest_in(range);
         self.written.apply_to(range, base)
     }
 

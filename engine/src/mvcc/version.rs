@@ -42,7 +42,7 @@ struct Older(VecDeque<Record>);
 
 /// A key's state at a revision, as far as memory knows it.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Seen<'a> {
+pub enum Visible<'a> {
     /// The version that was live.
     Live(&'a Record),
     /// It did not exist.
@@ -89,19 +89,19 @@ impl Versions {
     }
 
     /// The key's state at `revision`.
-    pub(super) fn at(&self, revision: Revision) -> Seen<'_> {
+    pub(super) fn at(&self, revision: Revision) -> Visible<'_> {
         // Fast path that avoids loading the older versions.
         if self.newest.mod_revision() <= revision && !self.newest.is_tombstone() {
-            return Seen::Live(&self.newest);
+            return Visible::Live(&self.newest);
         }
         match self.settled(revision) {
-            Some((record, _)) if record.is_tombstone() => Seen::Nothing,
-            Some((record, _)) => Seen::Live(record),
-            None if self.previous == 0 => Seen::Nothing,
+            Some((record, _)) if record.is_tombstone() => Visible::Nothing,
+            Some((record, _)) => Visible::Live(record),
+            None if self.previous == 0 => Visible::Nothing,
             None => {
                 let oldest = self.older().next().unwrap_or(&self.newest);
                 let lived = !oldest.is_tombstone() && oldest.create_revision() <= revision;
-                Seen::Evicted { upto: revision.min(self.previous), lived }
+                Visible::Evicted { upto: revision.min(self.previous), lived }
             }
         }
     }

@@ -76,7 +76,7 @@ impl Kind {
             Kind::Append => limits::APPEND_BYTES,
             Kind::Snapshot => limits::SNAPSHOT_BYTES,
             Kind::Request => limits::REQUEST_BYTES,
-            Kind::Answer => limits::ANSWER_BYTES,
+            Kind::Answer => limits::RESPONSE_BYTES,
         }
     }
 }
@@ -293,9 +293,9 @@ impl Reader {
     ) -> Result<Option<Bytes>, FrameError> {
         let (length, following) = (at.len(), header.following as usize);
         let payload = &self.buffer[at];
-        let place = self.partial.iter().position(|partial| partial.kind == kind);
-        let mut partial = match place {
-            Some(place) => self.partial.swap_remove(place),
+        let position = self.partial.iter().position(|partial| partial.kind == kind);
+        let mut partial = match position {
+            Some(position) => self.partial.swap_remove(position),
             None => {
                 let (total, limit) = (length as u64 + following as u64, kind.limit());
                 if total > limit as u64 {
@@ -364,15 +364,15 @@ mod tests {
 
     #[test]
     fn kinds_have_numbers_of_their_own() {
-        for (place, kind) in Kind::ALL.into_iter().enumerate() {
-            assert_eq!(usize::from(kind.number()), place + 1);
+        for (position, kind) in Kind::ALL.into_iter().enumerate() {
+            assert_eq!(usize::from(kind.number()), position + 1);
             assert_eq!(Kind::of_number(kind.number()), Some(kind));
         }
         assert_eq!((Kind::of_number(0), Kind::of_number(12)), (None, None));
     }
 
     #[test]
-    fn what_was_sealed_is_read_however_it_is_cut() {
+    fn frames_are_read_from_any_split() {
         let long = vec![7; limits::FRAME_BYTES];
         let mut bytes = single(Kind::Raft, 1, b"one");
         bytes.extend(single(Kind::Append, 1, &long));
@@ -385,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn pieces_come_between_pieces_of_others() {
+    fn frames_of_different_kinds_interleave() {
         let (append, snapshot) = (Kind::Append.number(), Kind::Snapshot.number());
         let bytes = [
             frame(append, 1, 4, b"ab"),
@@ -407,7 +407,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused() {
+    fn malformed_frames_are_rejected() {
         let append = Kind::Append.number();
         let good = single(Kind::Append, 1, b"abc");
         let mut flipped = good.clone();
@@ -435,7 +435,7 @@ mod tests {
     }
 
     #[test]
-    fn before_the_greeting_there_is_nothing_else() {
+    fn only_the_handshake_may_come_first() {
         let long = vec![0; limits::HANDSHAKE_BYTES + 1];
         for (bytes, expected) in [
             (single(Kind::Append, 1, b"abc"), "before the greeting"),

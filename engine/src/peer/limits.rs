@@ -1,6 +1,8 @@
 //! The limits of the peer protocol, each with its reason.
 
 use super::frame::HEADER_BYTES;
+#[doc(hidden)]
+pub use crate::compat::peer_limits::*;
 use crate::limits::LOG_PAYLOAD_BYTES;
 
 /// Payload bytes per frame. Longer messages are split, so that an urgent one waits for at most one
@@ -42,7 +44,7 @@ pub const REQUEST_BYTES: usize = 128 << 20;
 
 /// Bytes of a response to one. gRPC clients accept no message over 2 GiB, and an archive's pointers
 /// reach no farther.
-pub const ANSWER_BYTES: usize = 1 << 30;
+pub const RESPONSE_BYTES: usize = 1 << 30;
 
 /// Bytes of a join request or response: 32 members with several URLs each.
 pub const JOIN_BYTES: usize = 1 << 20;
@@ -67,13 +69,13 @@ pub const REQUEST_QUEUE_BYTES: usize = 256 << 20;
 
 /// Responses queued for one peer; no more than its requests. Those for a peer that reads nothing
 /// are dropped with the connection.
-pub const ANSWERS: usize = REQUESTS;
+pub const RESPONSES: usize = REQUESTS;
 
 /// A message up to this size is allocated at once; a longer one grows as it arrives.
 pub const ASSEMBLED_AT_ONCE: usize = 4 << 20;
 
 const _: () = assert!(APPEND_BYTES < u32::MAX as usize);
-const _: () = assert!(ANSWER_BYTES < i32::MAX as usize);
-const _: () = assert!(REQUEST_BYTES <= ANSWER_BYTES);
+const _: () = assert!(RESPONSE_BYTES < i32::MAX as usize);
+const _: () = assert!(REQUEST_BYTES <= RESPONSE_BYTES);
 const _: () = assert!(HANDSHAKE_BYTES > 64 + NAME_BYTES + URLS * (URL_BYTES + 2));
 const _: () = assert!(HANDSHAKE_BYTES > 4 + REASON_BYTES && HANDSHAKE_BYTES < FRAME_BYTES);

@@ -66,7 +66,7 @@ pub struct Refusal {
 
 /// The response to a join request, which carries the joiner's peer URLs.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct JoinAnswer {
+pub struct JoinResponse {
     pub cluster_id: u64,
     /// The member with one of these peer URLs; 0 when there is none.
     pub member_id: u64,

@@ -14,10 +14,13 @@ mod tests;
 mod url;
 pub mod wire;
 
-pub use message::{Hello, Identity, JoinAnswer, PeerMessage, Refusal, RefusalReason};
+pub use message::{Hello, Identity, JoinResponse, PeerMessage, Refusal, RefusalReason};
 pub use outbox::Outbox;
 pub use session::{Event, PeerFacts, Roster, Session, SessionError};
 pub use url::{PeerUrl, UrlError};
+
+#[doc(hidden)]
+pub use crate::compat::peer::*;
 
 /// The oldest and the newest version of the protocol that this program speaks.
 pub const LEAST_VERSION: u16 = 1;

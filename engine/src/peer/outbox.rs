@@ -44,8 +44,8 @@ impl Queue {
         while !self.messages.is_empty()
             && (self.messages.len() >= count || self.bytes + more > bytes)
         {
-            let place = usize::from(self.messages[0].is_begun());
-            let Some(oldest) = self.messages.remove(place) else { break };
+            let position = usize::from(self.messages[0].is_begun());
+            let Some(oldest) = self.messages.remove(position) else { break };
             self.bytes -= oldest.length();
             dropped += 1;
         }
@@ -67,7 +67,7 @@ pub struct Outbox {
     /// The negotiated version; `None` while disconnected, when nothing is queued.
     version: Option<u16>,
     /// The peer has an inbound connection to this member, on which responses arrive.
-    is_heard: bool,
+    has_inbound: bool,
     /// Connection-level frames.
     control: Vec<u8>,
     urgent: Queue,
@@ -89,7 +89,7 @@ impl Outbox {
     /// response.
     pub fn disconnect(&mut self) -> Vec<u64> {
         let open = std::mem::take(&mut self.open);
-        *self = Outbox { is_heard: self.is_heard, ..Outbox::default() };
+        *self = Outbox { has_inbound: self.has_inbound, ..Outbox::default() };
         open.into_iter().collect()
     }
 
@@ -99,9 +99,9 @@ impl Outbox {
 
     /// Records whether the peer has an inbound connection. On its loss, returns the requests that
     /// will get no response.
-    pub fn set_heard(&mut self, is_heard: bool) -> Vec<u64> {
-        self.is_heard = is_heard;
-        if is_heard {
+    pub fn set_heard(&mut self, has_inbound: bool) -> Vec<u64> {
+        self.has_inbound = has_inbound;
+        if has_inbound {
             return Vec::new();
         }
         std::mem::take(&mut self.open).into_iter().collect()
@@ -132,7 +132,7 @@ impl Outbox {
         };
         match request {
             // The response could not come back.
-            Some(_) if !self.is_heard => return refused(StoreError::NoLeader),
+            Some(_) if !self.has_inbound => return refused(StoreError::NoLeader),
             Some(_) if self.open.len() >= limits::REQUESTS => {
                 return refused(StoreError::TooManyRequests);
             }
@@ -162,7 +162,7 @@ impl Outbox {
                 }
                 (queue, usize::MAX, usize::MAX)
             }
-            Kind::Answer => (self.of(Kind::Answer), limits::ANSWERS, usize::MAX),
+            Kind::Answer => (self.of(Kind::Answer), limits::RESPONSES, usize::MAX),
             _ => (&mut self.urgent, limits::SHORT_QUEUE, usize::MAX),
         };
         let dropped = queue.make_room(count, bytes, length);
@@ -172,8 +172,8 @@ impl Outbox {
     }
 
     fn of(&mut self, kind: Kind) -> &mut Queue {
-        let place = TURNS.iter().position(|turn| *turn == kind).expect("all that take turns");
-        &mut self.queues[place]
+        let position = TURNS.iter().position(|turn| *turn == kind).expect("all that take turns");
+        &mut self.queues[position]
     }
 
     /// Queues a connection-level frame ahead of all messages.
@@ -195,11 +195,12 @@ impl Outbox {
                 self.urgent.write_frame(batch);
                 continue;
             }
-            let places = (0..TURNS.len()).map(|step| (self.turn + step) % TURNS.len());
-            let mut waiting = places.filter(|place| !self.queues[*place].messages.is_empty());
-            let Some(place) = waiting.next() else { return };
-            self.queues[place].write_frame(batch);
-            self.turn = (place + 1) % TURNS.len();
+            let positions = (0..TURNS.len()).map(|step| (self.turn + step) % TURNS.len());
+            let mut waiting =
+                positions.filter(|position| !self.queues[*position].messages.is_empty());
+            let Some(position) = waiting.next() else { return };
+            self.queues[position].write_frame(batch);
+            self.turn = (position + 1) % TURNS.len();
         }
     }
 }
@@ -223,7 +224,7 @@ mod tests {
     use mainstay_raft::{Body, Entry, EntryKind, Membership, Message, Snapshot, SnapshotPart};
 
     use super::*;
-    use crate::message::{Answer, Request};
+    use crate::message::{Request, Response};
     use crate::peer::frame::Reader;
 
     fn raft(body: Body) -> PeerMessage {
@@ -389,7 +390,7 @@ mod tests {
         outbox.connect(1);
         assert_eq!(outbox.push(&request(7)), Pushed::Queued, "the peer is still heard");
         assert_eq!(outbox.set_heard(false), [7]);
-        let answer = PeerMessage::Answer { number: 7, outcome: Ok(Answer::Done), index: 1 };
-        assert_eq!(outbox.push(&answer), Pushed::Queued, "the peer may hear us");
+        let response = PeerMessage::Answer { number: 7, outcome: Ok(Response::Done), index: 1 };
+        assert_eq!(outbox.push(&response), Pushed::Queued, "the peer may hear us");
     }
 }

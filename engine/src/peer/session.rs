@@ -8,12 +8,12 @@
 use std::collections::BTreeSet;
 
 use super::frame::{FrameError, Kind, Reader, Received};
-use super::message::{Hello, Identity, JoinAnswer, PeerMessage, Refusal, RefusalReason};
+use super::message::{Hello, Identity, JoinResponse, PeerMessage, Refusal, RefusalReason};
 use super::wire::{self, WireError};
 use super::{LEAST_VERSION, NEWEST_VERSION};
 
 /// Removed members that are remembered, so that they can be refused as removed.
-const REMOVED: usize = 1024;
+const MAX_REMOVED_MEMBERS: usize = 1024;
 
 /// The current and removed members.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -26,7 +26,7 @@ impl Roster {
     /// Adds members that are known to be removed.
     pub fn note_removed(&mut self, ids: impl IntoIterator<Item = u64>) {
         self.removed.extend(ids.into_iter().filter(|id| !self.members.contains(id)));
-        while self.removed.len() > REMOVED {
+        while self.removed.len() > MAX_REMOVED_MEMBERS {
             self.removed.pop_first();
         }
     }
@@ -70,7 +70,7 @@ pub enum Event {
     Pong(u64),
     /// A join request from a member with these peer URLs.
     JoinQuestion(Vec<String>),
-    JoinAnswer(JoinAnswer),
+    JoinAnswer(JoinResponse),
 }
 
 /// Why a connection ended.
@@ -126,12 +126,12 @@ impl Session {
     /// The end that dialed member `to`, and can itself be dialed at `peer_urls`.
     pub fn dial(own: Identity, peer_urls: Vec<String>, to: u64) -> Session {
         let mut session = Session::new(own, Side::Dialer(to));
-        session.greet(to, peer_urls);
+        session.send_hello(to, peer_urls);
         session
     }
 
     /// The dialing end of a join request.
-    pub fn ask_to_join(name: &str) -> Session {
+    pub fn for_join(name: &str) -> Session {
         let own = Identity { name: name.to_owned(), ..Identity::default() };
         Session::dial(own, Vec::new(), 0)
     }
@@ -146,7 +146,7 @@ impl Session {
         Session { own, side, reader, state, output }
     }
 
-    fn greet(&mut self, to: u64, peer_urls: Vec<String>) {
+    fn send_hello(&mut self, to: u64, peer_urls: Vec<String>) {
         let (least_version, newest_version) = (LEAST_VERSION, NEWEST_VERSION);
         let identity = self.own.clone();
         let hello = Hello { identity, to, least_version, newest_version, peer_urls };
@@ -192,7 +192,7 @@ impl Session {
     pub fn next_event(&mut self, roster: &Roster) -> Result<Option<Event>, SessionError> {
         let event = self.event(roster);
         if let Err(error) = &event {
-            self.explain(error);
+            self.send_refusal(error);
             self.state = State::Over;
         }
         event
@@ -207,7 +207,7 @@ impl Session {
                 return Err(SessionError::Refused(wire::decode_refusal(&received)?));
             }
             match &self.state {
-                State::Greeting => return self.greeted(&received, roster).map(Some),
+                State::Greeting => return self.on_hello(&received, roster).map(Some),
                 State::Open(peer) => {
                     let peer = peer.clone();
                     if let Some(event) = self.opened(&received, &peer)? {
@@ -221,7 +221,7 @@ impl Session {
     }
 
     /// Sends the error to the other end, unless it came from there.
-    fn explain(&mut self, error: &SessionError) {
+    fn send_refusal(&mut self, error: &SessionError) {
         let refusal = match error {
             SessionError::Refused(_) => return,
             SessionError::Refusing(refusal) => refusal.clone(),
@@ -230,11 +230,11 @@ impl Session {
         self.output.extend(wire::refusal(&refusal));
     }
 
-    fn greeted(&mut self, received: &Received, roster: &Roster) -> Result<Event, SessionError> {
+    fn on_hello(&mut self, received: &Received, roster: &Roster) -> Result<Event, SessionError> {
         let hello = wire::decode_hello(received)?;
         let version = self.check(&hello, roster).map_err(SessionError::Refusing)?;
         if self.side == Side::Acceptor {
-            self.greet(hello.identity.member_id, Vec::new());
+            self.send_hello(hello.identity.member_id, Vec::new());
         }
         self.reader.agree(version);
         let Hello { identity, peer_urls, .. } = hello;
@@ -254,17 +254,17 @@ impl Session {
             let text = format!(
                 "{} speaks versions {least} to {newest} of the peer protocol, {} speaks \
                  {LEAST_VERSION} to {NEWEST_VERSION}: upgrade the older one",
-                person(other),
-                person(own),
+                describe_member(other),
+                describe_member(own),
             );
             return refuse(RefusalReason::Version, text);
         }
         // A joiner has no ids yet.
-        let asks = match self.side {
+        let is_join = match self.side {
             Side::Dialer(to) => to == 0,
             Side::Acceptor => other.member_id == 0,
         };
-        if asks {
+        if is_join {
             return Ok(version);
         }
         if own.cluster_id != other.cluster_id {
@@ -272,9 +272,9 @@ impl Session {
                 "cluster ID mismatch: {} is of cluster {:x}, {} of cluster {:x}. Their \
                  --initial-cluster or --initial-cluster-token differed when they began, or a data \
                  directory is of another cluster",
-                person(own),
+                describe_member(own),
                 own.cluster_id,
-                person(other),
+                describe_member(other),
                 other.cluster_id,
             );
             return refuse(RefusalReason::OtherCluster, text);
@@ -283,14 +283,14 @@ impl Session {
             Side::Dialer(to) if other.member_id != to => {
                 let text = format!(
                     "{} is at the peer URL of member {to:x}: correct its peer URLs (member update)",
-                    person(other),
+                    describe_member(other),
                 );
                 refuse(RefusalReason::OtherMember, text)
             }
             Side::Acceptor if hello.to != own.member_id => {
                 let text = format!(
                     "{} is at the peer URL of member {:x}: correct its peer URLs (member update)",
-                    person(own),
+                    describe_member(own),
                     hello.to,
                 );
                 refuse(RefusalReason::OtherMember, text)
@@ -307,7 +307,7 @@ impl Session {
         received: &Received,
         peer: &PeerFacts,
     ) -> Result<Option<Event>, SessionError> {
-        let is_guest = peer.identity.member_id == 0 || self.side == Side::Dialer(0);
+        let is_joiner = peer.identity.member_id == 0 || self.side == Side::Dialer(0);
         match (received.kind, self.side) {
             (Kind::Ping, _) => {
                 let number = wire::decode_ping(received)?;
@@ -316,15 +316,15 @@ impl Session {
             }
             (Kind::Pong, _) => Ok(Some(Event::Pong(wire::decode_ping(received)?))),
             (Kind::JoinQuestion, Side::Acceptor) => {
-                Ok(Some(Event::JoinQuestion(wire::decode_join_question(received)?)))
+                Ok(Some(Event::JoinQuestion(wire::decode_join_request(received)?)))
             }
             (Kind::JoinAnswer, Side::Dialer(0)) => {
-                Ok(Some(Event::JoinAnswer(wire::decode_join_answer(received)?)))
+                Ok(Some(Event::JoinAnswer(wire::decode_join_response(received)?)))
             }
             (
                 Kind::Raft | Kind::Append | Kind::Snapshot | Kind::Request | Kind::Answer,
                 Side::Acceptor,
-            ) if !is_guest => {
+            ) if !is_joiner => {
                 let message = wire::decode(received)?;
                 self.check_sender(&message, peer)?;
                 Ok(Some(Event::Message(message)))
@@ -352,7 +352,7 @@ pub fn removed(id: u64) -> String {
     )
 }
 
-fn person(identity: &Identity) -> String {
+fn describe_member(identity: &Identity) -> String {
     if identity.name.is_empty() {
         format!("member {:x}", identity.member_id)
     } else {

@@ -81,7 +81,7 @@ fn both_ends_get_to_know_each_other() {
 }
 
 #[test]
-fn strangers_are_told_why() {
+fn foreign_members_are_refused_with_a_reason() {
     let of = identity;
     for (own, dialed, to, members, expected) in [
         (of(8, 1, "one"), of(9, 2, "two"), 2, &[1, 2][..], "cluster ID mismatch: member 2 (two)"),
@@ -105,14 +105,14 @@ fn strangers_are_told_why() {
         let refused = pass(&mut dialer, &mut acceptor, &roster(members));
         let Err(SessionError::Refusing(refusal)) = refused else { panic!("{refused:?}") };
         assert!(refusal.text.contains(expected), "{}, not {expected}", refusal.text);
-        let told = pass(&mut acceptor, &mut dialer, &Roster::default()).expect_err("refused");
-        assert_eq!(told, SessionError::Refused(refusal));
-        assert!(!told.says_removed());
+        let received = pass(&mut acceptor, &mut dialer, &Roster::default()).expect_err("refused");
+        assert_eq!(received, SessionError::Refused(refusal));
+        assert!(!received.says_removed());
     }
 }
 
 #[test]
-fn the_dialer_looks_whom_it_has_reached() {
+fn the_dialer_validates_the_acceptor() {
     let greeting = |cluster_id, member_id| {
         let identity = identity(cluster_id, member_id, "x");
         wire::hello(&Hello {
@@ -123,7 +123,7 @@ fn the_dialer_looks_whom_it_has_reached() {
             peer_urls: urls(),
         })
     };
-    for (answer, expected) in [
+    for (response, expected) in [
         (greeting(8, 2), "cluster ID mismatch"),
         (greeting(9, 3), "is at the peer URL of member 2"),
         (b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec(), "before the greeting"),
@@ -131,7 +131,7 @@ fn the_dialer_looks_whom_it_has_reached() {
     ] {
         let mut dialer = Session::dial(identity(9, 1, "one"), urls(), 2);
         let _hello = dialer.take_output();
-        give(&mut dialer, &answer);
+        give(&mut dialer, &response);
         let error = dialer.next_event(&Roster::default()).expect_err(expected).to_string();
         assert!(error.contains(expected), "{error}, not {expected}");
         assert!(!dialer.take_output().is_empty(), "the other end is told");
@@ -140,7 +140,7 @@ fn the_dialer_looks_whom_it_has_reached() {
 }
 
 #[test]
-fn one_that_is_new_is_heard_and_says_where_it_is() {
+fn an_unknown_member_is_accepted_with_its_urls() {
     let mut dialer = Session::dial(identity(9, 7, ""), urls(), 2);
     let mut acceptor = Session::accept(identity(9, 2, "two"));
     let opened = pass(&mut dialer, &mut acceptor, &roster(&[1, 2]));
@@ -177,14 +177,17 @@ fn versions_are_agreed_on() {
 }
 
 #[test]
-fn removed_members_are_told_so() {
+fn removed_members_are_refused() {
     let mut roster = roster(&[1, 2]);
     assert_eq!(roster.update([2]), [1]);
     let mut dialer = Session::dial(identity(9, 1, "one"), urls(), 2);
     let mut acceptor = Session::accept(identity(9, 2, "two"));
     pass(&mut dialer, &mut acceptor, &roster).expect_err("removed");
-    let told = pass(&mut acceptor, &mut dialer, &roster).expect_err("removed");
-    assert!(told.says_removed() && told.to_string().contains("member 1 was removed"), "{told}");
+    let received = pass(&mut acceptor, &mut dialer, &roster).expect_err("removed");
+    assert!(
+        received.says_removed() && received.to_string().contains("member 1 was removed"),
+        "{received}"
+    );
 
     // A member that is removed while it is connected.
     let (mut dialer, mut acceptor, _) = opened();
@@ -195,7 +198,7 @@ fn removed_members_are_told_so() {
 }
 
 #[test]
-fn nobody_speaks_for_others() {
+fn messages_must_name_the_connected_members() {
     for (message, expected) in [
         (raft(3, 2), "a message of member 3 to member 2 on the connection of member 1"),
         (raft(1, 3), "a message of member 1 to member 3 on the connection of member 1"),
@@ -213,9 +216,9 @@ fn nobody_speaks_for_others() {
 }
 
 #[test]
-fn who_wants_to_join_asks_and_does_nothing_else() {
+fn a_joiner_may_only_send_a_join_request() {
     let guest = || {
-        let mut guest = Session::ask_to_join("new");
+        let mut guest = Session::for_join("new");
         let mut acceptor = Session::accept(identity(9, 2, "two"));
         let roster = roster(&[2]);
         let met = pass(&mut guest, &mut acceptor, &roster).expect("anybody may ask");
@@ -224,20 +227,26 @@ fn who_wants_to_join_asks_and_does_nothing_else() {
         assert!(matches!(met, Some(Event::Opened(_))), "{met:?}");
         (guest, acceptor, roster)
     };
-    let (mut asking, mut acceptor, known) = guest();
+    let (mut joiner, mut acceptor, known) = guest();
     let urls = vec!["http://a:1".to_owned()];
     let mut out = Vec::new();
-    wire::join_question(&urls, 1).expect("short").write_frame(&mut out);
+    wire::join_request(&urls, 1).expect("short").write_frame(&mut out);
     give(&mut acceptor, &out);
-    let asked = acceptor.next_event(&known);
-    assert!(matches!(&asked, Ok(Some(Event::JoinQuestion(asked))) if *asked == urls), "{asked:?}");
+    let request = acceptor.next_event(&known);
+    assert!(
+        matches!(&request, Ok(Some(Event::JoinQuestion(request))) if *request == urls),
+        "{request:?}"
+    );
     let members = vec![MemberInfo { id: 2, ..MemberInfo::default() }];
-    let answer = JoinAnswer { cluster_id: 9, member_id: 0, members };
+    let response = JoinResponse { cluster_id: 9, member_id: 0, members };
     let mut out = Vec::new();
-    wire::join_answer(&answer, 1).expect("short").write_frame(&mut out);
-    give(&mut asking, &out);
-    let told = asking.next_event(&Roster::default());
-    assert!(matches!(&told, Ok(Some(Event::JoinAnswer(told))) if *told == answer), "{told:?}");
+    wire::join_response(&response, 1).expect("short").write_frame(&mut out);
+    give(&mut joiner, &out);
+    let received = joiner.next_event(&Roster::default());
+    assert!(
+        matches!(&received, Ok(Some(Event::JoinAnswer(received))) if *received == response),
+        "{received:?}"
+    );
 
     let (_, mut acceptor, known) = guest();
     give(&mut acceptor, &bytes(&raft(0, 2)));

@@ -9,7 +9,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use super::{Mail, owner};
+use super::{Outbox, owner};
 use crate::effect::{Batch, Change, Control, Deleted, Deletion, Item, SharedBatch};
 use crate::message::Message;
 use crate::record::Record;
@@ -63,9 +63,9 @@ enum Content {
 struct Part {
     shard: usize,
     /// Positions of its changes: the item in the batch, and the change in the item.
-    places: Vec<(u32, u32)>,
+    positions: Vec<(u32, u32)>,
     sent: usize,
-    answered: usize,
+    installed: usize,
 }
 
 impl Applying {
@@ -85,7 +85,7 @@ impl Applying {
     }
 
     /// An entry of another leader, or of raft itself, is committed.
-    pub(super) fn begin_foreign(&mut self, entry: &LogEntry, cores: usize, mail: &mut Mail<'_>) {
+    pub(super) fn begin_foreign(&mut self, entry: &LogEntry, cores: usize, mail: &mut Outbox<'_>) {
         let (index, term) = (entry.index, entry.term);
         // The entry is committed, so this member cannot continue without it.
         let batch = entry.batch();
@@ -95,12 +95,12 @@ impl Applying {
             let Item::Effect(effect) = content else { continue };
             for (change, content) in effect.changes.iter().enumerate() {
                 let shard = owner::of_key(content.record.key(), cores);
-                let place = (item as u32, change as u32);
+                let position = (item as u32, change as u32);
                 match parts.iter_mut().find(|part| part.shard == shard) {
-                    Some(part) => part.places.push(place),
+                    Some(part) => part.positions.push(position),
                     None => {
-                        let places = vec![place];
-                        parts.push(Part { shard, places, sent: 0, answered: 0 });
+                        let positions = vec![position];
+                        parts.push(Part { shard, positions, sent: 0, installed: 0 });
                     }
                 }
             }
@@ -123,11 +123,11 @@ impl Applying {
         shard: usize,
         number: u64,
         previous: Vec<Option<Record>>,
-        mail: &mut Mail<'_>,
+        mail: &mut Outbox<'_>,
     ) {
         let first = self.jobs.front().map_or(0, |first| first.number);
-        let place = usize::try_from(number - first).expect("jobs end in order");
-        let job = &mut self.jobs[place];
+        let position = usize::try_from(number - first).expect("jobs end in order");
+        let job = &mut self.jobs[position];
         let index = job.parts.iter().position(|part| part.shard == shard);
         let index = index.expect("only a shard of this job responds");
         let part = &mut job.parts[index];
@@ -135,14 +135,14 @@ impl Applying {
             unreachable!("own batches are installed already")
         };
         for previous in previous {
-            let (item, change) = part.places[part.answered];
-            part.answered += 1;
+            let (item, change) = part.positions[part.installed];
+            part.installed += 1;
             let Item::Effect(effect) = &mut batch.items[item as usize] else { unreachable!() };
             effect.changes[change as usize].previous = previous;
         }
-        if part.answered == part.places.len() {
+        if part.installed == part.positions.len() {
             job.missing -= 1;
-        } else if part.answered == part.sent {
+        } else if part.installed == part.sent {
             job.send_slice(index, mail);
         }
     }
@@ -172,18 +172,18 @@ impl Content {
 
 impl Job {
     fn is_sent(&self) -> bool {
-        self.parts.iter().all(|part| part.sent == part.places.len())
+        self.parts.iter().all(|part| part.sent == part.positions.len())
     }
 
-    fn send_slice(&mut self, part: usize, mail: &mut Mail<'_>) {
+    fn send_slice(&mut self, part: usize, mail: &mut Outbox<'_>) {
         let Content::Foreign(batch) = &self.content else { return };
         let part = &mut self.parts[part];
-        let end = (part.sent + SLICE_RECORDS).min(part.places.len());
+        let end = (part.sent + SLICE_RECORDS).min(part.positions.len());
         let record = |&(item, change): &(u32, u32)| match &batch.items[item as usize] {
             Item::Effect(effect) => effect.changes[change as usize].record.clone(),
             Item::Deletion(_) | Item::Control(_) => unreachable!("positions refer to changes"),
         };
-        let records = part.places[part.sent..end].iter().map(record).collect();
+        let records = part.positions[part.sent..end].iter().map(record).collect();
         part.sent = end;
         mail.send(part.shard, Message::Replicate { job: self.number, records });
     }

@@ -41,9 +41,9 @@ impl Collecting {
         if let Some(range) = ranges.get(self.list) {
             let chunk = shard.mvcc().newest_chunk(range, after, max_keys);
             // A committed tombstone is the same as no record.
-            let tells =
+            let is_relevant =
                 |record: &Record| !record.is_tombstone() || record.mod_revision() > committed;
-            self.gathered.newest.extend(chunk.records.into_iter().filter(tells));
+            self.gathered.newest.extend(chunk.records.into_iter().filter(is_relevant));
             self.after = chunk.resume_after;
         } else if let Some(&lease) = leases.get(at_lease) {
             let keys = shard.attachments().keys_after(lease, after, max_keys);

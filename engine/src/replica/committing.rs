@@ -5,11 +5,11 @@ use std::collections::hash_map::Entry;
 
 use bytes::Bytes;
 
-use super::{Mail, Member, Ticket, reply};
+use super::{Member, Outbox, Ticket, reply};
 use crate::cluster::MemberInfo;
 use crate::durability::ceiling_of;
 use crate::effect::{Batch, Control, Item};
-use crate::message::Answer;
+use crate::message::Response;
 use crate::record::Revision;
 use crate::sequencer::NOBODY;
 use crate::shared::Shared;
@@ -19,16 +19,16 @@ use crate::shared::Shared;
 pub(super) enum Pending {
     Compact { ticket: Ticket, revision: Revision, physical: bool },
     Lease { ticket: Option<Ticket>, control: Control },
-    Document { name: Bytes, then: Then },
+    Document { name: Bytes, then: AfterCommit },
 }
 
 /// What to do when a document is committed.
 #[derive(Debug)]
-pub(super) enum Then {
-    Answer(Ticket),
-    AnswerMembers(Ticket),
+pub(super) enum AfterCommit {
+    Response(Ticket),
+    RespondWithMembers(Ticket),
     /// Continue the membership change that wrote it.
-    GoOn,
+    ContinueChange,
     Nothing,
 }
 
@@ -38,7 +38,8 @@ impl Pending {
             Pending::Lease { ticket, .. } => ticket,
             Pending::Compact { ticket, .. } => Some(ticket),
             Pending::Document {
-                then: Then::Answer(ticket) | Then::AnswerMembers(ticket), ..
+                then: AfterCommit::Response(ticket) | AfterCommit::RespondWithMembers(ticket),
+                ..
             } => Some(ticket),
             Pending::Document { .. } => None,
         }
@@ -47,7 +48,7 @@ impl Pending {
 
 impl Member {
     /// Applies the controls of a committed batch, on every member.
-    pub(super) fn follow(&mut self, batch: &Batch, shared: &Shared, now_ms: u64) {
+    pub(super) fn apply_controls(&mut self, batch: &Batch, shared: &Shared, now_ms: u64) {
         for item in &batch.items {
             let Item::Control(control) = item else { continue };
             match control {
@@ -55,7 +56,7 @@ impl Member {
                 | Control::LeaseRevoke { .. }
                 | Control::LeaseCheckpoint { .. } => self.leases.apply(control, now_ms),
                 Control::Compact { revision } => {
-                    self.compact_asked = self.compact_asked.max(*revision);
+                    self.compact_requested = self.compact_requested.max(*revision);
                     self.compaction.entry(*revision).or_default();
                 }
                 Control::Document { name, content } => {
@@ -70,7 +71,7 @@ impl Member {
     }
 
     /// Completes a control that was ordered here and is committed.
-    pub(super) fn ticket_committed(&mut self, ticket: u64, shared: &Shared, mail: &mut Mail<'_>) {
+    pub(super) fn ticket_committed(&mut self, ticket: u64, shared: &Shared, mail: &mut Outbox<'_>) {
         if ticket == NOBODY {
             return;
         }
@@ -87,15 +88,15 @@ impl Member {
                     }
                 }
                 match then {
-                    Then::Answer(ticket) => reply(ticket, Ok(Answer::Done), mail),
-                    Then::AnswerMembers(ticket) => {
-                        reply(ticket, Ok(Answer::Members(self.members())), mail);
+                    AfterCommit::Response(ticket) => reply(ticket, Ok(Response::Done), mail),
+                    AfterCommit::RespondWithMembers(ticket) => {
+                        reply(ticket, Ok(Response::Members(self.members())), mail);
                     }
-                    Then::GoOn => {
+                    AfterCommit::ContinueChange => {
                         self.cluster.reconfiguring.documented();
-                        self.cluster.stirred = true;
+                        self.cluster.raft_pending = true;
                     }
-                    Then::Nothing => {}
+                    AfterCommit::Nothing => {}
                 }
             }
             Pending::Compact { ticket, revision, physical } => {
@@ -104,7 +105,7 @@ impl Member {
                     compaction.waiting.push(ticket);
                 } else {
                     let revision = shared.committed_revision();
-                    reply(ticket, Ok(Answer::Revision(revision)), mail);
+                    reply(ticket, Ok(Response::Revision(revision)), mail);
                 }
             }
         }
@@ -115,19 +116,19 @@ impl Member {
         ticket: Option<Ticket>,
         control: Control,
         shared: &Shared,
-        mail: &mut Mail<'_>,
+        mail: &mut Outbox<'_>,
     ) {
         let revoked = matches!(control, Control::LeaseRevoke { .. });
-        let answer = match control {
-            Control::LeaseGrant { id, ttl } => Answer::LeaseGranted { id, ttl },
+        let response = match control {
+            Control::LeaseGrant { id, ttl } => Response::LeaseGranted { id, ttl },
             // A keep-alive's checkpoint holds the full TTL.
             Control::LeaseCheckpoint { remaining } => {
-                Answer::TimeToLive(remaining.first().map_or(0, |(_, seconds)| *seconds))
+                Response::TimeToLive(remaining.first().map_or(0, |(_, seconds)| *seconds))
             }
-            _ => Answer::Revision(shared.committed_revision()),
+            _ => Response::Revision(shared.committed_revision()),
         };
         if let Some(ticket) = ticket {
-            reply(ticket, Ok(answer), mail);
+            reply(ticket, Ok(response), mail);
         }
         if revoked {
             self.revoking -= 1;
@@ -146,7 +147,7 @@ impl Member {
         core: usize,
         revision: Revision,
         shared: &Shared,
-        mail: &mut Mail<'_>,
+        mail: &mut Outbox<'_>,
     ) {
         let Some(compaction) = self.compaction.get_mut(&revision) else { return };
         compaction.cores_done.insert(core);
@@ -157,7 +158,7 @@ impl Member {
         let done = std::mem::replace(&mut self.compaction, later);
         for ticket in done.into_values().flat_map(|compaction| compaction.waiting) {
             let revision = shared.committed_revision();
-            reply(ticket, Ok(Answer::Revision(revision)), mail);
+            reply(ticket, Ok(Response::Revision(revision)), mail);
         }
     }
 }

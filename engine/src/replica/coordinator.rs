@@ -11,12 +11,12 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::heavy::{Heavy, HeavyDone};
-use super::{Mail, Ticket, owner};
+use super::{Outbox, Ticket, owner};
 use crate::effect::{Change, Deletion, Effect};
 use crate::error::StoreError;
 use crate::lease::LeaseTable;
 use crate::limits;
-use crate::message::{Answer, Ended, Gather, Gathered, Message, Outcome};
+use crate::message::{Ended, Gather, Gathered, Message, Outcome, Response};
 use crate::mvcc::{self, Evaluation};
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{KeyRange, Transaction};
@@ -44,7 +44,7 @@ pub(super) enum Work {
 /// The outcome of a job, for the member to act on.
 #[derive(Debug)]
 pub(super) enum Finished {
-    Answer {
+    Response {
         ticket: Ticket,
         outcome: Outcome,
         visible_at: Revision,
@@ -118,7 +118,7 @@ impl Coordinator {
     }
 
     /// Queues work, or returns it if the queue is full.
-    pub(super) fn submit(&mut self, work: Work, mail: &mut Mail<'_>) -> Result<(), Work> {
+    pub(super) fn submit(&mut self, work: Work, mail: &mut Outbox<'_>) -> Result<(), Work> {
         let waiting = match &work {
             Work::Revoke { .. } => &mut self.waiting_revocations,
             _ => &mut self.waiting,
@@ -141,7 +141,7 @@ impl Coordinator {
         self.jobs.is_empty() && !self.revoking
     }
 
-    fn start(&mut self, mail: &mut Mail<'_>) {
+    fn start(&mut self, mail: &mut Outbox<'_>) {
         while self.jobs.len() < JOBS_MAX
             && let Some(work) = self.waiting.pop_front()
         {
@@ -155,7 +155,7 @@ impl Coordinator {
         }
     }
 
-    fn start_job(&mut self, work: Work, mail: &mut Mail<'_>) {
+    fn start_job(&mut self, work: Work, mail: &mut Outbox<'_>) {
         let id = self.next_id;
         self.next_id += 1;
         let gathers = self.gathers(id, &work);
@@ -188,7 +188,7 @@ impl Coordinator {
     fn transaction_gathers(&self, job: u64, transaction: &Transaction) -> Vec<(usize, Gather)> {
         let mut by_shard: BTreeMap<usize, Gather> = BTreeMap::new();
         let footprint = Footprint::of(transaction);
-        let mut ask = |range: &KeyRange, add: &dyn Fn(&mut Gather)| {
+        let mut add_to_shards = |range: &KeyRange, add: &dyn Fn(&mut Gather)| {
             let shards = match range {
                 KeyRange::Single(key) => {
                     let shard = owner::of_key(key, self.cores);
@@ -203,7 +203,7 @@ impl Coordinator {
             }
         };
         for range in &footprint.ranges {
-            ask(range, &|gather| gather.ranges.push(range.clone()));
+            add_to_shards(range, &|gather| gather.ranges.push(range.clone()));
         }
         by_shard.into_iter().collect()
     }
@@ -216,7 +216,7 @@ impl Coordinator {
         gathered: Gathered,
         leases: &LeaseTable,
         shared: &Shared,
-        mail: &mut Mail<'_>,
+        mail: &mut Outbox<'_>,
     ) {
         // Jobs of an earlier leadership epoch are gone.
         let Some(current) = self.jobs.get_mut(&job) else { return };
@@ -243,15 +243,15 @@ impl Coordinator {
                     || shared.take_revision(),
                     transaction,
                 );
-                let (ticket, outcome) = (*ticket, result.map(Answer::Transact));
-                results.finished.push(Finished::Answer { ticket, outcome, visible_at });
+                let (ticket, outcome) = (*ticket, result.map(Response::Transact));
+                results.finished.push(Finished::Response { ticket, outcome, visible_at });
                 if !changes.is_empty() {
                     results.effects.push(Effect { revision: visible_at, changes });
                 }
             }
             Work::Revoke { leases } => {
-                for (place, (lease, ticket)) in leases.iter().enumerate() {
-                    results.effects.extend(deletions(&gathered, place, shared));
+                for (position, (lease, ticket)) in leases.iter().enumerate() {
+                    results.effects.extend(deletions(&gathered, position, shared));
                     // Order it after every revision assigned so far, including the deletion of a
                     // key that is no longer attached, so that no key outlives its lease.
                     let after = shared.taken_revision();
@@ -273,7 +273,7 @@ impl Coordinator {
         self.install(job, mail);
     }
 
-    fn start_heavy(&mut self, mail: &mut Mail<'_>) {
+    fn start_heavy(&mut self, mail: &mut Outbox<'_>) {
         if !self.heavy_runs
             && let Some(heavy) = self.heavy.pop_front()
         {
@@ -283,17 +283,17 @@ impl Coordinator {
     }
 
     /// Another thread has evaluated a large transaction: it takes its revision now.
-    pub(super) fn evaluated(&mut self, done: HeavyDone, shared: &Shared, mail: &mut Mail<'_>) {
+    pub(super) fn evaluated(&mut self, done: HeavyDone, shared: &Shared, mail: &mut Outbox<'_>) {
         self.heavy_runs = false;
         let job = done.job;
         let Some(current) = self.jobs.get_mut(&job) else { return self.start_heavy(mail) };
         let Work::Transact { ticket, .. } = &current.work else {
             unreachable!("only transactions are heavy")
         };
-        let settled = done.settle(|| shared.take_revision());
-        let (outcome, visible_at) = (settled.result.map(Answer::Transact), settled.visible_at);
+        let settled = done.assign_revision(|| shared.take_revision());
+        let (outcome, visible_at) = (settled.result.map(Response::Transact), settled.visible_at);
         let ticket = *ticket;
-        current.results.finished.push(Finished::Answer { ticket, outcome, visible_at });
+        current.results.finished.push(Finished::Response { ticket, outcome, visible_at });
         if !settled.changes.is_empty() {
             let (revision, changes) = (visible_at, settled.changes);
             current.results.effects.push(Effect { revision, changes });
@@ -315,7 +315,7 @@ impl Coordinator {
     }
 
     /// Sends each shard its changes, possibly none, which unfreezes its keys.
-    fn install(&mut self, job: u64, mail: &mut Mail<'_>) {
+    fn install(&mut self, job: u64, mail: &mut Outbox<'_>) {
         let current = self.jobs.get_mut(&job).expect("installs what was gathered");
         let mut by_shard: BTreeMap<usize, Vec<Change>> =
             current.shards.iter().map(|&shard| (shard, Vec::new())).collect();
@@ -336,7 +336,7 @@ impl Coordinator {
     }
 
     /// Takes a job's results once every shard has done its part.
-    pub(super) fn finish(&mut self, job: u64, mail: &mut Mail<'_>) -> Option<Results> {
+    pub(super) fn finish(&mut self, job: u64, mail: &mut Outbox<'_>) -> Option<Results> {
         let current = self.jobs.get(&job)?;
         if current.missing > 0 || current.results.finished.is_empty() {
             return None;
@@ -362,20 +362,20 @@ impl Coordinator {
     }
 
     /// All revocations of the job before are committed: the next may begin.
-    pub(super) fn revoked(&mut self, mail: &mut Mail<'_>) {
+    pub(super) fn revoked(&mut self, mail: &mut Outbox<'_>) {
         assert!(std::mem::replace(&mut self.revoking, false));
         self.start(mail);
     }
 }
 
-fn attached(gathered: &[(usize, Gathered)], place: usize) -> impl Iterator<Item = &Record> {
-    gathered.iter().flat_map(move |(_, gathered)| &gathered.attached[place])
+fn attached(gathered: &[(usize, Gathered)], position: usize) -> impl Iterator<Item = &Record> {
+    gathered.iter().flat_map(move |(_, gathered)| &gathered.attached[position])
 }
 
 /// The deletion of a lease's keys in key order: one effect, or several if the keys are too large
 /// for one.
-fn deletions(gathered: &[(usize, Gathered)], place: usize, shared: &Shared) -> Vec<Effect> {
-    let mut records: Vec<&Record> = attached(gathered, place).collect();
+fn deletions(gathered: &[(usize, Gathered)], position: usize, shared: &Shared) -> Vec<Effect> {
+    let mut records: Vec<&Record> = attached(gathered, position).collect();
     records.sort_unstable_by(|left, right| left.key().cmp(right.key()));
     let mut effects: Vec<Effect> = Vec::new();
     let mut bytes = limits::DELETE_KEY_BYTES;
@@ -414,7 +414,7 @@ fn view(
 pub(super) fn refused(work: Work) -> Vec<Finished> {
     let refuse = |ticket| {
         let outcome = Err(StoreError::TooManyRequests);
-        Finished::Answer { ticket, outcome, visible_at: 0 }
+        Finished::Response { ticket, outcome, visible_at: 0 }
     };
     match work {
         Work::Transact { ticket, .. } | Work::LeaseKeys { ticket, .. } => vec![refuse(ticket)],

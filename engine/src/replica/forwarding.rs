@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
-use super::{Mail, Output, Ticket, reply};
+use super::{Outbox, Output, Ticket, reply};
 use crate::cluster::MemberChange;
 use crate::error::StoreError;
 use crate::limits;
@@ -12,7 +12,7 @@ use crate::message::{Outcome, Request, Token};
 use crate::peer::PeerMessage;
 
 #[derive(Debug)]
-struct Asked {
+struct ForwardedRequest {
     ticket: Ticket,
     request: Request,
     deadline_ms: u64,
@@ -23,7 +23,7 @@ struct Asked {
 
 /// A response whose index this member has not applied yet.
 #[derive(Debug)]
-struct Early {
+struct UnappliedResponse {
     ticket: Ticket,
     outcome: Outcome,
     deadline_ms: u64,
@@ -32,14 +32,14 @@ struct Early {
 #[derive(Debug, Default)]
 pub(super) struct Forwarding {
     /// Requests that wait for a leader, in order.
-    waiting: VecDeque<Asked>,
+    waiting: VecDeque<ForwardedRequest>,
     /// Requests whose recipient was not the leader, to be retried at the next tick.
-    again: Vec<Asked>,
+    again: Vec<ForwardedRequest>,
     /// Requests sent to the leader, by number.
-    sent: HashMap<u64, Asked>,
+    sent: HashMap<u64, ForwardedRequest>,
     next_number: u64,
     /// By the index that they wait for.
-    early: BTreeMap<u64, Vec<Early>>,
+    early: BTreeMap<u64, Vec<UnappliedResponse>>,
     early_count: usize,
     /// Requests from other members: sender and its request number, by token.
     remote: HashMap<Token, (u64, u64)>,
@@ -76,64 +76,68 @@ impl Forwarding {
         ticket: Ticket,
         request: Request,
         deadline_ms: u64,
-        mail: &mut Mail<'_>,
+        mail: &mut Outbox<'_>,
     ) {
         if self.count() >= limits::FORWARDED_REQUESTS {
             return reply(ticket, Err(StoreError::TooManyRequests), mail);
         }
-        let asked = Asked { ticket, request, deadline_ms, removed_leader: false };
-        self.waiting.push_back(asked);
+        let forwarded = ForwardedRequest { ticket, request, deadline_ms, removed_leader: false };
+        self.waiting.push_back(forwarded);
     }
 
     /// Takes a queued request once this member is leader, with its `removed_leader` flag.
     pub(super) fn take_waiting(&mut self) -> Option<(Ticket, Request, bool)> {
-        let asked = self.waiting.pop_front()?;
-        Some((asked.ticket, asked.request, asked.removed_leader))
+        let forwarded = self.waiting.pop_front()?;
+        Some((forwarded.ticket, forwarded.request, forwarded.removed_leader))
     }
 
     /// Sends the queued requests to the leader.
     pub(super) fn send(&mut self, leader: u64, out: &mut Output) {
-        for asked in std::mem::take(&mut self.waiting) {
+        for forwarded in std::mem::take(&mut self.waiting) {
             self.next_number += 1;
-            let (number, request) = (self.next_number, asked.request.clone());
+            let (number, request) = (self.next_number, forwarded.request.clone());
             out.peer.push((leader, PeerMessage::Request { number, request }));
-            self.sent.insert(number, asked);
+            self.sent.insert(number, forwarded);
         }
     }
 
     /// Handles the leader's response, or a connection failure. Returns a ticket that is to get the
     /// current member list.
-    pub(super) fn answered(
+    pub(super) fn on_response(
         &mut self,
         leader: u64,
         (number, outcome, index): (u64, Outcome, u64),
         applied: u64,
-        mail: &mut Mail<'_>,
+        mail: &mut Outbox<'_>,
     ) -> Option<Ticket> {
         // The request may have timed out.
-        let mut asked = self.sent.remove(&number)?;
+        let mut forwarded = self.sent.remove(&number)?;
         let undone = matches!(outcome, Err(StoreError::NotLeader | StoreError::NoLeader));
         let unknown = matches!(outcome, Err(StoreError::LeaderChanged));
-        let moves = matches!(asked.request, Request::MoveLeader { .. });
-        if asked.removed_leader && matches!(outcome, Err(StoreError::MemberNotFound(_))) {
-            return Some(asked.ticket);
+        let moves = matches!(forwarded.request, Request::MoveLeader { .. });
+        if forwarded.removed_leader && matches!(outcome, Err(StoreError::MemberNotFound(_))) {
+            return Some(forwarded.ticket);
         }
-        asked.removed_leader |= unknown && removes(&asked.request, leader);
-        let again = unknown && (asked.removed_leader || is_idempotent(&asked.request));
+        forwarded.removed_leader |= unknown && removes(&forwarded.request, leader);
+        let again = unknown && (forwarded.removed_leader || is_idempotent(&forwarded.request));
         if (undone && !moves) || again {
-            self.again.push(asked);
+            self.again.push(forwarded);
         } else if index <= applied {
-            reply(asked.ticket, outcome, mail);
+            reply(forwarded.ticket, outcome, mail);
         } else {
-            let Asked { ticket, deadline_ms, .. } = asked;
+            let ForwardedRequest { ticket, deadline_ms, .. } = forwarded;
             self.early_count += 1;
-            self.early.entry(index).or_default().push(Early { ticket, outcome, deadline_ms });
+            self.early.entry(index).or_default().push(UnappliedResponse {
+                ticket,
+                outcome,
+                deadline_ms,
+            });
         }
         None
     }
 
     /// Everything up to `index` is applied here.
-    pub(super) fn applied(&mut self, index: u64, mail: &mut Mail<'_>) {
+    pub(super) fn applied(&mut self, index: u64, mail: &mut Outbox<'_>) {
         while let Some(first) = self.early.first_entry()
             && *first.key() <= index
         {
@@ -145,35 +149,38 @@ impl Forwarding {
     }
 
     /// Retries requests that found no leader and expires overdue ones.
-    pub(super) fn tick(&mut self, now_ms: u64, mail: &mut Mail<'_>) {
+    pub(super) fn tick(&mut self, now_ms: u64, mail: &mut Outbox<'_>) {
         self.waiting.extend(self.again.drain(..));
-        let late = |asked: &Asked| asked.deadline_ms <= now_ms;
-        let mut expired: Vec<Asked> =
-            self.sent.extract_if(|_, asked| late(asked)).map(|(_, asked)| asked).collect();
-        while let Some(asked) = self.waiting.pop_front_if(|asked| late(asked)) {
-            expired.push(asked);
+        let late = |forwarded: &ForwardedRequest| forwarded.deadline_ms <= now_ms;
+        let mut expired: Vec<ForwardedRequest> = self
+            .sent
+            .extract_if(|_, forwarded| late(forwarded))
+            .map(|(_, forwarded)| forwarded)
+            .collect();
+        while let Some(forwarded) = self.waiting.pop_front_if(|forwarded| late(forwarded)) {
+            expired.push(forwarded);
         }
-        for asked in expired {
-            reply(asked.ticket, Err(StoreError::TimedOut), mail);
+        for forwarded in expired {
+            reply(forwarded.ticket, Err(StoreError::TimedOut), mail);
         }
         // The request took effect, so release its response even if it is not applied here yet.
-        let mut told = 0;
+        let mut released = 0;
         for early in self.early.values_mut() {
             for early in early.extract_if(.., |early| early.deadline_ms <= now_ms) {
-                told += 1;
+                released += 1;
                 reply(early.ticket, early.outcome, mail);
             }
         }
-        self.early_count -= told;
+        self.early_count -= released;
     }
 
     /// Fails all requests, because no leader is expected any more.
-    pub(super) fn give_up(&mut self, mail: &mut Mail<'_>) {
-        for asked in self.waiting.drain(..).chain(self.again.drain(..)) {
-            reply(asked.ticket, Err(StoreError::Stopped), mail);
+    pub(super) fn fail_all(&mut self, mail: &mut Outbox<'_>) {
+        for forwarded in self.waiting.drain(..).chain(self.again.drain(..)) {
+            reply(forwarded.ticket, Err(StoreError::Stopped), mail);
         }
-        for asked in self.sent.drain().map(|(_, asked)| asked) {
-            reply(asked.ticket, Err(StoreError::LeaderChanged), mail);
+        for forwarded in self.sent.drain().map(|(_, forwarded)| forwarded) {
+            reply(forwarded.ticket, Err(StoreError::LeaderChanged), mail);
         }
         // These requests took effect, so release their responses even if they are not applied here
         // yet.
@@ -195,15 +202,15 @@ impl Forwarding {
     }
 
     /// Sends the response to a request from another member.
-    pub(super) fn answer_remote(
+    pub(super) fn respond_to_remote(
         &mut self,
         token: Token,
         outcome: Outcome,
         index: u64,
         out: &mut Output,
     ) {
-        let asker = self.remote.remove(&token);
-        let (from, number) = asker.expect("each request gets one response");
+        let requester = self.remote.remove(&token);
+        let (from, number) = requester.expect("each request gets one response");
         out.peer.push((from, PeerMessage::Answer { number, outcome, index }));
     }
 }
@@ -213,31 +220,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_removes_a_leader_that_goes_before_it_answers_is_told_that_it_is_gone() {
+    fn removing_a_leader_that_exits_before_responding_succeeds() {
         let (mut own, mut out) = (VecDeque::new(), Output::default());
         let mut forwarding = Forwarding::default();
         let ticket = Ticket { core: 1, token: 7 };
-        let mut mail = Mail { own: &mut own, out: &mut out };
+        let mut mail = Outbox { own: &mut own, out: &mut out };
         let request = Request::ChangeMember(MemberChange::Remove { id: 2 });
         forwarding.take(ticket, request, 1_000, &mut mail);
         forwarding.send(2, mail.out);
         let lost = (1, Err(StoreError::LeaderChanged), 0);
-        assert!(forwarding.answered(2, lost, 0, &mut mail).is_none());
+        assert!(forwarding.on_response(2, lost, 0, &mut mail).is_none());
         forwarding.tick(100, &mut mail);
         forwarding.send(3, mail.out);
         let gone = (2, Err(StoreError::MemberNotFound(2)), 0);
-        let told = forwarding.answered(3, gone, 0, &mut mail).expect("it is done");
-        assert_eq!((told.core, told.token), (1, 7));
+        let released = forwarding.on_response(3, gone, 0, &mut mail).expect("it is done");
+        assert_eq!((released.core, released.token), (1, 7));
         assert!(out.messages.is_empty(), "{out:?}");
     }
 
     #[test]
-    fn an_answer_to_an_earlier_process_is_none_to_this_one() {
-        let ask = |seed: u64| {
+    fn a_response_to_an_earlier_process_is_ignored() {
+        let forward = |seed: u64| {
             let (mut own, mut out) = (VecDeque::new(), Output::default());
             let mut forwarding = Forwarding::numbered_from(seed);
             let ticket = Ticket { core: 1, token: 7 };
-            let mut mail = Mail { own: &mut own, out: &mut out };
+            let mut mail = Outbox { own: &mut own, out: &mut out };
             forwarding.take(ticket, Request::Leases, 1_000, &mut mail);
             forwarding.send(2, &mut out);
             let [(2, PeerMessage::Request { number, .. })] = out.peer[..] else {
@@ -245,11 +252,12 @@ mod tests {
             };
             (forwarding, number)
         };
-        let ((_, before), (mut forwarding, _)) = (ask(1 << 40), ask(1 << 50));
+        let ((_, before), (mut forwarding, _)) = (forward(1 << 40), forward(1 << 50));
         let (mut own, mut out) = (VecDeque::new(), Output::default());
-        let mut mail = Mail { own: &mut own, out: &mut out };
-        let told = forwarding.answered(2, (before, Err(StoreError::Stopped), 0), 0, &mut mail);
-        assert!(told.is_none());
+        let mut mail = Outbox { own: &mut own, out: &mut out };
+        let released =
+            forwarding.on_response(2, (before, Err(StoreError::Stopped), 0), 0, &mut mail);
+        assert!(released.is_none());
         assert!(out.messages.is_empty(), "{out:?}");
     }
 }

@@ -1,20 +1,20 @@
 //! Handles messages from other cores.
 
 use super::collect::Collecting;
-use super::reads::SLICE_STEPS;
-use super::{Mail, Output, Replica, Ticket};
+use super::merging::SLICE_STEPS;
+use super::{Outbox, Output, Replica, Ticket};
 use crate::error::StoreError;
-use crate::message::{Answer, Message, Slice};
+use crate::message::{Message, Response, Slice};
 
 impl Replica {
     pub(super) fn handle(&mut self, from: usize, message: Message, now_ms: u64, out: &mut Output) {
         match message {
             Message::Evaluate { token, transaction, reign } => {
                 let ticket = Ticket { core: from, token };
-                if reign > self.reign {
+                if reign > self.epoch {
                     self.take_lead(reign);
                 }
-                if reign == self.reign {
+                if reign == self.epoch {
                     self.evaluate(ticket, transaction, out);
                 } else {
                     self.refuse(ticket, StoreError::LeaderChanged, out);
@@ -22,7 +22,7 @@ impl Replica {
             }
             Message::Evaluated { token, outcome, due }
             | Message::Forwarded { token, outcome, due } => {
-                self.settle(token, outcome, due, out);
+                self.respond_when_committed(token, outcome, due, out);
             }
             Message::Replicate { job, records } => self.replicate(job, records, out),
             Message::TakeLead { reign } => self.take_lead(reign),
@@ -60,7 +60,7 @@ impl Replica {
                 self.send(from, Message::SliceTaken { token, slice }, out);
             }
             Message::SliceTaken { token, slice } => {
-                self.answer(token, Ok(Answer::SnapshotSlice(slice)), out);
+                self.respond(token, Ok(Response::SnapshotSlice(slice)), out);
             }
             Message::Gather(gather) => {
                 if self.hold(&gather) {
@@ -94,7 +94,7 @@ impl Replica {
             | Message::Installed { .. }
             | Message::CompactionDone { .. } => {
                 let member = self.member.as_mut().expect("only sent to core 0");
-                let mut mail = Mail { own: &mut self.own, out };
+                let mut mail = Outbox { own: &mut self.own, out };
                 member.receive(from, message, now_ms, &self.shared, &mut mail);
             }
         }

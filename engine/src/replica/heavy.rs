@@ -13,7 +13,7 @@ use crate::request::{KeyRange, Operation, OperationResponse, Transaction, Transa
 use crate::sequencer::Payload;
 
 /// Stands for the revision that is taken later.
-const UNTAKEN: Revision = Revision::MAX / 2;
+const PLACEHOLDER_REVISION: Revision = Revision::MAX / 2;
 
 /// Deletions of more keys than this are installed and logged as a
 /// [`Deletion`](crate::effect::Deletion).
@@ -62,7 +62,7 @@ impl Heavy {
         let Heavy { job, transaction, view, committed } = self;
         let view = view.ready();
         let Evaluation { result, changes, visible_at } =
-            mvcc::evaluate(&view, committed, || UNTAKEN, &transaction);
+            mvcc::evaluate(&view, committed, || PLACEHOLDER_REVISION, &transaction);
         let mut done = HeavyDone { job, result, visible_at, changes, deletion: None };
         let ended = |change: &Change| change.record.is_tombstone() && change.previous.is_some();
         if let Ok(response) = &done.result
@@ -89,15 +89,15 @@ impl HeavyDone {
     }
 
     /// Takes a revision if there is a change, and fills it in.
-    pub(super) fn settle(self, take: impl FnOnce() -> Revision) -> Settled {
+    pub(super) fn assign_revision(self, take: impl FnOnce() -> Revision) -> Settled {
         let HeavyDone { mut result, mut visible_at, mut changes, deletion, .. } = self;
         if !changes.is_empty() || deletion.is_some() {
             visible_at = take();
             for change in &mut changes {
-                settle_record(&mut change.record, visible_at);
+                assign_to_record(&mut change.record, visible_at);
             }
             if let Ok(response) = &mut result {
-                settle_response(response, visible_at, deletion.is_none());
+                assign_to_response(response, visible_at, deletion.is_none());
             }
         }
         Settled { result, visible_at, changes, deletion }
@@ -140,32 +140,32 @@ fn deleted_ranges(
     }
 }
 
-fn settle_record(record: &mut Record, revision: Revision) {
-    if record.mod_revision() != UNTAKEN {
+fn assign_to_record(record: &mut Record, revision: Revision) {
+    if record.mod_revision() != PLACEHOLDER_REVISION {
         return;
     }
     *record = if record.is_tombstone() {
         Record::tombstone(record.key(), revision)
     } else {
         let created = record.create_revision();
-        let created = if created == UNTAKEN { revision } else { created };
+        let created = if created == PLACEHOLDER_REVISION { revision } else { created };
         let (version, lease) = (record.version(), record.lease());
         Record::new(record.key(), record.value(), created, revision, version, lease)
     };
 }
 
 /// `records` says whether there may be new ones among the response's.
-fn settle_response(response: &mut TransactionResponse, revision: Revision, records: bool) {
+fn assign_to_response(response: &mut TransactionResponse, revision: Revision, records: bool) {
     response.revision = revision;
     for response in &mut response.responses {
-        let shown = match response {
+        let returned = match response {
             OperationResponse::Transaction(nested) => {
-                settle_response(nested, revision, records);
+                assign_to_response(nested, revision, records);
                 continue;
             }
             OperationResponse::Range(range) => {
-                if range.revision >= UNTAKEN - 1 {
-                    range.revision = range.revision - UNTAKEN + revision;
+                if range.revision >= PLACEHOLDER_REVISION - 1 {
+                    range.revision = range.revision - PLACEHOLDER_REVISION + revision;
                 }
                 &mut range.records[..]
             }
@@ -173,7 +173,7 @@ fn settle_response(response: &mut TransactionResponse, revision: Revision, recor
             OperationResponse::DeleteRange { previous, .. } => &mut previous[..],
         };
         if records {
-            shown.iter_mut().for_each(|record| settle_record(record, revision));
+            returned.iter_mut().for_each(|record| assign_to_record(record, revision));
         }
     }
 }

@@ -38,15 +38,15 @@ impl Single {
     }
 
     /// Sends a request and runs it as far as possible without log lookups.
-    fn ask(&mut self, request: Request) -> (Vec<Outcome>, Vec<(u64, Vec<Lookup>)>) {
+    fn request(&mut self, request: Request) -> (Vec<Outcome>, Vec<(u64, Vec<Lookup>)>) {
         let mut out = Output::default();
         self.replica.request(self.next_token, request, 0, &mut out);
         self.next_token += 1;
-        self.go_on(&mut out);
+        self.run_until_idle(&mut out);
         (outcomes(out.answers), out.lookups)
     }
 
-    fn go_on(&mut self, out: &mut Output) {
+    fn run_until_idle(&mut self, out: &mut Output) {
         for _ in 0..20 {
             self.replica.pump(1, out);
             if let Some(append) = out.writes.pop() {
@@ -57,10 +57,14 @@ impl Single {
         while self.replica.compact_slice(0, out) {}
     }
 
-    fn answer(&mut self, id: u64, found: Result<Vec<Option<Record>>, StoreError>) -> Vec<Outcome> {
+    fn complete_lookup(
+        &mut self,
+        id: u64,
+        found: Result<Vec<Option<Record>>, StoreError>,
+    ) -> Vec<Outcome> {
         let mut out = Output::default();
         self.replica.history_found(id, found, 0, &mut out);
-        self.go_on(&mut out);
+        self.run_until_idle(&mut out);
         outcomes(out.answers)
     }
 
@@ -68,15 +72,15 @@ impl Single {
     fn with_history() -> Single {
         let mut single = Single::new();
         for round in 0..8 {
-            let (answers, _) = single.ask(Request::Transact(Transaction::of(put(round))));
-            assert!(matches!(answers[..], [Ok(Answer::Transact(_))]), "{answers:?}");
+            let (responses, _) = single.request(Request::Transact(Transaction::of(put(round))));
+            assert!(matches!(responses[..], [Ok(Response::Transact(_))]), "{responses:?}");
         }
         single
     }
 }
 
-fn outcomes(answers: Vec<(Token, Outcome)>) -> Vec<Outcome> {
-    answers.into_iter().map(|(_, outcome)| outcome).collect()
+fn outcomes(responses: Vec<(Token, Outcome)>) -> Vec<Outcome> {
+    responses.into_iter().map(|(_, outcome)| outcome).collect()
 }
 
 fn put(round: u8) -> Operation {
@@ -106,28 +110,28 @@ fn one_lookup(lookups: Vec<(u64, Vec<Lookup>)>, revision: Revision) -> u64 {
 }
 
 #[test]
-fn an_older_version_is_looked_up_and_answered() {
+fn an_older_version_is_read_from_the_log() {
     let mut single = Single::with_history();
     let found = Record::new(b"k", b"found", 2, 4, 3, 0);
-    let (answers, lookups) = single.ask(Request::Range(range_at(4)));
-    assert!(answers.is_empty());
-    let answers = single.answer(one_lookup(lookups, 4), Ok(vec![Some(found.clone())]));
-    let [Ok(Answer::Range(response))] = &answers[..] else { panic!("{answers:?}") };
+    let (responses, lookups) = single.request(Request::Range(range_at(4)));
+    assert!(responses.is_empty());
+    let responses = single.complete_lookup(one_lookup(lookups, 4), Ok(vec![Some(found.clone())]));
+    let [Ok(Response::Range(response))] = &responses[..] else { panic!("{responses:?}") };
     assert_eq!((&response.records[..], response.count), (&[found.clone()][..], 1));
     assert_eq!(response.revision, 9);
 
     // It was created at 2, so it lived at 4 whatever it was.
     let count = RangeRequest { count_only: true, ..range_at(4) };
-    let (answers, lookups) = single.ask(Request::Range(count));
-    assert!(matches!(&answers[..], [Ok(Answer::Range(response))] if response.count == 1));
+    let (responses, lookups) = single.request(Request::Range(count));
+    assert!(matches!(&responses[..], [Ok(Response::Range(response))] if response.count == 1));
     assert!(lookups.is_empty());
 
     // In a transaction, whose own change comes afterwards.
-    let (answers, lookups) =
-        single.ask(reading(vec![put(99), Operation::Range(range_at(4))], Vec::new()));
-    assert!(answers.is_empty());
-    let answers = single.answer(one_lookup(lookups, 4), Ok(vec![Some(found.clone())]));
-    let [Ok(Answer::Transact(response))] = &answers[..] else { panic!("{answers:?}") };
+    let (responses, lookups) =
+        single.request(reading(vec![put(99), Operation::Range(range_at(4))], Vec::new()));
+    assert!(responses.is_empty());
+    let responses = single.complete_lookup(one_lookup(lookups, 4), Ok(vec![Some(found.clone())]));
+    let [Ok(Response::Transact(response))] = &responses[..] else { panic!("{responses:?}") };
     assert_eq!(response.revision, 10);
     let OperationResponse::Range(range) = &response.responses[1] else { panic!("a range") };
     assert_eq!((&range.records[..], range.revision), (&[found][..], 10));
@@ -139,47 +143,47 @@ fn a_version_that_cannot_be_read_is_an_error_where_it_matters() {
     let mut single = Single::with_history();
     let unreadable = StoreError::HistoryUnreadable("0001.log at byte 4096".to_owned());
     let error = || Err(unreadable.clone());
-    let (_, lookups) = single.ask(Request::Range(range_at(4)));
-    let answers = single.answer(one_lookup(lookups, 4), error());
-    assert!(matches!(&answers[..], [Err(told)] if *told == unreadable), "{answers:?}");
+    let (_, lookups) = single.request(Request::Range(range_at(4)));
+    let responses = single.complete_lookup(one_lookup(lookups, 4), error());
+    assert!(matches!(&responses[..], [Err(actual)] if *actual == unreadable), "{responses:?}");
 
     let old = || vec![Operation::Range(range_at(4))];
-    let (_, lookups) = single.ask(reading(old(), Vec::new()));
-    let answers = single.answer(one_lookup(lookups, 4), error());
-    assert!(matches!(&answers[..], [Err(told)] if *told == unreadable), "{answers:?}");
+    let (_, lookups) = single.request(reading(old(), Vec::new()));
+    let responses = single.complete_lookup(one_lookup(lookups, 4), error());
+    assert!(matches!(&responses[..], [Err(actual)] if *actual == unreadable), "{responses:?}");
     // Nobody needs it in the branch that is not taken.
-    let (_, lookups) = single.ask(reading(vec![put(1)], old()));
-    let answers = single.answer(one_lookup(lookups, 4), error());
-    assert!(matches!(&answers[..], [Ok(Answer::Transact(_))]), "{answers:?}");
+    let (_, lookups) = single.request(reading(vec![put(1)], old()));
+    let responses = single.complete_lookup(one_lookup(lookups, 4), error());
+    assert!(matches!(&responses[..], [Ok(Response::Transact(_))]), "{responses:?}");
     assert!(single.replica.is_quiet());
 }
 
 #[test]
 fn a_compaction_overtakes_what_is_looked_up() {
     let mut single = Single::with_history();
-    let (_, range) = single.ask(Request::Range(range_at(4)));
+    let (_, range) = single.request(Request::Range(range_at(4)));
     let (_, transaction) =
-        single.ask(reading(vec![Operation::Range(range_at(4)), put(1)], Vec::new()));
-    let (answers, _) = single.ask(Request::Compact { revision: 7, physical: true });
-    assert!(matches!(answers[..], [Ok(Answer::Revision(9))]), "{answers:?}");
+        single.request(reading(vec![Operation::Range(range_at(4)), put(1)], Vec::new()));
+    let (responses, _) = single.request(Request::Compact { revision: 7, physical: true });
+    assert!(matches!(responses[..], [Ok(Response::Revision(9))]), "{responses:?}");
     // The log may have lost it by now: whatever it says, the revision is compacted.
     let compacted = StoreError::Compacted { requested: 4, compacted: 7 };
     for lookups in [range, transaction] {
-        let answers = single.answer(one_lookup(lookups, 4), Ok(vec![None]));
-        assert!(matches!(&answers[..], [Err(told)] if *told == compacted), "{answers:?}");
+        let responses = single.complete_lookup(one_lookup(lookups, 4), Ok(vec![None]));
+        assert!(matches!(&responses[..], [Err(actual)] if *actual == compacted), "{responses:?}");
     }
     assert_eq!(single.replica.shared.committed_revision(), 9, "nothing was put");
 }
 
 #[test]
-fn what_nobody_waits_for_is_forgotten() {
+fn abandoned_reads_are_dropped() {
     let mut single = Single::with_history();
-    let (_, range) = single.ask(Request::Range(range_at(4)));
-    let (_, transaction) = single.ask(reading(vec![Operation::Range(range_at(4))], Vec::new()));
+    let (_, range) = single.request(Request::Range(range_at(4)));
+    let (_, transaction) = single.request(reading(vec![Operation::Range(range_at(4))], Vec::new()));
     single.replica.forget(single.next_token - 1);
     single.replica.forget(single.next_token - 2);
     assert!(single.replica.is_quiet());
     for lookups in [range, transaction] {
-        assert!(single.answer(one_lookup(lookups, 4), Ok(vec![None])).is_empty());
+        assert!(single.complete_lookup(one_lookup(lookups, 4), Ok(vec![None])).is_empty());
     }
 }

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use mainstay_raft::Damage;
 
-use super::{Mail, Member, Output, Replica};
+use super::{Member, Outbox, Output, Replica};
 use crate::error::StoreError;
 use crate::log::replay::Reached;
 use crate::message::{Message, Replacement};
@@ -22,12 +22,12 @@ impl Replica {
         &mut self,
         now_ms: u64,
         out: &mut Output,
-        tell: impl FnOnce(&mut mainstay_raft::Node),
+        action: impl FnOnce(&mut mainstay_raft::Node),
     ) {
         let member = self.member.as_mut().expect("only core 0 has raft");
         if member.is_clustered() {
-            tell(member.sequencer.node_mut());
-            member.cluster.stirred = true;
+            action(member.sequencer.node_mut());
+            member.cluster.raft_pending = true;
         }
         self.resume(now_ms, out);
     }
@@ -87,7 +87,7 @@ impl Replica {
         self.shared.document_changed();
         for (core, shard) in shards.into_iter().enumerate() {
             let replacement = Box::new(Replacement { shard, reached });
-            Mail { own: &mut self.own, out }.send(core, Message::Replace(replacement));
+            Outbox { own: &mut self.own, out }.send(core, Message::Replace(replacement));
         }
         self.resume(now_ms, out);
     }
@@ -95,7 +95,7 @@ impl Replica {
     /// Replaces this core's shard with its share of the snapshot.
     pub(super) fn replace(&mut self, replacement: Replacement, out: &mut Output) {
         let Replacement { shard, reached } = replacement;
-        assert!(!self.leads() && self.hidden.is_empty(), "a leader has everything");
+        assert!(!self.leads() && self.pending_responses.is_empty(), "a leader has everything");
         self.shard = shard;
         self.shard.compact_to(reached.revision);
         self.applied_index = reached.index;
@@ -123,8 +123,8 @@ impl Member {
         self.leases = rest.leases;
         self.leases.restart(now_ms, 0);
         self.documents = rest.documents;
-        self.compact_asked = self.compact_asked.max(reached.revision);
+        self.compact_requested = self.compact_requested.max(reached.revision);
         self.cluster.members_changed = true;
-        self.cluster.stirred = true;
+        self.cluster.raft_pending = true;
     }
 }

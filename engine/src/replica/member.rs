@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use bytes::Bytes;
 
-use super::clustering::{Cluster, Phase};
 use super::committing::Pending;
 use super::coordinator::{Coordinator, Work};
 use super::forwarding::Forwarding;
-use super::{Mail, Output, Ticket};
+use super::raft_driver::{ClusterState, Phase};
+use super::{Outbox, Output, Ticket};
 use crate::durability::{self, CEILING, Classes, read_ceiling};
 use crate::lease::LeaseTable;
 use crate::record::Revision;
@@ -40,7 +40,7 @@ pub struct Member {
     /// Revocations that the current job still has to see committed.
     pub(super) revoking: usize,
     /// The newest requested compaction revision, committed or not.
-    pub(super) compact_asked: Revision,
+    pub(super) compact_requested: Revision,
     /// By revision: the cores that have finished the compaction, and its waiters.
     pub(super) compaction: BTreeMap<Revision, Compaction>,
     pub(super) cores: usize,
@@ -51,9 +51,9 @@ pub struct Member {
     /// Slices of leases that this tick has left to look at for checkpoints.
     pub(super) checkpoint_slices: usize,
     /// Relaxed batches at the last tick, and ticks since there was one.
-    pub(super) relaxed_batches_seen: u64,
+    pub(super) relaxed_batches_at_tick: u64,
     pub(super) relaxed_quiet_ticks: u32,
-    pub(super) cluster: Cluster,
+    pub(super) cluster: ClusterState,
 }
 
 #[derive(Debug, Default)]
@@ -70,8 +70,8 @@ impl Member {
         documents: BTreeMap<Bytes, Bytes>,
         compacted: Revision,
     ) -> Member {
-        let phase = if sequencer.is_clustered() { Phase::Following } else { Phase::Lone };
-        let cluster = Cluster::new(phase, sequencer.node().commit());
+        let phase = if sequencer.is_clustered() { Phase::Following } else { Phase::SingleNode };
+        let cluster = ClusterState::new(phase, sequencer.node().commit());
         Member {
             cluster,
             sequencer,
@@ -82,13 +82,13 @@ impl Member {
             pending: HashMap::new(),
             next_pending: 1,
             revoking: 0,
-            compact_asked: compacted,
+            compact_requested: compacted,
             compaction: BTreeMap::new(),
             cores,
             pending_bytes: 0,
             expiring: false,
             checkpoint_slices: 0,
-            relaxed_batches_seen: 0,
+            relaxed_batches_at_tick: 0,
             relaxed_quiet_ticks: 0,
         }
     }
@@ -133,10 +133,10 @@ impl Member {
 
     /// Whether no request is pending on this member.
     pub(super) fn is_quiet(&self) -> bool {
-        let Cluster { applying, reading, forwarding, phase, .. } = &self.cluster;
+        let ClusterState { applying, reading, forwarding, phase, .. } = &self.cluster;
         let others = applying.is_empty() && reading.is_empty() && forwarding.is_empty();
         let ordered = match phase {
-            Phase::Lone | Phase::Leading { .. } => self.sequencer.in_flight() == 0,
+            Phase::SingleNode | Phase::Leading { .. } => self.sequencer.in_flight() == 0,
             Phase::SteppingDown { .. } => false,
             // Uncommitted entries are left to the next leader, which may take long to appear.
             Phase::Following => true,
@@ -184,7 +184,7 @@ impl Member {
         let ceiling = self.documents.get(CEILING).and_then(|content| read_ceiling(content));
         let Some(skip) = durability::skip(reached, ceiling.unwrap_or(0)) else { return reached };
         self.sequencer.skip_to(skip);
-        self.compact_asked = self.compact_asked.max(skip);
+        self.compact_requested = self.compact_requested.max(skip);
         skip
     }
 
@@ -195,8 +195,8 @@ impl Member {
 
     fn tick_ceiling(&mut self) {
         let batches = self.sequencer.relaxed_batches();
-        let quiet = batches == self.relaxed_batches_seen && self.sequencer.in_flight() == 0;
-        self.relaxed_batches_seen = batches;
+        let quiet = batches == self.relaxed_batches_at_tick && self.sequencer.in_flight() == 0;
+        self.relaxed_batches_at_tick = batches;
         self.relaxed_quiet_ticks = if quiet { self.relaxed_quiet_ticks + 1 } else { 0 };
         if self.relaxed_quiet_ticks >= 2 && self.sequencer.has_open_ceiling() {
             self.sequencer.close_ceiling();
@@ -205,14 +205,19 @@ impl Member {
 
     /// Time has passed: there may be something for [`work_slice`](Self::work_slice).
     pub(super) fn tick(&mut self, out: &mut Output) {
-        self.note_commit(out);
+        self.persist_commit_index(out);
         self.expiring = true;
         self.checkpoint_slices = CHECKPOINT_SLICES;
         self.tick_ceiling();
     }
 
     /// Checks some leases for expiry and checkpoints. Returns whether there are more to check.
-    pub(super) fn work_slice(&mut self, now_ms: u64, shared: &Shared, mail: &mut Mail<'_>) -> bool {
+    pub(super) fn work_slice(
+        &mut self,
+        now_ms: u64,
+        shared: &Shared,
+        mail: &mut Outbox<'_>,
+    ) -> bool {
         if !self.leads() {
             return false;
         }

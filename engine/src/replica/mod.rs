@@ -4,32 +4,32 @@
 //! as method calls; all external actions go out in [`Output`]. Core 0 also holds the [`member`]:
 //! ordering, leases and cross-shard coordination.
 
-mod answers;
 mod applying;
 #[cfg(test)]
 mod cluster_tests;
-mod clustering;
 mod collect;
 mod committing;
-mod confirming;
 mod coordinator;
-mod deciding;
+mod dispatch;
 mod forwarding;
 mod handling;
 mod heavy;
 #[cfg(test)]
 mod history_tests;
 mod installing;
+mod leadership;
 mod member;
+mod member_leadership;
+mod membership;
+mod merging;
 mod output;
 mod owner;
 mod past;
-mod reading;
-mod reading_index;
-mod reads;
-mod reconfiguring;
-mod reign;
-mod reigning;
+mod raft_driver;
+mod read_barrier;
+mod read_index;
+mod read_path;
+mod responses;
 mod snapshot;
 #[cfg(test)]
 mod stalled_tests;
@@ -43,25 +43,25 @@ mod work;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
-use answers::Hidden;
-pub use clustering::Rules;
 use collect::Collecting;
-use confirming::{Awaiting, Confirming};
-use deciding::reply;
+use dispatch::reply;
 pub use heavy::{Heavy, HeavyDone};
 pub use installing::Installed;
 pub use member::Member;
-use output::Mail;
+use merging::{Gathering, Sum};
+use output::Outbox;
 pub use output::{Output, Ticket};
 use owner::Owner;
 use past::PastReads;
-use reading::Looking;
-use reads::{Gathering, Sum};
+pub use raft_driver::Rules;
+use read_barrier::{BarrierWaiter, ReadBarrier};
+use read_path::PendingLookup;
+use responses::PendingResponse;
 use usage::UsageByPrefix;
 
 use crate::effect::{Control, Deleted, Item, SharedBatch};
 use crate::error::StoreError;
-use crate::message::{Answer, Gather, Message, Reign, Request, Token};
+use crate::message::{Gather, LeadershipEpoch, Message, Request, Response, Token};
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{Transaction, WatchRequest};
 use crate::sequencer::Committed;
@@ -84,7 +84,7 @@ pub struct Replica {
     /// Messages of this core to itself.
     own: VecDeque<Message>,
     /// Responses that depend on uncommitted revisions, sorted by that revision.
-    hidden: VecDeque<Hidden>,
+    pending_responses: VecDeque<PendingResponse>,
     /// Transactions whose lease this shard does not know, retried once the index that was committed
     /// at their arrival is applied.
     unknown_lease: VecDeque<(u64, Ticket, Transaction)>,
@@ -104,17 +104,17 @@ pub struct Replica {
     reads: HashMap<u64, Gathering>,
     next_read: u64,
     /// Read slices that wait for log lookups.
-    looking_up: HashMap<u64, Looking>,
+    looking_up: HashMap<u64, PendingLookup>,
     /// The number of keys in those lookups.
     looked_for: usize,
     next_lookup: u64,
     /// Transactions that wait for ranges at older revisions.
     past: HashMap<Token, PastReads>,
     /// Reads and responses that wait for a read index.
-    confirming: Confirming,
-    reign: Reign,
+    confirming: ReadBarrier,
+    epoch: LeadershipEpoch,
     /// The epoch being entered, while the rollback waits for a committed bulk deletion to complete.
-    stepping_down: Option<Reign>,
+    stepping_down: Option<LeadershipEpoch>,
     interested: bool,
     /// Set since the last call of [`take_interest_rose`](Replica::take_interest_rose).
     interest_rose: bool,
@@ -136,7 +136,7 @@ impl Replica {
         if let Some(member) = &member {
             member.introduce(&shared);
         }
-        let reign = Reign::from(!shared.is_clustered());
+        let epoch = LeadershipEpoch::from(!shared.is_clustered());
         Replica {
             core,
             cores,
@@ -145,7 +145,7 @@ impl Replica {
             hub,
             member,
             own: VecDeque::new(),
-            hidden: VecDeque::new(),
+            pending_responses: VecDeque::new(),
             unknown_lease: VecDeque::new(),
             ending_leases: HashMap::new(),
             ending_freezes: HashMap::new(),
@@ -160,9 +160,9 @@ impl Replica {
             looked_for: 0,
             next_lookup: 1,
             past: HashMap::new(),
-            confirming: Confirming::default(),
+            confirming: ReadBarrier::default(),
             // A single node is always leader.
-            reign,
+            epoch,
             stepping_down: None,
             interested: false,
             interest_rose: false,
@@ -187,13 +187,13 @@ impl Replica {
         committed: Revision,
     ) -> Result<WatcherId, StoreError> {
         let watcher = self.hub.subscribe(request, committed)?;
-        self.show_interest();
+        self.update_interest();
         Ok(watcher)
     }
 
     pub fn unsubscribe(&mut self, watcher: WatcherId) {
         self.hub.unsubscribe(watcher);
-        self.show_interest();
+        self.update_interest();
     }
 
     pub fn shard(&self) -> &Shard {
@@ -214,7 +214,7 @@ impl Replica {
         match request {
             Request::Range(request) if !request.serializable && self.shared.is_clustered() => {
                 let request = Box::new(request);
-                self.await_confirmation(Awaiting::Range { token, request }, out);
+                self.await_confirmation(BarrierWaiter::Range { token, request }, out);
             }
             Request::Range(request) => self.range((token, 1), request, false, out),
             Request::HashKv { revision } => {
@@ -231,11 +231,11 @@ impl Replica {
                 self.send(shard, Message::TakeSlice { token, part }, out);
             }
             Request::Confirm if !self.shared.is_clustered() => {
-                self.answer(token, Ok(Answer::Done), out);
+                self.respond(token, Ok(Response::Done), out);
             }
-            Request::Confirm => self.await_confirmation(Awaiting::Nothing { token }, out),
+            Request::Confirm => self.await_confirmation(BarrierWaiter::Nothing { token }, out),
             Request::Members { linearizable: true } if self.shared.is_clustered() => {
-                self.await_confirmation(Awaiting::Members { token }, out);
+                self.await_confirmation(BarrierWaiter::Members { token }, out);
             }
             request => {
                 let message = Message::Forward { token, request };
@@ -269,7 +269,7 @@ impl Replica {
         if let Some(member) = &self.member {
             out.pump |= member.has_work();
         }
-        self.show_interest();
+        self.update_interest();
     }
 
     /// Whether this core has started to wait for commits. Earlier commits are in its rings without
@@ -288,11 +288,11 @@ impl Replica {
     pub fn is_quiet(&self) -> bool {
         let decided = self.member.as_ref().is_none_or(Member::is_quiet);
         let working = self.shard.is_ending() || !self.collecting.is_empty();
-        let asked = !self.hidden.is_empty()
+        let has_requests = !self.pending_responses.is_empty()
             || !self.reads.is_empty()
             || !self.past.is_empty()
             || !self.confirming.is_empty();
-        decided && self.own.is_empty() && !asked && !working
+        decided && self.own.is_empty() && !has_requests && !working
     }
 
     /// Puts what waits into batches, as far as the log may have writes in flight.
@@ -331,9 +331,9 @@ impl Replica {
             out.commits.push(Arc::clone(&batch));
             self.committed(&batch, out);
             let member = self.member.as_mut().expect("checked");
-            member.follow(&batch, &self.shared, now_ms);
+            member.apply_controls(&batch, &self.shared, now_ms);
             for ticket in committed.tickets {
-                let mut mail = Mail { own: &mut self.own, out };
+                let mut mail = Outbox { own: &mut self.own, out };
                 member.ticket_committed(ticket, &self.shared, &mut mail);
             }
         }
@@ -375,8 +375,8 @@ impl Replica {
                 self.evaluate(Ticket { core, token }, transaction, out);
             }
             Owner::One(core) if core != self.core => {
-                let reign = self.reign;
-                self.send(core, Message::Evaluate { token, transaction, reign }, out);
+                let epoch = self.epoch;
+                self.send(core, Message::Evaluate { token, transaction, reign: epoch }, out);
             }
             _ => {
                 let request = Request::Transact(transaction);
@@ -390,9 +390,10 @@ impl Replica {
         self.shard.mvcc().check_revision(revision, self.shared.committed_revision())
     }
 
-    fn show_interest(&mut self) {
-        let interested =
-            !self.hidden.is_empty() || !self.unknown_lease.is_empty() || !self.hub.is_empty();
+    fn update_interest(&mut self) {
+        let interested = !self.pending_responses.is_empty()
+            || !self.unknown_lease.is_empty()
+            || !self.hub.is_empty();
         if interested != self.interested {
             self.interested = interested;
             self.interest_rose |= interested;
@@ -419,7 +420,7 @@ impl Replica {
         let all = self.shard.evict(self.hub.ring_begins_after(), EVICTIONS_MIN + 2 * changes);
         // The deletion of very many keys leaves the ring in one piece.
         out.work |= !all;
-        self.reveal(out);
+        self.release_committed(out);
         while let Some((index, ..)) = self.unknown_lease.front()
             && *index <= self.applied_index
         {

@@ -60,12 +60,12 @@ pub struct Output {
 
 /// Collects core 0's outgoing messages. Those to core 0 itself are queued until the current step
 /// ends.
-pub(super) struct Mail<'a> {
+pub(super) struct Outbox<'a> {
     pub(super) own: &'a mut VecDeque<Message>,
     pub(super) out: &'a mut Output,
 }
 
-impl Mail<'_> {
+impl Outbox<'_> {
     pub(super) fn send(&mut self, to: usize, message: Message) {
         if to == 0 {
             self.own.push_back(message);

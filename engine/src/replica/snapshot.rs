@@ -49,7 +49,7 @@ impl Replica {
 impl Member {
     fn leases_behind(&self, after: Option<i64>, max: usize) -> Vec<LeaseRow> {
         let row = |(id, ttl, remaining)| LeaseRow { id, ttl, remaining };
-        self.leases.entries_behind(after).take(max).map(row).collect()
+        self.leases.entries_after(after).take(max).map(row).collect()
     }
 
     fn documents_behind(&self, after: Option<Bytes>, max_bytes: usize) -> Vec<Document> {

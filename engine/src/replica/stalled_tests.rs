@@ -39,7 +39,7 @@ impl Stalled {
     }
 
     /// Sends a request and runs it as far as possible.
-    fn ask(&mut self, request: Request) {
+    fn request(&mut self, request: Request) {
         let mut out = Output::default();
         self.replica.request(self.next_token, request, 0, &mut out);
         self.next_token += 1;
@@ -52,7 +52,7 @@ impl Stalled {
     }
 
     /// Completes all pending writes.
-    fn go_on(&mut self, now_ms: u64) {
+    fn complete_writes(&mut self, now_ms: u64) {
         let mut out = Output::default();
         for _ in 0..4 {
             self.replica.pump(4, &mut out);
@@ -102,7 +102,7 @@ fn put(key: &str, lease: i64, bytes: usize) -> Operation {
 
 #[test]
 fn what_waits_for_the_disk_is_bounded() {
-    const ASKED: usize = 150_000;
+    const REQUESTS: usize = 150_000;
     type Make = fn(usize) -> Request;
     let cases: [(&str, Make, usize); 6] = [
         (
@@ -144,19 +144,19 @@ fn what_waits_for_the_disk_is_bounded() {
                 };
                 Request::Transact(Transaction::of(operation))
             },
-            limits::HIDDEN_ANSWERS,
+            limits::PENDING_RESPONSES,
         ),
         ("the newest of a key", |_| Request::Compact { revision: 1, physical: false }, 1),
     ];
     for (name, make, most) in cases {
         let mut store = Stalled::new();
-        for number in 0..ASKED {
-            store.ask(make(number));
+        for number in 0..REQUESTS {
+            store.request(make(number));
         }
         assert!(store.waiting() <= most, "{name}: {} wait", store.waiting());
         assert!(store.waiting() > 0, "{name}: the disk does stand still");
         if most > 1 {
-            assert_eq!(store.waiting() + store.refused(), ASKED, "{name}");
+            assert_eq!(store.waiting() + store.refused(), REQUESTS, "{name}");
         }
         assert!(store.member().sequencer().in_flight() <= 4, "{name}");
     }
@@ -166,10 +166,10 @@ fn what_waits_for_the_disk_is_bounded() {
 fn leases_that_run_out_wait_for_the_disk_in_the_heap() {
     let mut store = Stalled::new();
     for id in 1..=3000 {
-        store.ask(Request::LeaseGrant { id, ttl: 2, random: 1 });
+        store.request(Request::LeaseGrant { id, ttl: 2, random: 1 });
     }
     // They are granted, and then the disk stands still.
-    store.go_on(0);
+    store.complete_writes(0);
     assert_eq!(store.answers.len(), 3000);
     for seconds in 3..1000 {
         store.pass_time(seconds * 1000);
@@ -179,7 +179,7 @@ fn leases_that_run_out_wait_for_the_disk_in_the_heap() {
     // The disk goes on: all of them end, one bunch after the other.
     for seconds in 1000..1100 {
         store.pass_time(seconds * 1000);
-        store.go_on(seconds * 1000);
+        store.complete_writes(seconds * 1000);
     }
     assert_eq!(store.member().lease_count(), 0);
 }
@@ -192,26 +192,26 @@ fn over_the_quota_only_what_frees_is_let_through() {
         || Operation::DeleteRange(DeleteRange { range: KeyRange::prefix(b""), previous: false });
     for round in 0..3 {
         for number in 0..10 {
-            store.ask(Request::Transact(Transaction::of(put(&format!("{number}"), 0, 300))));
+            store.request(Request::Transact(Transaction::of(put(&format!("{number}"), 0, 300))));
         }
         // Three puts leave 903 bytes: the fourth is let in, as it was below before it.
         let refused = |outcome: &&Outcome| matches!(outcome, Err(StoreError::NoSpace));
         assert_eq!(store.answers.iter().filter(refused).count(), 6 * (round + 1));
         assert!(store.replica.shared().no_space());
-        store.ask(Request::LeaseGrant { id: 7, ttl: 60, random: 1 });
+        store.request(Request::LeaseGrant { id: 7, ttl: 60, random: 1 });
         assert!(matches!(store.answers.pop(), Some(Err(StoreError::NoSpace))));
         let (name, content) = ("alarm".into(), Bytes::new());
-        store.ask(Request::PutDocument { name, content, expected: None });
+        store.request(Request::PutDocument { name, content, expected: None });
         let mixed = vec![everything(), put("a", 0, 1)];
         let mixed = Transaction { success: mixed, ..Transaction::default() };
-        store.ask(Request::Transact(mixed));
+        store.request(Request::Transact(mixed));
         assert!(matches!(store.answers.pop(), Some(Err(StoreError::NoSpace))), "it may add");
-        store.ask(Request::Transact(Transaction::of(everything())));
+        store.request(Request::Transact(Transaction::of(everything())));
         assert!(!store.replica.shared().no_space(), "room again");
     }
     store.replica.shared().set_quota_bytes(0);
     for number in 0..10 {
-        store.ask(Request::Transact(Transaction::of(put(&format!("{number}"), 0, 300))));
+        store.request(Request::Transact(Transaction::of(put(&format!("{number}"), 0, 300))));
     }
     assert!(!store.replica.shared().no_space(), "no quota, no limit");
 }

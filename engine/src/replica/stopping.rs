@@ -1,31 +1,31 @@
 //! Graceful shutdown: transfers leadership, and fails requests that wait for members that are gone.
 
-use super::{Mail, Member, Output, Replica};
+use super::{Member, Outbox, Output, Replica};
 
 /// Ticks without a reachable quorum after which a stopping member fails its pending requests.
-const LONELY_TICKS: u32 = 3;
+const ISOLATED_TICKS: u32 = 3;
 
 #[derive(Debug, Default)]
 pub(super) struct Stopping {
     has_begun: bool,
-    lonely_ticks: u32,
+    isolated_ticks: u32,
 }
 
 impl Member {
     /// Transfers leadership to the most up-to-date active voter, if there is one.
     fn hand_over(&mut self) {
-        let lately = self.cluster.heard.lately(self.cluster.rules.election_ms);
+        let lately = self.cluster.peer_activity.active_within(self.cluster.rules.election_ms);
         let node = self.sequencer.node_mut();
         let peers = node.peers().into_iter().filter(|(id, _)| lately.contains(id));
         let voters = peers.filter(|(id, _)| node.membership().is_voter(*id));
         if let Some((id, _)) = voters.max_by_key(|(_, peer)| peer.matched) {
-            self.cluster.stirred |= node.transfer_leader(id).is_ok();
+            self.cluster.raft_pending |= node.transfer_leader(id).is_ok();
         }
     }
 
     /// Whether a majority (on the leader) or the leader (on others) was recently active.
-    fn has_company(&self) -> bool {
-        let lately = self.cluster.heard.lately(self.cluster.rules.election_ms);
+    fn can_reach_quorum(&self) -> bool {
+        let lately = self.cluster.peer_activity.active_within(self.cluster.rules.election_ms);
         let node = self.sequencer.node();
         match node.leader() == node.id() {
             true => node.is_quorum(|id| id == node.id() || lately.contains(&id)),
@@ -34,17 +34,18 @@ impl Member {
     }
 
     /// During shutdown, fails requests that need other members as soon as those are unreachable.
-    pub(super) fn tick_stopping(&mut self, mail: &mut Mail<'_>) {
+    pub(super) fn tick_stopping(&mut self, mail: &mut Outbox<'_>) {
         if !self.cluster.stopping.has_begun {
             return;
         }
-        let lonely = !self.has_company();
+        let isolated = !self.can_reach_quorum();
         let stopping = &mut self.cluster.stopping;
-        stopping.lonely_ticks = if lonely { stopping.lonely_ticks.saturating_add(1) } else { 0 };
-        if stopping.lonely_ticks >= LONELY_TICKS {
+        stopping.isolated_ticks =
+            if isolated { stopping.isolated_ticks.saturating_add(1) } else { 0 };
+        if stopping.isolated_ticks >= ISOLATED_TICKS {
             self.sequencer.node_mut().give_up_leading();
-            self.cluster.forwarding.give_up(mail);
-            self.cluster.reading.give_up(mail);
+            self.cluster.forwarding.fail_all(mail);
+            self.cluster.reading.fail_all(mail);
         }
     }
 }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 use bytes::Bytes;
 use mainstay_raft::{Config, HardState, Node};
 
-use super::reads::SLICE_STEPS;
+use super::merging::SLICE_STEPS;
 use super::state_hash::StateHash;
 use super::*;
 use crate::durability::Classes;
@@ -136,12 +136,12 @@ pub(super) struct World {
     /// Evaluations that another thread has not done yet.
     heavy: VecDeque<Heavy>,
     history: History,
-    asked: HashMap<(usize, Token), (Request, Revision)>,
+    pending_requests: HashMap<(usize, Token), (Request, Revision)>,
     next_token: Token,
     /// Pending log lookups, by core and number.
     lookups: Vec<(usize, u64, Vec<Lookup>)>,
     looked_up: usize,
-    answered: usize,
+    responded: usize,
     transactions_checked: usize,
     now_ms: u64,
 }
@@ -180,11 +180,11 @@ impl World {
             appended: VecDeque::new(),
             heavy: VecDeque::new(),
             history: History::default(),
-            asked: HashMap::new(),
+            pending_requests: HashMap::new(),
             next_token: 1,
             lookups: Vec::new(),
             looked_up: 0,
-            answered: 0,
+            responded: 0,
             transactions_checked: 0,
             now_ms: 0,
         }
@@ -298,14 +298,14 @@ impl World {
         }
     }
 
-    fn ask(&mut self) {
+    fn send_random_request(&mut self) {
         let core = self.random.below(self.replicas.len());
         let request = self.request();
         let token = self.next_token;
         self.next_token += 1;
         let committed = self.shared.committed_revision();
         self.history.check_at_hand(&self.replicas[core], &request, committed);
-        self.asked.insert((core, token), (request.clone(), committed));
+        self.pending_requests.insert((core, token), (request.clone(), committed));
         self.drive(core, |replica, now_ms, out| replica.request(token, request, now_ms, out));
     }
 
@@ -384,11 +384,11 @@ impl World {
     /// Checks a response against the history.
     fn check(&mut self, core: usize, token: Token, outcome: Outcome) {
         let (request, committed_before) =
-            self.asked.remove(&(core, token)).expect("each request is answered once");
-        self.answered += 1;
+            self.pending_requests.remove(&(core, token)).expect("each request is answered once");
+        self.responded += 1;
         let committed = self.shared.committed_revision();
         match (request, outcome) {
-            (Request::Range(request), Ok(Answer::Range(response))) => {
+            (Request::Range(request), Ok(Response::Range(response))) => {
                 assert!(response.revision >= committed_before, "a stale read");
                 assert!(response.revision <= committed, "an uncommitted read");
                 let at = if request.revision > 0 { request.revision } else { response.revision };
@@ -396,25 +396,25 @@ impl World {
                 assert_eq!(response.count, expected.len());
                 if !request.count_only {
                     let limit = if request.limit == 0 { usize::MAX } else { request.limit };
-                    let shown: Vec<_> = expected.iter().take(limit).cloned().collect();
-                    assert_eq!(response.records, shown);
+                    let returned: Vec<_> = expected.iter().take(limit).cloned().collect();
+                    assert_eq!(response.records, returned);
                     assert_eq!(response.more, expected.len() > limit);
                 }
             }
-            (Request::HashKv { .. }, Ok(Answer::HashKv(answer))) => {
-                assert!(answer.revision <= committed, "an uncommitted read");
+            (Request::HashKv { .. }, Ok(Response::HashKv(hash_kv))) => {
+                assert!(hash_kv.revision <= committed, "an uncommitted read");
                 let mut expected = StateHash::default();
                 let everything = KeyRange::prefix(b"");
-                let records = self.history.at(answer.revision, &everything);
+                let records = self.history.at(hash_kv.revision, &everything);
                 records.iter().for_each(|record| expected.add(record));
-                assert_eq!(answer.hash, expected.value());
+                assert_eq!(hash_kv.hash, expected.value());
             }
-            (Request::Transact(transaction), Ok(Answer::Transact(response))) => {
+            (Request::Transact(transaction), Ok(Response::Transact(response))) => {
                 assert!(response.revision >= committed_before, "a stale answer");
                 assert!(response.revision <= committed, "an uncommitted answer");
                 self.check_transaction(&transaction, &response);
             }
-            (Request::LeaseTimeToLive { id, .. }, Ok(Answer::LeaseStatus(status))) => {
+            (Request::LeaseTimeToLive { id, .. }, Ok(Response::LeaseStatus(status))) => {
                 assert_eq!(status.id, id);
             }
             (_, Ok(_)) => {}
@@ -483,12 +483,15 @@ impl World {
     fn finish(&mut self) {
         for _ in 0..1_000_000 {
             let delivered = self.queues.iter().flatten().all(VecDeque::is_empty);
-            if self.asked.is_empty() && delivered && self.replicas.iter().all(Replica::is_quiet) {
+            if self.pending_requests.is_empty()
+                && delivered
+                && self.replicas.iter().all(Replica::is_quiet)
+            {
                 return;
             }
             self.step();
         }
-        panic!("not answered: {:?}", self.asked.values().next());
+        panic!("not answered: {:?}", self.pending_requests.values().next());
     }
 }
 
@@ -496,13 +499,13 @@ fn run(seed: u64, requests: usize) -> World {
     let cores = 1 + (seed % 4) as usize;
     let mut world = World::new(seed, cores);
     for _ in 0..requests {
-        world.ask();
+        world.send_random_request();
         for _ in 0..world.random.below(12) {
             world.step();
         }
     }
     world.finish();
-    assert_eq!(world.answered, requests);
+    assert_eq!(world.responded, requests);
     for core in 0..cores {
         assert!(world.replicas[core].is_quiet(), "core {core}");
     }
@@ -510,7 +513,7 @@ fn run(seed: u64, requests: usize) -> World {
 }
 
 #[test]
-fn every_answer_is_what_the_log_says() {
+fn every_response_matches_the_log() {
     let (mut transactions, mut deletions, mut looked_up) = (0, 0, 0);
     for seed in 0..120 {
         let outcome = std::panic::catch_unwind(|| {
@@ -560,7 +563,7 @@ fn a_count_over_old_revisions_comes_in_slices() {
             replica.resume(0, &mut out);
             rounds += 1;
         }
-        let [(1, Ok(Answer::Range(response)))] = &out.answers[..] else { panic!("{out:?}") };
+        let [(1, Ok(Response::Range(response)))] = &out.answers[..] else { panic!("{out:?}") };
         assert_eq!(response.count, old);
         // Each key was looked at, except that at the newest revision leaves know their number.
         let least = if old == KEYS { 1 } else { KEYS / SLICE_STEPS / 2 };
@@ -590,10 +593,10 @@ fn documents_are_swapped_by_one_at_a_time() {
         (7, put(Some(content("c")), b"d"), false),
     ] {
         replica.request(token, request, 0, &mut out);
-        let answers = std::mem::take(&mut out.answers);
-        assert_eq!(answers.len(), usize::from(refused), "{token}");
-        for (answered, outcome) in answers {
-            assert_eq!(answered, token);
+        let responses = std::mem::take(&mut out.answers);
+        assert_eq!(responses.len(), usize::from(refused), "{token}");
+        for (responded, outcome) in responses {
+            assert_eq!(responded, token);
             assert!(matches!(outcome, Err(StoreError::DocumentChanged)), "{token}: {outcome:?}");
         }
     }
@@ -602,12 +605,12 @@ fn documents_are_swapped_by_one_at_a_time() {
     let last = out.writes.last().expect("batches").number;
     replica.written(last, 0, &mut out);
     replica.resume(0, &mut out);
-    let answered: Vec<Token> = out.answers.drain(..).map(|(token, _)| token).collect();
-    assert_eq!(answered, [2, 4, 5, 7]);
+    let responded: Vec<Token> = out.answers.drain(..).map(|(token, _)| token).collect();
+    assert_eq!(responded, [2, 4, 5, 7]);
     assert_eq!(world.shared.documents_version(), 4);
     replica.request(8, Request::Document { name: Bytes::from_static(b"d") }, 0, &mut out);
     let (_, outcome) = out.answers.pop().expect("an answer");
-    assert!(matches!(outcome, Ok(Answer::Document(Some(text))) if text == "d"));
+    assert!(matches!(outcome, Ok(Response::Document(Some(text))) if text == "d"));
     replica.request(9, put(Some(content("d")), b"e"), 0, &mut out);
     assert!(out.answers.is_empty(), "accepted");
 }

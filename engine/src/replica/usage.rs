@@ -67,7 +67,7 @@ fn prefix_of(key: &[u8], depth: usize) -> &[u8] {
     let slashes = key.iter().enumerate().skip(1).filter(|&(_, &byte)| byte == b'/');
     let last = slashes.take(depth).last();
     match last {
-        Some((place, _)) => &key[..=place],
+        Some((position, _)) => &key[..=position],
         None if key.first() == Some(&b'/') => &key[..1],
         None => &[],
     }

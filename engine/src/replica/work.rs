@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use super::collect::Collecting;
 use super::heavy::HeavyDone;
-use super::{Mail, Output, Replica, Ticket, owner};
+use super::{Outbox, Output, Replica, Ticket, owner};
 use crate::effect::Deleted;
 use crate::message::{Gather, Message};
 use crate::record::LeaseId;
@@ -32,7 +32,7 @@ impl Replica {
     /// A large transaction was evaluated.
     pub fn evaluated(&mut self, done: HeavyDone, now_ms: u64, out: &mut Output) {
         let member = self.member.as_mut().expect("only core 0 coordinates");
-        let mut mail = Mail { own: &mut self.own, out };
+        let mut mail = Outbox { own: &mut self.own, out };
         member.evaluated(done, &self.shared, &mut mail);
         self.resume(now_ms, out);
     }
@@ -48,12 +48,12 @@ impl Replica {
         }
         let mut leading = false;
         if let Some(member) = &mut self.member {
-            let mut mail = Mail { own: &mut self.own, out };
+            let mut mail = Outbox { own: &mut self.own, out };
             leading = member.work_slice(now_ms, &self.shared, &mut mail);
         }
-        let kept = self.dropping_records.len().saturating_sub(DROP_RECORDS);
-        self.dropping_records.truncate(kept);
-        if kept == 0 {
+        let remaining = self.dropping_records.len().saturating_sub(DROP_RECORDS);
+        self.dropping_records.truncate(remaining);
+        if remaining == 0 {
             let last = self.dropping.pop().and_then(Arc::into_inner);
             self.dropping_records = last.map(Deleted::into_records).unwrap_or_default();
         }

@@ -40,7 +40,7 @@ pub(super) fn pinned<T: Send>(cpu: usize, work: impl FnOnce() -> T + Send) -> io
 
 /// Resets the calling thread's affinity to the process's mask and lowers its priority. Best effort:
 /// a failure only affects performance.
-pub(super) fn stand_back() {
+pub(super) fn unpin_and_lower_priority() {
     // SAFETY: cpu_set_t is plain bits, for which all zeroes is a value.
     let mut set: libc::cpu_set_t = unsafe { mem::zeroed() };
     // SAFETY: getpid cannot fail. The pid names the main thread, which is not pinned.
@@ -57,12 +57,12 @@ pub(super) fn stand_back() {
 }
 
 /// Calls [`unpin_and_lower_priority`] once per thread, for pool threads that run many jobs.
-pub(super) fn stand_back_once() {
+pub(super) fn unpin_and_lower_priority_once() {
     thread_local! {
         static DONE: Cell<bool> = const { Cell::new(false) };
     }
     if !DONE.replace(true) {
-        stand_back();
+        unpin_and_lower_priority();
     }
 }
 
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn what_blocks_is_not_pinned_where_its_executor_is() {
+    fn blocking_threads_are_not_pinned() {
         let all = super::allowed_cpus().expect("a mask");
         let (cpu, threads) = (all[0], glommio::PoolPlacement::Unbound(2));
         let builder =
@@ -84,10 +84,10 @@ mod tests {
                 assert_eq!(super::allowed_cpus().expect("a mask"), [cpu]);
                 let where_to = crate::runtime::blocking(super::allowed_cpus).await;
                 // A slow job must not block a concurrent one.
-                let (tell, told) = std::sync::mpsc::channel();
-                let waits = crate::runtime::blocking(move || told.recv());
-                let tells = crate::runtime::blocking(move || tell.send(()));
-                let (heard, sent) = futures_util::future::join(waits, tells).await;
+                let (sender, receiver) = std::sync::mpsc::channel();
+                let waits = crate::runtime::blocking(move || receiver.recv());
+                let sends = crate::runtime::blocking(move || sender.send(()));
+                let (heard, sent) = futures_util::future::join(waits, sends).await;
                 (heard.is_ok() && sent.is_ok()).then_some(where_to)
             })
         });

@@ -37,7 +37,7 @@ struct Alarms {
     next_number: u64,
     /// When the driver task wakes next; `u64::MAX` if there are no alarms.
     asleep_until_us: u64,
-    keeper: Option<Waker>,
+    driver: Option<Waker>,
 }
 
 impl Alarms {
@@ -48,17 +48,17 @@ impl Alarms {
             unsorted: Slab::new(),
             next_number: 0,
             asleep_until_us: u64::MAX,
-            keeper: None,
+            driver: None,
         }
     }
 
     /// Returns the driver's waker if it would sleep past `due_us`.
-    fn keeper_to_wake(&mut self, due_us: u64) -> Option<Waker> {
+    fn driver_to_wake(&mut self, due_us: u64) -> Option<Waker> {
         if due_us >= self.asleep_until_us {
             return None;
         }
         self.asleep_until_us = due_us;
-        self.keeper.take()
+        self.driver.take()
     }
 
     /// Returns the slot in `unsorted`, if the alarm was stored there.
@@ -70,11 +70,10 @@ impl Alarms {
         None
     }
 
-    fn remove(&mut self, key: Key, place: Option<usize>) -> Option<Waker> {
-        let is_there =
-            |place: &usize| self.unsorted.get(*place).is_some_and(|(own, _)| *own == key);
-        match place.filter(is_there) {
-            Some(place) => Some(self.unsorted.remove(place).1),
+    fn remove(&mut self, key: Key, slot: Option<usize>) -> Option<Waker> {
+        let is_there = |slot: &usize| self.unsorted.get(*slot).is_some_and(|(own, _)| *own == key);
+        match slot.filter(is_there) {
+            Some(slot) => Some(self.unsorted.remove(slot).1),
             None => self.waiting.remove(&key),
         }
     }
@@ -97,13 +96,13 @@ pub(super) struct Alarm {
     /// Set once the alarm is registered.
     number: Option<u64>,
     /// The result of [`Alarms::add`].
-    place: Option<usize>,
+    slot: Option<usize>,
 }
 
 impl Alarm {
     pub(super) fn after(duration: Duration) -> Alarm {
         let duration_us = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX);
-        Alarm { due_us: monotonic_us().saturating_add(duration_us), number: None, place: None }
+        Alarm { due_us: monotonic_us().saturating_add(duration_us), number: None, slot: None }
     }
 }
 
@@ -123,16 +122,16 @@ impl Future for Alarm {
                 mem::replace(alarms, Alarms { executor, next_number, ..Alarms::new() })
             });
             let replaced =
-                self.number.and_then(|number| alarms.remove((self.due_us, number), self.place));
+                self.number.and_then(|number| alarms.remove((self.due_us, number), self.slot));
             let number = *self.number.get_or_insert_with(|| {
                 alarms.next_number += 1;
                 alarms.next_number
             });
-            self.place = alarms.add((self.due_us, number), context.waker().clone());
-            (others, replaced, alarms.keeper_to_wake(self.due_us))
+            self.slot = alarms.add((self.due_us, number), context.waker().clone());
+            (others, replaced, alarms.driver_to_wake(self.due_us))
         });
         if others.is_some() {
-            spawn_local(keep());
+            spawn_local(drive_alarms());
         }
         woken.into_iter().for_each(Waker::wake);
         Poll::Pending
@@ -144,13 +143,13 @@ impl Drop for Alarm {
         if let Some(number) = self.number {
             // The thread-local may already be destroyed at thread exit.
             let _gone = ALARMS
-                .try_with(|alarms| alarms.borrow_mut().remove((self.due_us, number), self.place));
+                .try_with(|alarms| alarms.borrow_mut().remove((self.due_us, number), self.slot));
         }
     }
 }
 
 /// Wakes due alarms for the lifetime of the executor.
-async fn keep() {
+async fn drive_alarms() {
     loop {
         let now_us = monotonic_us();
         let (due, until_us) = ALARMS.with_borrow_mut(|alarms| {
@@ -167,7 +166,7 @@ async fn keep() {
         }));
         poll_fn(|context| {
             let (is_earlier, _replaced) = ALARMS.with_borrow_mut(|alarms| {
-                let replaced = alarms.keeper.replace(context.waker().clone());
+                let replaced = alarms.driver.replace(context.waker().clone());
                 (alarms.asleep_until_us < until_us, replaced)
             });
             match sleeping.as_mut().as_pin_mut() {
@@ -189,7 +188,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everybody_is_woken_in_time_and_who_has_gone_is_forgotten() {
+    fn alarms_fire_and_dropped_alarms_are_removed() {
         // A second executor on the same thread starts with an empty queue.
         for _ in 0..2 {
             let executor = LocalExecutorBuilder::default().make().expect("an executor");
@@ -211,15 +210,15 @@ mod tests {
     }
 
     #[test]
-    fn who_goes_takes_nobody_along_that_has_his_place_now() {
+    fn removing_an_alarm_leaves_the_new_owner_of_its_slot() {
         let (mut alarms, waker) = (Alarms::new(), Waker::noop());
-        let place = alarms.add((10, 0), waker.clone());
+        let slot = alarms.add((10, 0), waker.clone());
         assert!(alarms.take_due(5).is_empty());
         for number in 1..=2 * UNSORTED as u64 {
             alarms.add((20, number), waker.clone());
         }
         assert_eq!(alarms.unsorted.len(), UNSORTED);
-        assert!(alarms.remove((10, 0), place).is_some());
+        assert!(alarms.remove((10, 0), slot).is_some());
         assert!(alarms.take_due(19).is_empty());
         assert_eq!(alarms.take_due(20).len(), 2 * UNSORTED);
     }

@@ -13,19 +13,19 @@ use std::time::Duration;
 use bytes::Bytes;
 use mainstay_raft::{EntriesWanted, Install, SnapshotWanted};
 
-use super::company::Connected;
+use super::cluster_config::Connected;
 use super::disk::{HistoryError, HistoryReader};
-use super::journal::{DEPTH, Journal};
 use super::local::{AbortOnPanic, Flag};
 use super::mesh::Mesh;
 use super::pacing::Pacing;
 use super::thread::on_a_thread;
 use super::timer::{monotonic_ms, sleep};
-use super::{lookout, spawn_local, yield_now};
+use super::wal::{DEPTH, WalHandle};
+use super::{poller, spawn_local, yield_now};
 use crate::cluster::MemberInfo;
 use crate::error::StoreError;
 use crate::limits::{LOOKUP_BUNCHES, LOOKUPS_AT_ONCE};
-use crate::message::{Answer, ByToken, Message, Outcome, Request, Token};
+use crate::message::{ByToken, Message, Outcome, Request, Response, Token};
 use crate::mvcc::Lookup;
 use crate::peer::PeerMessage;
 use crate::record::{Record, Revision};
@@ -55,7 +55,7 @@ pub(super) trait PeerLinks {
 
 /// Raft's pending requests for log entries and snapshots, on core 0.
 #[derive(Default)]
-pub(super) struct Wanted {
+pub(super) struct StorageRequests {
     pub(super) entries: Vec<EntriesWanted>,
     pub(super) snapshots: Vec<SnapshotWanted>,
     pub(super) install: Option<Box<Install>>,
@@ -77,7 +77,7 @@ pub(super) struct CoreState {
     shared: Arc<Shared>,
     mesh: Mesh<Message>,
     /// The WAL. Only core 0 has it.
-    journal: Option<Journal>,
+    wal: Option<WalHandle>,
     /// Set when snapshotting must stop; `snapshots_stopped` is raised once it has.
     snapshots_stop: Cell<bool>,
     snapshots_stopped: Flag,
@@ -93,11 +93,11 @@ pub(super) struct CoreState {
     work: Flag,
     look_up: Flag,
     /// Number of lookup batches in progress.
-    bunches: Cell<usize>,
+    lookup_batches: Cell<usize>,
     peers: RefCell<Option<Rc<dyn PeerLinks>>>,
     connected: RefCell<Option<Connected>>,
-    wanted: RefCell<Wanted>,
-    is_wanted: Flag,
+    wanted: RefCell<StorageRequests>,
+    has_storage_requests: Flag,
     /// Raft tick interval.
     heartbeat: Cell<Duration>,
 }
@@ -107,7 +107,7 @@ impl CoreState {
         number: usize,
         replica: Replica,
         mesh: Mesh<Message>,
-        journal: Option<Journal>,
+        wal: Option<WalHandle>,
         history: HistoryReader,
     ) -> Rc<CoreState> {
         Rc::new(CoreState {
@@ -118,7 +118,7 @@ impl CoreState {
             mesh,
             snapshots_stop: Cell::new(false),
             snapshots_stopped: Flag::default(),
-            journal,
+            wal,
             history,
             slots: RefCell::default(),
             next_token: Cell::new(1),
@@ -129,11 +129,11 @@ impl CoreState {
             work: Flag::default(),
             lookups: RefCell::default(),
             look_up: Flag::default(),
-            bunches: Cell::new(0),
+            lookup_batches: Cell::new(0),
             peers: RefCell::default(),
             connected: RefCell::default(),
             wanted: RefCell::default(),
-            is_wanted: Flag::default(),
+            has_storage_requests: Flag::default(),
             heartbeat: Cell::new(HEARTBEAT),
         })
     }
@@ -170,8 +170,8 @@ impl CoreState {
     }
 
     /// Waits for Raft's storage requests and takes all of them.
-    pub(super) async fn wanted(&self) -> Wanted {
-        self.is_wanted.lowered().await;
+    pub(super) async fn wanted(&self) -> StorageRequests {
+        self.has_storage_requests.lowered().await;
         take(&mut *self.wanted.borrow_mut())
     }
 
@@ -185,17 +185,17 @@ impl CoreState {
         spawn_local(Rc::clone(self).resume_work());
         spawn_local(Rc::clone(self).compact());
         spawn_local(Rc::clone(self).work());
-        spawn_local(Rc::clone(self).answer_lookups());
+        spawn_local(Rc::clone(self).serve_lookups());
         // WAL replay may have restored versions that were already compacted.
         self.compact.raise();
-        if self.journal.is_some() {
+        if self.wal.is_some() {
             spawn_local(Rc::clone(self).pump_batches());
-            spawn_local(Rc::clone(self).follow_journal());
+            spawn_local(Rc::clone(self).track_durable_writes());
             if self.replica.borrow().member().is_some_and(Member::waits_for_begun_writes) {
-                spawn_local(Rc::clone(self).follow_begun_writes());
+                spawn_local(Rc::clone(self).track_submitted_writes());
             }
         }
-        if self.journal.is_some() {
+        if self.wal.is_some() {
             spawn_local(Rc::clone(self).tick_raft());
         }
         spawn_local(Rc::clone(self).tick());
@@ -209,7 +209,7 @@ impl CoreState {
         let result = act(&mut replica, &mut out);
         let interest_rose = replica.take_interest_rose();
         drop(replica);
-        self.carry_out(&mut out);
+        self.apply_output(&mut out);
         self.spare_output.set(Some(out));
         if interest_rose {
             self.mesh.wake_self();
@@ -218,7 +218,7 @@ impl CoreState {
     }
 
     /// Leaves `out` empty.
-    fn carry_out(self: &Rc<Self>, out: &mut Output) {
+    fn apply_output(self: &Rc<Self>, out: &mut Output) {
         for batch in out.commits.drain(..) {
             for core in (0..self.shared.cores()).filter(|&core| core != self.number) {
                 self.mesh.send_quietly(core, Message::Committed(Arc::clone(&batch)));
@@ -233,10 +233,10 @@ impl CoreState {
             self.mesh.wake(core);
         }
         for write in out.writes.drain(..) {
-            self.journal.as_ref().expect("only core 0 has the log").write(write);
+            self.wal.as_ref().expect("only core 0 has the log").write(write);
         }
         if !out.peer.is_empty() || out.members.is_some() {
-            self.tell_peers(take(&mut out.peer), out.members.take().as_deref());
+            self.send_to_peers(take(&mut out.peer), out.members.take().as_deref());
         }
         if !out.entries_wanted.is_empty()
             || !out.snapshots_wanted.is_empty()
@@ -246,7 +246,7 @@ impl CoreState {
             wanted.entries.append(&mut out.entries_wanted);
             wanted.snapshots.append(&mut out.snapshots_wanted);
             wanted.install = out.install.take().or(wanted.install.take());
-            self.is_wanted.raise();
+            self.has_storage_requests.raise();
         }
         for (token, outcome) in out.answers.drain(..) {
             // A cancelled request has no slot.
@@ -284,7 +284,7 @@ impl CoreState {
     }
 
     /// Drops the messages if there is no peer transport.
-    fn tell_peers(&self, messages: Vec<(u64, PeerMessage)>, members: Option<&[MemberInfo]>) {
+    fn send_to_peers(&self, messages: Vec<(u64, PeerMessage)>, members: Option<&[MemberInfo]>) {
         let peers = self.peers.borrow();
         let Some(peers) = peers.as_ref() else { return };
         for (to, message) in messages {
@@ -307,7 +307,7 @@ impl CoreState {
     }
 
     /// Submits a request to the replica and waits for the response.
-    pub(super) async fn ask(self: &Rc<Self>, request: Request) -> Outcome {
+    pub(super) async fn submit(self: &Rc<Self>, request: Request) -> Outcome {
         let token = self.next_token.get();
         self.next_token.set(token + 1);
         self.slots.borrow_mut().insert(token, Slot::default());
@@ -382,7 +382,7 @@ impl CoreState {
     }
 
     async fn evaluate(self: Rc<Self>, heavy: Heavy) {
-        let stager = self.journal.as_ref().and_then(Journal::stager);
+        let stager = self.wal.as_ref().and_then(WalHandle::stager);
         let done = on_a_thread(move || {
             let mut done = heavy.run();
             if let (Some(payload), Some(stager)) = (done.payload(), stager) {
@@ -406,44 +406,44 @@ impl CoreState {
 
     /// Looks up old versions in the WAL. Several batches run concurrently, so one that waits for a
     /// key index rebuild does not block the others.
-    async fn answer_lookups(self: Rc<Self>) {
+    async fn serve_lookups(self: Rc<Self>) {
         loop {
-            let bunch = match self.bunches.get() < LOOKUP_BUNCHES {
+            let batch = match self.lookup_batches.get() < LOOKUP_BUNCHES {
                 true => self.next_lookups(),
                 false => Vec::new(),
             };
-            if bunch.is_empty() {
+            if batch.is_empty() {
                 self.look_up.lowered().await;
                 continue;
             }
-            self.bunches.set(self.bunches.get() + 1);
-            spawn_local(Rc::clone(&self).answer_bunch(bunch));
+            self.lookup_batches.set(self.lookup_batches.get() + 1);
+            spawn_local(Rc::clone(&self).serve_lookup_batch(batch));
         }
     }
 
-    async fn answer_bunch(self: Rc<Self>, bunch: Vec<(u64, Vec<Lookup>)>) {
-        let all = bunch.iter().flat_map(|(_, lookups)| lookups).cloned().collect();
+    async fn serve_lookup_batch(self: Rc<Self>, batch: Vec<(u64, Vec<Lookup>)>) {
+        let all = batch.iter().flat_map(|(_, lookups)| lookups).cloned().collect();
         match self.history.look_up(all).await {
             Ok(found) => {
                 let mut found = found.into_iter();
-                for (id, lookups) in bunch {
-                    self.answer_lookup(id, Ok(found.by_ref().take(lookups.len()).collect()));
+                for (id, lookups) in batch {
+                    self.complete_lookup(id, Ok(found.by_ref().take(lookups.len()).collect()));
                 }
             }
-            Err(error) if bunch.len() == 1 => self.answer_lookup(bunch[0].0, Err(error)),
+            Err(error) if batch.len() == 1 => self.complete_lookup(batch[0].0, Err(error)),
             // Retry separately, so that only the reader that hit the error fails.
             Err(_) => {
-                for (id, lookups) in bunch {
+                for (id, lookups) in batch {
                     let found = self.history.look_up(lookups).await;
-                    self.answer_lookup(id, found);
+                    self.complete_lookup(id, found);
                 }
             }
         }
-        self.bunches.set(self.bunches.get() - 1);
+        self.lookup_batches.set(self.lookup_batches.get() - 1);
         self.look_up.raise();
     }
 
-    fn answer_lookup(self: &Rc<Self>, id: u64, found: Result<Vec<Option<Record>>, HistoryError>) {
+    fn complete_lookup(self: &Rc<Self>, id: u64, found: Result<Vec<Option<Record>>, HistoryError>) {
         let found = found.map_err(|error| StoreError::HistoryUnreadable(error.to_string()));
         self.drive(|replica, out| replica.history_found(id, found, monotonic_ms(), out));
     }
@@ -451,46 +451,46 @@ impl CoreState {
     /// Takes the next batch of queued lookups.
     fn next_lookups(&self) -> Vec<(u64, Vec<Lookup>)> {
         let mut waiting = self.lookups.borrow_mut();
-        let (mut bunch, mut count) = (Vec::new(), 0);
+        let (mut batch, mut count) = (Vec::new(), 0);
         while count < LOOKUPS_AT_ONCE
             && let Some((id, lookups)) = waiting.pop_front()
         {
             count += lookups.len();
-            bunch.push((id, lookups));
+            batch.push((id, lookups));
         }
-        bunch
+        batch
     }
 
     /// Packs pending effects into batches. Yields once first so that runnable requests join the
     /// batch.
     async fn pump_batches(self: Rc<Self>) {
-        let journal = self.journal.as_ref().expect("started on core 0");
+        let wal = self.wal.as_ref().expect("started on core 0");
         loop {
             self.pump.lowered().await;
             yield_now().await;
-            lookout::gather(journal.gathering_us(), || self.shared.taken_revision()).await;
-            self.drive(|replica, out| replica.pump(journal.depth(), out));
+            poller::gather(wal.gathering_us(), || self.shared.taken_revision()).await;
+            self.drive(|replica, out| replica.pump(wal.depth(), out));
         }
     }
 
-    async fn follow_journal(self: Rc<Self>) {
-        let journal = self.journal.as_ref().expect("started on core 0");
+    async fn track_durable_writes(self: Rc<Self>) {
+        let wal = self.wal.as_ref().expect("started on core 0");
         loop {
-            let durable = journal.durable().await;
+            let durable = wal.durable().await;
             self.drive(|replica, out| {
                 replica.written(durable, monotonic_ms(), out);
-                match journal.gathering_us() {
-                    0 => replica.pump(journal.depth(), out),
+                match wal.gathering_us() {
+                    0 => replica.pump(wal.depth(), out),
                     _ => out.pump = true,
                 }
             });
         }
     }
 
-    async fn follow_begun_writes(self: Rc<Self>) {
-        let journal = self.journal.as_ref().expect("started on core 0");
+    async fn track_submitted_writes(self: Rc<Self>) {
+        let wal = self.wal.as_ref().expect("started on core 0");
         loop {
-            let begun = journal.begun().await;
+            let begun = wal.begun().await;
             self.drive(|replica, out| replica.submitted(begun, monotonic_ms(), out));
         }
     }
@@ -525,8 +525,8 @@ impl CoreState {
     }
 
     /// The WAL. Only core 0 has it.
-    pub(super) fn journal(&self) -> Option<&Journal> {
-        self.journal.as_ref()
+    pub(super) fn wal(&self) -> Option<&WalHandle> {
+        self.wal.as_ref()
     }
 
     /// Whether snapshotting must stop, abandoning any snapshot in progress.
@@ -541,8 +541,8 @@ impl CoreState {
 
     /// Updates the disk-full flag, which makes the store reject requests that add data.
     fn check_space(self: &Rc<Self>) {
-        let Some(journal) = &self.journal else { return };
-        let full = journal.is_out_of_space();
+        let Some(wal) = &self.wal else { return };
+        let full = wal.is_out_of_space();
         match (self.shared.set_disk_is_full(full), full) {
             (false, true) => eprintln!(
                 "warning: there is no space for the log to grow: requests that add to the store \
@@ -559,8 +559,8 @@ impl CoreState {
 
     /// Reads the document that an API server stored under `name`.
     pub(super) async fn document(self: &Rc<Self>, name: Bytes) -> Option<Bytes> {
-        match self.ask(Request::Document { name }).await {
-            Ok(Answer::Document(content)) => content,
+        match self.submit(Request::Document { name }).await {
+            Ok(Response::Document(content)) => content,
             other => unreachable!("the wrong answer: {other:?}"),
         }
     }
@@ -577,28 +577,28 @@ impl CoreState {
 
     /// Transfers leadership before shutdown, to avoid an election timeout.
     pub(super) async fn hand_over(self: &Rc<Self>) {
-        const PATIENCE: Duration = Duration::from_secs(1);
+        const TIMEOUT: Duration = Duration::from_secs(1);
         const PAUSE: Duration = Duration::from_millis(5);
-        if self.journal.is_none() || !self.shared.is_clustered() || !self.shared.is_leader() {
+        if self.wal.is_none() || !self.shared.is_clustered() || !self.shared.is_leader() {
             return;
         }
         self.drive(|replica, out| replica.hand_over(monotonic_ms(), out));
         let begun_ms = monotonic_ms();
-        while self.shared.is_leader() && monotonic_ms() - begun_ms < PATIENCE.as_millis() as u64 {
+        while self.shared.is_leader() && monotonic_ms() - begun_ms < TIMEOUT.as_millis() as u64 {
             sleep(PAUSE).await;
         }
     }
 
     /// Flushes pending entries and closes the WAL.
     pub(super) async fn close(self: &Rc<Self>) {
-        if let Some(journal) = &self.journal {
+        if let Some(wal) = &self.wal {
             self.drive(|replica, out| {
                 replica.stop(out);
                 replica.pump(DEPTH, out);
             });
             self.stop_snapshots();
             self.snapshots_stopped.lowered().await;
-            journal.close().await;
+            wal.close().await;
         }
     }
 

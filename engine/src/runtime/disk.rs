@@ -47,6 +47,8 @@
 
 mod block_on;
 mod buffer;
+#[cfg(test)]
+mod cluster_log_tests;
 mod deleted_keys;
 mod directory;
 mod entries;
@@ -64,14 +66,12 @@ mod lookup;
 #[cfg(test)]
 mod lookup_tests;
 pub mod offline;
-#[cfg(test)]
-mod pass_over_tests;
 mod prepare;
 mod priority;
 mod probe;
 mod recovery;
 #[cfg(test)]
-mod replaced_tests;
+mod skipped_segments_tests;
 mod snapshot;
 mod staged;
 #[cfg(test)]

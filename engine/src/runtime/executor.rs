@@ -7,13 +7,15 @@ use std::time::Duration;
 
 use glommio::PoolPlacement;
 
-use super::company::Company;
+use super::cluster_config::ClusterConfig;
 use super::disk::{self, DataDirectory, LogOptions};
 use super::local::AbortOnPanic;
 use super::signal::{self, Shutdown};
-use super::start::{self, Seat};
+use super::start::{self, CoreSetup};
 use super::store::Store;
-use super::{affinity, lookout};
+use super::{affinity, poller};
+#[doc(hidden)]
+pub use crate::compat::runtime_executor::*;
 use crate::durability::Classes;
 use crate::limits::BLOCKING_THREADS;
 use crate::snapshot::policy::Pace;
@@ -27,7 +29,7 @@ const IO_MEMORY_BYTES: usize = 256 << 10;
 const SPIN_US: u64 = 20;
 
 /// Base timeout for an executor to start, doubled per attempt, and the maximum number of attempts.
-const BEGIN_PATIENCE: Duration = Duration::from_millis(100);
+const BEGIN_TIMEOUT: Duration = Duration::from_millis(100);
 const BEGIN_ATTEMPTS: usize = 8;
 
 /// Options for starting a store.
@@ -109,25 +111,25 @@ pub struct Opened {
     cpus: Vec<usize>,
     settings: Settings,
     tuning: Tuning,
-    company: Option<Company>,
+    company: Option<ClusterConfig>,
 }
 
 /// Locks the data directory without modifying its data. Fails if another process holds it.
 pub fn open(options: &Options) -> Result<Opened, StartError> {
     let cpus = usable_cpus(options.cores)?;
-    signal::hold_signals()?;
+    signal::block_signals()?;
     let directory = start::open(&options.data_dir)?;
     let (settings, tuning) = (options.settings.clone(), Tuning::default());
     Ok(Opened { directory, cpus, settings, tuning, company: None })
 }
 
 /// [`open`], [`Opened::recover`] and [`Recovered::run`].
-pub fn run<D, F>(options: &Options, door: D) -> Result<(), StartError>
+pub fn run<D, F>(options: &Options, server: D) -> Result<(), StartError>
 where
     D: Fn(Core) -> F + Clone + Send + 'static,
     F: Future<Output = ()> + 'static,
 {
-    open(options)?.recover()?.run(door)
+    open(options)?.recover()?.run(server)
 }
 
 impl Opened {
@@ -142,13 +144,13 @@ impl Opened {
     }
 
     /// Whether the data directory belongs to a cluster member.
-    pub fn had_company(&self) -> Result<bool, StartError> {
+    pub fn was_clustered(&self) -> Result<bool, StartError> {
         let identity = self.directory.identity()?;
         Ok(self.directory.has_members() || identity.is_some_and(|known| known.voters.len() != 1))
     }
 
     /// Runs as a cluster member instead of a single node.
-    pub fn with_company(self, company: Company) -> Opened {
+    pub fn with_cluster(self, company: ClusterConfig) -> Opened {
         Opened { company: Some(company), ..self }
     }
 
@@ -157,16 +159,16 @@ impl Opened {
         let Opened { directory, cpus, settings, tuning, company } = self;
         let is_new = company.is_none() && directory.is_fresh()?;
         let new_log = is_new.then(|| directory.wal().to_owned());
-        let mut seats = start::replay(directory, cpus.len(), &tuning, company)?;
-        seats.iter_mut().for_each(|seat| seat.configure(&settings));
-        Ok(Recovered { cpus, seats, new_log })
+        let mut setups = start::replay(directory, cpus.len(), &tuning, company)?;
+        setups.iter_mut().for_each(|setup| setup.configure(&settings));
+        Ok(Recovered { cpus, setups, new_log })
     }
 }
 
 /// A recovered store whose executors have not started.
 pub struct Recovered {
     cpus: Vec<usize>,
-    seats: Vec<Seat>,
+    setups: Vec<CoreSetup>,
     /// The WAL directory, if this single-node start created it.
     new_log: Option<PathBuf>,
 }
@@ -185,21 +187,21 @@ impl Recovered {
     /// Runs `server` on every core until shutdown.
     ///
     /// Returns once every `server` future has finished and all writes in progress are in the WAL.
-    pub fn run<D, F>(self, door: D) -> Result<(), StartError>
+    pub fn run<D, F>(self, server: D) -> Result<(), StartError>
     where
         D: Fn(Core) -> F + Clone + Send + 'static,
         F: Future<Output = ()> + 'static,
     {
-        let Recovered { cpus, seats, .. } = self;
+        let Recovered { cpus, setups, .. } = self;
         let shutdown = Shutdown::default();
-        let removed = seats.first().map(Seat::removed).unwrap_or_default();
-        let cores = seats.len();
-        let result = run_seats(cpus, seats, move |number, seat| {
-            let (door, shutdown) = (door.clone(), shutdown.clone());
+        let removed = setups.first().map(CoreSetup::removed).unwrap_or_default();
+        let cores = setups.len();
+        let result = run_executors(cpus, setups, move |number, setup| {
+            let (server, shutdown) = (server.clone(), shutdown.clone());
             async move {
-                let store = start::sit_down(seat, &shutdown).await?;
-                door(Core { number, cores, store: store.clone(), shutdown }).await;
-                start::stand_up(store).await
+                let store = start::start_core(setup, &shutdown).await?;
+                server(Core { number, cores, store: store.clone(), shutdown }).await;
+                start::stop_core(store).await
             }
         });
         match removed.get() {
@@ -210,7 +212,7 @@ impl Recovered {
 }
 
 /// The context that a server without a store receives on each core.
-pub struct Post {
+pub struct StorelessCore {
     /// The core's index, from 0.
     pub number: usize,
     pub cores: usize,
@@ -219,50 +221,50 @@ pub struct Post {
 }
 
 /// Runs `server` on `cores` cores (0 for the default) until shutdown, without a store.
-pub fn run_without_store<D, F>(cores: usize, door: D) -> Result<(), StartError>
+pub fn run_without_store<D, F>(cores: usize, server: D) -> Result<(), StartError>
 where
-    D: Fn(Post) -> F + Clone + Send + 'static,
+    D: Fn(StorelessCore) -> F + Clone + Send + 'static,
     F: Future<Output = ()> + 'static,
 {
     let cpus = usable_cpus(cores)?;
-    signal::hold_signals()?;
+    signal::block_signals()?;
     let (cores, shutdown) = (cpus.len(), Shutdown::default());
-    run_seats(cpus, vec![(); cores], move |number, ()| {
-        let (door, shutdown) = (door.clone(), shutdown.clone());
+    run_executors(cpus, vec![(); cores], move |number, ()| {
+        let (server, shutdown) = (server.clone(), shutdown.clone());
         async move {
             if number == 0 {
-                signal::heed_signals(&shutdown);
+                signal::handle_signals(&shutdown);
             }
-            door(Post { number, cores, shutdown }).await;
+            server(StorelessCore { number, cores, shutdown }).await;
             Ok(())
         }
     })
 }
 
 /// Runs `body` with its setup on each of the CPUs and waits for all to finish.
-fn run_seats<T, B, F>(cpus: Vec<usize>, seats: Vec<T>, body: B) -> Result<(), StartError>
+fn run_executors<T, B, F>(cpus: Vec<usize>, setups: Vec<T>, body: B) -> Result<(), StartError>
 where
     T: Send + 'static,
     B: Fn(usize, T) -> F + Clone + Send + 'static,
     F: Future<Output = Result<(), StartError>> + 'static,
 {
-    let cores = seats.len();
+    let cores = setups.len();
     let start = |number: usize, cpu: usize, begun: Arc<Begun<T>>, attempt: usize| {
         let body = body.clone();
-        let descriptors = lookout::Descriptors::open()?;
+        let descriptors = poller::Descriptors::open()?;
         let builder = glommio::LocalExecutorBuilder::default()
             .name(&format!("mainstay-{number}"))
             .io_memory(IO_MEMORY_BYTES)
             .blocking_thread_pool_placement(PoolPlacement::Unbound(BLOCKING_THREADS));
         let first_task = move || async move {
             // Another attempt started first.
-            let Some(seat) = begun.begin(attempt) else { return Ok(()) };
+            let Some(setup) = begun.begin(attempt) else { return Ok(()) };
             // A panicking task unwinds through its executor, and the other cores cannot continue
             // without it.
             let _guard = AbortOnPanic;
             super::recycling::begin_on_this_thread();
             let spin_us = if cores > 1 { SPIN_US } else { 0 };
-            lookout::run(descriptors, spin_us, async { body(number, seat).await }).await?
+            poller::run(descriptors, spin_us, async { body(number, setup).await }).await?
         };
         let failed = |reason: String| StartError::Executor { core: number, reason };
         affinity::pinned(cpu, || {
@@ -271,16 +273,16 @@ where
         .map_err(|error| failed(format!("it can't be pinned to processor {cpu}: {error}")))?
     };
     let mut attempts = Vec::with_capacity(cores);
-    for (number, (seat, cpu)) in seats.into_iter().zip(cpus).enumerate() {
-        let begun = Arc::new(Begun::new(seat));
+    for (number, (setup, cpu)) in setups.into_iter().zip(cpus).enumerate() {
+        let begun = Arc::new(Begun::new(setup));
         let first = start(number, cpu, Arc::clone(&begun), 0)?;
         attempts.push((number, cpu, begun, vec![first]));
     }
     let mut executors = Vec::with_capacity(cores);
     for (number, cpu, begun, mut started) in attempts {
         let attempt = loop {
-            let patience = BEGIN_PATIENCE * (1 << started.len());
-            match begun.wait(patience) {
+            let timeout = BEGIN_TIMEOUT * (1 << started.len());
+            match begun.wait(timeout) {
                 Some(attempt) => break attempt,
                 None if started.len() < BEGIN_ATTEMPTS => {
                     let again = start(number, cpu, Arc::clone(&begun), started.len())?;
@@ -315,24 +317,24 @@ struct Begun<T> {
 }
 
 impl<T> Begun<T> {
-    fn new(seat: T) -> Begun<T> {
-        Begun { state: Mutex::new((Some(seat), None)), changed: Condvar::new() }
+    fn new(setup: T) -> Begun<T> {
+        Begun { state: Mutex::new((Some(setup), None)), changed: Condvar::new() }
     }
 
     /// Returns `None` if another attempt was first.
     fn begin(&self, attempt: usize) -> Option<T> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        let seat = state.0.take()?;
+        let setup = state.0.take()?;
         state.1 = Some(attempt);
         self.changed.notify_all();
-        Some(seat)
+        Some(setup)
     }
 
     /// Returns the attempt that started within `timeout`, if any.
-    fn wait(&self, patience: Duration) -> Option<usize> {
+    fn wait(&self, timeout: Duration) -> Option<usize> {
         let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        let nobody = |state: &mut (Option<T>, Option<usize>)| state.1.is_none();
-        let waited = self.changed.wait_timeout_while(state, patience, nobody);
+        let not_started = |state: &mut (Option<T>, Option<usize>)| state.1.is_none();
+        let waited = self.changed.wait_timeout_while(state, timeout, not_started);
         waited.unwrap_or_else(PoisonError::into_inner).0.1
     }
 }
@@ -342,13 +344,13 @@ impl<T> Begun<T> {
 /// By default one CPU is left for the WAL threads, the kernel and other processes: a pinned
 /// executor that shares its CPU waits out other time slices in the middle of a request. The first
 /// CPU is left because it usually handles interrupts too.
-fn usable_cpus(wanted: usize) -> Result<Vec<usize>, StartError> {
+fn usable_cpus(requested: usize) -> Result<Vec<usize>, StartError> {
     let mut cpus = affinity::allowed_cpus()?;
     let available = cpus.len();
-    if wanted > available {
-        return Err(StartError::TooManyCores { asked: wanted, available });
+    if requested > available {
+        return Err(StartError::TooManyCores { asked: requested, available });
     }
-    let count = if wanted == 0 { (available - 1).max(1) } else { wanted };
+    let count = if requested == 0 { (available - 1).max(1) } else { requested };
     let count = count.min(crate::limits::CORES);
     Ok(cpus.split_off(available - count))
 }
@@ -358,7 +360,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_executor_that_begins_gets_the_seat() {
+    fn first_executor_to_start_gets_the_setup() {
         let begun = Arc::new(Begun::new("seat"));
         assert_eq!(begun.wait(Duration::from_millis(1)), None, "nobody begins");
         assert_eq!(begun.begin(1), Some("seat"));

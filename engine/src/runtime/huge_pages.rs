@@ -6,7 +6,7 @@ use rustix::thread::disable_transparent_huge_pages;
 
 /// Resident size at which huge pages are enabled: a third above an idle server. With 128 MiB,
 /// updates and lists used a fifth more CPU until it was reached.
-const MUCH_BYTES: u64 = 48 << 20;
+const THRESHOLD_BYTES: u64 = 48 << 20;
 
 /// Disables huge pages. Call it before the first allocations.
 pub fn put_off() {
@@ -16,11 +16,11 @@ pub fn put_off() {
 
 /// Enables huge pages if `bytes` reaches the threshold, and returns whether it does.
 pub(super) fn allow_for(bytes: u64) -> bool {
-    let is_much = bytes >= MUCH_BYTES;
-    if is_much {
+    let is_large = bytes >= THRESHOLD_BYTES;
+    if is_large {
         let _refused = disable_transparent_huge_pages(false);
     }
-    is_much
+    is_large
 }
 
 /// The resident size of this process; 0 if unknown.
@@ -37,13 +37,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn they_come_back_when_there_is_much() {
+    fn huge_pages_are_enabled_at_the_threshold() {
         assert!(resident_bytes() > 1 << 20);
         put_off();
         assert_eq!(transparent_huge_pages_are_disabled(), Ok(true));
-        assert!(!allow_for(MUCH_BYTES - 1));
+        assert!(!allow_for(THRESHOLD_BYTES - 1));
         assert_eq!(transparent_huge_pages_are_disabled(), Ok(true));
-        assert!(allow_for(MUCH_BYTES));
+        assert!(allow_for(THRESHOLD_BYTES));
         assert_eq!(transparent_huge_pages_are_disabled(), Ok(false));
     }
 }

@@ -16,13 +16,13 @@ use crate::limits;
 
 /// Wakes one core's receiver task.
 #[derive(Default)]
-struct Bell {
+struct WakeFlag {
     /// The receiver found all its rings empty and is waiting.
     asleep: AtomicBool,
     waker: AtomicWaker,
 }
 
-impl Bell {
+impl WakeFlag {
     fn ring(&self) {
         // Pairs with the fence in `Mesh::sleep`: either the receiver sees the pushed message, or
         // this sees that it sleeps.
@@ -39,29 +39,29 @@ pub(super) struct Mesh<T> {
     senders: Vec<Option<Sender<T>>>,
     /// Indexed by origin; `None` for this core.
     receivers: RefCell<Vec<Option<Consumer<T>>>>,
-    own_bell: Arc<Bell>,
+    own_flag: Arc<WakeFlag>,
 }
 
 struct Sender<T> {
     ring: RefCell<Producer<T>>,
     /// Messages that did not fit in the ring, oldest first.
     overflow: RefCell<VecDeque<T>>,
-    bell: Arc<Bell>,
+    wake_flag: Arc<WakeFlag>,
 }
 
 /// Creates the meshes of `cores` cores.
 pub(super) fn mesh<T>(cores: usize) -> Vec<Mesh<T>> {
     assert!((1..=limits::CORES).contains(&cores));
-    let bells: Vec<Arc<Bell>> = (0..cores).map(|_| Arc::default()).collect();
+    let wake_flags: Vec<Arc<WakeFlag>> = (0..cores).map(|_| Arc::default()).collect();
     let mut meshes: Vec<Mesh<T>> = (0..cores)
         .map(|core| Mesh {
             senders: Vec::with_capacity(cores),
             receivers: RefCell::new((0..cores).map(|_| None).collect()),
-            own_bell: Arc::clone(&bells[core]),
+            own_flag: Arc::clone(&wake_flags[core]),
         })
         .collect();
     for from in 0..cores {
-        for (to, bell) in bells.iter().enumerate() {
+        for (to, wake_flag) in wake_flags.iter().enumerate() {
             if from == to {
                 meshes[from].senders.push(None);
                 continue;
@@ -70,7 +70,7 @@ pub(super) fn mesh<T>(cores: usize) -> Vec<Mesh<T>> {
             meshes[from].senders.push(Some(Sender {
                 ring: RefCell::new(producer),
                 overflow: RefCell::default(),
-                bell: Arc::clone(bell),
+                wake_flag: Arc::clone(wake_flag),
             }));
             meshes[to].receivers.borrow_mut()[from] = Some(consumer);
         }
@@ -113,19 +113,19 @@ impl<T> Mesh<T> {
         let sender = self.senders[to].as_ref().expect("a core has no ring to itself");
         if !sender.push(message) {
             // This core must flush the overflow, and the receiver must drain the ring.
-            self.own_bell.ring();
-            sender.bell.ring();
+            self.own_flag.ring();
+            sender.wake_flag.ring();
         }
     }
 
     /// Wakes the receiver task of core `to`.
     pub(super) fn wake(&self, to: usize) {
-        self.senders[to].as_ref().expect("a core has no ring to itself").bell.ring();
+        self.senders[to].as_ref().expect("a core has no ring to itself").wake_flag.ring();
     }
 
     /// Wakes this core's receiver task.
     pub(super) fn wake_self(&self) {
-        self.own_bell.ring();
+        self.own_flag.ring();
     }
 
     /// Whether the ring to `to` is half full, so that the receiver should drain it.
@@ -140,7 +140,7 @@ impl<T> Mesh<T> {
         for sender in self.senders.iter().flatten() {
             if !sender.overflow.borrow().is_empty() {
                 waiting |= sender.flush();
-                sender.bell.ring();
+                sender.wake_flag.ring();
             }
         }
         waiting
@@ -174,14 +174,14 @@ impl<T> Mesh<T> {
     /// Waits until there may be messages to receive or overflow to flush.
     pub(super) async fn sleep(&self) {
         std::future::poll_fn(|context| {
-            self.own_bell.waker.register(context.waker());
-            self.own_bell.asleep.store(true, Ordering::Relaxed);
+            self.own_flag.waker.register(context.waker());
+            self.own_flag.asleep.store(true, Ordering::Relaxed);
             fence(Ordering::SeqCst);
             if self.has_work() {
-                self.own_bell.asleep.store(false, Ordering::Relaxed);
+                self.own_flag.asleep.store(false, Ordering::Relaxed);
                 return std::task::Poll::Ready(());
             }
-            if self.own_bell.asleep.load(Ordering::Relaxed) {
+            if self.own_flag.asleep.load(Ordering::Relaxed) {
                 std::task::Poll::Pending
             } else {
                 std::task::Poll::Ready(())
@@ -259,12 +259,12 @@ mod tests {
             for round in 0..ROUNDS {
                 left.send_quietly(1, round);
                 left.wake(1);
-                let mut answered = false;
-                while !answered {
+                let mut replied = false;
+                while !replied {
                     left.sleep().await;
                     left.receive(usize::MAX, |_, message| {
                         assert_eq!(message, round);
-                        answered = true;
+                        replied = true;
                     });
                 }
             }

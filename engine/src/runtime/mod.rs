@@ -5,18 +5,17 @@
 mod affinity;
 mod alarms;
 pub mod barriers;
-mod company;
+mod cluster_config;
 mod core;
 pub mod disk;
 pub mod executor;
 pub mod huge_pages;
-mod journal;
 mod local;
-mod lookout;
 mod mesh;
 pub mod net;
 mod pacing;
 pub mod peers;
+mod poller;
 pub mod recycling;
 mod restore;
 pub mod signal;
@@ -27,24 +26,28 @@ mod tasks;
 mod thread;
 pub mod timer;
 mod transfers;
+mod wal;
 mod watcher;
 
-pub use company::Company;
+pub use cluster_config::ClusterConfig;
 pub use executor::{
-    Core, Opened, Options, Post, Recovered, Settings, StartError, Tuning, open, run,
+    Core, Opened, Options, Recovered, Settings, StartError, StorelessCore, Tuning, open, run,
     run_without_store,
 };
 pub use tasks::{spawn_local, yield_now};
 pub use thread::run_blocking;
 
+#[doc(hidden)]
+pub use crate::compat::runtime::*;
+
 /// Runs blocking or long work on the executor's low-priority thread pool.
 pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    let behind = move || {
-        affinity::stand_back_once();
+    let low_priority = move || {
+        affinity::unpin_and_lower_priority_once();
         work()
     };
-    let _due = lookout::Due::after(std::time::Duration::ZERO);
-    glommio::executor().spawn_blocking(behind).await
+    let _due = poller::Due::after(std::time::Duration::ZERO);
+    glommio::executor().spawn_blocking(low_priority).await
 }
 
 /// Runs a future on a temporary executor and waits for it. For work that precedes the store's
@@ -52,16 +55,16 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
 ///
 /// # Errors
 /// The executor cannot be created, or the future panicked.
-pub fn run_alone<T, F>(make: impl FnOnce() -> F + Send + 'static) -> std::io::Result<T>
+pub fn run_standalone<T, F>(make: impl FnOnce() -> F + Send + 'static) -> std::io::Result<T>
 where
     T: Send + 'static,
     F: Future<Output = T> + 'static,
 {
     let failed = |error: glommio::GlommioError<()>| std::io::Error::other(error.to_string());
-    let descriptors = lookout::Descriptors::open()?;
+    let descriptors = poller::Descriptors::open()?;
     let executor = glommio::LocalExecutorBuilder::default()
         .name("mainstay-alone")
-        .spawn(move || lookout::run(descriptors, 0, async move { make().await }))
+        .spawn(move || poller::run(descriptors, 0, async move { make().await }))
         .map_err(failed)?;
     executor.join().map_err(failed)?
 }

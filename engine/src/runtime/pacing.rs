@@ -9,11 +9,11 @@ use super::{timer, yield_now};
 /// Yielding is not enough: while any task is runnable, glommio polls only every 100 ms. Its
 /// preemption timer cannot be shortened, because glommio 0.12 sleeps with runnable tasks if it
 /// fires before the first task has run.
-const LOOK_EVERY: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// Long enough that the sleep does not complete immediately. With many timers it takes one or two
 /// milliseconds.
-const LOOK: Duration = Duration::from_micros(50);
+const POLL_SLEEP: Duration = Duration::from_micros(50);
 
 /// The pacing state of one job.
 pub(super) struct Pacing {
@@ -27,10 +27,10 @@ impl Pacing {
 
     /// Yields to other tasks, and periodically to I/O.
     pub(super) async fn pause(&mut self) {
-        if self.busy_since.elapsed() < LOOK_EVERY {
+        if self.busy_since.elapsed() < POLL_INTERVAL {
             yield_now().await;
         } else {
-            timer::sleep(LOOK).await;
+            timer::sleep(POLL_SLEEP).await;
             self.busy_since = Instant::now();
         }
     }

@@ -15,7 +15,7 @@ const LARGEST_BYTES: usize = 8 << 10;
 /// The alignment of cached blocks. Larger alignments bypass the cache.
 const ALIGN: usize = 8;
 /// Cached bytes per size class and core: at most 2 MiB in total.
-const KEPT_BYTES: usize = 64 << 10;
+const CACHED_BYTES: usize = 64 << 10;
 const CLASSES: usize = class_of(LARGEST_BYTES).0 + 1;
 
 const _: () = assert!(align_of::<*mut u8>() <= ALIGN && size_of::<*mut u8>() <= class_of(1).1);
@@ -47,7 +47,7 @@ thread_local! {
 /// Enables the cache on this thread. Call it once, on a thread that lives as long as the process:
 /// cached blocks leak when it exits.
 pub(super) fn begin_on_this_thread() {
-    STACKS.with(|stacks| stacks.iter().for_each(|stack| stack.room.set(KEPT_BYTES)));
+    STACKS.with(|stacks| stacks.iter().for_each(|stack| stack.room.set(CACHED_BYTES)));
 }
 
 /// An allocator wrapped with the per-core cache.
@@ -84,30 +84,30 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
     // SAFETY: a cached block has the size of its class and leaves the stack when it is returned.
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let (class, layout) = classed(layout);
-        let kept = STACKS.with(|stacks| {
+        let cached = STACKS.with(|stacks| {
             let stack = stacks.get(class?).filter(|stack| !stack.top.get().is_null())?;
             stack.room.set(stack.room.get() + layout.size());
             // SAFETY: `dealloc` stored the next pointer there, and the block has been unused since.
             Some(stack.top.replace(unsafe { stack.top.get().cast::<*mut u8>().read() }))
         });
         // SAFETY: the layout is at least as large as the caller's, which is not empty.
-        kept.unwrap_or_else(|| unsafe { self.0.alloc(layout) })
+        cached.unwrap_or_else(|| unsafe { self.0.alloc(layout) })
     }
 
     #[inline(never)]
     // SAFETY: the caller passes the layout that it allocated with, so the class is the same.
-    unsafe fn dealloc(&self, piece: *mut u8, layout: Layout) {
+    unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
         let (class, layout) = classed(layout);
-        let kept = STACKS.with(|stacks| {
+        let cached = STACKS.with(|stacks| {
             let stack = stacks.get(class?)?;
             stack.room.set(stack.room.get().checked_sub(layout.size())?);
             // SAFETY: the block is free, and is large and aligned enough for a pointer.
-            unsafe { piece.cast::<*mut u8>().write(stack.top.replace(piece)) };
+            unsafe { block.cast::<*mut u8>().write(stack.top.replace(block)) };
             Some(())
         });
-        if kept.is_none() {
+        if cached.is_none() {
             // SAFETY: the inner allocator returned it for this layout.
-            unsafe { self.0.dealloc(piece, layout) };
+            unsafe { self.0.dealloc(block, layout) };
         }
     }
 
@@ -120,19 +120,19 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
 
     // SAFETY: a block is resized in place only within its class, so `dealloc` finds the right
     // stack.
-    unsafe fn realloc(&self, piece: *mut u8, layout: Layout, bytes: usize) -> *mut u8 {
+    unsafe fn realloc(&self, block: *mut u8, layout: Layout, bytes: usize) -> *mut u8 {
         // SAFETY: the caller guarantees that this is a valid layout.
-        let wanted = unsafe { Layout::from_size_align_unchecked(bytes, layout.align()) };
-        match (classed(layout).0, classed(wanted).0) {
+        let requested = unsafe { Layout::from_size_align_unchecked(bytes, layout.align()) };
+        match (classed(layout).0, classed(requested).0) {
             // SAFETY: both layouts go to the inner allocator unchanged.
-            (None, None) => unsafe { self.0.realloc(piece, layout, bytes) },
-            (before, now) if before == now => piece,
+            (None, None) => unsafe { self.0.realloc(block, layout, bytes) },
+            (before, now) if before == now => block,
             // SAFETY: the blocks are distinct and both hold the smaller size.
             _ => unsafe {
-                let moved = self.alloc(wanted);
+                let moved = self.alloc(requested);
                 if !moved.is_null() {
-                    ptr::copy_nonoverlapping(piece, moved, layout.size().min(bytes));
-                    self.dealloc(piece, layout);
+                    ptr::copy_nonoverlapping(block, moved, layout.size().min(bytes));
+                    self.dealloc(block, layout);
                 }
                 moved
             },
@@ -158,16 +158,16 @@ mod tests {
     unsafe impl GlobalAlloc for Strict {
         unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
             // SAFETY: guaranteed by the caller.
-            let piece = unsafe { System.alloc(layout) };
-            self.0.borrow_mut().insert(piece, layout);
-            piece
+            let block = unsafe { System.alloc(layout) };
+            self.0.borrow_mut().insert(block, layout);
+            block
         }
 
         // SAFETY: only tracked allocations are freed.
-        unsafe fn dealloc(&self, piece: *mut u8, layout: Layout) {
-            assert_eq!(self.0.borrow_mut().remove(&piece), Some(layout));
+        unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
+            assert_eq!(self.0.borrow_mut().remove(&block), Some(layout));
             // SAFETY: checked by the assertion above.
-            unsafe { System.dealloc(piece, layout) };
+            unsafe { System.dealloc(block, layout) };
         }
     }
 
@@ -194,13 +194,13 @@ mod tests {
     #[test]
     fn the_last_piece_comes_first_and_few_are_kept() {
         with_stacks(|memory| {
-            let (layout, kept) = (Layout::new::<[u8; 1024]>(), KEPT_BYTES / 1024);
+            let (layout, cached) = (Layout::new::<[u8; 1024]>(), CACHED_BYTES / 1024);
             // SAFETY: each block is freed once, with its layout.
             unsafe {
-                let pieces: Vec<_> = (0..2 * kept).map(|_| memory.alloc(layout)).collect();
-                pieces.iter().for_each(|piece| memory.dealloc(*piece, layout));
-                assert_eq!(memory.0.0.borrow().len(), kept);
-                assert_eq!(memory.alloc(layout), pieces[kept - 1]);
+                let blocks: Vec<_> = (0..2 * cached).map(|_| memory.alloc(layout)).collect();
+                blocks.iter().for_each(|block| memory.dealloc(*block, layout));
+                assert_eq!(memory.0.0.borrow().len(), cached);
+                assert_eq!(memory.alloc(layout), blocks[cached - 1]);
             }
         });
     }
@@ -218,22 +218,22 @@ mod tests {
                     let layout = Layout::from_size_align(bytes, align).unwrap();
                     // SAFETY: blocks are used within their layouts while allocated.
                     unsafe {
-                        let (piece, expected) = match before {
+                        let (block, expected) = match before {
                             None if other_way => (memory.alloc_zeroed(layout), vec![0; bytes]),
                             None => (memory.alloc(layout), Vec::new()),
-                            Some((piece, old)) if other_way => {
-                                memory.dealloc(piece, old);
+                            Some((block, old)) if other_way => {
+                                memory.dealloc(block, old);
                                 continue;
                             }
-                            Some((piece, old)) => {
-                                (memory.realloc(piece, old, bytes), vec![name; bytes.min(old.size())])
+                            Some((block, old)) => {
+                                (memory.realloc(block, old, bytes), vec![name; bytes.min(old.size())])
                             }
                         };
-                        assert!(memory.0.0.borrow()[&piece].size() >= bytes);
-                        assert!(piece.addr().is_multiple_of(align));
-                        assert_eq!(std::slice::from_raw_parts(piece, expected.len()), expected);
-                        piece.write_bytes(name, bytes);
-                        held.insert(name, (piece, layout));
+                        assert!(memory.0.0.borrow()[&block].size() >= bytes);
+                        assert!(block.addr().is_multiple_of(align));
+                        assert_eq!(std::slice::from_raw_parts(block, expected.len()), expected);
+                        block.write_bytes(name, bytes);
+                        held.insert(name, (block, layout));
                     }
                 }
             });

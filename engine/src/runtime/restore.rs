@@ -32,7 +32,7 @@ const PORTIONS_READY: usize = 8;
 pub(super) struct Restored {
     pub(super) state: State,
     /// Usable snapshots, oldest first. `state` was loaded from the last.
-    pub(super) kept: Vec<Arc<SnapshotFile>>,
+    pub(super) retained: Vec<Arc<SnapshotFile>>,
     /// The indexes of unusable snapshots.
     pub(super) damaged: Vec<u64>,
     pub(super) problems: Vec<SnapshotError>,
@@ -43,13 +43,13 @@ impl Restored {
     pub(super) fn from(folder: &SnapshotFolder, cores: usize) -> Result<Restored, DiskError> {
         let mut restored = Restored {
             state: State::new(cores),
-            kept: Vec::new(),
+            retained: Vec::new(),
             damaged: Vec::new(),
             problems: Vec::new(),
         };
         for index in folder.newest_first()? {
             match restored.try_snapshot(folder, index) {
-                Ok(file) => restored.kept.insert(0, Arc::new(file)),
+                Ok(file) => restored.retained.insert(0, Arc::new(file)),
                 Err(error @ SnapshotError::NewerFormat { .. }) => return Err(error.into()),
                 Err(error) => {
                     restored.damaged.push(index);
@@ -66,7 +66,7 @@ impl Restored {
         index: u64,
     ) -> Result<SnapshotFile, SnapshotError> {
         let file = folder.read(index)?;
-        if self.kept.is_empty() {
+        if self.retained.is_empty() {
             huge_pages::allow_for(file.layout().footer.live_bytes);
             let mut state = State::new(self.state.shards.len());
             let threads = std::thread::available_parallelism().map_or(1, usize::from);
@@ -103,7 +103,7 @@ impl Restored {
             let mut entries = incoming.entries();
             while let Some(entry) = entries.next_entry().map_err(received(&path))? {
                 log.history
-                    .mend_blocking(&entry)
+                    .repair_blocking(&entry)
                     .map_err(io::Error::other)
                     .map_err(received(&path))?;
             }
@@ -116,14 +116,14 @@ impl Restored {
         let bytes = recovery.bytes_behind();
         let log = recovery.start(options)?;
         self.check_intact(&log.replayed)?;
-        self.forget_what_was_not_sent();
+        self.compact_foreign_history();
         Ok((log, bytes))
     }
 
     /// A snapshot is consistent only after replay to its last index, so no entry up to there may be
     /// damaged.
     fn check_intact(&self, replayed: &Replayed) -> Result<(), DiskError> {
-        let Some(newest) = self.kept.last() else { return Ok(()) };
+        let Some(newest) = self.retained.last() else { return Ok(()) };
         let snapshot_end = newest.layout().footer.end.index;
         match replayed.damaged.first().filter(|damage| damage.index <= snapshot_end) {
             Some(damage) => {
@@ -138,7 +138,7 @@ impl Restored {
     /// same indexes. Overwritten entries before that position must be skipped, or they would count
     /// as committed.
     fn before_newest(&self, commitment: &Commitment) -> (Commitment, Behind) {
-        let before = self.kept.iter().rev().nth(1);
+        let before = self.retained.iter().rev().nth(1);
         let behind = before.map_or(Behind::default(), |file| begin_of(file));
         let Commitment::HardState(voter) = commitment else { return (commitment.clone(), behind) };
         let commit = before.map_or(0, |file| file.layout().footer.end.index);
@@ -147,7 +147,8 @@ impl Restored {
 
     /// A fully received and renamed snapshot whose installation did not finish.
     fn interrupted(&self, partial: &Partial) -> Result<Option<(Incoming, Snapshot)>, DiskError> {
-        let Some(newest) = self.kept.last().filter(|newest| newest.layout().is_foreign()) else {
+        let Some(newest) = self.retained.last().filter(|newest| newest.layout().is_foreign())
+        else {
             return Ok(None);
         };
         let name = (newest.layout().footer.end.index, newest.layout().fingerprint());
@@ -162,7 +163,7 @@ impl Restored {
 
     /// Restarts the WAL with the snapshot's entries and replays them.
     fn finish(&mut self, log: &mut Log, incoming: &Incoming) -> io::Result<()> {
-        let newest = self.kept.last().expect("it was looked at");
+        let newest = self.retained.last().expect("it was looked at");
         let begins_with = self.behind();
         let membership = newest.layout().membership(&**newest).map_err(io::Error::other)?;
         let membership = membership.ok_or_else(|| io::Error::other("nobody is a member"))?;
@@ -177,9 +178,9 @@ impl Restored {
         loop {
             let durable = number.map_err(io::Error::other)?;
             log.writer.wait_blocking(durable).map_err(io::Error::other)?;
-            let bunch = entries.next_bunch(limits::ENTRY_BYTES, limits::LOG_BUNCH)?;
-            let Some(last) = bunch.last().map(|entry| entry.index) else { break };
-            for entry in bunch {
+            let batch = entries.next_batch(limits::ENTRY_BYTES, limits::LOG_BUNCH)?;
+            let Some(last) = batch.last().map(|entry| entry.index) else { break };
+            for entry in batch {
                 if entry.kind == EntryKind::Membership {
                     let membership = Membership::decode(&entry.payload);
                     let membership = membership.ok_or_else(|| io::Error::other("no members"))?;
@@ -191,8 +192,8 @@ impl Restored {
             let state = HardState { commit: last, ..log.writer.hard_state() };
             number = log.writer.append_hard_state(state);
         }
-        let reached = follow_incoming(&mut self.state, incoming, begins_with)?;
-        self.forget_what_was_not_sent();
+        let reached = replay_incoming(&mut self.state, incoming, begins_with)?;
+        self.compact_foreign_history();
         let replayed = &mut log.replayed;
         replayed.hard_state = HardState { commit: reached.index, ..log.writer.hard_state() };
         (replayed.reached, replayed.applied) = (reached, reached);
@@ -200,26 +201,26 @@ impl Restored {
         replayed.pending.clear();
         replayed.damaged.clear();
         // Older snapshots belong to the replaced log.
-        self.kept.drain(..self.kept.len() - 1);
+        self.retained.drain(..self.retained.len() - 1);
         Ok(())
     }
 
     /// A received snapshot holds no history before its last revision.
-    fn forget_what_was_not_sent(&mut self) {
-        if let Some(newest) = self.kept.last().filter(|newest| newest.layout().is_foreign()) {
+    fn compact_foreign_history(&mut self) {
+        if let Some(newest) = self.retained.last().filter(|newest| newest.layout().is_foreign()) {
             self.state.forget_history_before(newest.layout().footer.end.revision);
         }
     }
 
     /// The position of `state`. WAL replay starts after it.
     pub(super) fn behind(&self) -> Behind {
-        self.kept.last().map_or(Behind::default(), |newest| begin_of(newest))
+        self.retained.last().map_or(Behind::default(), |newest| begin_of(newest))
     }
 
     /// The rule for which WAL entries are committed, derived from the snapshots.
     pub(super) fn commitment(&self, identity: &Identity) -> Result<Commitment, DiskError> {
         let mut memberships = vec![(0, Membership::of_voters(&identity.voters))];
-        for file in &self.kept {
+        for file in &self.retained {
             if let Some(membership) = file.layout().membership(&**file)? {
                 memberships.push((file.layout().header.index, membership));
             }
@@ -229,7 +230,7 @@ impl Restored {
             incarnation: identity.incarnation,
             memberships,
             // A snapshot's last entry is committed before the snapshot completes.
-            commit: self.kept.last().map_or(0, |newest| newest.layout().footer.end.index),
+            commit: self.retained.last().map_or(0, |newest| newest.layout().footer.end.index),
         }))
     }
 
@@ -246,9 +247,9 @@ impl Restored {
         let life = (identity.member_id, identity.incarnation);
         let restart = Restart::behind(life, replayed, self.hard_state(), partial);
         let newest = restart.config.memberships.last();
-        let alone =
+        let single_node =
             newest.is_some_and(|(_, membership)| membership.members() == [identity.member_id]);
-        if let Some(damage) = replayed.damaged.first().filter(|_| alone) {
+        if let Some(damage) = replayed.damaged.first().filter(|_| single_node) {
             return Err(DiskError::NobodyElse { index: damage.index });
         }
         Ok(restart)
@@ -256,7 +257,7 @@ impl Restored {
 
     /// The hard state in the newest snapshot, if this member wrote it.
     pub(super) fn hard_state(&self) -> HardState {
-        let own = self.kept.last().filter(|newest| !newest.layout().is_foreign());
+        let own = self.retained.last().filter(|newest| !newest.layout().is_foreign());
         own.map_or(HardState::default(), |newest| {
             let header = newest.layout().header;
             let (term, vote) = (header.raft_term, header.raft_vote);
@@ -270,7 +271,7 @@ impl Restored {
         huge_pages::allow_for(recovery.progress().1);
         let mut progress = Progress::new();
         let Restored { state, problems, .. } = self;
-        follow_all(state, || -> Result<Option<RawBatch>, DiskError> {
+        replay_on_shards(state, || -> Result<Option<RawBatch>, DiskError> {
             let batch = recovery.next_raw()?;
             if batch.is_some() {
                 check_beginning(recovery, behind, problems)?;
@@ -280,7 +281,7 @@ impl Restored {
         })?;
         progress.end();
         check_beginning(recovery, behind, problems)?;
-        let Some(newest) = self.kept.last() else { return Ok(()) };
+        let Some(newest) = self.retained.last() else { return Ok(()) };
         let snapshot_end = newest.layout().footer.end.index.max(behind.index);
         let log_end = recovery.reached().index;
         if log_end < snapshot_end {
@@ -297,18 +298,18 @@ fn begin_of(file: &SnapshotFile) -> Behind {
 }
 
 /// Applies batches to `state`: this thread reads them and one thread per shard applies them.
-fn follow_all<E>(
+fn replay_on_shards<E>(
     state: &mut State,
     mut next: impl FnMut() -> Result<Option<RawBatch>, E>,
 ) -> Result<(), E> {
     let State { shards, rest } = state;
     let count = shards.len();
     std::thread::scope(|scope| {
-        let mut followers = Vec::with_capacity(count);
+        let mut shard_senders = Vec::with_capacity(count);
         for (number, shard) in shards.iter_mut().enumerate() {
             let (sender, portions) = sync_channel::<Portion>(PORTIONS_READY);
             scope.spawn(move || follow(shard, (number, count), portions));
-            followers.push(sender);
+            shard_senders.push(sender);
         }
         let mut portion = Vec::new();
         let mut portion_bytes = 0;
@@ -318,10 +319,10 @@ fn follow_all<E>(
             portion.push(batch);
             if portion_bytes >= PORTION_BYTES {
                 portion_bytes = 0;
-                hand_over(&followers, std::mem::take(&mut portion));
+                broadcast(&shard_senders, std::mem::take(&mut portion));
             }
         }
-        hand_over(&followers, portion);
+        broadcast(&shard_senders, portion);
         Ok(())
     })
 }
@@ -339,7 +340,7 @@ pub(super) fn load_incoming(
     state.load_rest(file.layout(), file).map_err(io::Error::other)?;
     let header = file.layout().header;
     let begins_with = Reached { index: header.index, term: header.term, revision: header.revision };
-    let reached = follow_incoming(&mut state, incoming, begins_with)?;
+    let reached = replay_incoming(&mut state, incoming, begins_with)?;
     let end = file.layout().footer.end;
     if (reached.index, reached.revision) != (end.index, end.revision) {
         return Err(io::Error::other(format!("{reached:?} was sent behind a snapshot of {end:?}")));
@@ -348,14 +349,14 @@ pub(super) fn load_incoming(
 }
 
 /// Applies the entries that came with a snapshot.
-fn follow_incoming(
+fn replay_incoming(
     state: &mut State,
     incoming: &Incoming,
     begins_with: Reached,
 ) -> io::Result<Reached> {
     let mut reached = begins_with;
     let mut entries = incoming.entries();
-    follow_all(state, || {
+    replay_on_shards(state, || {
         loop {
             let Some(entry) = entries.next_entry()? else { return Ok(None) };
             if entry.index != reached.index + 1 || entry.revision_before != reached.revision {
@@ -374,7 +375,7 @@ fn follow_incoming(
 
 /// Makes this member the only one of its cluster and commits its whole log. The former members must
 /// never connect to it again.
-pub(super) fn force_alone(
+pub(super) fn force_single_node(
     mut directory: DataDirectory,
     identity: &Identity,
     options: LogOptions,
@@ -388,24 +389,24 @@ pub(super) fn force_alone(
         let mut restored = restored;
         restored.open_log(directory, commitment, &mut partial, options)?;
         directory = DataDirectory::open(&path)?;
-        return force_alone(directory, identity, options);
+        return force_single_node(directory, identity, options);
     }
     partial.clear().map_err(received(&path))?;
     let mut recovery = directory.recover_behind(commitment, restored.behind())?;
     while recovery.next_raw()?.is_some() {}
     let mut log = recovery.start(options)?;
-    let alone = Membership {
+    let single_node = Membership {
         incarnations: vec![(identity.member_id, identity.incarnation)],
         ..Membership::of_voters(&[identity.member_id])
     };
     let newest = log.replayed.memberships.last().map(|(_, membership)| membership);
     let Reached { index, term, revision } = log.replayed.reached;
-    if newest.is_none_or(|newest| newest.members() != alone.members() || newest.is_joint()) {
-        let promised = match log.replayed.hard_state {
+    if newest.is_none_or(|newest| newest.members() != single_node.members() || newest.is_joint()) {
+        let hard_state_found = match log.replayed.hard_state {
             HardState { term: 0, .. } => restored.hard_state(),
-            promised => promised,
+            hard_state_found => hard_state_found,
         };
-        let term = promised.term.max(term);
+        let term = hard_state_found.term.max(term);
         let index = index + 1;
         log.writer.append_entry(LogEntry {
             index,
@@ -413,7 +414,7 @@ pub(super) fn force_alone(
             kind: EntryKind::Membership,
             revision_before: revision,
             revision_after: revision,
-            payload: alone.encode(),
+            payload: single_node.encode(),
             staged: None,
         })?;
         let vote = identity.member_id;
@@ -448,33 +449,33 @@ fn check_beginning(
     Err(DiskError::NoSnapshot { log_begins_after: begins_after, reason })
 }
 
-fn hand_over(followers: &[SyncSender<Portion>], batches: Vec<RawBatch>) {
+fn broadcast(shard_senders: &[SyncSender<Portion>], batches: Vec<RawBatch>) {
     let portion = Arc::new(batches);
-    for follower in followers {
-        follower.send(Arc::clone(&portion)).expect("a follower ends after this");
+    for shard_sender in shard_senders {
+        shard_sender.send(Arc::clone(&portion)).expect("a follower ends after this");
     }
 }
 
 /// A terminal progress bar for replay.
 struct Progress {
     started: Instant,
-    shown: Option<Instant>,
+    last_drawn: Option<Instant>,
 }
 
 impl Progress {
     fn new() -> Progress {
-        Progress { started: Instant::now(), shown: None }
+        Progress { started: Instant::now(), last_drawn: None }
     }
 
     fn show(&mut self, recovery: &Recovery) {
         const AFTER: Duration = Duration::from_secs(1);
         const EVERY: Duration = Duration::from_millis(200);
-        let since = self.shown.unwrap_or(self.started);
-        let wait = if self.shown.is_some() { EVERY } else { AFTER };
+        let since = self.last_drawn.unwrap_or(self.started);
+        let wait = if self.last_drawn.is_some() { EVERY } else { AFTER };
         if since.elapsed() < wait || !io::stderr().is_terminal() {
             return;
         }
-        self.shown = Some(Instant::now());
+        self.last_drawn = Some(Instant::now());
         let (done, total) = recovery.progress();
         let percent = done * 100 / total.max(1);
         let bar = "#".repeat(percent as usize / 2);
@@ -484,7 +485,7 @@ impl Progress {
     }
 
     fn end(&self) {
-        if self.shown.is_some() {
+        if self.last_drawn.is_some() {
             eprintln!();
         }
     }

@@ -26,7 +26,7 @@ struct State {
     announced: AtomicBool,
     delay_ms: AtomicU64,
     /// How long to wait for work in progress; 0 for no wait.
-    patience_ms: AtomicU64,
+    drain_timeout_ms: AtomicU64,
     /// The delay is over: work in progress drains and new work is refused.
     finishing: AtomicBool,
     /// Work in progress, counted only if shutdown waits for it.
@@ -43,7 +43,7 @@ struct Waiting {
 }
 
 /// Poll interval while draining.
-const LOOK_INTERVAL: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A guard that shutdown waits for until it is dropped.
 #[derive(Debug)]
@@ -110,13 +110,13 @@ impl Shutdown {
 
     /// Makes shutdown wait, after its delay, up to `timeout` for all [`work`](Self::work) to
     /// finish.
-    pub fn finish_work(&self, patience: Duration) {
-        self.0.patience_ms.store(patience.as_millis() as u64, Ordering::Relaxed);
+    pub fn finish_work(&self, timeout: Duration) {
+        self.0.drain_timeout_ms.store(timeout.as_millis() as u64, Ordering::Relaxed);
     }
 
     /// Starts a unit of work; `None` while draining. Free unless shutdown waits for work.
     pub fn work(&self) -> Option<Option<Work>> {
-        if self.0.patience_ms.load(Ordering::Relaxed) == 0 {
+        if self.0.drain_timeout_ms.load(Ordering::Relaxed) == 0 {
             return Some(None);
         }
         self.0.working.fetch_add(1, Ordering::SeqCst);
@@ -126,17 +126,17 @@ impl Shutdown {
 
     /// Drains work in progress.
     async fn finish(&self) {
-        let patience = Duration::from_millis(self.0.patience_ms.load(Ordering::Relaxed));
-        if patience.is_zero() {
+        let timeout = Duration::from_millis(self.0.drain_timeout_ms.load(Ordering::Relaxed));
+        if timeout.is_zero() {
             return;
         }
         self.0.finishing.store(true, Ordering::SeqCst);
         let ended = async {
             while self.0.working.load(Ordering::SeqCst) > 0 {
-                timer::sleep(LOOK_INTERVAL).await;
+                timer::sleep(POLL_INTERVAL).await;
             }
         };
-        let _in_time = timer::timeout(patience, ended).await;
+        let _in_time = timer::timeout(timeout, ended).await;
     }
 
     /// Whether shutdown is in progress or a stop signal has arrived.
@@ -156,12 +156,12 @@ impl Shutdown {
 
 /// Blocks the stop signals for [`handle_signals`]. Call it before spawning threads, which inherit
 /// the mask.
-pub(super) fn hold_signals() -> io::Result<()> {
+pub(super) fn block_signals() -> io::Result<()> {
     glommio::signal::block(&STOP_SIGNALS).map_err(io::Error::from)
 }
 
 /// Handles stop signals on this core. Only one core needs to.
-pub(super) fn heed_signals(shutdown: &Shutdown) {
+pub(super) fn handle_signals(shutdown: &Shutdown) {
     let shutdown = shutdown.clone();
     super::spawn_local(async move {
         if let Err(error) = watch_signals(shutdown.clone()).await {
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn who_does_not_wait_any_more_is_forgotten() {
+    fn dropped_waiters_are_removed() {
         let shutdown = Shutdown::default();
         let waiting = || shutdown.0.lock().wakers.len();
         let mut context = Context::from_waker(Waker::noop());

@@ -15,20 +15,20 @@ use super::core::CoreState;
 use super::disk::{
     Base, Draft, Incoming, Partial, SnapshotFile, SnapshotFolder, SnapshotThread, Verification,
 };
-use super::journal::Journal;
 use super::restore::load_incoming;
-use super::start::SnapshotSeat;
+use super::start::SnapshotSetup;
 use super::thread::on_a_thread;
 use super::timer::{monotonic_ms, sleep};
-use super::transfers::{Shelf, serve};
+use super::transfers::{SnapshotSet, serve};
+use super::wal::WalHandle;
 use super::{blocking, huge_pages, spawn_local};
 use crate::limits;
 use crate::log::replay::Reached;
-use crate::message::{Answer, Request};
+use crate::message::{Request, Response};
 use crate::record::Revision;
 use crate::replica::Installed;
 use crate::restored::State;
-use crate::snapshot::policy::{Kept, Pace, Retention, Situation};
+use crate::snapshot::policy::{Pace, RetainedSnapshot, Retention, Situation};
 use crate::snapshot::{Header, Part, Slice, Step, Taking};
 
 /// Interval for checking whether a snapshot is due.
@@ -40,13 +40,13 @@ const PAUSE_MIN: Duration = Duration::from_millis(2);
 /// The snapshot thread's state.
 type Work = Option<Draft>;
 
-pub(super) struct Keeper {
+pub(super) struct SnapshotManager {
     core: Rc<CoreState>,
     folder: SnapshotFolder,
     thread: SnapshotThread<Work>,
     pace: Pace,
     /// Shared with the snapshot senders.
-    shelf: Rc<Shelf>,
+    shelf: Rc<SnapshotSet>,
     /// Damaged snapshots, kept for inspection until a new one completes.
     damaged: Vec<u64>,
     obsolete: Vec<u64>,
@@ -67,7 +67,7 @@ enum Ended {
     /// The store is shutting down.
     Stopped,
     /// A received snapshot is about to replace the state.
-    Overtaken,
+    Superseded,
     Failed(String),
 }
 
@@ -77,28 +77,28 @@ impl From<io::Error> for Ended {
     }
 }
 
-impl Keeper {
+impl SnapshotManager {
     /// Starts the manager on core 0.
-    pub(super) fn start(core: Rc<CoreState>, seat: SnapshotSeat) -> io::Result<()> {
-        let keeper = Keeper {
+    pub(super) fn start(core: Rc<CoreState>, setup: SnapshotSetup) -> io::Result<()> {
+        let manager = SnapshotManager {
             core,
-            folder: seat.folder,
+            folder: setup.folder,
             thread: SnapshotThread::spawn(None)?,
-            pace: seat.pace,
-            shelf: Rc::new(Shelf::of(seat.kept)),
-            damaged: seat.damaged,
+            pace: setup.pace,
+            shelf: Rc::new(SnapshotSet::of(setup.kept)),
+            damaged: setup.damaged,
             obsolete: Vec::new(),
             bytes_before: 0,
-            grown: (monotonic_ms(), seat.log_bytes),
+            grown: (monotonic_ms(), setup.log_bytes),
             retained: None,
             not_before_ms: 0,
             has_huge_pages: false,
         };
-        let (_, Retention { base, .. }) = keeper.retention();
-        keeper.set_base(base);
-        let (core, shelf) = (Rc::clone(&keeper.core), Rc::clone(&keeper.shelf));
-        spawn_local(serve(core, shelf, keeper.folder.clone()));
-        spawn_local(keeper.run());
+        let (_, Retention { base, .. }) = manager.retention();
+        manager.set_base(base);
+        let (core, shelf) = (Rc::clone(&manager.core), Rc::clone(&manager.shelf));
+        spawn_local(serve(core, shelf, manager.folder.clone()));
+        spawn_local(manager.run());
         Ok(())
     }
 
@@ -115,7 +115,7 @@ impl Keeper {
                 match self.take().await {
                     Ok(()) => continue,
                     Err(Ended::Stopped) => break,
-                    Err(Ended::Overtaken) => continue,
+                    Err(Ended::Superseded) => continue,
                     Err(Ended::Failed(reason)) => {
                         self.not_before_ms = monotonic_ms() + limits::SNAPSHOT_RETRY_MS;
                         eprintln!(
@@ -134,8 +134,8 @@ impl Keeper {
         core.snapshots_have_stopped();
     }
 
-    fn journal(&self) -> &Journal {
-        self.core.journal().expect("core 0 has the log")
+    fn journal(&self) -> &WalHandle {
+        self.core.wal().expect("core 0 has the log")
     }
 
     fn is_due(&mut self) -> bool {
@@ -150,7 +150,7 @@ impl Keeper {
             live_bytes: facts.iter().map(|core| core.live_bytes.load(Ordering::Relaxed)).sum(),
             idle_ms: now_ms - self.grown.0,
             compacted: self.core.shared().compacted_revision(),
-            newest_end: self.shelf.kept.borrow().last().map(|newest| newest.kept().end),
+            newest_end: self.shelf.retained.borrow().last().map(|newest| newest.kept().end),
         };
         let due = self.shelf.needed.get() || self.pace.is_due(&situation);
         due && now_ms >= self.not_before_ms
@@ -160,13 +160,13 @@ impl Keeper {
     async fn take(&mut self) -> Result<(), Ended> {
         let header = self.core.drive(|replica, _| replica.snapshot_header());
         let Some(header) = header else { return Ok(()) };
-        let promised = self.journal().hard_state();
+        let hard_state = self.journal().hard_state();
         let membership = self.membership(header.index);
         let header = Header {
             cluster_id: membership.as_ref().map_or(0, |_| self.folder.cluster_id()),
-            raft_term: promised.term,
-            raft_vote: promised.vote,
-            raft_commit: promised.commit,
+            raft_term: hard_state.term,
+            raft_vote: hard_state.vote,
+            raft_commit: hard_state.commit,
             ..header
         };
         let bytes_before = self.journal().bytes();
@@ -178,7 +178,7 @@ impl Keeper {
         self.verify(&file).await?;
         self.damaged.retain(|&index| index != header.index);
         self.obsolete.append(&mut self.damaged);
-        self.shelf.kept.borrow_mut().push(file);
+        self.shelf.retained.borrow_mut().push(file);
         self.shelf.needed.set(false);
         self.bytes_before = bytes_before;
         Ok(())
@@ -191,8 +191,8 @@ impl Keeper {
             let node = member.sequencer().node();
             Some((member.is_clustered(), node.membership_at(index)?.clone()))
         });
-        let (has_company, membership) = in_force?;
-        let of_cluster = has_company || self.folder.has_members();
+        let (is_clustered, membership) = in_force?;
+        let of_cluster = is_clustered || self.folder.has_members();
         // A joining member does not know the membership before its own addition.
         let is_known = self.folder.cluster_id() != 0 && !membership.is_empty();
         (of_cluster && is_known).then_some(membership)
@@ -238,10 +238,10 @@ impl Keeper {
     }
 
     async fn slice(&self, part: Part) -> Result<Slice, Ended> {
-        let slice = pin!(self.core.ask(Request::SnapshotSlice(part)));
+        let slice = pin!(self.core.submit(Request::SnapshotSlice(part)));
         let stop = pin!(self.stop());
         match select(slice, stop).await {
-            Either::Left((Ok(Answer::SnapshotSlice(slice)), _)) => Ok(slice),
+            Either::Left((Ok(Response::SnapshotSlice(slice)), _)) => Ok(slice),
             // The owning core may already have stopped.
             Either::Right((ended, _)) => Err(ended),
             Either::Left((other, _)) => unreachable!("the wrong answer: {other:?}"),
@@ -296,19 +296,20 @@ impl Keeper {
             return Err(Ended::Stopped);
         }
         if self.shelf.install.borrow().is_some() {
-            return Err(Ended::Overtaken);
+            return Err(Ended::Superseded);
         }
         Ok(())
     }
 
     fn retention(&self) -> (Revision, Retention) {
         let compacted = self.core.shared().compacted_revision();
-        let kept: Vec<Kept> = self.shelf.kept.borrow().iter().map(|file| file.kept()).collect();
+        let kept: Vec<RetainedSnapshot> =
+            self.shelf.retained.borrow().iter().map(|file| file.kept()).collect();
         (compacted, Retention::of(&kept, compacted))
     }
 
     fn set_base(&self, index: Option<u64>) {
-        let kept = self.shelf.kept.borrow();
+        let kept = self.shelf.retained.borrow();
         let base = kept.iter().find(|file| Some(file.kept().index) == index);
         self.core.history.set_base(base.map(|file| Arc::clone(file) as Arc<dyn Base>));
     }
@@ -317,22 +318,22 @@ impl Keeper {
     async fn retain(&mut self) {
         self.shelf.forget_sent(limits::SNAPSHOT_SENDING_MS);
         let (compacted, Retention { mut delete, base }) = self.retention();
-        let count = self.shelf.kept.borrow().len();
+        let count = self.shelf.retained.borrow().len();
         if self.retained == Some((compacted, count)) {
             return;
         }
         // While peers need older entries, the oldest snapshot stays the base.
-        let given_up = match base {
-            Some(base) => self.give_up_log(base).await,
+        let released = match base {
+            Some(base) => self.release_log(base).await,
             None => true,
         };
-        if given_up {
+        if released {
             self.set_base(base);
         } else {
-            let oldest = self.shelf.kept.borrow().first().map(|file| file.kept().index);
+            let oldest = self.shelf.retained.borrow().first().map(|file| file.kept().index);
             delete.retain(|&index| Some(index) != oldest);
         }
-        self.shelf.kept.borrow_mut().retain(|file| !delete.contains(&file.kept().index));
+        self.shelf.retained.borrow_mut().retain(|file| !delete.contains(&file.kept().index));
         delete.append(&mut self.obsolete);
         for index in delete {
             let folder = self.folder.clone();
@@ -340,11 +341,11 @@ impl Keeper {
                 eprintln!("warning: deleting snapshot {index:x}: {error}");
             }
         }
-        self.retained = given_up.then(|| (compacted, self.shelf.kept.borrow().len()));
+        self.retained = released.then(|| (compacted, self.shelf.retained.borrow().len()));
     }
 
     /// Releases the WAL up to `base` unless peers need it. Returns whether it did.
-    async fn give_up_log(&self, base: u64) -> bool {
+    async fn release_log(&self, base: u64) -> bool {
         let within_bounds = self.core.history.log_bytes() < limits::LOG_BYTES_FOR_PEERS;
         let sending = self.shelf.sending(limits::SNAPSHOT_SENDING_MS);
         let lagging = self.core.drive(|replica, _| {
@@ -390,9 +391,9 @@ impl Keeper {
             }
         };
         let (folder, cores) = (self.folder.clone(), self.core.shared().cores());
-        let wanted = install.snapshot.clone();
+        let expected = install.snapshot.clone();
         let (mut partial, read) = on_a_thread(move || {
-            let read = read_incoming(&partial, &folder, &wanted, cores);
+            let read = read_incoming(&partial, &folder, &expected, cores);
             (partial, read)
         })
         .await;
@@ -405,14 +406,14 @@ impl Keeper {
         };
         let begins_with = file.layout().header;
         if install.keeps_tail {
-            self.mend(incoming).await?;
+            self.repair(incoming).await?;
         } else {
-            self.begin_log_anew(incoming, &file).await?;
-            let kept = self.shelf.kept.take();
+            self.restart_log(incoming, &file).await?;
+            let kept = self.shelf.retained.take();
             self.obsolete.extend(kept.iter().map(|file| file.kept().index));
         }
         {
-            let mut kept = self.shelf.kept.borrow_mut();
+            let mut kept = self.shelf.retained.borrow_mut();
             kept.push(file);
             kept.sort_by_key(|file| file.kept().index);
             kept.dedup_by_key(|file| file.kept().index);
@@ -421,7 +422,7 @@ impl Keeper {
         self.set_base(Some(begins_with.index));
         self.journal().release_before(begins_with.index + 1);
         partial.clear()?;
-        self.journal().give_partial_back(partial);
+        self.journal().return_partial(partial);
         self.bytes_before = self.journal().bytes();
         self.retained = None;
         self.core.drive(|replica, out| {
@@ -431,7 +432,7 @@ impl Keeper {
     }
 
     /// Restarts the WAL after the snapshot's start, with the entries that came with it.
-    async fn begin_log_anew(&self, incoming: Incoming, file: &SnapshotFile) -> io::Result<()> {
+    async fn restart_log(&self, incoming: Incoming, file: &SnapshotFile) -> io::Result<()> {
         let header = file.layout().header;
         let begins_with =
             Reached { index: header.index, term: header.term, revision: header.revision };
@@ -440,31 +441,31 @@ impl Keeper {
         self.journal().restart(begins_with, membership).await.map_err(io::Error::other)?;
         let mut incoming = Some(incoming.entries());
         while let Some(mut entries) = incoming.take() {
-            let (rest, bunch) = blocking(move || {
-                let bunch = entries.next_bunch(limits::ENTRY_BYTES, limits::LOG_BUNCH);
-                (entries, bunch)
+            let (rest, batch) = blocking(move || {
+                let batch = entries.next_batch(limits::ENTRY_BYTES, limits::LOG_BUNCH);
+                (entries, batch)
             })
             .await;
-            let bunch = bunch?;
-            if !bunch.is_empty() {
+            let batch = batch?;
+            if !batch.is_empty() {
                 incoming = Some(rest);
-                self.journal().append_committed(bunch).await.map_err(io::Error::other)?;
+                self.journal().append_committed(batch).await.map_err(io::Error::other)?;
             }
         }
         Ok(())
     }
 
     /// Keeps the WAL and repairs damaged entries from the snapshot's copies.
-    async fn mend(&self, incoming: Incoming) -> io::Result<()> {
+    async fn repair(&self, incoming: Incoming) -> io::Result<()> {
         let history = self.core.history.clone();
-        let mended = blocking(move || {
+        let repaired = blocking(move || {
             let mut entries = incoming.entries();
             while let Some(entry) = entries.next_entry()? {
-                history.mend_blocking(&entry).map_err(io::Error::other)?;
+                history.repair_blocking(&entry).map_err(io::Error::other)?;
             }
             Ok::<(), io::Error>(())
         });
-        mended.await?;
+        repaired.await?;
         // A received snapshot lacks this member's hard state, so log it again.
         self.journal().repeat_hard_state().await.map_err(io::Error::other)
     }
@@ -476,14 +477,14 @@ type Read = (Incoming, Arc<SnapshotFile>, (State, Reached));
 fn read_incoming(
     partial: &Partial,
     folder: &SnapshotFolder,
-    wanted: &raft::Snapshot,
+    expected: &raft::Snapshot,
     cores: usize,
 ) -> io::Result<Read> {
     let incoming = Incoming::open(partial)?;
     let incoming = incoming.ok_or_else(|| io::Error::other("it is not complete"))?;
     let file = incoming.install_file(folder)?;
     let layout = file.layout();
-    if (layout.footer.end.index, layout.fingerprint()) != (wanted.index, wanted.fingerprint) {
+    if (layout.footer.end.index, layout.fingerprint()) != (expected.index, expected.fingerprint) {
         return Err(io::Error::other("it is another one than was announced"));
     }
     let loaded = load_incoming(&incoming, &file, cores)?;

@@ -10,19 +10,19 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use mainstay_raft::Membership;
 
-use super::company::{Company, Removed};
+use super::cluster_config::{ClusterConfig, Removed};
 use super::core::CoreState;
 use super::disk::{
     self, DataDirectory, HistoryReader, LogWriter, Partial, SnapshotFile, SnapshotFolder,
     check_io_uring, check_memlock,
 };
 use super::executor::{Settings, StartError, Tuning};
-use super::journal::Journal;
 use super::mesh::{Mesh, mesh};
-use super::restore::{Restored, force_alone};
-use super::signal::{Shutdown, heed_signals};
-use super::snapshots::Keeper;
+use super::restore::{Restored, force_single_node};
+use super::signal::{Shutdown, handle_signals};
+use super::snapshots::SnapshotManager;
 use super::store::Store;
+use super::wal::WalHandle;
 use super::{random, spawn_local, timer};
 use crate::cluster::MemberInfo;
 use crate::log;
@@ -43,7 +43,7 @@ const IDENTITY: &[u8] = b"identity";
 const STOP_WAIT: Duration = Duration::from_secs(5);
 
 /// Everything that one core needs to start.
-pub(super) struct Seat {
+pub(super) struct CoreSetup {
     number: usize,
     shard: Shard,
     /// The recovered position. Other cores may already be ahead when this one starts.
@@ -51,18 +51,18 @@ pub(super) struct Seat {
     mesh: Mesh<Message>,
     history: HistoryReader,
     shared: Arc<Shared>,
-    doors_open: Arc<AtomicUsize>,
+    running_servers: Arc<AtomicUsize>,
     /// Set if the member has a cluster identity.
     identity: Option<disk::Identity>,
     removed: Removed,
     /// The revision after which the store resumes. Later than the WAL's if relaxed writes may have
     /// been lost.
-    goes_on_behind: Revision,
-    leader: Option<LeaderSeat>,
+    resume_revision: Revision,
+    leader: Option<CoordinatorSetup>,
 }
 
 /// What core 0 needs in addition.
-struct LeaderSeat {
+struct CoordinatorSetup {
     writer: LogWriter,
     hard_state: log::HardState,
     /// The index of the newest WAL entry.
@@ -70,12 +70,12 @@ struct LeaderSeat {
     /// A partially received snapshot.
     partial: Partial,
     leader: Member,
-    snapshots: SnapshotSeat,
-    company: Option<Company>,
+    snapshots: SnapshotSetup,
+    cluster_config: Option<ClusterConfig>,
 }
 
 /// The snapshots found at start-up.
-pub(super) struct SnapshotSeat {
+pub(super) struct SnapshotSetup {
     pub(super) folder: SnapshotFolder,
     pub(super) pace: Pace,
     /// Usable snapshots, by index.
@@ -86,7 +86,7 @@ pub(super) struct SnapshotSeat {
     pub(super) log_bytes: u64,
 }
 
-impl Seat {
+impl CoreSetup {
     /// The flag that is set if this member is removed from its cluster.
     pub(super) fn removed(&self) -> Removed {
         Arc::clone(&self.removed)
@@ -95,9 +95,9 @@ impl Seat {
     /// Applies the operator's settings.
     pub(super) fn configure(&mut self, settings: &Settings) {
         self.shared.set_quota_bytes(settings.quota_bytes);
-        if let Some(seat) = &mut self.leader {
-            seat.leader.set_lease_checkpoint_seconds(settings.lease_checkpoint_seconds);
-            seat.leader.set_classes(settings.durability.clone());
+        if let Some(setup) = &mut self.leader {
+            setup.leader.set_lease_checkpoint_seconds(settings.lease_checkpoint_seconds);
+            setup.leader.set_classes(settings.durability.clone());
         }
     }
 }
@@ -121,20 +121,22 @@ pub(super) fn replay(
     mut directory: DataDirectory,
     cores: usize,
     tuning: &Tuning,
-    company: Option<Company>,
-) -> Result<Vec<Seat>, StartError> {
+    cluster_config: Option<ClusterConfig>,
+) -> Result<Vec<CoreSetup>, StartError> {
     let mut identity = directory.identity()?;
-    if let Some(company) = company.as_ref().filter(|_| identity.is_none())
+    if let Some(cluster_config) = cluster_config.as_ref().filter(|_| identity.is_none())
         && directory.is_fresh()?
     {
-        let first = company.first_identity()?;
+        let first = cluster_config.first_identity()?;
         directory.write_identity(&first)?;
         identity = Some(first);
     }
     if let Some(identity) = &mut identity
-        && company.as_ref().is_some_and(|company| company.options.force_new_cluster)
+        && cluster_config
+            .as_ref()
+            .is_some_and(|cluster_config| cluster_config.options.force_new_cluster)
     {
-        directory = force_alone(directory, identity, tuning.log)?;
+        directory = force_single_node(directory, identity, tuning.log)?;
         identity.members.retain(|member| member.id == identity.member_id);
     }
     let mut folder = directory.snapshots()?;
@@ -154,7 +156,7 @@ pub(super) fn replay(
     let (reached, applied) = (log.replayed.reached, log.replayed.applied);
     // A hard state in the WAL is newer than the snapshot's.
     let logged = log.replayed.hard_state;
-    let promised = if logged.term > 0 { logged } else { restored.hard_state() };
+    let recovered_state = if logged.term > 0 { logged } else { restored.hard_state() };
     let mut replayed = log.replayed;
     if !replayed.damaged.is_empty() {
         let indexes = replayed.damaged.iter().map(|damage| damage.index.to_string());
@@ -163,8 +165,8 @@ pub(super) fn replay(
             indexes.collect::<Vec<_>>().join(", ")
         );
     }
-    if let Some(company) = company.as_ref().filter(|_| identity.is_none()) {
-        let known = former_identity(restored.state.rest.document(IDENTITY), company)?;
+    if let Some(cluster_config) = cluster_config.as_ref().filter(|_| identity.is_none()) {
+        let known = former_identity(restored.state.rest.document(IDENTITY), cluster_config)?;
         log.writer.write_identity(&known)?;
         replayed.memberships = vec![(0, Membership::of_voters(&known.voters))];
         folder.set_cluster_id(known.cluster_id);
@@ -177,47 +179,54 @@ pub(super) fn replay(
     // A snapshot that precedes the WAL with a gap is as unusable as a damaged one.
     let begins_after = log.history.begins_after_index();
     let (kept, cut_off): (Vec<_>, Vec<_>) =
-        restored.kept.into_iter().partition(|file| file.kept().index >= begins_after);
+        restored.retained.into_iter().partition(|file| file.kept().index >= begins_after);
     let mut damaged = restored.damaged;
     damaged.extend(cut_off.iter().map(|file| file.kept().index));
-    let snapshots = SnapshotSeat { folder, pace: tuning.snapshots, kept, damaged, log_bytes };
+    let snapshots = SnapshotSetup { folder, pace: tuning.snapshots, kept, damaged, log_bytes };
     let State { shards, rest } = restored.state;
     let shared = Shared::new(cores, applied.revision, rest.compacted, applied.index);
     shared.set_committed(applied.revision, applied.index, applied.term);
     let mut leader = match restart {
-        None => rest.into_lone_member(cores, promised, reached),
+        None => rest.into_lone_member(cores, recovered_state, reached),
         Some(mut restart) => {
             restart.config.seed = random()?;
-            if let Some(company) = &company {
-                restart.config.options = company.options.raft_options();
+            if let Some(cluster_config) = &cluster_config {
+                restart.config.options = cluster_config.options.raft_options();
             }
             rest.into_member(cores, restart)
         }
     };
-    if let Some(company) = &company {
-        leader.set_rules(company.rules());
+    if let Some(cluster_config) = &cluster_config {
+        leader.set_rules(cluster_config.rules());
     }
     if let Some(identity) = &identity {
         leader.set_initial_members(identity.members.clone());
     }
     leader.introduce(&shared);
     if !leader.is_clustered() {
-        go_on_behind_what_was_lost(&mut leader, &shared, reached.revision);
+        skip_lost_revisions(&mut leader, &shared, reached.revision);
     }
-    let (writer, newest_index, hard_state) = (log.writer, reached.index, promised);
-    let leader =
-        LeaderSeat { writer, hard_state, newest_index, partial, leader, snapshots, company };
-    Ok(lay_seats(shards, shared, applied, leader, &log.history, identity))
+    let (writer, newest_index, hard_state) = (log.writer, reached.index, recovered_state);
+    let leader = CoordinatorSetup {
+        writer,
+        hard_state,
+        newest_index,
+        partial,
+        leader,
+        snapshots,
+        cluster_config,
+    };
+    Ok(core_setups(shards, shared, applied, leader, &log.history, identity))
 }
 
-fn go_on_behind_what_was_lost(leader: &mut Member, shared: &Shared, reached: Revision) {
-    let goes_on_behind = leader.skip_what_was_lost(reached);
-    shared.skip_to(goes_on_behind);
-    if goes_on_behind > reached {
+fn skip_lost_revisions(leader: &mut Member, shared: &Shared, reached: Revision) {
+    let resume_revision = leader.skip_what_was_lost(reached);
+    shared.skip_to(resume_revision);
+    if resume_revision > reached {
         eprintln!(
             "warning: writes of relaxed durability up to revision {} may be lost: going on at {}",
-            goes_on_behind - 2,
-            goes_on_behind + 1
+            resume_revision - 2,
+            resume_revision + 1
         );
     }
 }
@@ -225,84 +234,84 @@ fn go_on_behind_what_was_lost(leader: &mut Member, shared: &Shared, reached: Rev
 /// The cluster identity of a member that has been single-node so far.
 fn former_identity(
     document: Option<&Bytes>,
-    company: &Company,
+    cluster_config: &ClusterConfig,
 ) -> Result<disk::Identity, StartError> {
     let former = match document {
         Some(content) => Identity::decode(content),
         None => Identity { cluster_id: random()?, member_id: random()? },
     };
     let Identity { cluster_id, member_id } = former;
-    let peer_urls = company.options.peer_urls.clone();
+    let peer_urls = cluster_config.options.peer_urls.clone();
     let own = MemberInfo { id: member_id, peer_urls, ..MemberInfo::default() };
     let (voters, members) = (vec![member_id], vec![own]);
     Ok(disk::Identity { cluster_id, member_id, incarnation: 0, voters, members })
 }
 
-fn lay_seats(
+fn core_setups(
     shards: Vec<Shard>,
     shared: Shared,
     reached: Reached,
-    leader: LeaderSeat,
+    leader: CoordinatorSetup,
     history: &HistoryReader,
     identity: Option<disk::Identity>,
-) -> Vec<Seat> {
+) -> Vec<CoreSetup> {
     let cores = shards.len();
     // Publish usage before any core runs: quota checks and the snapshot policy read it.
     for (facts, shard) in shared.facts().iter().zip(&shards) {
         facts.note(shard.mvcc().usage());
     }
     let shared = Arc::new(shared);
-    let doors_open = Arc::new(AtomicUsize::new(cores));
+    let running_servers = Arc::new(AtomicUsize::new(cores));
     let removed = Removed::default();
     let mut leader = Some(leader);
-    let seat = |(number, (shard, mesh))| Seat {
+    let setup = |(number, (shard, mesh))| CoreSetup {
         number,
         shard,
         reached,
         mesh,
         history: history.clone(),
         shared: Arc::clone(&shared),
-        doors_open: Arc::clone(&doors_open),
+        running_servers: Arc::clone(&running_servers),
         identity: identity.clone(),
         removed: Arc::clone(&removed),
-        goes_on_behind: shared.taken_revision(),
+        resume_revision: shared.taken_revision(),
         leader: leader.take(),
     };
-    shards.into_iter().zip(mesh(cores)).enumerate().map(seat).collect()
+    shards.into_iter().zip(mesh(cores)).enumerate().map(setup).collect()
 }
 
 /// Starts this core's tasks. Runs on its executor.
-pub(super) async fn sit_down(seat: Seat, shutdown: &Shutdown) -> Result<Store, StartError> {
+pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<Store, StartError> {
     let now_ms = timer::monotonic_ms();
-    let index = seat.reached.index;
-    let (leader, journal, snapshots, company) = match seat.leader {
-        Some(seated) => {
-            let LeaderSeat { writer, hard_state, newest_index, partial, .. } = seated;
-            let LeaderSeat { mut leader, snapshots, company, .. } = seated;
+    let index = setup.reached.index;
+    let (leader, wal, snapshots, cluster_config) = match setup.leader {
+        Some(coordinator) => {
+            let CoordinatorSetup { writer, hard_state, newest_index, partial, .. } = coordinator;
+            let CoordinatorSetup { mut leader, snapshots, cluster_config, .. } = coordinator;
             leader.start(now_ms);
-            let (bytes, shared) = (snapshots.log_bytes, Arc::clone(&seat.shared));
+            let (bytes, shared) = (snapshots.log_bytes, Arc::clone(&setup.shared));
             let log = (newest_index, hard_state, bytes);
-            let journal = Journal::new(writer, log, seat.history.clone(), partial, shared);
-            (Some(leader), Some(journal), Some(snapshots), company)
+            let wal = WalHandle::new(writer, log, setup.history.clone(), partial, shared);
+            (Some(leader), Some(wal), Some(snapshots), cluster_config)
         }
         None => (None, None, None, None),
     };
     let leads = leader.is_some();
-    let compacted = seat.shard.mvcc().compacted_revision();
-    let hub = WatchHub::new(seat.reached.revision, compacted);
-    let cores = seat.shared.cores();
-    let replica = Replica::new(seat.number, cores, seat.shared, seat.shard, hub, leader, index);
-    let core = CoreState::new(seat.number, replica, seat.mesh, journal, seat.history);
-    if let Some(company) = &company {
-        core.set_heartbeat(company.heartbeat());
+    let compacted = setup.shard.mvcc().compacted_revision();
+    let hub = WatchHub::new(setup.reached.revision, compacted);
+    let cores = setup.shared.cores();
+    let replica = Replica::new(setup.number, cores, setup.shared, setup.shard, hub, leader, index);
+    let core = CoreState::new(setup.number, replica, setup.mesh, wal, setup.history);
+    if let Some(cluster_config) = &cluster_config {
+        core.set_heartbeat(cluster_config.heartbeat());
     }
     core.start();
-    if let (Some(company), Some(identity)) = (company, &seat.identity) {
-        let connected = company.meet(&core, identity, shutdown.clone(), seat.removed)?;
+    if let (Some(cluster_config), Some(identity)) = (cluster_config, &setup.identity) {
+        let connected = cluster_config.connect(&core, identity, shutdown.clone(), setup.removed)?;
         core.set_connected(connected);
     }
     if let Some(snapshots) = snapshots {
-        Keeper::start(Rc::clone(&core), snapshots)?;
+        SnapshotManager::start(Rc::clone(&core), snapshots)?;
     }
     if leads {
         let (stop, stopping) = (shutdown.clone(), Rc::clone(&core));
@@ -310,18 +319,18 @@ pub(super) async fn sit_down(seat: Seat, shutdown: &Shutdown) -> Result<Store, S
             stop.requested().await;
             stopping.drive(|replica, _| replica.stop_soon());
         });
-        heed_signals(shutdown);
+        handle_signals(shutdown);
         core.drive(|replica, out| replica.pump(1, out));
     }
     // Wait for the skip, so that a client that saw a lost revision gets `Compacted`.
-    while core.drive(|replica, _| replica.hub().revision()) < seat.goes_on_behind {
+    while core.drive(|replica, _| replica.hub().revision()) < setup.resume_revision {
         timer::sleep(Duration::from_millis(1)).await;
     }
-    let identity = match seat.identity {
+    let identity = match setup.identity {
         Some(known) => Identity { cluster_id: known.cluster_id, member_id: known.member_id },
         None => identity(&core, leads).await?,
     };
-    Ok(Store::new(core, identity, seat.doors_open))
+    Ok(Store::new(core, identity, setup.running_servers))
 }
 
 /// Reads the ids. Core 0 generates them on the first start.
@@ -335,7 +344,7 @@ async fn identity(core: &Rc<CoreState>, leads: bool) -> Result<Identity, StartEr
             let identity = Identity { cluster_id: random()?, member_id: random()? };
             let content = identity.encode();
             let request = Request::PutDocument { name: name.clone(), content, expected: None };
-            core.ask(request).await.map_err(|error| io::Error::other(error.to_string()))?;
+            core.submit(request).await.map_err(|error| io::Error::other(error.to_string()))?;
         } else {
             timer::sleep(Duration::from_millis(1)).await;
         }
@@ -359,19 +368,19 @@ impl Identity {
 }
 
 /// Stops this core, after all servers have returned and pending requests have finished.
-pub(super) async fn stand_up(store: Store) -> Result<(), StartError> {
+pub(super) async fn stop_core(store: Store) -> Result<(), StartError> {
     let started = Instant::now();
-    store.doors_open().fetch_sub(1, Ordering::SeqCst);
+    store.running_servers().fetch_sub(1, Ordering::SeqCst);
     store.core().hand_over().await;
     store.core().stop_snapshots();
     // Servers on other cores may still need this core's shard, and all need core 0.
-    while store.doors_open().load(Ordering::SeqCst) > 0
+    while store.running_servers().load(Ordering::SeqCst) > 0
         || (!store.core().is_quiet() && started.elapsed() < STOP_WAIT)
     {
         timer::sleep(Duration::from_millis(2)).await;
     }
     if let Some(connected) = store.core().take_connected() {
-        connected.part();
+        connected.close();
     }
     store.core().close().await;
     Ok(())

@@ -14,7 +14,7 @@ pub use super::watcher::Watcher;
 use crate::cluster::{MemberChange, MemberInfo, MemberUpdate};
 use crate::durations::DurationCounts;
 use crate::error::StoreError;
-use crate::message::{Answer, Request};
+use crate::message::{Request, Response};
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{
     HashKv, KeyRange, LeaseStatus, PrefixUsage, RangeRequest, RangeResponse, Transaction,
@@ -32,7 +32,7 @@ struct Handle {
     core: Rc<CoreState>,
     identity: Identity,
     /// The number of cores whose server has not returned.
-    doors_open: Arc<AtomicUsize>,
+    running_servers: Arc<AtomicUsize>,
 }
 
 /// Store status, for status pages and metrics.
@@ -73,7 +73,7 @@ pub struct StoreStatus {
 }
 
 /// Unpacks the response variant that a request must produce.
-macro_rules! answer {
+macro_rules! expect_response {
     ($outcome:expr, $pattern:pat => $value:expr) => {
         match $outcome? {
             $pattern => Ok($value),
@@ -86,22 +86,22 @@ impl Store {
     pub(super) fn new(
         core: Rc<CoreState>,
         identity: Identity,
-        doors_open: Arc<AtomicUsize>,
+        running_servers: Arc<AtomicUsize>,
     ) -> Store {
-        Store(Rc::new(Handle { core, identity, doors_open }))
+        Store(Rc::new(Handle { core, identity, running_servers }))
     }
 
     pub(super) fn core(&self) -> &Rc<CoreState> {
         &self.0.core
     }
 
-    pub(super) fn doors_open(&self) -> &AtomicUsize {
-        &self.0.doors_open
+    pub(super) fn running_servers(&self) -> &AtomicUsize {
+        &self.0.running_servers
     }
 
     /// Reads keys at one revision.
     pub async fn range(&self, request: RangeRequest) -> Result<RangeResponse, StoreError> {
-        answer!(self.core().ask(Request::Range(request)).await, Answer::Range(response) => response)
+        expect_response!(self.core().submit(Request::Range(request)).await, Response::Range(response) => response)
     }
 
     /// Reads one key and the store's revision. A `serializable` read skips the read index check.
@@ -130,7 +130,7 @@ impl Store {
     /// `Compacted` and `FutureRevision`.
     pub async fn hash_kv(&self, revision: Revision) -> Result<HashKv, StoreError> {
         let request = Request::HashKv { revision };
-        answer!(self.core().ask(request).await, Answer::HashKv(hash) => hash)
+        expect_response!(self.core().submit(request).await, Response::HashKv(hash) => hash)
     }
 
     /// The `top` largest prefixes of `depth` levels (`/registry/pods/` has two), by live bytes.
@@ -144,7 +144,7 @@ impl Store {
         top: usize,
     ) -> Result<Vec<PrefixUsage>, StoreError> {
         let request = Request::Usage { depth, top };
-        answer!(self.core().ask(request).await, Answer::Usage(usage) => usage)
+        expect_response!(self.core().submit(request).await, Response::Usage(usage) => usage)
     }
 
     /// Evaluates and commits a transaction. Put and delete are single-operation transactions. Not
@@ -153,8 +153,8 @@ impl Store {
         &self,
         transaction: Transaction,
     ) -> impl Future<Output = Result<TransactionResponse, StoreError>> {
-        let asking = self.core().ask(Request::Transact(transaction));
-        asking.map(|outcome| answer!(outcome, Answer::Transact(response) => response))
+        let pending = self.core().submit(Request::Transact(transaction));
+        pending.map(|outcome| expect_response!(outcome, Response::Transact(response) => response))
     }
 
     /// Compacts history up to and including `revision` and returns the store's revision. With
@@ -165,7 +165,7 @@ impl Store {
         physical: bool,
     ) -> Result<Revision, StoreError> {
         let request = Request::Compact { revision, physical };
-        answer!(self.core().ask(request).await, Answer::Revision(revision) => revision)
+        expect_response!(self.core().submit(request).await, Response::Revision(revision) => revision)
     }
 
     /// Starts a watch at `start_revision`, or else after the current revision. Fails if that is
@@ -179,19 +179,19 @@ impl Store {
     pub async fn lease_grant(&self, ttl: i64, id: LeaseId) -> Result<(LeaseId, i64), StoreError> {
         let random = random().unwrap_or(1) as LeaseId;
         let request = Request::LeaseGrant { id, ttl, random };
-        answer!(self.core().ask(request).await, Answer::LeaseGranted { id, ttl } => (id, ttl))
+        expect_response!(self.core().submit(request).await, Response::LeaseGranted { id, ttl } => (id, ttl))
     }
 
     /// Revokes a lease and deletes its keys. Returns the store's revision.
     pub async fn lease_revoke(&self, id: LeaseId) -> Result<Revision, StoreError> {
         let request = Request::LeaseRevoke { id };
-        answer!(self.core().ask(request).await, Answer::Revision(revision) => revision)
+        expect_response!(self.core().submit(request).await, Response::Revision(revision) => revision)
     }
 
     /// Renews a lease and returns its granted TTL.
     pub async fn lease_keep_alive(&self, id: LeaseId) -> Result<i64, StoreError> {
         let request = Request::LeaseKeepAlive { id };
-        answer!(self.core().ask(request).await, Answer::TimeToLive(ttl) => ttl)
+        expect_response!(self.core().submit(request).await, Response::TimeToLive(ttl) => ttl)
     }
 
     pub async fn lease_time_to_live(
@@ -200,12 +200,12 @@ impl Store {
         keys: bool,
     ) -> Result<LeaseStatus, StoreError> {
         let request = Request::LeaseTimeToLive { id, keys };
-        answer!(self.core().ask(request).await, Answer::LeaseStatus(status) => status)
+        expect_response!(self.core().submit(request).await, Response::LeaseStatus(status) => status)
     }
 
     /// All leases, in order of id.
     pub async fn leases(&self) -> Result<Vec<LeaseId>, StoreError> {
-        answer!(self.core().ask(Request::Leases).await, Answer::Leases(leases) => leases)
+        expect_response!(self.core().submit(Request::Leases).await, Response::Leases(leases) => leases)
     }
 
     /// Sets the live size at which writes that add data fail with `NoSpace`; 0 for no limit.
@@ -313,7 +313,7 @@ impl Store {
     /// `NoLeader` and `TimedOut`, if `linearizable`.
     pub async fn members(&self, linearizable: bool) -> Result<Vec<MemberInfo>, StoreError> {
         let request = Request::Members { linearizable };
-        answer!(self.core().ask(request).await, Answer::Members(members) => members)
+        expect_response!(self.core().submit(request).await, Response::Members(members) => members)
     }
 
     /// Changes the membership, subject to the leader's checks. Returns the resulting members.
@@ -325,7 +325,7 @@ impl Store {
         change: MemberChange,
     ) -> Result<Vec<MemberInfo>, StoreError> {
         let request = Request::ChangeMember(change);
-        answer!(self.core().ask(request).await, Answer::Members(members) => members)
+        expect_response!(self.core().submit(request).await, Response::Members(members) => members)
     }
 
     /// Updates a member's attributes. Returns the resulting members.
@@ -334,7 +334,7 @@ impl Store {
     /// Those of [`check_update`](crate::reconfiguration::check_update), and `LeaderChanged`.
     pub async fn update_member(&self, update: MemberUpdate) -> Result<Vec<MemberInfo>, StoreError> {
         let request = Request::UpdateMember(update);
-        answer!(self.core().ask(request).await, Answer::Members(members) => members)
+        expect_response!(self.core().submit(request).await, Response::Members(members) => members)
     }
 
     /// Transfers leadership to another voter and waits until it leads.
@@ -342,7 +342,7 @@ impl Store {
     /// # Errors
     /// `NotLeader`, `BadTransferee`, `TimedOut`.
     pub async fn move_leader(&self, to: u64) -> Result<(), StoreError> {
-        answer!(self.core().ask(Request::MoveLeader { to }).await, Answer::Done => ())
+        expect_response!(self.core().submit(Request::MoveLeader { to }).await, Response::Done => ())
     }
 
     /// The on-disk size of the WAL and snapshots, including key indexes and spare segments.
@@ -365,7 +365,7 @@ impl Store {
     pub async fn put_document(&self, name: &[u8], content: Bytes) -> Result<(), StoreError> {
         let name = Bytes::copy_from_slice(name);
         let request = Request::PutDocument { name, content, expected: None };
-        answer!(self.core().ask(request).await, Answer::Done => ())
+        expect_response!(self.core().submit(request).await, Response::Done => ())
     }
 
     /// Like [`put_document`](Store::put_document), if the document equals `expected` (`None` for
@@ -381,6 +381,6 @@ impl Store {
     ) -> Result<(), StoreError> {
         let name = Bytes::copy_from_slice(name);
         let request = Request::PutDocument { name, content, expected: Some(expected) };
-        answer!(self.core().ask(request).await, Answer::Done => ())
+        expect_response!(self.core().submit(request).await, Response::Done => ())
     }
 }

@@ -25,20 +25,20 @@ thread_local! {
 pub(super) struct Inbox {
     state: Mutex<Woken>,
     /// An edge-triggered eventfd. It is never read: its counter has 64 bits.
-    pub(super) bell: OwnedFd,
+    pub(super) wake_fd: OwnedFd,
 }
 
 #[derive(Default)]
 struct Woken {
     tasks: Vec<Waker>,
     /// Whether the core needs the eventfd signal to notice new tasks.
-    listens: bool,
+    is_sleeping: bool,
 }
 
 impl Inbox {
     pub(super) fn new() -> io::Result<Arc<Inbox>> {
-        let bell = eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?;
-        Ok(Arc::new(Inbox { state: Mutex::default(), bell }))
+        let wake_fd = eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?;
+        Ok(Arc::new(Inbox { state: Mutex::default(), wake_fd }))
     }
 
     /// Installs this inbox for the calling thread.
@@ -53,18 +53,18 @@ impl Inbox {
 
     fn put(&self, task: Waker) {
         let mut woken = self.lock();
-        let rings = woken.listens && woken.tasks.is_empty();
+        let must_signal = woken.is_sleeping && woken.tasks.is_empty();
         woken.tasks.push(task);
         drop(woken);
-        if rings {
-            rustix::io::write(&self.bell, &1u64.to_ne_bytes()).expect("an eventfd with room");
+        if must_signal {
+            rustix::io::write(&self.wake_fd, &1u64.to_ne_bytes()).expect("an eventfd with room");
         }
     }
 
     /// Sets whether wake-ups signal the eventfd. Tasks already queued do not, so call
     /// [`deliver`](Inbox::deliver) before waiting and after each signal.
-    pub(super) fn listen(&self, listens: bool) {
-        self.lock().listens = listens;
+    pub(super) fn set_sleeping(&self, is_sleeping: bool) {
+        self.lock().is_sleeping = is_sleeping;
     }
 
     /// Schedules the queued tasks and returns whether there were any.

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Poll, Waker};
 use std::{io, thread};
 
-use super::affinity::stand_back;
+use super::affinity::unpin_and_lower_priority;
 use super::local::AbortOnPanic;
 
 struct Slot<T> {
@@ -36,7 +36,7 @@ pub async fn run_blocking<T: Send + 'static>(
     let slot = Arc::new(Mutex::new(Slot { result: None, waker: None }));
     let theirs = Arc::clone(&slot);
     thread::Builder::new().name("heavy".to_owned()).spawn(move || {
-        stand_back();
+        unpin_and_lower_priority();
         let result = catch_unwind(AssertUnwindSafe(work));
         let waker = {
             let mut slot = theirs.lock().unwrap_or_else(PoisonError::into_inner);

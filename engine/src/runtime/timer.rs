@@ -8,7 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 use futures_util::future::{Either, select};
 
 use super::alarms::Alarm;
-use super::lookout::Due;
+use super::poller::Due;
 
 /// Monotonic milliseconds since the first call.
 pub fn monotonic_ms() -> u64 {

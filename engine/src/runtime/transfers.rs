@@ -14,9 +14,9 @@ use crate::replica::Replica;
 
 /// This member's snapshots and the state of transfers.
 #[derive(Default)]
-pub(super) struct Shelf {
+pub(super) struct SnapshotSet {
     /// Usable snapshots, by index.
-    pub(super) kept: RefCell<Vec<Arc<SnapshotFile>>>,
+    pub(super) retained: RefCell<Vec<Arc<SnapshotFile>>>,
     /// Set when a peer needs a snapshot and none is usable.
     pub(super) needed: Cell<bool>,
     /// A received snapshot that is waiting to be installed.
@@ -27,9 +27,9 @@ pub(super) struct Shelf {
     sent_ms: Cell<u64>,
 }
 
-impl Shelf {
-    pub(super) fn of(kept: Vec<Arc<SnapshotFile>>) -> Shelf {
-        Shelf { kept: RefCell::new(kept), ..Shelf::default() }
+impl SnapshotSet {
+    pub(super) fn of(retained: Vec<Arc<SnapshotFile>>) -> SnapshotSet {
+        SnapshotSet { retained: RefCell::new(retained), ..SnapshotSet::default() }
     }
 
     /// The start index of the snapshot being sent, if a part was requested within `within_ms`.
@@ -49,17 +49,17 @@ impl Shelf {
 }
 
 /// Serves Raft's requests for the lifetime of the core.
-pub(super) async fn serve(core: Rc<CoreState>, shelf: Rc<Shelf>, folder: SnapshotFolder) {
+pub(super) async fn serve(core: Rc<CoreState>, snapshots: Rc<SnapshotSet>, folder: SnapshotFolder) {
     loop {
         let wanted = core.wanted().await;
         for entries in wanted.entries {
             spawn_local(read_entries(Rc::clone(&core), entries));
         }
         for part in wanted.snapshots {
-            spawn_local(send_part(Rc::clone(&core), Rc::clone(&shelf), folder.clone(), part));
+            spawn_local(send_part(Rc::clone(&core), Rc::clone(&snapshots), folder.clone(), part));
         }
         if wanted.install.is_some() {
-            *shelf.install.borrow_mut() = wanted.install;
+            *snapshots.install.borrow_mut() = wanted.install;
         }
     }
 }
@@ -95,21 +95,21 @@ fn unreadable(replica: &Replica, index: u64, error: &HistoryError) -> Option<Dam
 
 async fn send_part(
     core: Rc<CoreState>,
-    shelf: Rc<Shelf>,
+    snapshots: Rc<SnapshotSet>,
     folder: SnapshotFolder,
     wanted: SnapshotWanted,
 ) {
-    shelf.sent_ms.set(monotonic_ms());
-    let outgoing = outgoing(&core, &shelf, folder, &wanted).await;
+    snapshots.sent_ms.set(monotonic_ms());
+    let outgoing = outgoing(&core, &snapshots, folder, &wanted).await;
     let Some(outgoing) = outgoing else {
         return core.drive(|replica, out| {
             replica.snapshot_unavailable(wanted.to, monotonic_ms(), out);
         });
     };
     let name = outgoing.name();
-    let goes_on =
+    let resumes =
         wanted.snapshot.as_ref().is_some_and(|known| (known.index, known.fingerprint) == name);
-    let offset = if goes_on { wanted.offset } else { 0 };
+    let offset = if resumes { wanted.offset } else { 0 };
     let read = blocking(move || outgoing.read(offset, wanted.max_bytes)).await;
     core.drive(|replica, out| match read {
         Ok((data, done)) => {
@@ -125,11 +125,11 @@ async fn send_part(
 /// Returns the prepared transfer for this request.
 async fn outgoing(
     core: &Rc<CoreState>,
-    shelf: &Shelf,
+    snapshots: &SnapshotSet,
     folder: SnapshotFolder,
     wanted: &SnapshotWanted,
 ) -> Option<Arc<Outgoing>> {
-    let ready = shelf.outgoing.borrow().clone();
+    let ready = snapshots.outgoing.borrow().clone();
     if let Some(ready) = ready {
         let known = wanted.snapshot.as_ref();
         let same = known.is_none_or(|known| (known.index, known.fingerprint) == ready.name());
@@ -137,23 +137,23 @@ async fn outgoing(
             return Some(ready);
         }
     }
-    if shelf.preparing.replace(true) {
+    if snapshots.preparing.replace(true) {
         return None;
     }
-    let prepared = match choose(core, shelf, wanted) {
+    let prepared = match choose(core, snapshots, wanted) {
         Some(file) => {
             let history = core.history.clone();
             let prepared = blocking(move || Outgoing::prepare(file, &history, &folder)).await;
             prepared.map_err(|error| eprintln!("warning: a snapshot can't be sent: {error}")).ok()
         }
         None => {
-            shelf.needed.set(true);
+            snapshots.needed.set(true);
             None
         }
     };
-    shelf.preparing.set(false);
+    snapshots.preparing.set(false);
     let prepared = prepared.map(Arc::new);
-    shelf.outgoing.borrow_mut().clone_from(&prepared);
+    snapshots.outgoing.borrow_mut().clone_from(&prepared);
     prepared
 }
 
@@ -161,11 +161,11 @@ async fn outgoing(
 /// gets the most history through the log.
 fn choose(
     core: &Rc<CoreState>,
-    shelf: &Shelf,
+    snapshots: &SnapshotSet,
     wanted: &SnapshotWanted,
 ) -> Option<Arc<SnapshotFile>> {
-    let kept = shelf.kept.borrow();
-    let mut usable = kept.iter().filter(|file| is_usable(core, file));
+    let retained = snapshots.retained.borrow();
+    let mut usable = retained.iter().filter(|file| is_usable(core, file));
     let name = |file: &SnapshotFile| (file.layout().footer.end.index, file.layout().fingerprint());
     let known = wanted.snapshot.as_ref().map(|known| (known.index, known.fingerprint));
     let same = usable.clone().find(|file| known == Some(name(file)));

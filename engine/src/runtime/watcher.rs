@@ -19,7 +19,7 @@ use crate::request::{WatchBatch, WatchRequest};
 use crate::watch::{FromLog, Step, WatcherId};
 
 /// Delay before rereading a revision that is about to reach the WAL.
-const AGAIN: Duration = Duration::from_millis(2);
+const RETRY_DELAY: Duration = Duration::from_millis(2);
 
 /// A cursor into the store's history.
 ///
@@ -157,7 +157,7 @@ async fn read_log(
         batches.into_iter().take_while(|batch| batch.revision_after <= committed).collect();
     if batches.first().is_none_or(|batch| batch.revision_before >= from_revision) {
         // The revision is not durable yet, or a segment was just released.
-        sleep(AGAIN).await;
+        sleep(RETRY_DELAY).await;
         return Ok(None);
     }
     let from_log = core.with_hub(move |hub| hub.deliver_from_log(id, &batches, max_bytes));

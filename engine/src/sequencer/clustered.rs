@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::{BufMut, Bytes};
-use mainstay_raft::{Body, Entry, EntryKind, Message, Node, Ready, RepairAnswer};
+use mainstay_raft::{Body, Entry, EntryKind, Message, Node, Ready, RepairResult};
 
 use super::tail::{Own, Tail};
 use super::write::{LogEntry, LogWrite, revisions};
@@ -20,7 +20,7 @@ impl Sequencer {
 
     /// Starts in cluster mode. `pending` are the entries after `index`; those in `damaged` have no
     /// payload.
-    pub(crate) fn with_others(
+    pub(crate) fn into_clustered(
         mut self,
         index: u64,
         revision: Revision,
@@ -44,7 +44,7 @@ impl Sequencer {
     }
 
     /// Switches a single node to cluster mode.
-    pub(crate) fn go_on_with_others(&mut self) {
+    pub(crate) fn enter_cluster_mode(&mut self) {
         assert!(self.held && self.is_settled() && self.tail.is_none());
         let (index, revision) = (self.node.last_index(), self.next_revision - 1);
         self.tail = Some(Tail::new(index, revision, Vec::new(), &[]));
@@ -64,21 +64,21 @@ impl Sequencer {
     }
 
     /// Whether the entries of a message have valid revision trailers.
-    pub(crate) fn makes_sense(message: &Message) -> bool {
-        let sensible = |entry: &Entry| {
+    pub(crate) fn is_well_formed(message: &Message) -> bool {
+        let valid = |entry: &Entry| {
             entry.kind != EntryKind::Normal
                 || entry.data.is_empty()
                 || revisions(&entry.data).is_some()
         };
         match &message.body {
-            Body::Append { entries, .. } => entries.iter().all(sensible),
-            Body::RepairResponse { answer: RepairAnswer::Intact(entry), .. } => sensible(entry),
+            Body::Append { entries, .. } => entries.iter().all(valid),
+            Body::RepairResponse { answer: RepairResult::Intact(entry), .. } => valid(entry),
             _ => true,
         }
     }
 
     /// Starts ordering after the end of the log, all of which is applied.
-    pub(crate) fn begin_reign(&mut self) {
+    pub(crate) fn begin_leadership(&mut self) {
         let tail = self.tail();
         assert_eq!(tail.applied_index(), tail.last_index(), "all is applied");
         self.next_revision = tail.last_revision() + 1;
@@ -86,7 +86,7 @@ impl Sequencer {
     }
 
     /// Drops queued items after a loss of leadership.
-    pub(crate) fn end_reign(&mut self) {
+    pub(crate) fn end_leadership(&mut self) {
         self.effects.clear();
         self.controls.clear();
         self.tail_mut().disown();
@@ -157,8 +157,8 @@ impl Sequencer {
 /// Converts an intact copy to its log form. If the entry is applied and has no batch, only the log
 /// knows its revision.
 fn repair(tail: &mut Tail, entry: &Entry) -> LogEntry {
-    if let Some(mended) = tail.mend(entry) {
-        return mended;
+    if let Some(repaired) = tail.repair(entry) {
+        return repaired;
     }
     let before = revisions(&entry.data)
         .filter(|_| entry.kind == EntryKind::Normal)

@@ -106,7 +106,7 @@ impl Tail {
         if let Some(known) = self.get(entry.index)
             && known.term == entry.term
         {
-            return self.mend(entry).unwrap_or_else(|| self.known(entry.index));
+            return self.repair(entry).unwrap_or_else(|| self.known(entry.index));
         }
         self.truncate(entry.index);
         let revision = self.last_revision();
@@ -122,30 +122,30 @@ impl Tail {
 
     /// Repairs an unreadable entry from a copy and returns its log form; `None` if it is not
     /// damaged.
-    pub(crate) fn mend(&mut self, copy: &Entry) -> Option<LogEntry> {
-        let place = usize::try_from(copy.index.checked_sub(self.index + 1)?).ok()?;
-        let waiting = self.entries.get_mut(place)?;
+    pub(crate) fn repair(&mut self, copy: &Entry) -> Option<LogEntry> {
+        let position = usize::try_from(copy.index.checked_sub(self.index + 1)?).ok()?;
+        let waiting = self.entries.get_mut(position)?;
         if !waiting.is_absent || waiting.entry.term != copy.term {
             return None;
         }
-        let mended = LogEntry::of(copy, waiting.entry.revision_before)?;
-        if mended.revision_after != waiting.entry.revision_after {
+        let repaired = LogEntry::of(copy, waiting.entry.revision_before)?;
+        if repaired.revision_after != waiting.entry.revision_after {
             return None;
         }
-        *waiting = Waiting { entry: mended.clone(), own: None, is_absent: false };
-        Some(mended)
+        *waiting = Waiting { entry: repaired.clone(), own: None, is_absent: false };
+        Some(repaired)
     }
 
     /// An entry that is not applied.
     pub(crate) fn get(&self, index: u64) -> Option<&LogEntry> {
-        let place = usize::try_from(index.checked_sub(self.index + 1)?).ok()?;
-        self.entries.get(place).map(|waiting| &waiting.entry)
+        let position = usize::try_from(index.checked_sub(self.index + 1)?).ok()?;
+        self.entries.get(position).map(|waiting| &waiting.entry)
     }
 
     fn truncate(&mut self, index: u64) {
-        let kept = usize::try_from(index - self.index - 1).expect("it is not applied");
-        assert!(kept >= self.taken, "what is applied was committed");
-        self.entries.truncate(kept);
+        let retained = usize::try_from(index - self.index - 1).expect("it is not applied");
+        assert!(retained >= self.taken, "what is applied was committed");
+        self.entries.truncate(retained);
         for (_, last_index) in &mut self.writes {
             *last_index = (*last_index).min(index - 1);
         }
@@ -186,7 +186,7 @@ impl Tail {
         assert!(self.taken == 0 && index > self.index, "nothing is being applied meanwhile");
         let known = self.entries.iter().position(|waiting| waiting.entry.index == index);
         match known {
-            Some(place) => drop(self.entries.drain(..=place)),
+            Some(position) => drop(self.entries.drain(..=position)),
             None => {
                 self.entries.clear();
                 self.writes.iter_mut().for_each(|write| write.1 = write.1.min(index));
@@ -273,9 +273,9 @@ mod tests {
         // The leader goes on behind what is in the log.
         assert_eq!(tail.append(&entry(7, 3, 14, 15)).revision_before, 14);
         assert_eq!(taken(&mut tail, 7), None);
-        assert_eq!(tail.mend(&entry(5, 3, 10, 12)), None, "another term's");
-        assert_eq!(tail.mend(&sixth), None, "it is here");
-        assert_eq!(tail.mend(&fifth), LogEntry::of(&fifth, 10));
+        assert_eq!(tail.repair(&entry(5, 3, 10, 12)), None, "another term's");
+        assert_eq!(tail.repair(&sixth), None, "it is here");
+        assert_eq!(tail.repair(&fifth), LogEntry::of(&fifth, 10));
         assert_eq!((taken(&mut tail, 7), taken(&mut tail, 7)), (Some(5), Some(6)));
     }
 

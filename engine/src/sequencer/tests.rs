@@ -161,24 +161,24 @@ fn relaxed_writes_that_nobody_writes_down_are_bounded() {
     sequencer.persisted(2);
     let value = vec![0; limits::ENTRY_BYTES];
     let most = limits::RELAXED_BYTES / limits::ENTRY_BYTES;
-    let mut shown = 0;
+    let mut visible = 0;
     for revision in 3..3 + 2 * most as Revision {
         let record = Record::new(b"m", &value, revision, revision, 1, 0);
         let changes = vec![Change { record, previous: None }];
         sequencer.effect(Effect { revision, changes });
         sequencer.pack();
-        shown += sequencer.commit().len();
+        visible += sequencer.commit().len();
     }
-    assert_eq!(shown, most - 1, "with their overhead");
+    assert_eq!(visible, most - 1, "with their overhead");
 }
 
 /// Random writes, crashes that lose what is not durable, and restarts.
 #[test]
-fn what_was_shown_is_in_the_log_or_its_revision_is_never_used_again() {
+fn a_visible_revision_is_logged_or_never_reused() {
     let mut lost = 0;
     for seed in 0..500u64 {
         let mut random = crate::mvcc::tests::Random(seed);
-        let (mut log, mut shown): (Vec<SharedBatch>, BTreeSet<Revision>) = Default::default();
+        let (mut log, mut visible): (Vec<SharedBatch>, BTreeSet<Revision>) = Default::default();
         let mut used: BTreeSet<Revision> = BTreeSet::new();
         for _life in 0..4 {
             let reached = log.last().map_or(1, |batch| batch.revision_after);
@@ -204,9 +204,9 @@ fn what_was_shown_is_in_the_log_or_its_revision_is_never_used_again() {
                 sequencer.skip_to(skip);
                 revision = skip;
                 // A client that saw a lost revision resumes below the compaction revision.
-                assert!(shown.iter().all(|shown| shown + 1 < skip), "seed {seed}");
+                assert!(visible.iter().all(|visible| visible + 1 < skip), "seed {seed}");
             }
-            assert!(shown.iter().all(|&shown| shown <= revision), "seed {seed}");
+            assert!(visible.iter().all(|&visible| visible <= revision), "seed {seed}");
             let mut appended: VecDeque<SharedBatch> = VecDeque::new();
             for _ in 0..random.below(60) {
                 let mut committed = Vec::new();
@@ -237,7 +237,7 @@ fn what_was_shown_is_in_the_log_or_its_revision_is_never_used_again() {
                 }
                 for committed in committed {
                     let revisions = committed.batch.effects().map(|effect| effect.revision);
-                    shown.extend(revisions);
+                    visible.extend(revisions);
                     if committed.batch.effects().any(|effect| {
                         effect.changes.iter().any(|change| change.record.key() == b"f")
                     }) {
@@ -247,15 +247,15 @@ fn what_was_shown_is_in_the_log_or_its_revision_is_never_used_again() {
                 }
             }
             // The crash: of what is being written, some may be there.
-            let kept = random.below(appended.len() + 1);
-            log.extend(appended.drain(..kept));
+            let surviving = random.below(appended.len() + 1);
+            log.extend(appended.drain(..surviving));
             let held: BTreeSet<Revision> = log
                 .iter()
                 .flat_map(|batch| batch.effects().map(|effect| effect.revision))
                 .collect();
-            lost += shown.difference(&held).count();
+            lost += visible.difference(&held).count();
             // Revisions that were never visible may be reused.
-            used = shown.union(&held).copied().collect();
+            used = visible.union(&held).copied().collect();
         }
     }
     assert!(lost > 100, "only {lost} writes were lost");

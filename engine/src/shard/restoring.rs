@@ -11,7 +11,7 @@ use crate::log::raw::{RawBatch, Step};
 use crate::mvcc;
 
 /// Changes that are prefetched together.
-const BUNCH: usize = 64;
+const PREFETCH_BATCH: usize = 64;
 
 /// A shard's keys and leases during replay; see [`mvcc::Restoring`].
 #[derive(Debug)]
@@ -29,13 +29,13 @@ impl Restoring {
     }
 
     /// Replays a batch. `wanted` selects this shard's key hashes.
-    pub fn follow(&mut self, batch: &RawBatch, wanted: impl Fn(u64) -> bool) {
+    pub fn replay(&mut self, batch: &RawBatch, wanted: impl Fn(u64) -> bool) {
         let mut ahead = batch.hashes().filter(|&hash| wanted(hash));
         let mut changes = 0_usize;
         batch.steps(&wanted, |step| match step {
             Step::Change(hash, change) => {
-                if changes.is_multiple_of(BUNCH) {
-                    self.mvcc.expect(ahead.by_ref().take(BUNCH));
+                if changes.is_multiple_of(PREFETCH_BATCH) {
+                    self.mvcc.expect(ahead.by_ref().take(PREFETCH_BATCH));
                 }
                 changes += 1;
                 self.install(hash, &change);
@@ -50,7 +50,7 @@ impl Restoring {
             return;
         }
         if let Some((before, now)) = self.mvcc.install(hash, change.to_record()) {
-            self.attachments.follow(change.key, before.as_ref(), Some(now));
+            self.attachments.update_key(change.key, before.as_ref(), Some(now));
         }
     }
 

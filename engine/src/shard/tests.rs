@@ -22,7 +22,7 @@ fn fixture() -> Fixture {
 }
 
 impl Fixture {
-    fn ask(&mut self, operation: Operation) -> Outcome {
+    fn submit(&mut self, operation: Operation) -> Outcome {
         self.requests += 1;
         let revision = &mut self.revision;
         let mut take = || {
@@ -34,7 +34,7 @@ impl Fixture {
     }
 
     fn done(&mut self, operation: Operation) -> Done {
-        match self.ask(operation) {
+        match self.submit(operation) {
             Outcome::Done(done) => done,
             other => panic!("not done: {other:?}"),
         }
@@ -116,14 +116,14 @@ fn a_lease_that_is_not_known_yet_is_not_the_end() {
     let mut store = fixture();
     let transaction = Transaction::of(put("a", 7));
     assert_eq!(
-        store.ask(put("a", 7)),
+        store.submit(put("a", 7)),
         Outcome::UnknownLease { lease: 7, transaction: transaction.clone(), visible_at: 0 }
     );
     assert_eq!((store.revision, store.shard.mvcc().usage().versions), (1, 0));
     store.grant(7);
     store.done(put("a", 7));
     store.shard.apply_control(&Control::LeaseRevoke { id: 7 });
-    assert!(matches!(store.ask(put("a", 7)), Outcome::UnknownLease { .. }));
+    assert!(matches!(store.submit(put("a", 7)), Outcome::UnknownLease { .. }));
 }
 
 /// The newest versions in some ranges, in slices of one key.
@@ -153,18 +153,18 @@ fn what_conflicts_with_a_freeze_waits_in_order() {
     store.done(put("a", 0));
     assert!(store.shard.freeze(1, vec![KeyRange::prefix(b"a"), single("m")], vec![]));
     store.done(put("b", 0));
-    assert_eq!(store.ask(put("a", 0)), Outcome::Deferred); // request 3
-    assert_eq!(store.ask(delete(KeyRange::prefix(b""))), Outcome::Deferred);
+    assert_eq!(store.submit(put("a", 0)), Outcome::Deferred); // request 3
+    assert_eq!(store.submit(delete(KeyRange::prefix(b""))), Outcome::Deferred);
     // Not frozen, but a waiting request touches it.
-    assert_eq!(store.ask(put("z", 0)), Outcome::Deferred);
+    assert_eq!(store.submit(put("z", 0)), Outcome::Deferred);
     let read = Operation::Range(RangeRequest::new(single("m")));
-    assert_eq!(store.ask(read), Outcome::Deferred);
+    assert_eq!(store.submit(read), Outcome::Deferred);
     // Historical reads never wait.
     store.committed = store.revision;
     let outcome = Ok(RangeResponse::default());
     store.done(Operation::Past(Past { revision: 2, outcome }));
     assert!(!store.shard.freeze(2, vec![single("z")], vec![]));
-    assert_eq!(store.ask(put("z", 0)), Outcome::Deferred); // request 8
+    assert_eq!(store.submit(put("z", 0)), Outcome::Deferred); // request 8
     assert_eq!(gather(&store.shard, &[single("a"), single("m")]).len(), 1);
 
     let resumed = store.release(1);
@@ -178,7 +178,7 @@ fn a_freeze_that_is_given_up_lets_others_pass() {
     let mut store = fixture();
     assert!(store.shard.freeze(1, vec![single("a")], vec![]));
     assert!(!store.shard.freeze(2, vec![single("a"), single("b")], vec![]));
-    assert_eq!(store.ask(put("b", 0)), Outcome::Deferred);
+    assert_eq!(store.submit(put("b", 0)), Outcome::Deferred);
     assert_eq!(resumed_order(&store.release(2)), ["done 1"]);
     assert_eq!(resumed_order(&store.release(1)), Vec::<String>::new());
 }
@@ -202,9 +202,9 @@ fn a_frozen_lease_keeps_its_keys_and_gets_no_more() {
         store.grant(8);
         store.done(put("a", 7));
         assert!(store.shard.freeze_leases(1, &[7]));
-        assert_eq!(store.ask(operation.clone()) == Outcome::Deferred, expected, "{operation:?}");
+        assert_eq!(store.submit(operation.clone()) == Outcome::Deferred, expected, "{operation:?}");
     }
-    assert_eq!(store.ask(put("b", 7)), Outcome::Deferred);
+    assert_eq!(store.submit(put("b", 7)), Outcome::Deferred);
     assert_eq!(attached_keys(&store.shard, 7), ["a"]);
     store.revision += 1;
     store.shard.install(Record::tombstone(b"a", store.revision));
@@ -229,7 +229,7 @@ fn keys_that_are_ending_are_gone_at_once() {
     store.revision = ending;
     store.committed = ending;
     store.done(put("c", 0));
-    assert_eq!(store.ask(put("a1", 0)), Outcome::Deferred);
+    assert_eq!(store.submit(put("a1", 0)), Outcome::Deferred);
     let everything = KeyRange::prefix(b"");
     let mut slices = 0;
     loop {
@@ -271,9 +271,9 @@ fn too_many_waiting_requests_are_refused() {
     let mut store = fixture();
     assert!(store.shard.freeze(1, vec![single("a")], vec![]));
     for _ in 0..crate::limits::DEFERRED_REQUESTS {
-        assert_eq!(store.ask(put("a", 0)), Outcome::Deferred);
+        assert_eq!(store.submit(put("a", 0)), Outcome::Deferred);
     }
-    assert_eq!(store.ask(put("a", 0)), Outcome::Refused(StoreError::TooManyRequests));
+    assert_eq!(store.submit(put("a", 0)), Outcome::Refused(StoreError::TooManyRequests));
     store.done(put("b", 0));
     assert_eq!(store.shard.rollback(1).len(), crate::limits::DEFERRED_REQUESTS);
     assert!(store.shard.mvcc().newest(b"b").is_none());

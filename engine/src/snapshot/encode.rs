@@ -192,13 +192,13 @@ impl Encoder {
         assert!(payload.len() <= PAYLOAD_BYTES_MAX, "the log holds no larger record");
         let offset = self.offset();
         assert!(offset.is_multiple_of(ALIGNMENT as u64));
-        let header_place = self.pending.len();
-        let payload_place = header_place + super::format::BLOCK_HEADER_BYTES;
-        self.pending.resize(payload_place, 0);
+        let header_offset = self.pending.len();
+        let payload_offset = header_offset + super::format::BLOCK_HEADER_BYTES;
+        self.pending.resize(payload_offset, 0);
         self.pending.extend_from_slice(payload);
-        self.pending.resize(payload_place + payload.len().next_multiple_of(ALIGNMENT), 0);
+        self.pending.resize(payload_offset + payload.len().next_multiple_of(ALIGNMENT), 0);
         let header = BlockHeader {
-            payload_crc: payload_crc(self.seed, &self.pending[payload_place..]),
+            payload_crc: payload_crc(self.seed, &self.pending[payload_offset..]),
             previous_crc: self.previous_crc,
             number: self.footer.blocks,
             kind,
@@ -206,7 +206,7 @@ impl Encoder {
             run,
         };
         let encoded = header.encode(self.seed);
-        self.pending[header_place..payload_place].copy_from_slice(&encoded.value);
+        self.pending[header_offset..payload_offset].copy_from_slice(&encoded.value);
         self.previous_crc = encoded.crc;
         self.footer.blocks += 1;
         self.blocks.push(Written {

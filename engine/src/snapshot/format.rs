@@ -10,7 +10,7 @@ use crate::record::Revision;
 pub const FORMAT_VERSION: u32 = 2;
 
 /// The format of single-node snapshots.
-const VERSION_ALONE: u32 = 1;
+const VERSION_SINGLE_NODE: u32 = 1;
 
 /// The format of snapshots that other cluster members can use.
 const VERSION_CLUSTER: u32 = 2;
@@ -261,7 +261,7 @@ impl Header {
     }
 
     fn version(&self) -> u32 {
-        if self.cluster_id == 0 { VERSION_ALONE } else { VERSION_CLUSTER }
+        if self.cluster_id == 0 { VERSION_SINGLE_NODE } else { VERSION_CLUSTER }
     }
 
     /// Decodes the header and returns it with the checksum salt. Never panics.

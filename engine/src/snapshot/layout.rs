@@ -229,11 +229,11 @@ impl Layout {
             of_kind.map(|block| u64::from(block.rows)).sum()
         };
         let ordered = self.blocks.windows(2).all(|pair| {
-            let place = |block: &Block| (block.kind.number(), block.run);
-            let same_run = place(&pair[0]) == place(&pair[1]);
+            let slot = |block: &Block| (block.kind.number(), block.run);
+            let same_run = slot(&pair[0]) == slot(&pair[1]);
             let ascends =
                 pair[0].kind != BlockKind::Records || pair[0].first_key < pair[1].first_key;
-            if same_run { ascends } else { place(&pair[0]) < place(&pair[1]) }
+            if same_run { ascends } else { slot(&pair[0]) < slot(&pair[1]) }
         });
         let sound = complete
             && ordered
@@ -256,7 +256,7 @@ impl Layout {
         let length = usize::try_from(to - from).ok().filter(|&length| length < FILE_ALIGNMENT);
         let length = length.ok_or_else(|| self.damaged(from, "the directory ends too early"))?;
         match read(bytes, from, length)?.iter().position(|&byte| byte != 0) {
-            Some(place) => Err(self.damaged(from + place as u64, "something behind the directory")),
+            Some(slot) => Err(self.damaged(from + slot as u64, "something behind the directory")),
             None => Ok(()),
         }
     }
@@ -377,14 +377,14 @@ impl Layout {
         let blocks = self.blocks_of_runs(run..run + 1);
         let after =
             self.blocks[blocks.clone()].partition_point(|block| &block.first_key[..] <= key);
-        let Some(number) = after.checked_sub(1).map(|place| blocks.start + place) else {
+        let Some(number) = after.checked_sub(1).map(|slot| blocks.start + slot) else {
             return Ok(None);
         };
         let block = &self.blocks[number];
         let read = read(bytes, block.offset, block.bytes())?;
         let rows = self.record_rows(number, &read)?;
-        let place = rows.rows.partition_point(|row| row.key().is_some_and(|other| other < key));
-        let Some(row) = rows.rows.get(place).filter(|row| row.key() == Some(key)) else {
+        let slot = rows.rows.partition_point(|row| row.key().is_some_and(|other| other < key));
+        let Some(row) = rows.rows.get(slot).filter(|row| row.key() == Some(key)) else {
             return Ok(None);
         };
         let entry = row.entry();

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::snapshot_policy::*;
 use crate::limits;
 use crate::record::Revision;
 
@@ -69,7 +71,7 @@ impl Pace {
 
 /// A complete snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Kept {
+pub struct RetainedSnapshot {
     /// Its first index. Replay continues with the next.
     pub index: u64,
     /// The store's revision at its end.
@@ -91,7 +93,7 @@ impl Retention {
     /// reads, and the first one after the compaction as the next base, which bounds the WAL however
     /// often snapshots are taken. The WAL before the base can be released; without a base, all of
     /// it is readable history.
-    pub fn of(snapshots: &[Kept], compacted: Revision) -> Retention {
+    pub fn of(snapshots: &[RetainedSnapshot], compacted: Revision) -> Retention {
         assert!(snapshots.is_sorted_by_key(|snapshot| snapshot.index));
         let base = snapshots.iter().rfind(|snapshot| snapshot.end < compacted);
         let base = base.map(|base| base.index);
@@ -156,8 +158,8 @@ mod tests {
 
     #[test]
     fn the_newest_the_base_and_the_next_base_stay() {
-        let kept = |index, end| Kept { index, end };
-        let all = [kept(10, 15), kept(20, 28), kept(30, 41), kept(40, 50)];
+        let retained = |index, end| RetainedSnapshot { index, end };
+        let all = [retained(10, 15), retained(20, 28), retained(30, 41), retained(40, 50)];
         for (snapshots, compacted, delete, base) in [
             (&all[..0], 99, vec![], None),
             (&all[..1], 0, vec![], None),
@@ -178,17 +180,17 @@ mod tests {
         for (snapshot_every, compact_every, behind) in
             [(1, 50, 50), (7, 50, 50), (50, 7, 7), (1, 1, 0), (30, 31, 300), (100, 10, 0)]
         {
-            let (mut kept, mut compacted, mut log_from) = (Vec::new(), 0, 0);
+            let (mut retained, mut compacted, mut log_from) = (Vec::new(), 0, 0);
             for now in 1..5000 {
                 if now % snapshot_every == 0 {
-                    kept.push(Kept { index: now as u64 - 1, end: now });
+                    retained.push(RetainedSnapshot { index: now as u64 - 1, end: now });
                 }
                 if now % compact_every == 0 {
                     compacted = compacted.max(now - behind);
                 }
-                let Retention { delete, base } = Retention::of(&kept, compacted);
-                kept.retain(|snapshot| !delete.contains(&snapshot.index));
-                assert!(kept.len() <= 3);
+                let Retention { delete, base } = Retention::of(&retained, compacted);
+                retained.retain(|snapshot| !delete.contains(&snapshot.index));
+                assert!(retained.len() <= 3);
                 log_from = base.map_or(log_from, |base| base as i64);
                 let expected = 2 * (behind + snapshot_every + compact_every) + 1;
                 let log = now - log_from;

@@ -209,17 +209,17 @@ fn every_changed_byte_is_noticed() {
         let owner = Owner { salt: SALT, cluster_id };
         let good = contents.encode();
         assert_eq!(Contents::read(&good, owner, INDEX), Ok(contents));
-        for place in 0..good.0.len() {
+        for position in 0..good.0.len() {
             let mut bytes = Memory(good.0.clone());
             // Cycles through all single-bit flips and a whole-byte flip.
-            bytes.0[place] ^= if place % 9 == 8 { 0xff } else { 1 << (place % 9) };
+            bytes.0[position] ^= if position % 9 == 8 { 0xff } else { 1 << (position % 9) };
             match Contents::read(&bytes, owner, INDEX) {
                 Err(SnapshotError::Damaged { file, offset, .. }) => {
                     assert_eq!(file, "member/snap/x.snap");
-                    assert!(offset <= good.0.len() as u64, "byte {place}: {offset}");
+                    assert!(offset <= good.0.len() as u64, "byte {position}: {offset}");
                 }
                 // The checksum covers the version, so a changed version is damage too.
-                other => panic!("byte {place} was changed and the result is {other:?}"),
+                other => panic!("byte {position} was changed and the result is {other:?}"),
             }
         }
     }

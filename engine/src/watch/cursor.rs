@@ -64,10 +64,10 @@ impl Cursor {
         if !wanted || touched.last < self.from {
             return false;
         }
-        let was_level = self.span.is_none();
+        let was_synced = self.span.is_none();
         let first = self.span.map_or(touched.first.max(self.from), |(first, _)| first);
         self.span = Some((first, touched.last));
-        was_level
+        was_synced
     }
 
     /// Records that the events from `first` to `last` are unavailable. Returns whether a synced

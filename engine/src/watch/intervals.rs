@@ -15,12 +15,12 @@ pub(super) struct Intervals {
     /// The state of the priority generator.
     next_priority: u64,
     /// The region of the last lookup. The next key is usually of the same resource.
-    last: Option<Stretch>,
+    last: Option<CachedRegion>,
 }
 
 /// A key range whose keys all lie in the same intervals.
 #[derive(Debug)]
-struct Stretch {
+struct CachedRegion {
     start: Bytes,
     end: Option<Bytes>,
     values: Vec<u32>,
@@ -92,12 +92,12 @@ impl Intervals {
 
     /// Calls `found` with the values of the intervals that hold `key`.
     pub(super) fn find(&mut self, key: &[u8], found: &mut impl FnMut(u32)) {
-        let holds = |last: &Stretch| &last.start[..] <= key && is_after(&last.end, key);
+        let holds = |last: &CachedRegion| &last.start[..] <= key && is_after(&last.end, key);
         if !self.last.as_ref().is_some_and(holds) {
             let mut search = Search { key, start: None, end: None, values: Vec::new() };
             self.find_below(self.root, &mut search);
             let (start, end) = (search.start.cloned().unwrap_or_default(), search.end.cloned());
-            self.last = Some(Stretch { start, end, values: search.values });
+            self.last = Some(CachedRegion { start, end, values: search.values });
         }
         self.last.iter().flat_map(|last| &last.values).copied().for_each(found);
     }

@@ -141,8 +141,12 @@ fn a_new_event_wakes_those_who_want_it() {
         let woken = hub.publish(store.batch(&[effect]));
         for id in [exact, prefix, same_prefix, all, nothing, no_put, no_delete, later] {
             assert_eq!(woken.contains(&id), expected.contains(&id), "{effect:?}");
-            let level = hub.synced_revision(id);
-            assert_eq!(level, (!expected.contains(&id)).then_some(hub.revision()), "{effect:?}");
+            let synced_at = hub.synced_revision(id);
+            assert_eq!(
+                synced_at,
+                (!expected.contains(&id)).then_some(hub.revision()),
+                "{effect:?}"
+            );
             if expected.contains(&id) {
                 assert_eq!(keys(hub.next(id, 1000)), effect);
             }
@@ -189,7 +193,7 @@ fn compaction_ends_only_those_who_need_what_is_gone() {
     let mut store = Store::new();
     let mut hub = WatchHub::with_ring_bytes(1, 0, 1);
     let slow = hub.subscribe(&watch(single("a"), 0), 1).expect("nothing is compacted");
-    let level = hub.subscribe(&watch(single("b"), 0), 1).expect("nothing is compacted");
+    let synced_at = hub.subscribe(&watch(single("b"), 0), 1).expect("nothing is compacted");
     hub.publish(store.batch(&[&["a"]]));
     hub.publish(store.batch(&[&["c"]]));
     assert_eq!(hub.next(slow, 1), Step::Behind { from_revision: 2 });
@@ -197,7 +201,7 @@ fn compaction_ends_only_those_who_need_what_is_gone() {
     let batch = store.log_batch(3, compact);
     assert_eq!(hub.publish(batch), []);
     assert_eq!(hub.next(slow, 1), Step::Compacted { compacted: 3 });
-    assert_eq!(hub.next(level, 1), Step::Wait);
+    assert_eq!(hub.next(synced_at, 1), Step::Wait);
     for (start, expected) in [
         (2, Some(StoreError::Compacted { requested: 2, compacted: 3 })),
         (3, None),
@@ -300,9 +304,9 @@ fn subscribe(hub: &mut WatchHub, clients: &mut Vec<Client>, random: &mut Random)
     };
     let id = hub.subscribe(&request, hub.revision()).expect("nothing is compacted");
     let from = if start_revision > 0 { start_revision } else { hub.revision() + 1 };
-    let level = hub.synced_revision(id).is_some();
-    assert_eq!(level, from.max(2) > hub.revision(), "there is no event at revision 1");
-    clients.push(Client { id, request, from, waiting: level });
+    let synced_at = hub.synced_revision(id).is_some();
+    assert_eq!(synced_at, from.max(2) > hub.revision(), "there is no event at revision 1");
+    clients.push(Client { id, request, from, waiting: synced_at });
 }
 
 fn random_key(random: &mut Random) -> String {
@@ -323,17 +327,17 @@ fn publish(hub: &mut WatchHub, store: &mut Store, clients: &mut [Client], random
         effects.iter().map(|names| names.iter().map(|name| &name[..]).collect()).collect();
     let effects: Vec<&[&str]> = effects.iter().map(|names| &names[..]).collect();
     let before = store.revision;
-    let level: Vec<bool> =
+    let synced_at: Vec<bool> =
         clients.iter().map(|client| hub.synced_revision(client.id).is_some()).collect();
     let woken = hub.publish(store.batch(&effects));
-    for (client, level) in clients.iter_mut().zip(level) {
+    for (client, synced_at) in clients.iter_mut().zip(synced_at) {
         let from = client.from.max(before + 1);
         let wants = !store.expected(&client.request, from, store.revision).is_empty();
-        if level && wants {
+        if synced_at && wants {
             assert!(woken.contains(&client.id), "{:?} was not woken", client.request);
         }
         if woken.contains(&client.id) {
-            assert!(level, "only one that is level is woken");
+            assert!(synced_at, "only one that is level is woken");
             client.waiting = false;
         }
     }

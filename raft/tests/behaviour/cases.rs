@@ -68,7 +68,7 @@ fn run(cluster: &mut Cluster, command: &str) {
         "settle" => cluster.settle(),
         "settle-quietly" => {
             cluster.settle();
-            cluster.told.clear();
+            cluster.transcript.clear();
         }
         "ready" => {
             cluster.ready(id());
@@ -79,7 +79,7 @@ fn run(cluster: &mut Cluster, command: &str) {
         }),
         "drop" => {
             let dropped: Vec<_> = cluster.messages.drain(..).collect();
-            dropped.iter().for_each(|m| cluster.tell(&format!("lost: {}", describe_message(m))));
+            dropped.iter().for_each(|m| cluster.record(&format!("lost: {}", describe_message(m))));
         }
         "isolate" => {
             cluster.isolated.insert(id());
@@ -97,14 +97,14 @@ fn run(cluster: &mut Cluster, command: &str) {
         "log" => {
             let disk = &cluster.member(id()).disk;
             let log = disk.log.values().map(describe).collect::<Vec<_>>().join(", ");
-            cluster.tell(&log);
+            cluster.record(&log);
         }
-        _ => ask(cluster, &words),
+        _ => run_fallible(cluster, &words),
     }
 }
 
 /// Commands that may be refused.
-fn ask(cluster: &mut Cluster, words: &[&str]) {
+fn run_fallible(cluster: &mut Cluster, words: &[&str]) {
     let node = cluster.node(number(words[1]));
     let refusal = match words[0] {
         "propose" => {
@@ -126,7 +126,7 @@ fn ask(cluster: &mut Cluster, words: &[&str]) {
         other => panic!("no such command: {other}"),
     };
     if let Some(refusal) = refusal {
-        cluster.tell(&format!("refused: {refusal}"));
+        cluster.record(&format!("refused: {refusal}"));
     }
 }
 
@@ -146,7 +146,7 @@ fn status(cluster: &mut Cluster) {
                 describe_membership(node.membership())
             ),
         };
-        cluster.tell(&line);
+        cluster.record(&line);
     }
 }
 
@@ -154,22 +154,22 @@ fn peers(cluster: &mut Cluster, id: u64) {
     for (peer, known) in cluster.node(id).peers() {
         let (state, matched, next) = (known.state, known.matched, known.next);
         let line = format!("{peer}: {state:?}, matched {matched}, next {next}");
-        cluster.tell(&format!("{line}, in flight {}", known.in_flight));
+        cluster.record(&format!("{line}, in flight {}", known.in_flight));
     }
 }
 
 /// Runs a script and returns it with the actual output.
-fn told(story: &str) -> String {
+fn told(script: &str) -> String {
     let mut cluster = Cluster::default();
     let mut text = String::new();
-    for line in story.lines() {
+    for line in script.lines() {
         if line.is_empty() || line.starts_with('#') {
             text.push_str(line);
             text.push('\n');
         } else if let Some(command) = line.strip_prefix("> ") {
             text.push_str(&format!("{line}\n"));
             run(&mut cluster, command);
-            text.push_str(&std::mem::take(&mut cluster.told));
+            text.push_str(&std::mem::take(&mut cluster.transcript));
         }
     }
     text
@@ -191,13 +191,13 @@ fn cases() {
     let mut wrong = Vec::new();
     for file in files {
         let name = file.file_stem().expect("a name").to_string_lossy().into_owned();
-        let story = std::fs::read_to_string(&file).expect("a readable case");
-        let told = std::panic::catch_unwind(|| told(&story));
+        let script = std::fs::read_to_string(&file).expect("a readable case");
+        let told = std::panic::catch_unwind(|| told(&script));
         let Ok(told) = told else { panic!("{name}: see above") };
-        if told != story && update {
+        if told != script && update {
             std::fs::write(&file, &told).expect("a writable case");
-        } else if told != story {
-            let differs = story.lines().zip(told.lines()).position(|(left, right)| left != right);
+        } else if told != script {
+            let differs = script.lines().zip(told.lines()).position(|(left, right)| left != right);
             let line = differs.map_or("the end".into(), |line| (line + 1).to_string());
             eprintln!("{name}: differs at line {line}. Actual output:\n{told}");
             wrong.push(name);

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use bytes::Bytes;
 use mainstay_raft::{
     Body, Config, Damage, Entry, EntryKind, HardState, Membership, Message, Node, Options, Ready,
-    RepairAnswer, Snapshot,
+    RepairResult, Snapshot,
 };
 
 /// What a member has on its disk.
@@ -40,7 +40,7 @@ pub(crate) struct Cluster {
     /// Writes are done when the test says so.
     pub(crate) slow_disks: bool,
     /// The transcript since it was last taken.
-    pub(crate) told: String,
+    pub(crate) transcript: String,
 }
 
 pub(crate) fn describe(entry: &Entry) -> String {
@@ -114,11 +114,11 @@ fn describe_body(body: &Body) -> String {
             format!("snapshot of {}: {received} bytes received", snapshot.index)
         }
         Body::RepairRequest { index, entry_term } => format!("who has {index}@{entry_term}?"),
-        Body::RepairResponse { index, entry_term, answer } => match answer {
-            RepairAnswer::Intact(entry) => format!("here is {}", describe(entry)),
-            RepairAnswer::Absent => format!("never had {index}@{entry_term}"),
-            RepairAnswer::Unknown => format!("don't know about {index}@{entry_term} yet"),
-            RepairAnswer::Compacted => format!("{index}@{entry_term} is in a snapshot"),
+        Body::RepairResponse { index, entry_term, answer: serve_reads } => match serve_reads {
+            RepairResult::Intact(entry) => format!("here is {}", describe(entry)),
+            RepairResult::Absent => format!("never had {index}@{entry_term}"),
+            RepairResult::Unknown => format!("don't know about {index}@{entry_term} yet"),
+            RepairResult::Compacted => format!("{index}@{entry_term} is in a snapshot"),
         },
     }
 }
@@ -209,8 +209,8 @@ impl Cluster {
         self.member(id).disk = Disk { incarnation, ..Disk::default() };
     }
 
-    pub(crate) fn tell(&mut self, text: &str) {
-        writeln!(self.told, "{text}").expect("memory");
+    pub(crate) fn record(&mut self, text: &str) {
+        writeln!(self.transcript, "{text}").expect("memory");
     }
 
     /// Processes a node's `Ready`. Returns whether there was any work.
@@ -222,10 +222,10 @@ impl Cluster {
         if idle && ready.commit <= known {
             return false;
         }
-        self.tell_ready(id, &ready, known);
+        self.record_ready(id, &ready, known);
         self.member(id).commit = ready.commit.max(known);
         self.messages.extend(ready.messages.iter().cloned());
-        self.answer(id, &ready);
+        self.serve_reads(id, &ready);
         if ready.write != 0 || ready.install.is_some() {
             self.member(id).pending.push_back(ready);
         }
@@ -235,47 +235,47 @@ impl Cluster {
         true
     }
 
-    fn tell_ready(&mut self, id: u64, ready: &Ready, known: u64) {
+    fn record_ready(&mut self, id: u64, ready: &Ready, known: u64) {
         if let Some(HardState { term, vote, .. }) = ready.hard_state {
-            self.tell(&format!("{id} writes term {term}, vote {vote}"));
+            self.record(&format!("{id} writes term {term}, vote {vote}"));
         }
         if !ready.entries.is_empty() {
-            self.tell(&format!("{id} writes {}", describe_all(&ready.entries)));
+            self.record(&format!("{id} writes {}", describe_all(&ready.entries)));
         }
         if !ready.repairs.is_empty() {
-            self.tell(&format!("{id} mends {}", describe_all(&ready.repairs)));
+            self.record(&format!("{id} mends {}", describe_all(&ready.repairs)));
         }
         for part in &ready.snapshot_parts {
-            self.tell(&format!("{id} keeps {} bytes of a snapshot", part.data.len()));
+            self.record(&format!("{id} keeps {} bytes of a snapshot", part.data.len()));
         }
         if ready.commit > known {
-            self.tell(&format!("{id} commits {}", ready.commit));
+            self.record(&format!("{id} commits {}", ready.commit));
         }
         for read in &ready.reads {
-            self.tell(&format!("{id} reads {} at {}", read.context, read.index));
+            self.record(&format!("{id} reads {} at {}", read.context, read.index));
         }
         for context in &ready.failed_reads {
-            self.tell(&format!("{id} fails read {context}"));
+            self.record(&format!("{id} fails read {context}"));
         }
     }
 
     /// Serves the node's requests for entries and snapshot parts.
-    fn answer(&mut self, id: u64, ready: &Ready) {
-        for wanted in &ready.entries_wanted {
+    fn serve_reads(&mut self, id: u64, ready: &Ready) {
+        for request in &ready.entries_wanted {
             let disk = &self.member(id).disk;
             let entries: Vec<Entry> =
-                disk.log.range(wanted.from..=wanted.to).map(|(_, entry)| entry.clone()).collect();
-            self.tell(&format!("{id} reads entries {} to {}", wanted.from, wanted.to));
+                disk.log.range(request.from..=request.to).map(|(_, entry)| entry.clone()).collect();
+            self.record(&format!("{id} reads entries {} to {}", request.from, request.to));
             self.node(id).entries_read(entries);
         }
-        for wanted in &ready.snapshots_wanted {
+        for request in &ready.snapshots_wanted {
             let base = self.member(id).disk.base.0;
             let content = format!("everything up to {base}");
-            let start = content.len().min(wanted.offset as usize);
-            let end = content.len().min(start + wanted.max_bytes);
+            let start = content.len().min(request.offset as usize);
+            let end = content.len().min(start + request.max_bytes);
             let data = Bytes::copy_from_slice(&content.as_bytes()[start..end]);
             let (offset, done) = (start as u64, end == content.len());
-            self.node(id).snapshot_part(wanted.to, (base, base), offset, data, done);
+            self.node(id).snapshot_part(request.to, (base, base), offset, data, done);
         }
     }
 
@@ -311,7 +311,7 @@ impl Cluster {
                 disk.damaged.retain(|damaged| *damaged > index && install.keeps_tail);
                 (disk.base, disk.membership) = ((index, term), (index, membership));
                 let content = String::from_utf8_lossy(&bytes).into_owned();
-                self.tell(&format!("{id} installs {content:?}"));
+                self.record(&format!("{id} installs {content:?}"));
             }
             let Some(node) = &mut self.member(id).node else { return };
             if ready.write != 0 {
@@ -354,11 +354,11 @@ impl Cluster {
         let lost = self.isolated.contains(&from) || self.isolated.contains(&to);
         let up = self.members.get(&to).is_some_and(|member| member.node.is_some());
         if lost || !up {
-            self.tell(&format!("lost: {}", describe_message(&message)));
+            self.record(&format!("lost: {}", describe_message(&message)));
         } else {
-            self.tell(&describe_message(&message));
+            self.record(&describe_message(&message));
             if let Err(error) = self.node(to).step(from, message) {
-                self.tell(&format!("{to}: {error}"));
+                self.record(&format!("{to}: {error}"));
             }
         }
         true

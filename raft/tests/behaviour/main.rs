@@ -2,5 +2,5 @@
 
 mod cases;
 mod cluster;
-mod found;
 mod paper;
+mod regressions;

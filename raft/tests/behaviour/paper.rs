@@ -60,7 +60,7 @@ fn follower(terms: &[u64], commit: u64) -> Node {
 }
 
 /// A node's responses to a message once its writes are durable.
-fn answers(node: &mut Node, message: Message) -> Vec<Message> {
+fn responses(node: &mut Node, message: Message) -> Vec<Message> {
     node.step(message.from, message).expect("sensible");
     let mut messages = Vec::new();
     for _ in 0..3 {
@@ -90,26 +90,30 @@ fn s5_1_a_greater_term_is_followed_by_everybody() {
 }
 
 #[test]
-fn s5_1_an_old_term_is_answered_with_the_new_one() {
+fn s5_1_an_old_term_is_rejected_with_the_new_one() {
     let mut node = follower(&[1, 4], 0);
     let old = message(2, 1, 3, append((1, 1), vec![entry(2, 3)], 0));
-    let answer = &answers(&mut node, old)[0];
-    assert_eq!((answer.term, &answer.body), (4, &Body::StaleTerm));
+    let response = &responses(&mut node, old)[0];
+    assert_eq!((response.term, &response.body), (4, &Body::StaleTerm));
     assert_eq!(node.last_index(), 2);
 }
 
 #[test]
 fn s5_2_a_vote_is_given_once_in_a_term_also_across_a_restart() {
-    let ask = |from| {
+    let vote_request = |from| {
         let body = Body::VoteRequest { pre: false, last_index: 9, last_term: 9, transfer: false };
         message(from, 1, 9, body)
     };
     let granted = Body::VoteResponse { pre: false, granted: true };
     let refused = Body::VoteResponse { pre: false, granted: false };
     let mut node = follower(&[1], 0);
-    assert_eq!(answers(&mut node, ask(2))[0].body, granted);
-    assert_eq!(answers(&mut node, ask(3))[0].body, refused);
-    assert_eq!(answers(&mut node, ask(2))[0].body, granted, "its answer may have been lost");
+    assert_eq!(responses(&mut node, vote_request(2))[0].body, granted);
+    assert_eq!(responses(&mut node, vote_request(3))[0].body, refused);
+    assert_eq!(
+        responses(&mut node, vote_request(2))[0].body,
+        granted,
+        "its answer may have been lost"
+    );
     let mut again = Node::new(Config {
         id: 1,
         voters: vec![1, 2, 3],
@@ -117,11 +121,11 @@ fn s5_2_a_vote_is_given_once_in_a_term_also_across_a_restart() {
         options: plain(),
         ..Config::default()
     });
-    assert_eq!(answers(&mut again, ask(3))[0].body, refused);
+    assert_eq!(responses(&mut again, vote_request(3))[0].body, refused);
 }
 
 #[test]
-fn s5_2_a_vote_is_not_told_before_it_is_durable() {
+fn s5_2_a_vote_is_not_sent_before_it_is_durable() {
     let mut node = follower(&[1], 0);
     let body = Body::VoteRequest { pre: false, last_index: 9, last_term: 9, transfer: false };
     node.step(2, message(2, 1, 9, body)).unwrap();
@@ -134,7 +138,7 @@ fn s5_2_a_vote_is_not_told_before_it_is_durable() {
 
 #[test]
 fn s5_2_timeouts_differ_and_stay_within_their_bounds() {
-    let mut seen = std::collections::BTreeSet::new();
+    let mut timeouts = std::collections::BTreeSet::new();
     for seed in 0..200 {
         let options = plain();
         let ticks = u64::from(options.election_ticks);
@@ -146,9 +150,9 @@ fn s5_2_timeouts_differ_and_stay_within_their_bounds() {
         });
         let waited = waited.expect("sometime");
         assert!((ticks..2 * ticks).contains(&waited), "seed {seed}: {waited}");
-        seen.insert(waited);
+        timeouts.insert(waited);
     }
-    assert_eq!(seen.len(), 10, "every length is possible");
+    assert_eq!(timeouts.len(), 10, "every length is possible");
 }
 
 #[test]
@@ -182,14 +186,14 @@ fn s5_3_a_follower_takes_what_fits_and_replaces_what_differs() {
     ] {
         let mut node = follower(log, 0);
         let entries = entries.iter().map(|(index, term)| entry(*index, *term)).collect();
-        let answer = answers(&mut node, message(2, 1, 9, append(prev, entries, 0)));
+        let response = responses(&mut node, message(2, 1, 9, append(prev, entries, 0)));
         let now: Vec<u64> =
             (1..=node.last_index()).map(|index| node.term_at(index).unwrap()).collect();
         match expected {
             Ok(expected) => assert_eq!(now, expected, "{log:?} {prev:?}"),
             Err((hint_index, hint_term)) => {
                 let hint = Body::AppendRejected { prev_index: prev.0, hint_index, hint_term };
-                assert_eq!(answer[0].body, hint, "{log:?} {prev:?}");
+                assert_eq!(response[0].body, hint, "{log:?} {prev:?}");
                 assert_eq!(now, log);
             }
         }
@@ -224,7 +228,7 @@ fn s5_3_figure_7_every_log_becomes_the_leaders() {
         assert_eq!(cluster.member(2).disk.log, leaders, "{other:?}");
         assert_eq!(cluster.node(2).commit(), 12);
         // Whole terms are skipped: no more rejections than the logs have terms (end of 5.3).
-        assert!(cluster.told.matches("rejected").count() <= 6, "{}", cluster.told);
+        assert!(cluster.transcript.matches("rejected").count() <= 6, "{}", cluster.transcript);
     }
 }
 
@@ -241,9 +245,9 @@ fn s5_4_1_votes_go_to_logs_that_are_as_good() {
         for pre in [false, true] {
             let mut node = follower(log, 0);
             let body = Body::VoteRequest { pre, last_index, last_term, transfer: false };
-            let answer = answers(&mut node, message(2, 1, 7, body));
+            let response = responses(&mut node, message(2, 1, 7, body));
             let body = Body::VoteResponse { pre, granted: expected };
-            assert_eq!(answer[0].body, body, "{log:?} {last_index}@{last_term}");
+            assert_eq!(response[0].body, body, "{log:?} {last_index}@{last_term}");
         }
     }
 }
@@ -314,7 +318,7 @@ fn s6_two_sets_of_voters_have_to_agree() {
 }
 
 #[test]
-fn s7_a_snapshot_takes_the_place_of_compacted_entries() {
+fn s7_a_snapshot_replaces_compacted_entries() {
     let mut cluster = led_by_1(plain());
     cluster.isolated.insert(3);
     for _ in 0..5 {
@@ -400,9 +404,9 @@ fn dissertation_6_4_a_read_needs_an_entry_of_the_term_and_a_quorum() {
     }
     cluster.node(1).read_index(2).unwrap();
     cluster.ready(1);
-    assert!(!cluster.told.contains("reads"), "nothing of this term is committed");
+    assert!(!cluster.transcript.contains("reads"), "nothing of this term is committed");
     cluster.settle();
-    assert!(cluster.told.contains("1 reads 2 at 1"), "{}", cluster.told);
+    assert!(cluster.transcript.contains("1 reads 2 at 1"), "{}", cluster.transcript);
 }
 
 #[test]
@@ -430,7 +434,7 @@ fn dissertation_6_4_1_no_election_within_a_lease() {
 }
 
 #[test]
-fn what_makes_no_sense_is_dropped_and_hurts_nobody() {
+fn malformed_messages_are_dropped() {
     let mut cluster = led_by_1(plain());
     let huge = u64::MAX;
     let membership = Entry { kind: EntryKind::Membership, ..entry(2, 2) };

@@ -67,7 +67,7 @@ impl Checks {
     }
 
     /// Checks a response that depends on `index`, for a request that began at `floor`.
-    pub(crate) fn answered(&mut self, what: &str, index: u64, floor: u64) {
+    pub(crate) fn responded(&mut self, what: &str, index: u64, floor: u64) {
         let enough = if what == "read" { index >= floor } else { index > floor };
         assert!(enough, "Linearizability: a {what} at {index} began when {floor} was known");
         self.floor = self.floor.max(index);

@@ -23,7 +23,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use bugs::Bug;
 use mainstay_raft::Options;
 use random::Random;
-use world::{Disasters, Statistics, TICK, Weather, World};
+use world::{FaultKinds, FaultProfile, Statistics, TICK, World};
 
 /// Ticks with faults, and ticks allowed for recovery afterwards.
 const TROUBLE_TICKS: u64 = 500;
@@ -55,7 +55,7 @@ fn world(seed: u64, bug: Option<Bug>) -> World {
         snapshot_part_bytes: random.between(8, 64) as usize,
         ..Options::default()
     };
-    let mut disasters = Disasters {
+    let mut disasters = FaultKinds {
         crashes: random.chance(700),
         partitions: random.chance(700),
         changes: random.chance(500),
@@ -66,7 +66,7 @@ fn world(seed: u64, bug: Option<Bug>) -> World {
         // A lease assumes that clocks are right, and that processes run.
         pauses: !lease_reads && random.chance(400),
     };
-    let mut weather = Weather {
+    let mut weather = FaultProfile {
         loss: random.pick(&[0, 0, 10, 50, 150]).unwrap_or(0),
         duplication: random.pick(&[0, 20, 100]).unwrap_or(0),
         delay: random.between(5, 120),
@@ -78,13 +78,13 @@ fn world(seed: u64, bug: Option<Bug>) -> World {
         },
         snapshot_every: random.between(5, 60),
         idle: random.pick(&[TICK / 2, TICK * 2]).unwrap_or(TICK),
-        calm: random.pick(&[5, 30, 30, 60]).unwrap_or(30) * TICK,
-        disasters: Disasters::default(),
+        fault_interval: random.pick(&[5, 30, 30, 60]).unwrap_or(30) * TICK,
+        fault_kinds: FaultKinds::default(),
     };
     if let Some(bug) = bug {
         provoke(bug, &mut options, &mut weather, &mut disasters);
     }
-    weather.disasters = disasters;
+    weather.fault_kinds = disasters;
     let voters = match bug {
         Some(Bug::LeasesWithWildClocks) => 3,
         _ => random.pick(&[1, 2, 3, 3, 3, 4, 5, 5]).unwrap_or(3),
@@ -94,22 +94,27 @@ fn world(seed: u64, bug: Option<Bug>) -> World {
 }
 
 /// Some mistakes show only when several things go wrong within a moment.
-fn provoke(bug: Bug, options: &mut Options, weather: &mut Weather, disasters: &mut Disasters) {
+fn provoke(
+    bug: Bug,
+    options: &mut Options,
+    weather: &mut FaultProfile,
+    disasters: &mut FaultKinds,
+) {
     match bug {
         Bug::ForgetsVote => {
             options.pre_vote = false;
             options.check_quorum = options.lease_reads;
-            weather.calm = 4 * TICK;
+            weather.fault_interval = 4 * TICK;
             weather.delay = 2 * TICK;
             weather.write_delay = TICK / 10;
-            *disasters = Disasters { crashes: true, elections: true, ..Disasters::default() };
+            *disasters = FaultKinds { crashes: true, elections: true, ..FaultKinds::default() };
         }
         Bug::CommitsOlderTermByCounting => {
             options.pre_vote = false;
             options.check_quorum = options.lease_reads;
             (options.message_bytes, options.inflight_messages) = (1, 1);
             weather.idle = TICK / 2;
-            weather.calm = 10 * TICK;
+            weather.fault_interval = 10 * TICK;
             weather.delay = TICK / 2;
             weather.loss = 0;
             weather.write_delay = TICK / 5;
@@ -119,13 +124,13 @@ fn provoke(bug: Bug, options: &mut Options, weather: &mut Weather, disasters: &m
             disasters.elections = true;
         }
         Bug::ComesBackEmptyAsItself => {
-            weather.calm = 6 * TICK;
+            weather.fault_interval = 6 * TICK;
             disasters.losses = true;
             disasters.partitions = true;
             disasters.elections = true;
         }
         Bug::TakesDamageForTheEnd => {
-            weather.calm = 5 * TICK;
+            weather.fault_interval = 5 * TICK;
             weather.snapshot_every = 1000;
             weather.write_delay = TICK / 10;
             disasters.losses = false;
@@ -133,15 +138,15 @@ fn provoke(bug: Bug, options: &mut Options, weather: &mut Weather, disasters: &m
             disasters.damages = true;
         }
         Bug::ForgetsMembership => {
-            weather.calm = 10 * TICK;
+            weather.fault_interval = 10 * TICK;
             disasters.changes = true;
             disasters.crashes = true;
             disasters.partitions = true;
         }
         Bug::LeasesWithWildClocks => {
             weather.idle = TICK / 4;
-            weather.calm = 10 * TICK;
-            *disasters = Disasters { partitions: true, transfers: true, ..Disasters::default() };
+            weather.fault_interval = 10 * TICK;
+            *disasters = FaultKinds { partitions: true, transfers: true, ..FaultKinds::default() };
         }
         _ => {}
     }
@@ -183,10 +188,10 @@ thread_local! {
 fn attempt(seed: u64, bug: Option<Bug>) -> Result<Statistics, String> {
     static HOOK: std::sync::Once = std::sync::Once::new();
     HOOK.call_once(|| {
-        let tell = std::panic::take_hook();
+        let report = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |info| {
             if !QUIET.get() {
-                tell(info);
+                report(info);
             }
         }));
     });
@@ -241,13 +246,13 @@ fn replay() {
 }
 
 #[test]
-fn the_same_seed_tells_the_same_story() {
-    let tell = || format!("{:?}", attempt(3, None));
-    assert_eq!(tell(), tell());
+fn the_same_seed_gives_the_same_run() {
+    let report = || format!("{:?}", attempt(3, None));
+    assert_eq!(report(), report());
 }
 
 #[test]
-fn every_planted_mistake_is_noticed() {
+fn every_planted_bug_is_detected() {
     let mut missed = Vec::new();
     let only = std::env::var("RAFT_BUG").ok();
     let all = Bug::ALL.into_iter();

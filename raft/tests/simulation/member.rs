@@ -12,7 +12,7 @@ pub(crate) struct Member {
     /// `None` while it is down.
     pub(crate) node: Option<Node>,
     /// Counts starts and crashes, so that events of an earlier run are dropped.
-    pub(crate) life: u64,
+    pub(crate) generation: u64,
     pub(crate) disk: Disk,
     pub(crate) pending: VecDeque<Write>,
     /// When the last of them will be done.
@@ -25,7 +25,7 @@ pub(crate) struct Member {
     /// Reads that wait for their index to be applied, with their lower bounds.
     pub(crate) reads: Vec<(ReadState, u64)>,
     /// Lower bounds of the reads that wait for a read index, by context.
-    pub(crate) asked: BTreeMap<u64, u64>,
+    pub(crate) requested_reads: BTreeMap<u64, u64>,
     /// Term and lower bound of proposals that wait, by index.
     pub(crate) proposals: BTreeMap<u64, (u64, u64)>,
     pub(crate) keeps_tail: bool,
@@ -40,7 +40,7 @@ impl Member {
         Member {
             id,
             node: None,
-            life: 0,
+            generation: 0,
             disk: Disk { membership: (0, membership), ..Disk::default() },
             pending: VecDeque::new(),
             disk_busy_until: 0,
@@ -48,7 +48,7 @@ impl Member {
             state: State::default(),
             tick,
             reads: Vec::new(),
-            asked: BTreeMap::new(),
+            requested_reads: BTreeMap::new(),
             proposals: BTreeMap::new(),
             keeps_tail: false,
             lost: false,
@@ -59,22 +59,22 @@ impl Member {
     pub(crate) fn start(&mut self, options: &Options, seed: u64, bug: Option<Bug>) {
         let mut config = self.disk.config(self.id, options, bug);
         config.seed = seed;
-        self.life += 1;
+        self.generation += 1;
         self.view = self.disk.log.clone();
         self.state = self.disk.snapshot;
         self.node = Some(Node::new(config));
     }
 
     /// Crashes. The oldest `surviving` pending writes reach the disk.
-    pub(crate) fn crash(&mut self, kept: usize, bug: Option<Bug>) {
-        for write in self.pending.drain(..).take(kept).collect::<Vec<_>>() {
+    pub(crate) fn crash(&mut self, surviving: usize, bug: Option<Bug>) {
+        for write in self.pending.drain(..).take(surviving).collect::<Vec<_>>() {
             self.disk.write(write, bug);
         }
         self.pending.clear();
         self.node = None;
-        self.life += 1;
+        self.generation += 1;
         self.reads.clear();
-        self.asked.clear();
+        self.requested_reads.clear();
         self.proposals.clear();
         self.led = None;
     }
@@ -122,8 +122,8 @@ impl Member {
         };
         let mut indexes: Vec<u64> = node.membership().voters.iter().map(held).collect();
         indexes.sort_unstable();
-        let place = indexes.len().saturating_sub(1) / 2;
-        let index = indexes.get(place).copied().unwrap_or(0);
+        let position = indexes.len().saturating_sub(1) / 2;
+        let index = indexes.get(position).copied().unwrap_or(0);
         let older = node.term_at(index).is_some_and(|term| term < node.term());
         match older && self.leads() && !node.membership().is_joint() {
             true => index,

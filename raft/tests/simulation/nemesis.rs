@@ -12,9 +12,9 @@ impl World {
         if self.healing {
             return;
         }
-        let next = self.random.between(TICK / 2, self.weather.calm);
+        let next = self.random.between(TICK / 2, self.profile.fault_interval);
         self.at(next, Event::Nemesis);
-        let may = self.weather.disasters.clone();
+        let may = self.profile.fault_kinds.clone();
         match self.random.between(0, 13) {
             0..=2 if may.crashes => self.crash_one(),
             3 | 4 if may.partitions => self.partition(),
@@ -122,7 +122,7 @@ impl World {
                 }
             }
             // The old ones on one side, the new ones on the other: who decides?
-            if self.weather.disasters.partitions && self.random.chance(400) {
+            if self.profile.fault_kinds.partitions && self.random.chance(400) {
                 let side = membership.voters.into_iter().filter(|id| *id != leader).collect();
                 self.cut_off(&side, false);
             }
@@ -193,9 +193,9 @@ impl World {
         let restart = self.random.chance(500);
         let member = &self.members[&id];
         let newest = member.disk.log.values().rev().take(6).cloned().collect::<Vec<_>>();
-        let places: Vec<usize> = (0..newest.len()).collect();
-        let Some(place) = self.random.pick(&places) else { return };
-        let entry = &newest[place];
+        let positions: Vec<usize> = (0..newest.len()).collect();
+        let Some(position) = self.random.pick(&positions) else { return };
+        let entry = &newest[position];
         // What an unfinished write is about to replace is not there to be damaged.
         if entry.index <= member.disk.snapshot.applied || !member.pending.is_empty() {
             return;
@@ -238,14 +238,14 @@ impl World {
         self.healing = true;
         self.blocked.clear();
         self.paused.clear();
-        self.weather.loss = 0;
-        self.weather.duplication = 0;
-        self.weather.long_delay = self.weather.delay;
-        self.weather.idle = TICK * 8;
-        self.weather.write_delay = self.weather.write_delay.min(TICK);
+        self.profile.loss = 0;
+        self.profile.duplication = 0;
+        self.profile.long_delay = self.profile.delay;
+        self.profile.idle = TICK * 8;
+        self.profile.write_delay = self.profile.write_delay.min(TICK);
         let all: Vec<u64> = self.members.keys().copied().collect();
         for id in all {
-            if self.members[&id].life > 0 {
+            if self.members[&id].generation > 0 {
                 self.start(id);
             }
         }

@@ -11,7 +11,7 @@ use crate::world::{Event, TICK, World};
 impl World {
     pub(crate) fn carry_out(&mut self, id: u64, mut ready: Ready) {
         let member = self.members.get_mut(&id).expect("every id is a member");
-        let life = member.life;
+        let generation = member.generation;
         append(&mut member.view, &ready.entries);
         for entry in &ready.repairs {
             member.view.insert(entry.index, entry.clone());
@@ -19,36 +19,36 @@ impl World {
         self.statistics.repairs += ready.repairs.len() as u64;
         if ready.write != 0 {
             member.pending.push_back(Write::of(&ready));
-            let delay = self.random.between(1, self.weather.write_delay);
+            let delay = self.random.between(1, self.profile.write_delay);
             member.disk_busy_until = member.disk_busy_until.max(self.now) + delay;
             let delay = member.disk_busy_until - self.now;
-            self.at(delay, Event::Written { id, life });
+            self.at(delay, Event::Written { id, generation });
         }
         if let Some(install) = ready.install.take() {
             let member = self.members.get_mut(&id).expect("every id is a member");
             member.keeps_tail = install.keeps_tail;
             let delay = member.disk_busy_until.max(self.now) - self.now + 1;
-            self.at(delay, Event::Installed { id, life });
+            self.at(delay, Event::Installed { id, generation });
         }
         for message in std::mem::take(&mut ready.messages) {
             self.send(message);
         }
-        for wanted in ready.entries_wanted.drain(..) {
+        for request in ready.entries_wanted.drain(..) {
             let delay = self.random.between(1, 60);
-            self.at(delay, Event::EntriesRead { id, life, wanted });
+            self.at(delay, Event::EntriesRead { id, generation, request });
         }
-        for wanted in ready.snapshots_wanted.drain(..) {
+        for request in ready.snapshots_wanted.drain(..) {
             let delay = self.random.between(1, 200);
-            self.at(delay, Event::SnapshotRead { id, life, wanted: Box::new(wanted) });
+            self.at(delay, Event::SnapshotRead { id, generation, request: Box::new(request) });
         }
         let member = self.members.get_mut(&id).expect("every id is a member");
         for read in ready.reads.drain(..) {
-            if let Some(floor) = member.asked.remove(&read.context) {
+            if let Some(floor) = member.requested_reads.remove(&read.context) {
                 member.reads.push((read, floor));
             }
         }
         for context in ready.failed_reads.drain(..) {
-            member.asked.remove(&context);
+            member.requested_reads.remove(&context);
         }
         if self.bug == Some(Bug::AcknowledgesBeforeWriting)
             && ready.write != 0
@@ -80,7 +80,7 @@ impl World {
                 && proposed == entry.term
             {
                 self.statistics.writes += 1;
-                self.checks.answered("write", entry.index, floor);
+                self.checks.responded("write", entry.index, floor);
             }
             if first {
                 self.statistics.committed += 1;
@@ -107,15 +107,15 @@ impl World {
         let done: Vec<_> = member.reads.extract_if(.., |read| ripe(read)).collect();
         for (_, floor) in done {
             self.statistics.reads += 1;
-            self.checks.answered("read", applied, floor);
+            self.checks.responded("read", applied, floor);
         }
         self.snapshot(id);
     }
 
     /// Takes a snapshot now and then, and drops the log before it, or a bit less.
     fn snapshot(&mut self, id: u64) {
-        let every = self.weather.snapshot_every;
-        let kept = self.random.between(0, 8);
+        let every = self.profile.snapshot_every;
+        let retained = self.random.between(0, 8);
         let member = self.members.get_mut(&id).expect("every id is a member");
         let applied = member.state.applied;
         let Some(node) = &mut member.node else { return };
@@ -137,16 +137,16 @@ impl World {
             return;
         }
         member.disk.snapshot = state;
-        let index = applied.saturating_sub(kept).min(applied);
+        let index = applied.saturating_sub(retained).min(applied);
         if index > member.disk.base.0 && node.compact(index) {
             member.disk.compact(index);
             member.view = member.view.split_off(&(index + 1));
         }
     }
 
-    pub(crate) fn written(&mut self, id: u64, life: u64) {
+    pub(crate) fn written(&mut self, id: u64, generation: u64) {
         let bug = self.bug;
-        if self.alive(id, life).is_none() {
+        if self.alive(id, generation).is_none() {
             return;
         }
         let Some(member) = self.members.get_mut(&id) else { return };
@@ -158,8 +158,8 @@ impl World {
         }
     }
 
-    pub(crate) fn installed(&mut self, id: u64, life: u64) {
-        if self.alive(id, life).is_none() {
+    pub(crate) fn installed(&mut self, id: u64, generation: u64) {
+        if self.alive(id, generation).is_none() {
             return;
         }
         let member = self.members.get_mut(&id).expect("every id is a member");
@@ -182,15 +182,15 @@ impl World {
         self.with(id, Node::snapshot_installed);
     }
 
-    pub(crate) fn entries_read(&mut self, id: u64, life: u64, wanted: EntriesWanted) {
-        let Some(member) = self.alive(id, life) else { return };
-        let from = wanted.from;
+    pub(crate) fn entries_read(&mut self, id: u64, generation: u64, request: EntriesWanted) {
+        let Some(member) = self.alive(id, generation) else { return };
+        let from = request.from;
         if from <= member.disk.base.0 {
             self.with(id, |node| node.entries_compacted(from));
             return;
         }
         let mut entries = Vec::new();
-        for index in from..=wanted.to.min(from + 3) {
+        for index in from..=request.to.min(from + 3) {
             match member.disk.log.get(&index) {
                 Some(entry) if !member.disk.damaged.contains(&index) => entries.push(entry.clone()),
                 _ => break,
@@ -209,28 +209,28 @@ impl World {
         });
     }
 
-    pub(crate) fn snapshot_read(&mut self, id: u64, life: u64, wanted: &SnapshotWanted) {
-        let Some(member) = self.alive(id, life) else { return };
+    pub(crate) fn snapshot_read(&mut self, id: u64, generation: u64, request: &SnapshotWanted) {
+        let Some(member) = self.alive(id, generation) else { return };
         let state = member.disk.snapshot;
         if state.applied == 0 {
-            self.with(id, |node| node.snapshot_unavailable(wanted.to));
+            self.with(id, |node| node.snapshot_unavailable(request.to));
             return;
         }
         let bytes = state.encode();
         let name = (state.applied, state.digest);
         let same = |known: &Snapshot| (known.index, known.fingerprint) == name;
-        let goes_on = wanted.snapshot.as_ref().is_some_and(same);
-        let offset = if goes_on { wanted.offset } else { 0 };
+        let goes_on = request.snapshot.as_ref().is_some_and(same);
+        let offset = if goes_on { request.offset } else { 0 };
         let start = bytes.len().min(offset as usize);
-        let end = bytes.len().min(start + wanted.max_bytes);
+        let end = bytes.len().min(start + request.max_bytes);
         let data = Bytes::copy_from_slice(&bytes[start..end]);
         let done = end == bytes.len();
-        self.with(id, |node| node.snapshot_part(wanted.to, name, offset, data, done));
+        self.with(id, |node| node.snapshot_part(request.to, name, offset, data, done));
     }
 
     /// A client does something, somewhere.
     pub(crate) fn client(&mut self) {
-        let next = self.random.between(TICK / 8, self.weather.idle);
+        let next = self.random.between(TICK / 8, self.profile.idle);
         self.at(next, Event::Client);
         let running = |id: &u64| self.paused.get(id).is_none_or(|until| *until <= self.now);
         let up = self.members.values().filter(|member| member.node.is_some());
@@ -266,13 +266,17 @@ impl World {
         let member = self.members.get_mut(&id).expect("every id is a member");
         if self.bug == Some(Bug::ReadsWithoutAsking) && member.leads() {
             let applied = member.state.applied;
-            self.checks.answered("read", applied, floor);
+            self.checks.responded("read", applied, floor);
             return;
         }
-        member.asked.insert(context, floor);
+        member.requested_reads.insert(context, floor);
         let taken = self.with(id, |node| node.read_index(context).is_ok());
         if taken != Some(true) {
-            self.members.get_mut(&id).expect("every id is a member").asked.remove(&context);
+            self.members
+                .get_mut(&id)
+                .expect("every id is a member")
+                .requested_reads
+                .remove(&context);
         }
     }
 }

@@ -27,7 +27,7 @@ impl Random {
     }
 
     pub(crate) fn pick<T: Copy>(&mut self, all: &[T]) -> Option<T> {
-        let place = self.next() as usize % all.len().max(1);
-        all.get(place).copied()
+        let position = self.next() as usize % all.len().max(1);
+        all.get(position).copied()
     }
 }

@@ -15,12 +15,12 @@ use crate::random::Random;
 pub(crate) const TICK: u64 = 100;
 
 pub(crate) enum Event {
-    Tick { id: u64, life: u64 },
+    Tick { id: u64, generation: u64 },
     Deliver(Box<Message>),
-    Written { id: u64, life: u64 },
-    Installed { id: u64, life: u64 },
-    EntriesRead { id: u64, life: u64, wanted: EntriesWanted },
-    SnapshotRead { id: u64, life: u64, wanted: Box<SnapshotWanted> },
+    Written { id: u64, generation: u64 },
+    Installed { id: u64, generation: u64 },
+    EntriesRead { id: u64, generation: u64, request: EntriesWanted },
+    SnapshotRead { id: u64, generation: u64, request: Box<SnapshotWanted> },
     Client,
     Nemesis,
     Start { id: u64 },
@@ -41,7 +41,7 @@ fn subject(event: &Event) -> Option<u64> {
 
 /// Fault rates and delays for one seed.
 #[derive(Debug, Clone)]
-pub(crate) struct Weather {
+pub(crate) struct FaultProfile {
     pub(crate) loss: u64,
     pub(crate) duplication: u64,
     pub(crate) delay: u64,
@@ -55,13 +55,13 @@ pub(crate) struct Weather {
     /// At most so much time between two things that clients do.
     pub(crate) idle: u64,
     /// The longest time between two faults.
-    pub(crate) calm: u64,
-    pub(crate) disasters: Disasters,
+    pub(crate) fault_interval: u64,
+    pub(crate) fault_kinds: FaultKinds,
 }
 
 /// What the nemesis may do.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Disasters {
+pub(crate) struct FaultKinds {
     pub(crate) crashes: bool,
     pub(crate) partitions: bool,
     pub(crate) changes: bool,
@@ -119,7 +119,7 @@ pub(crate) struct World {
     queue: BTreeMap<(u64, u64), Event>,
     pub(crate) members: BTreeMap<u64, Member>,
     pub(crate) options: Options,
-    pub(crate) weather: Weather,
+    pub(crate) profile: FaultProfile,
     /// Pairs, from and to, between which nothing passes.
     pub(crate) blocked: BTreeSet<(u64, u64)>,
     /// Processes that are stopped, and until when. What happens to them waits.
@@ -137,7 +137,7 @@ impl World {
         mut random: Random,
         (voters, spare): (u64, u64),
         options: Options,
-        weather: Weather,
+        profile: FaultProfile,
         bug: Option<Bug>,
     ) -> World {
         let first: Vec<u64> = (1..=voters).collect();
@@ -146,7 +146,7 @@ impl World {
             let tick = match bug {
                 Some(Bug::LeasesWithWildClocks) if id > 1 => TICK / 2,
                 Some(Bug::LeasesWithWildClocks) => TICK * 2,
-                _ => random.between(weather.clocks.0, weather.clocks.1),
+                _ => random.between(profile.clocks.0, profile.clocks.1),
             };
             let membership = match id <= voters {
                 true => Membership::of_voters(&first),
@@ -161,7 +161,7 @@ impl World {
             queue: BTreeMap::new(),
             members,
             options,
-            weather,
+            profile,
             blocked: BTreeSet::new(),
             paused: BTreeMap::new(),
             bug,
@@ -195,10 +195,10 @@ impl World {
             return;
         }
         member.start(&self.options, seed, self.bug);
-        let (life, tick) = (member.life, member.tick);
+        let (generation, tick) = (member.generation, member.tick);
         member.disk_busy_until = self.now;
         let first = self.random.between(1, tick);
-        self.at(first, Event::Tick { id, life });
+        self.at(first, Event::Tick { id, generation });
         self.log(|| format!("{id} starts"));
         self.pump(id);
     }
@@ -223,17 +223,23 @@ impl World {
         }
         self.statistics.events += 1;
         match event {
-            Event::Tick { id, life } => {
-                let Some(tick) = self.alive(id, life).map(|member| member.tick) else { return };
-                self.at(tick, Event::Tick { id, life });
+            Event::Tick { id, generation } => {
+                let Some(tick) = self.alive(id, generation).map(|member| member.tick) else {
+                    return;
+                };
+                self.at(tick, Event::Tick { id, generation });
                 self.statistics.ticks += 1;
                 self.with(id, Node::tick);
             }
             Event::Deliver(message) => self.deliver(*message),
-            Event::Written { id, life } => self.written(id, life),
-            Event::Installed { id, life } => self.installed(id, life),
-            Event::EntriesRead { id, life, wanted } => self.entries_read(id, life, wanted),
-            Event::SnapshotRead { id, life, wanted } => self.snapshot_read(id, life, &wanted),
+            Event::Written { id, generation } => self.written(id, generation),
+            Event::Installed { id, generation } => self.installed(id, generation),
+            Event::EntriesRead { id, generation, request } => {
+                self.entries_read(id, generation, request)
+            }
+            Event::SnapshotRead { id, generation, request } => {
+                self.snapshot_read(id, generation, &request)
+            }
             Event::Client => self.client(),
             Event::Nemesis => self.nemesis(),
             Event::Start { id } => self.start(id),
@@ -251,8 +257,10 @@ impl World {
         }
     }
 
-    pub(crate) fn alive(&self, id: u64, life: u64) -> Option<&Member> {
-        self.members.get(&id).filter(|member| member.life == life && member.node.is_some())
+    pub(crate) fn alive(&self, id: u64, generation: u64) -> Option<&Member> {
+        self.members
+            .get(&id)
+            .filter(|member| member.generation == generation && member.node.is_some())
     }
 
     /// Does something with a node that is up, and what the node wants done then.
@@ -290,13 +298,13 @@ impl World {
         {
             *last_term = u64::MAX;
         }
-        let copies = 1 + u64::from(self.random.chance(self.weather.duplication));
+        let copies = 1 + u64::from(self.random.chance(self.profile.duplication));
         for _ in 0..copies {
-            if self.random.chance(self.weather.loss) {
+            if self.random.chance(self.profile.loss) {
                 continue;
             }
             let slow = self.random.chance(20);
-            let limit = if slow { self.weather.long_delay } else { self.weather.delay };
+            let limit = if slow { self.profile.long_delay } else { self.profile.delay };
             let delay = self.random.between(1, limit);
             self.at(delay, Event::Deliver(Box::new(message.clone())));
         }

@@ -15,7 +15,7 @@ pub async fn put(client: &mut Client) -> Checked {
     let before = second.prev_key().expect("asked for");
     assert_eq!((before.key(), before.value(), before.version()), (&b"put"[..], &b"1"[..], 1));
     let revision =
-        |answer: &etcd_client::PutResponse| answer.header().expect("a header").revision();
+        |response: &etcd_client::PutResponse| response.header().expect("a header").revision();
     assert_eq!(revision(&second), revision(&first) + 1);
     let missing = client.put("nowhere", "", Some(PutOptions::new().with_ignore_value())).await;
     ensure(missing.is_err(), "there is no value to keep");
@@ -28,9 +28,9 @@ pub async fn get(client: &mut Client) -> Checked {
     }
     let prefix = || GetOptions::new().with_prefix();
     let keys = async |client: &mut Client, options| {
-        let answer = client.get("get/", Some(options)).await?;
-        let keys: Vec<_> = answer.kvs().iter().map(|kv| kv.key_str().unwrap().to_owned()).collect();
-        Ok::<_, etcd_client::Error>((keys.join(" "), answer.more(), answer.count()))
+        let response = client.get("get/", Some(options)).await?;
+        let keys: Vec<_> = response.kvs().iter().map(|kv| kv.key_str().unwrap().to_owned()).collect();
+        Ok::<_, etcd_client::Error>((keys.join(" "), response.more(), response.count()))
     };
     assert_eq!(keys(client, prefix()).await?, ("get/1 get/2 get/3".into(), false, 3));
     assert_eq!(keys(client, prefix().with_limit(2)).await?, ("get/1 get/2".into(), true, 3));
@@ -38,14 +38,14 @@ pub async fn get(client: &mut Client) -> Checked {
     assert_eq!(keys(client, sorted).await?, ("get/2 get/1 get/3".into(), false, 3));
     let counted = prefix().with_count_only();
     assert_eq!(keys(client, counted).await?, (String::new(), false, 3));
-    let answer = client.get("get/", Some(prefix().with_keys_only())).await?;
-    ensure(answer.kvs().iter().all(|kv| kv.value().is_empty()), "keys alone");
-    let answer = client.get("get/2", Some(GetOptions::new().with_range("get/3"))).await?;
-    assert_eq!(answer.count(), 1);
-    let answer = client.get("get/2", Some(GetOptions::new().with_from_key())).await?;
-    ensure(answer.count() >= 2, "everything from a key on");
-    let answer = client.get("get/9", None).await?;
-    ensure(answer.kvs().is_empty() && answer.count() == 0, "a key that is not there");
+    let response = client.get("get/", Some(prefix().with_keys_only())).await?;
+    ensure(response.kvs().iter().all(|kv| kv.value().is_empty()), "keys alone");
+    let response = client.get("get/2", Some(GetOptions::new().with_range("get/3"))).await?;
+    assert_eq!(response.count(), 1);
+    let response = client.get("get/2", Some(GetOptions::new().with_from_key())).await?;
+    ensure(response.count() >= 2, "everything from a key on");
+    let response = client.get("get/9", None).await?;
+    ensure(response.kvs().is_empty() && response.count() == 0, "a key that is not there");
     Ok(())
 }
 
@@ -56,26 +56,26 @@ pub async fn get_stream(client: &mut Client) -> Checked {
     }
     let options = || GetOptions::new().with_prefix();
     let mut stream = client.get_stream("stream/", Some(options())).await?;
-    let (mut found, mut answers) = (Vec::new(), 0);
+    let (mut found, mut responses) = (Vec::new(), 0);
     let mut count = 0;
-    while let Some(answer) = stream.message().await? {
-        answers += 1;
-        count = answer.count();
-        found.extend(answer.kvs().iter().map(|kv| kv.key_str().unwrap().to_owned()));
+    while let Some(response) = stream.message().await? {
+        responses += 1;
+        count = response.count();
+        found.extend(response.kvs().iter().map(|kv| kv.key_str().unwrap().to_owned()));
     }
     let expected: Vec<_> = (0..50).map(|number| format!("stream/{number:02}")).collect();
     assert_eq!((found, count), (expected, 50));
-    ensure(answers > 1, "ten megabytes in one answer");
+    ensure(responses > 1, "ten megabytes in one answer");
     let mut stream = client.get_stream("stream/", Some(options().with_limit(20))).await?;
     let mut last = None;
-    while let Some(answer) = stream.message().await? {
-        last = Some(answer);
+    while let Some(response) = stream.message().await? {
+        last = Some(response);
     }
     let last = last.expect("an answer");
     assert_eq!((last.more(), last.count()), (true, 50));
     let mut stream = client.get_stream("stream/none", None).await?;
-    let answer = stream.message().await?.expect("an answer");
-    ensure(answer.kvs().is_empty() && answer.count() == 0, "a key that is not there");
+    let response = stream.message().await?.expect("an answer");
+    ensure(response.kvs().is_empty() && response.count() == 0, "a key that is not there");
     ensure(stream.message().await?.is_none(), "one answer");
     Ok(())
 }
@@ -87,10 +87,10 @@ pub async fn delete(client: &mut Client) -> Checked {
     assert_eq!(client.delete("del/1", None).await?.deleted(), 1);
     assert_eq!(client.delete("del/1", None).await?.deleted(), 0);
     let options = DeleteOptions::new().with_range("del/3").with_prev_key();
-    let answer = client.delete("del/", Some(options)).await?;
-    assert_eq!((answer.deleted(), answer.prev_kvs()[0].key()), (1, &b"del/2"[..]));
-    let answer = client.delete("del/", Some(DeleteOptions::new().with_prefix())).await?;
-    assert_eq!(answer.deleted(), 2);
+    let response = client.delete("del/", Some(options)).await?;
+    assert_eq!((response.deleted(), response.prev_kvs()[0].key()), (1, &b"del/2"[..]));
+    let response = client.delete("del/", Some(DeleteOptions::new().with_prefix())).await?;
+    assert_eq!(response.deleted(), 2);
     Ok(())
 }
 

@@ -18,19 +18,19 @@ pub async fn watch(client: &mut Client) -> Checked {
     client.put("watch/1", "a", None).await?;
     client.put("watch/1", "b", None).await?;
     client.delete("watch/1", None).await?;
-    let mut seen = Vec::new();
-    while seen.len() < 3 {
-        let answer = stream.message().await?.expect("events");
-        assert_eq!(answer.watch_id(), id);
-        for event in answer.events() {
+    let mut received = Vec::new();
+    while received.len() < 3 {
+        let response = stream.message().await?.expect("events");
+        assert_eq!(response.watch_id(), id);
+        for event in response.events() {
             let before = event.prev_kv().map(|kv| kv.value_str().unwrap().to_owned());
             let value = event.kv().expect("always there").value_str()?.to_owned();
-            seen.push((event.event_type(), value, before));
+            received.push((event.event_type(), value, before));
         }
     }
     let text = |text: &str| Some(text.to_owned());
     assert_eq!(
-        seen,
+        received,
         [
             (EventType::Put, "a".to_owned(), None),
             (EventType::Put, "b".to_owned(), text("a")),
@@ -52,11 +52,11 @@ pub async fn watch_history(client: &mut Client) -> Checked {
     client.put("history", "2", None).await?;
     let options = WatchOptions::new().with_start_revision(revision);
     let mut stream = client.watch("history", Some(options)).await?;
-    let mut seen = 0;
-    while seen < 2 {
-        seen += stream.message().await?.expect("events").events().len();
+    let mut received = 0;
+    while received < 2 {
+        received += stream.message().await?.expect("events").events().len();
     }
-    assert_eq!(seen, 2);
+    assert_eq!(received, 2);
     // Revision 1 has been compacted by an earlier check.
     let options = WatchOptions::new().with_start_revision(1);
     let mut stream = client.watch("history", Some(options)).await?;
@@ -73,10 +73,10 @@ pub async fn lease(client: &mut Client) -> Checked {
     assert_eq!(lease.ttl(), 60);
     let id = lease.id();
     client.put("leased", "x", Some(PutOptions::new().with_lease(id))).await?;
-    let (mut keeper, mut answers) = client.lease_keep_alive(id).await?;
+    let (mut keeper, mut responses) = client.lease_keep_alive(id).await?;
     keeper.keep_alive().await?;
-    let answer = answers.message().await?.expect("an answer");
-    assert_eq!((answer.id(), answer.ttl()), (id, 60));
+    let response = responses.message().await?.expect("an answer");
+    assert_eq!((response.id(), response.ttl()), (id, 60));
     let options = etcd_client::LeaseTimeToLiveOptions::new().with_keys();
     let left = client.lease_time_to_live(id, Some(options)).await?;
     assert_eq!((left.id(), left.granted_ttl(), left.keys()), (id, 60, &[b"leased".to_vec()][..]));
@@ -115,12 +115,12 @@ pub async fn election(client: &mut Client) -> Checked {
     let leader = elected.leader().expect("a leader").clone();
     assert_eq!((leader.name(), leader.lease()), (&b"election"[..], lease));
     let mut observer = client.observe("election").await?;
-    let told = observer.message().await?.expect("a leader");
-    assert_eq!(told.kv().expect("a key").value(), b"first");
+    let observed = observer.message().await?.expect("a leader");
+    assert_eq!(observed.kv().expect("a key").value(), b"first");
     let options = ProclaimOptions::new().with_leader(leader.clone());
     ensure(client.proclaim("second", Some(options)).await?.header().is_some(), "a header");
-    let told = observer.message().await?.expect("a proclamation");
-    assert_eq!(told.kv().expect("a key").value(), b"second");
+    let observed = observer.message().await?.expect("a proclamation");
+    assert_eq!(observed.kv().expect("a key").value(), b"second");
     let now = client.leader("election").await?;
     assert_eq!(now.kv().expect("a key").value(), b"second");
     let options = ResignOptions::new().with_leader(leader);

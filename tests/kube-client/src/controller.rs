@@ -54,27 +54,27 @@ pub async fn reconciles(client: Client) {
     assert!(refused.is_err_and(|error| error.to_string().contains("spec.text")), "by its schema");
     let hello = Greeting::new("hello", GreetingSpec { text: "good day".to_owned() });
     greetings.create(&PostParams::default(), &hello).await.expect("a new object");
-    let says = async |name: &str, text: &str| {
+    let wait_for_text = async |name: &str, text: &str| {
         until(text, async || {
             let map = maps.get_opt(name).await.expect("an answer");
             map.and_then(|map| map.data?.remove("text")).as_deref() == Some(text)
         })
         .await;
     };
-    says("hello", "good day").await;
+    wait_for_text("hello", "good day").await;
     let patch = Patch::Merge(json!({"spec": {"text": "good night"}}));
     greetings.patch("hello", &PatchParams::default(), &patch).await.expect("a change");
-    says("hello", "good night").await;
+    wait_for_text("hello", "good night").await;
     until("its status", async || {
         let status = greetings.get("hello").await.expect("the object").status;
         status.is_some_and(|status| status.said == "good night")
     })
     .await;
     maps.delete("hello", &DeleteParams::default()).await.expect("an end");
-    says("hello", "good night").await;
+    wait_for_text("hello", "good night").await;
 
     greetings.delete("hello", &DeleteParams::default()).await.expect("an end");
-    says("goodbye", "good night").await;
+    wait_for_text("goodbye", "good night").await;
     until("the end of the object and of what it owns", async || {
         greetings.get_opt("hello").await.expect("an answer").is_none()
             && maps.get_opt("hello").await.expect("an answer").is_none()

@@ -16,21 +16,21 @@ const LEASE_SECONDS: i32 = 2;
 pub async fn one_leads_at_a_time(client: Client) {
     let leases: Api<Lease> = Api::default_namespaced(client);
     // Both candidates read the same state and write concurrently.
-    let (one, two) = tokio::join!(stand(&leases, "one"), stand(&leases, "two"));
+    let (one, two) = tokio::join!(try_acquire(&leases, "one"), try_acquire(&leases, "two"));
     assert!(one != two, "both or neither lead: {one} {two}");
     let (leader, other) = if one { ("one", "two") } else { ("two", "one") };
-    assert!(stand(&leases, leader).await, "the leader goes on");
-    assert!(!stand(&leases, other).await, "the other waits");
+    assert!(try_acquire(&leases, leader).await, "the leader goes on");
+    assert!(!try_acquire(&leases, other).await, "the other waits");
     // The leader stops renewing.
-    until("the other leads", async || stand(&leases, other).await).await;
-    assert!(!stand(&leases, leader).await, "the first one has lost it");
+    until("the other leads", async || try_acquire(&leases, other).await).await;
+    assert!(!try_acquire(&leases, leader).await, "the first one has lost it");
     let spec = leases.get("leader").await.expect("the lease").spec.expect("a spec");
     assert_eq!(spec.holder_identity.as_deref(), Some(other));
     assert_eq!(spec.lease_transitions, Some(1));
 }
 
 /// Tries to acquire or renew the lease.
-async fn stand(leases: &Api<Lease>, name: &str) -> bool {
+async fn try_acquire(leases: &Api<Lease>, name: &str) -> bool {
     let now = Timestamp::now();
     let found = leases.get_opt("leader").await.expect("an answer");
     let is_new = found.is_none();

@@ -16,19 +16,19 @@ use crate::until;
 
 pub async fn lists_then_watches(config: &Config, etcd: &str) {
     // The small page size makes the list take two requests.
-    follow(config, etcd, "listed", watcher::Config::default().page_size(2)).await;
+    run_reflector(config, etcd, "listed", watcher::Config::default().page_size(2)).await;
 }
 
 pub async fn watches_with_a_list_inside(config: &Config, etcd: &str) {
-    follow(config, etcd, "streamed", watcher::Config::default().streaming_lists()).await;
+    run_reflector(config, etcd, "streamed", watcher::Config::default().streaming_lists()).await;
 }
 
-async fn follow(config: &Config, etcd: &str, set: &str, how: watcher::Config) {
+async fn run_reflector(config: &Config, etcd: &str, set: &str, how: watcher::Config) {
     let tasks = LocalSet::new();
-    tasks.run_until(follow_in(&tasks, config, etcd, set, how)).await;
+    tasks.run_until(run_reflector_in(&tasks, config, etcd, set, how)).await;
 }
 
-async fn follow_in(tasks: &LocalSet, config: &Config, etcd: &str, set: &str, how: watcher::Config) {
+async fn run_reflector_in(tasks: &LocalSet, config: &Config, etcd: &str, set: &str, how: watcher::Config) {
     let maps: Api<ConfigMap> =
         Api::default_namespaced(Client::try_from(config.clone()).expect("a client"));
     let create = async |name: &str| {
@@ -56,8 +56,8 @@ async fn follow_in(tasks: &LocalSet, config: &Config, etcd: &str, set: &str, how
     let watched: Api<ConfigMap> =
         Api::default_namespaced(Client::try_from(through_relay).expect("a client"));
     let (store, writer) = reflector::store();
-    let beginnings = Rc::new(Cell::new(0));
-    let began = beginnings.clone();
+    let lists = Rc::new(Cell::new(0));
+    let began = lists.clone();
     let mut events = watcher(watched, how.labels(&format!("set={set}")))
         .default_backoff()
         .reflect(writer)
@@ -84,7 +84,7 @@ async fn follow_in(tasks: &LocalSet, config: &Config, etcd: &str, set: &str, how
         cached.sort();
         cached
     };
-    let shows = async |what: &str, expected: &[(&str, &str)]| {
+    let wait_for_cache = async |what: &str, expected: &[(&str, &str)]| {
         until(what, async || {
             let cached = cached();
             let cached = cached.iter().map(|(name, value)| (name.as_str(), value.as_str()));
@@ -97,17 +97,17 @@ async fn follow_in(tasks: &LocalSet, config: &Config, etcd: &str, set: &str, how
         maps.delete(&name, &DeleteParams::default()).await.expect("an end");
     };
 
-    shows("the list", &[("a", ""), ("b", ""), ("c", "")]).await;
+    wait_for_cache("the list", &[("a", ""), ("b", ""), ("c", "")]).await;
     change("a", "1").await;
     delete("b").await;
-    shows("changes", &[("a", "1"), ("c", "")]).await;
+    wait_for_cache("changes", &[("a", "1"), ("c", "")]).await;
 
     // The watch resumes from its last resource version.
     relay.cut().await;
     change("a", "2").await;
-    relay.mend(tasks).await;
-    shows("a change while the connection was broken", &[("a", "2"), ("c", "")]).await;
-    assert_eq!(beginnings.get(), 1, "nothing was listed again");
+    relay.restore(tasks).await;
+    wait_for_cache("a change while the connection was broken", &[("a", "2"), ("c", "")]).await;
+    assert_eq!(lists.get(), 1, "nothing was listed again");
 
     // After a compaction, the watch cannot resume and relists.
     relay.cut().await;
@@ -115,8 +115,8 @@ async fn follow_in(tasks: &LocalSet, config: &Config, etcd: &str, set: &str, how
     create("d").await;
     let now = maps.list(&ListParams::default().limit(1)).await.expect("a list");
     relay::compact(etcd, &now.metadata.resource_version.expect("a revision")).await;
-    relay.mend(tasks).await;
-    shows("changes that are compacted", &[("c", ""), ("d", "")]).await;
-    assert_eq!(beginnings.get(), 2, "listed once more");
+    relay.restore(tasks).await;
+    wait_for_cache("changes that are compacted", &[("c", ""), ("d", "")]).await;
+    assert_eq!(lists.get(), 2, "listed once more");
     following.abort();
 }

@@ -49,7 +49,7 @@ impl Relay {
         }
     }
 
-    pub async fn mend(&self, tasks: &LocalSet) {
+    pub async fn restore(&self, tasks: &LocalSet) {
         let listener = TcpListener::bind(("127.0.0.1", self.port)).await.expect("its port");
         self.listen(tasks, listener);
     }
@@ -64,7 +64,7 @@ pub async fn compact(etcd: &str, revision: &str) {
     );
     let mut connection = TcpStream::connect(etcd).await.expect("the etcd API");
     connection.write_all(request.as_bytes()).await.expect("a request");
-    let mut answer = String::new();
-    connection.read_to_string(&mut answer).await.expect("an answer");
-    assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
+    let mut response = String::new();
+    connection.read_to_string(&mut response).await.expect("an answer");
+    assert!(response.starts_with("HTTP/1.1 200"), "{response}");
 }

@@ -59,7 +59,7 @@ fn is_refused(disk: &Disk) -> bool {
 
 /// Corrupts a provably durable frame from entry `from` on: usually an entry's payload, sometimes
 /// any part.
-pub(super) fn strike(disk: &mut Disk, from: u64, random: &mut Random, faults: &mut Faults) {
+pub(super) fn corrupt(disk: &mut Disk, from: u64, random: &mut Random, faults: &mut Faults) {
     match random.below(8) {
         0 => drop(misdirect_frame(disk, from, random, faults)),
         1 => drop(flip_bit(disk, from, random, faults)),
@@ -77,9 +77,9 @@ pub(super) fn strike(disk: &mut Disk, from: u64, random: &mut Random, faults: &m
 }
 
 fn flip(disk: &mut Disk, frame: &ScannedFrame, bit: usize) {
-    let place = frame.offset as usize + bit / 8;
-    let byte = disk.segment(frame.header.segment).expect("it was read")[place];
-    disk.put(frame.header.segment, place, &[byte ^ 1 << (bit % 8)]);
+    let byte_offset = frame.offset as usize + bit / 8;
+    let byte = disk.segment(frame.header.segment).expect("it was read")[byte_offset];
+    disk.put(frame.header.segment, byte_offset, &[byte ^ 1 << (bit % 8)]);
 }
 
 fn flip_log(disk: &Disk, random: &mut Random, faults: &mut Faults) {

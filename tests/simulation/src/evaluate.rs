@@ -104,12 +104,12 @@ impl State<'_> {
         let (created, version) = before
             .as_ref()
             .map_or((self.revision, 1), |record| (record.create_revision(), record.version() + 1));
-        let kept = before.as_ref();
-        let value = match kept.filter(|_| put.ignore_value) {
+        let existing = before.as_ref();
+        let value = match existing.filter(|_| put.ignore_value) {
             Some(record) => record.value(),
             None => &put.value,
         };
-        let lease = kept.filter(|_| put.ignore_lease).map_or(put.lease, Record::lease);
+        let lease = existing.filter(|_| put.ignore_lease).map_or(put.lease, Record::lease);
         let record = Record::new(&put.key, value, created, self.revision, version, lease);
         self.written.insert(put.key.to_vec(), Some(record.clone()));
         self.changes.push(record);
@@ -175,8 +175,8 @@ pub(super) fn check_range(
         return Ok(());
     }
     let limit = if request.limit == 0 { usize::MAX } else { request.limit };
-    let shown = &expected[..expected.len().min(limit)];
-    expect("records", &records, &shown)?;
+    let visible = &expected[..expected.len().min(limit)];
+    expect("records", &records, &visible)?;
     expect("more", &more, &(expected.len() > limit))
 }
 

@@ -2,7 +2,7 @@
 
 use mainstay_engine::message::Request;
 use mainstay_engine::mvcc::SettledChunk;
-use mainstay_engine::snapshot::policy::{Kept, Retention};
+use mainstay_engine::snapshot::policy::{RetainedSnapshot, Retention};
 use mainstay_engine::snapshot::{Encoder, Header, Part, Slice, Step, Taking};
 use mainstay_engine::{Record, Revision};
 
@@ -37,7 +37,7 @@ impl Keeper {
     }
 
     fn retention(&self, compacted: Revision) -> Retention {
-        let kept: Vec<Kept> = self.kept.iter().map(Snapshot::kept).collect();
+        let kept: Vec<RetainedSnapshot> = self.kept.iter().map(Snapshot::kept).collect();
         Retention::of(&kept, compacted)
     }
 
@@ -60,7 +60,7 @@ impl World {
                 if let Part::Entries { shard, .. } = &part {
                     draft.run = *shard as u32;
                 }
-                self.ask_core(0, Request::SnapshotSlice(part));
+                self.send_to_core(0, Request::SnapshotSlice(part));
             }
             Step::End => {
                 let end = self.replicas[0].snapshot_end();

@@ -4,9 +4,9 @@
 //! `disk` defines the fault model. `model` and `responses` define the invariants. `bugs` are
 //! planted to check that they are detected. `run` runs one history.
 
-mod answers;
 pub mod bugs;
 pub mod cluster;
+mod compat;
 mod damage;
 mod disk;
 mod evaluate;
@@ -18,6 +18,7 @@ pub mod random;
 mod recovery;
 pub mod report;
 mod requests;
+mod responses;
 mod start;
 mod swarm;
 pub mod watch_history;
@@ -80,9 +81,9 @@ fn caught<T: Send + 'static>(history: impl FnOnce() -> T + Send + 'static) -> Re
             if !simulated {
                 return other(info);
             }
-            let place = info.location().map_or(String::new(), ToString::to_string);
+            let location_text = info.location().map_or(String::new(), ToString::to_string);
             let text = info.payload_as_str().unwrap_or("a panic");
-            REASON.set(format!("{text} ({place})"));
+            REASON.set(format!("{text} ({location_text})"));
         }));
     });
     let guarded = move || catch_unwind(AssertUnwindSafe(history)).map_err(|_| REASON.take());

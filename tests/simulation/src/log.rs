@@ -11,7 +11,7 @@ use mainstay_engine::log::decode::{decode, visit_changes};
 use mainstay_engine::log::frame::{
     BLOCK_BYTES, FrameHeader, FrameKind, HEADER_BYTES, frame_bytes, payload_crc, read_header,
 };
-use mainstay_engine::log::replay::{Place, Reached};
+use mainstay_engine::log::replay::{FramePosition, Reached};
 use mainstay_engine::log::scan::LogEnd;
 use mainstay_engine::log::segment::{FORMAT_VERSION, SegmentStart};
 use mainstay_engine::sequencer::LogWrite;
@@ -37,33 +37,33 @@ struct InFlight {
     /// The disk's write number.
     write: u64,
     position: u64,
-    place: Place,
+    place: FramePosition,
     hard_state: Option<HardState>,
     done: bool,
 }
 
 /// The positions of revisions and keys in the durable log.
 #[derive(Default)]
-pub(super) struct Places {
-    entries: Vec<Place>,
+pub(super) struct LogIndex {
+    entries: Vec<FramePosition>,
     /// By key: revisions with the numbers of their entries.
     keys: BTreeMap<Vec<u8>, Vec<(Revision, usize)>>,
     /// `(sequence, first index)` of the segments that hold frames.
     segments: VecDeque<(u64, u64)>,
 }
 
-impl Places {
+impl LogIndex {
     /// Indexes a frame that is on the disk.
-    pub(super) fn add(&mut self, place: Place, disk: &Disk) {
-        match place.kind {
+    pub(super) fn add(&mut self, position: FramePosition, disk: &Disk) {
+        match position.kind {
             FrameKind::SegmentStart | FrameKind::Restart => {
-                self.segments.push_back((place.segment, place.index + 1));
+                self.segments.push_back((position.segment, position.index + 1));
             }
             FrameKind::HardState | FrameKind::Membership => {}
             FrameKind::Entry => {
-                let (header, payload) = frame_at(disk, &place).expect("it was written just now");
+                let (header, payload) = frame_at(disk, &position).expect("it was written just now");
                 let number = self.entries.len();
-                self.entries.push(place);
+                self.entries.push(position);
                 let (before, after) = (header.revision_before, header.revision_after);
                 visit_changes(before, after, payload, |change| {
                     let revisions = self.keys.entry(change.key.to_vec()).or_default();
@@ -86,8 +86,8 @@ impl Places {
     }
 
     /// Where an entry is, if it is durable.
-    pub(super) fn place_of(&self, index: u64) -> Option<Place> {
-        self.entries.iter().rev().find(|place| place.index == index).copied()
+    pub(super) fn place_of(&self, index: u64) -> Option<FramePosition> {
+        self.entries.iter().rev().find(|position| position.index == index).copied()
     }
 
     fn first_segment(&self) -> u64 {
@@ -128,17 +128,17 @@ impl Places {
         revision: Revision,
         max: usize,
     ) -> Result<Vec<SharedBatch>, Released> {
-        let first = self.entries.partition_point(|place| place.revision_after < revision);
-        let places = self.entries.iter().skip(first).take(max);
-        if places.clone().next().is_some_and(|place| place.revision_before >= revision) {
+        let first = self.entries.partition_point(|position| position.revision_after < revision);
+        let positions = self.entries.iter().skip(first).take(max);
+        if positions.clone().next().is_some_and(|position| position.revision_before >= revision) {
             return Err(Released);
         }
         let mut batches = Vec::new();
-        for place in places {
-            if place.segment < self.first_segment() {
+        for position in positions {
+            if position.segment < self.first_segment() {
                 return Err(Released);
             }
-            let (header, payload) = frame_at(disk, place).expect("it is durable");
+            let (header, payload) = frame_at(disk, position).expect("it is durable");
             let batch = decode(&header, payload).expect("its checksums hold");
             batches.push(SharedBatch::new(batch));
         }
@@ -151,10 +151,10 @@ impl Places {
 pub(super) struct Released;
 
 /// Reads a frame, if it is intact.
-fn frame_at<'a>(disk: &'a Disk, place: &Place) -> Option<(FrameHeader, &'a [u8])> {
-    let bytes = disk.segment(place.segment)?;
-    let frame = &bytes[place.offset as usize..place.end as usize];
-    let read = read_header(frame, SALT, place.segment).ok()?;
+fn frame_at<'a>(disk: &'a Disk, position: &FramePosition) -> Option<(FrameHeader, &'a [u8])> {
+    let bytes = disk.segment(position.segment)?;
+    let frame = &bytes[position.offset as usize..position.end as usize];
+    let read = read_header(frame, SALT, position.segment).ok()?;
     let payload = &frame[HEADER_BYTES..][..read.header.payload_length as usize];
     read.check_payload(payload).ok()?;
     Some((read.header, payload))
@@ -199,7 +199,7 @@ pub(super) struct Log {
     /// The newest entry reported as durable.
     durable_index: u64,
     hard_state: HardState,
-    pub(super) places: Places,
+    pub(super) places: LogIndex,
     /// Bytes that became durable since the start.
     pub(super) bytes: u64,
     bug: Option<Bug>,
@@ -211,7 +211,7 @@ impl Log {
         capacity: u64,
         reached: Reached,
         hard_state: HardState,
-        places: Places,
+        places: LogIndex,
         segment_bytes: u64,
         bug: Option<Bug>,
     ) -> Log {

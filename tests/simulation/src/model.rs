@@ -83,7 +83,7 @@ impl Model {
                 Item::Control(_) => continue,
             }
             // Later effects of the batch build on this one.
-            self.follow(&logged_item(batch, item));
+            self.apply(&logged_item(batch, item));
         }
         self.note(batch, false)
     }
@@ -103,7 +103,7 @@ impl Model {
                 Logged::Effect(revision, _) => {
                     last_effect = Some(*revision);
                     if effects {
-                        self.follow(item);
+                        self.apply(item);
                     }
                 }
                 Logged::Control(control) => {
@@ -141,7 +141,7 @@ impl Model {
         }
     }
 
-    fn follow(&mut self, item: &Logged) {
+    fn apply(&mut self, item: &Logged) {
         let Logged::Effect(revision, records) = item else { return };
         assert_eq!(*revision, self.revision + 1, "a revision is left out, or used again");
         assert!(!records.is_empty(), "revision {revision} changes nothing");

@@ -10,12 +10,12 @@ use mainstay_engine::log::scan::{LogEnd, Scanner};
 use mainstay_engine::mvcc::Settled;
 use mainstay_engine::placement;
 use mainstay_engine::restored::{State, follow};
-use mainstay_engine::snapshot::policy::Kept;
+use mainstay_engine::snapshot::policy::RetainedSnapshot;
 use mainstay_engine::snapshot::{Layout, Owner, SnapshotError};
 
 use super::bugs::Bug;
 use super::disk::{Disk, SnapshotImage};
-use super::log::{Places, SALT};
+use super::log::{LogIndex, SALT};
 
 /// A snapshot that can be read.
 #[derive(Clone)]
@@ -45,8 +45,8 @@ impl Snapshot {
         (self.layout.footer.end.index, self.layout.fingerprint())
     }
 
-    pub(super) fn kept(&self) -> Kept {
-        Kept { index: self.layout.header.index, end: self.layout.footer.end.revision }
+    pub(super) fn kept(&self) -> RetainedSnapshot {
+        RetainedSnapshot { index: self.layout.header.index, end: self.layout.footer.end.revision }
     }
 
     /// Every entry, in the order of the file.
@@ -67,7 +67,7 @@ pub(super) struct Recovered {
     pub(super) end: LogEnd,
     /// All batches still in the log.
     pub(super) batches: Vec<Batch>,
-    pub(super) places: Places,
+    pub(super) places: LogIndex,
     /// In index order; the state was loaded from the newest.
     pub(super) snapshots: Vec<Snapshot>,
     /// Snapshots that can't be used.
@@ -97,11 +97,11 @@ pub(super) fn recover(disk: &Disk, cores: usize, bug: Option<Bug>) -> Result<Rec
     let scanner = || Scanner::new(SALT, disk.images(), None).map_err(|error| error.to_string());
     let mut all = Replay::new(scanner()?, Commitment::EveryEntry);
     let mut batches = Vec::new();
-    let mut places = Places::default();
+    let mut places = LogIndex::default();
     while let Some(batch) = all.next_batch().map_err(|error| error.to_string())? {
         batches.push(batch);
     }
-    all.take_places().into_iter().for_each(|place| places.add(place, disk));
+    all.take_positions().into_iter().for_each(|position| places.add(position, disk));
     let mut replay = Replay::new(scanner()?, Commitment::EveryEntry).behind(behind);
     let mut number = 0;
     let mut portion = Vec::new();

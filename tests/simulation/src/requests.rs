@@ -29,7 +29,7 @@ pub(super) struct Requests<'a> {
 
 impl Requests<'_> {
     pub(super) fn draw(&mut self) -> Request {
-        match self.random.weighted(&self.swarm.asked) {
+        match self.random.weighted(&self.swarm.request_weights) {
             0 => Request::Transact(Transaction::of(self.put())),
             1 => {
                 let range = KeyRange::Single(self.key());

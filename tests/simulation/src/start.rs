@@ -89,9 +89,9 @@ impl World {
         }
         let now_ms = self.now_ms();
         let machine = boot(recovered, &mut self.disk, &self.swarm, cores, now_ms, self.bug);
-        self.forget_unanswered();
+        self.forget_pending();
         self.take_machine(machine);
-        self.watch_again();
+        self.resume_watches();
     }
 
     /// Checks that the log holds everything committed, and otherwise only submitted batches.
@@ -125,21 +125,21 @@ impl World {
         let index = self.model.index;
         match self.bug {
             Some(Bug::DropFrameAtRecovery) => {
-                if let Some(place) = self.log.places.place_of(index) {
-                    let zeros = vec![0; (place.end - place.offset) as usize];
-                    self.disk.put(place.segment, place.offset as usize, &zeros);
+                if let Some(position) = self.log.places.place_of(index) {
+                    let zeros = vec![0; (position.end - position.offset) as usize];
+                    self.disk.put(position.segment, position.offset as usize, &zeros);
                 }
             }
             Some(Bug::ChecksumIgnored) => {
-                let Some(place) = self.log.places.place_of(index) else { return };
-                let segment = self.disk.segment(place.segment).expect("it is durable");
-                let mut frame = segment[place.offset as usize..place.end as usize].to_vec();
-                let read = read_header(&frame, SALT, place.segment).expect("it is whole");
+                let Some(position) = self.log.places.place_of(index) else { return };
+                let segment = self.disk.segment(position.segment).expect("it is durable");
+                let mut frame = segment[position.offset as usize..position.end as usize].to_vec();
+                let read = read_header(&frame, SALT, position.segment).expect("it is whole");
                 let end = HEADER_BYTES + read.header.payload_length as usize;
                 frame[end - 1] ^= 1;
                 let crc = payload_crc(&frame[HEADER_BYTES..end]);
                 seal(&read.header, crc, SALT, &mut frame);
-                self.disk.put(place.segment, place.offset as usize, &frame);
+                self.disk.put(position.segment, position.offset as usize, &frame);
             }
             _ => {}
         }

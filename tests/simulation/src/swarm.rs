@@ -17,7 +17,7 @@ pub(super) struct Swarm {
     pub(super) checkpoint_seconds: i64,
     pub(super) ttl_max: usize,
     /// The weight of each request kind; see `requests`.
-    pub(super) asked: [usize; KINDS],
+    pub(super) request_weights: [usize; KINDS],
     /// Steps between two requests, at most.
     pub(super) pace: usize,
     /// The weight of disk steps.
@@ -39,12 +39,12 @@ pub(super) const KINDS: usize = 11;
 
 impl Swarm {
     pub(super) fn draw(random: &mut Random, requests: usize) -> Swarm {
-        let mut asked = [0; KINDS];
-        for weight in &mut asked {
+        let mut request_weights = [0; KINDS];
+        for weight in &mut request_weights {
             *weight = [0, 1, 1, 3, 8][random.below(5)];
         }
         // Without a write nothing happens.
-        asked[0] = asked[0].max(3);
+        request_weights[0] = request_weights[0].max(3);
         let often = |random: &mut Random, most: usize| {
             if random.chance(30) { 0 } else { 1 + random.below(most) }
         };
@@ -58,7 +58,7 @@ impl Swarm {
             segment_bytes: [4, 8, 16, 64][random.below(4)] * 4096,
             checkpoint_seconds: [1, 5, 60, 300][random.below(4)],
             ttl_max: [4, 30, 1000][random.below(3)],
-            asked,
+            request_weights,
             pace: [2, 8, 12, 40][random.below(4)],
             disk_speed: [2, 6, 14][random.below(3)],
             crashes: often(random, 60),

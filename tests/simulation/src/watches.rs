@@ -14,7 +14,7 @@ const BATCHES: usize = 5;
 /// A client's watch, which outlives the machine.
 pub(super) struct Watch {
     request: WatchRequest,
-    place: Option<(usize, WatcherId)>,
+    subscription: Option<(usize, WatcherId)>,
     /// The first revision that it has not received.
     next: Revision,
     /// It may have events to poll.
@@ -23,7 +23,7 @@ pub(super) struct Watch {
 
 impl Watch {
     pub(super) fn is(&self, core: usize, watcher: WatcherId) -> bool {
-        self.place == Some((core, watcher))
+        self.subscription == Some((core, watcher))
     }
 
     fn wants(&self, record: &Record) -> bool {
@@ -41,12 +41,12 @@ impl World {
             start if start > 0 => start.max(2),
             _ => committed + 1,
         };
-        self.watches.push(Watch { request, place: None, next, awake: true });
+        self.watches.push(Watch { request, subscription: None, next, awake: true });
         self.subscribe(self.watches.len() - 1);
     }
 
     /// Resumes all watches after a restart.
-    pub(super) fn watch_again(&mut self) {
+    pub(super) fn resume_watches(&mut self) {
         for number in (0..self.watches.len()).rev() {
             let watch = &mut self.watches[number];
             watch.request.start_revision = watch.next;
@@ -60,7 +60,7 @@ impl World {
         let watch = &mut self.watches[number];
         watch.awake = true;
         match self.replicas[core].subscribe(&watch.request, committed) {
-            Ok(id) => watch.place = Some((core, id)),
+            Ok(id) => watch.subscription = Some((core, id)),
             Err(StoreError::Compacted { requested, compacted }) => {
                 assert!(requested < compacted && compacted <= self.model.compacted);
                 self.watches.remove(number);
@@ -76,7 +76,7 @@ impl World {
         let number = self.random.below(self.watches.len());
         if self.random.chance(1) {
             // The client reconnects to another core.
-            if let Some((core, id)) = self.watches[number].place {
+            if let Some((core, id)) = self.watches[number].subscription {
                 self.replicas[core].unsubscribe(id);
             }
             let watch = &mut self.watches[number];
@@ -92,7 +92,7 @@ impl World {
     /// Polls a watcher's next message. Returns whether the watch is still open.
     fn poll(&mut self, number: usize) -> bool {
         let max_bytes = [1, 300, 100_000][self.random.below(3)];
-        let (core, id) = self.watches[number].place.expect("it is subscribed");
+        let (core, id) = self.watches[number].subscription.expect("it is subscribed");
         match self.replicas[core].hub().next(id, max_bytes) {
             Step::Batch(batch) => self.take_events(number, batch),
             Step::Wait => self.watches[number].awake = false,
@@ -175,7 +175,7 @@ impl World {
     /// Checks a watcher's progress notification.
     fn check_progress(&mut self, number: usize) {
         let watch = &self.watches[number];
-        let (core, id) = watch.place.expect("it is subscribed");
+        let (core, id) = watch.subscription.expect("it is subscribed");
         let Some(mut synced) = self.replicas[core].hub().synced_revision(id) else { return };
         if self.bug == Some(Bug::ProgressAhead) {
             synced = self.model.revision;

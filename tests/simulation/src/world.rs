@@ -10,7 +10,6 @@ use mainstay_engine::replica::{Heavy, Output, Replica};
 use mainstay_engine::shared::Shared;
 use mainstay_engine::{Record, Revision};
 
-use super::answers::Ledger;
 use super::bugs::Bug;
 use super::disk::Disk;
 use super::keeper::Keeper;
@@ -19,6 +18,7 @@ use super::model::{Logged, Model, logged};
 use super::random::Random;
 use super::report::Report;
 use super::requests::{BULK_AT_ONCE, Requests};
+use super::responses::Ledger;
 use super::swarm::Swarm;
 use super::watches::Watch;
 
@@ -37,7 +37,7 @@ struct Flags {
 }
 
 /// A request that awaits its response.
-pub(super) struct Asked {
+pub(super) struct PendingRequest {
     pub(super) request: Request,
     pub(super) committed: Revision,
     pub(super) at_ms: u64,
@@ -61,7 +61,7 @@ pub(super) struct World {
     heavy: VecDeque<Heavy>,
     /// Pending history lookups, by core and number.
     lookups: Vec<(usize, u64, Vec<Lookup>)>,
-    pub(super) asked: BTreeMap<(usize, Token), Asked>,
+    pub(super) pending: BTreeMap<(usize, Token), PendingRequest>,
     next_token: Token,
     requests_made: u64,
     pub(super) model: Model,
@@ -113,7 +113,7 @@ impl World {
             pump: true,
             heavy: VecDeque::new(),
             lookups: Vec::new(),
-            asked: BTreeMap::new(),
+            pending: BTreeMap::new(),
             next_token: 1,
             requests_made: 0,
             model,
@@ -139,7 +139,7 @@ impl World {
         self.keeper = machine.keeper;
         self.heavy.clear();
         self.lookups.clear();
-        self.asked.clear();
+        self.pending.clear();
         self.slow = false;
         self.turn_on();
     }
@@ -163,10 +163,10 @@ impl World {
     pub(super) fn run(&mut self) {
         self.put_bulk();
         for _ in 0..self.swarm.requests {
-            self.ask();
+            self.send_random_request();
             for _ in 0..self.random.below(self.swarm.pace) {
                 self.step();
-                self.misfortune();
+                self.inject_faults();
             }
         }
         self.settle();
@@ -200,7 +200,7 @@ impl World {
         }
     }
 
-    fn ask(&mut self) {
+    fn send_random_request(&mut self) {
         if self.watches.len() < self.swarm.watchers && self.random.chance(10) {
             let request = self.requests().watch();
             self.watch(request);
@@ -208,8 +208,8 @@ impl World {
         let request = self.requests().draw();
         let abandoned = self.random.chance(self.swarm.abandoned);
         let (core, token) = self.request(request);
-        if abandoned && let Some(asked) = self.asked.get_mut(&(core, token)) {
-            asked.abandoned = true;
+        if abandoned && let Some(pending) = self.pending.get_mut(&(core, token)) {
+            pending.abandoned = true;
             self.report.faults.abandoned += 1;
             self.replicas[core].forget(token);
         }
@@ -222,15 +222,16 @@ impl World {
         if let Request::LeaseRevoke { id } = &request {
             self.ledger.revokes.insert(*id);
         }
-        (core, self.ask_core(core, request))
+        (core, self.send_to_core(core, request))
     }
 
-    pub(super) fn ask_core(&mut self, core: usize, request: Request) -> Token {
+    pub(super) fn send_to_core(&mut self, core: usize, request: Request) -> Token {
         let token = self.next_token;
         self.next_token += 1;
         let (committed, at_ms) = (self.model.revision, self.true_ms);
-        let asked = Asked { request: request.clone(), committed, at_ms, abandoned: false };
-        self.asked.insert((core, token), asked);
+        let pending =
+            PendingRequest { request: request.clone(), committed, at_ms, abandoned: false };
+        self.pending.insert((core, token), pending);
         self.drive(core, |replica, now_ms, out| replica.request(token, request, now_ms, out));
         token
     }
@@ -286,7 +287,7 @@ impl World {
         flags.work |= out.work;
         self.pump |= out.pump;
         for (token, outcome) in out.answers {
-            self.answered(core, token, outcome);
+            self.on_response(core, token, outcome);
         }
     }
 
@@ -407,7 +408,7 @@ impl World {
         }
     }
 
-    fn misfortune(&mut self) {
+    fn inject_faults(&mut self) {
         let happens = |random: &mut Random, often| random.below(10_000) < often;
         if happens(&mut self.random, self.swarm.clock_jumps) {
             self.true_ms += self.clock_jump_ms();
@@ -443,7 +444,7 @@ impl World {
         for _ in 0..SETTLE_STEPS {
             let delivered = self.queues.iter().flatten().all(VecDeque::is_empty);
             let idle = self.log.is_idle() && !self.pump && self.keeper.is_idle();
-            let waiting = self.asked.values().any(|asked| !asked.abandoned);
+            let waiting = self.pending.values().any(|pending| !pending.abandoned);
             let busy = |flags: &Flags| flags.resume || flags.compact || flags.work;
             if delivered
                 && idle
@@ -455,8 +456,8 @@ impl World {
             }
             self.step();
         }
-        let open = self.asked.values().find(|asked| !asked.abandoned);
-        let open = open.map(|asked| &asked.request);
+        let open = self.pending.values().find(|pending| !pending.abandoned);
+        let open = open.map(|pending| &pending.request);
         panic!("something never ends: {open:?}, log idle: {}", self.log.is_idle());
     }
 }

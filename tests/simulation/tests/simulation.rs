@@ -31,7 +31,7 @@ fn fresh_seeds_find_no_contradiction() {
 }
 
 #[test]
-fn every_planted_mistake_is_noticed() {
+fn every_planted_bug_is_detected() {
     /// Fixed seeds, so that detection does not depend on chance.
     const FIRST: u64 = 1;
     const SEEDS: u64 = 100;
@@ -57,11 +57,7 @@ mod clusters {
 
     /// Regression seeds, with the failure that each exposed.
     const REGRESSIONS: &[(u64, Option<usize>, &str)] = &[
-        (
-            9,
-            Some(3),
-            "entries after a corrupt one were mishandled",
-        ),
+        (9, Some(3), "entries after a corrupt one were mishandled"),
         (16, Some(3), "the same, when what it could not read changed the revision"),
         (29, Some(3), "the same, in the midst of its log"),
         (5, None, "a slow disk was never done with what it had, so that nobody could vote"),
@@ -133,7 +129,7 @@ mod clusters {
     }
 
     #[test]
-    fn every_planted_mistake_is_noticed() {
+    fn every_planted_bug_is_detected() {
         const FIRST: u64 = 1;
         const SEEDS: u64 = 150;
         for bug in Bug::ALL {

@@ -93,14 +93,14 @@ fn main() -> ExitCode {
 
 /// Returns whether all checks passed.
 fn run(options: &Options) -> Result<bool, String> {
-    let mut well = true;
+    let mut passed = true;
     if options.store {
-        well &= run_store(options)?;
+        passed &= run_store(options)?;
     }
     if options.clusters {
-        well &= run_clusters(options)?;
+        passed &= run_clusters(options)?;
     }
-    Ok(well)
+    Ok(passed)
 }
 
 fn row(what: &str, value: impl std::fmt::Display) {

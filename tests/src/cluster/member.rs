@@ -180,17 +180,17 @@ impl Member {
 
     /// Checks `/health`, as a load balancer would.
     pub(super) fn is_healthy(&self) -> bool {
-        let ask = || -> std::io::Result<String> {
+        let request = || -> std::io::Result<String> {
             let address: SocketAddr =
                 self.addresses.client.parse().map_err(std::io::Error::other)?;
             let mut stream = TcpStream::connect_timeout(&address, HEALTH_TIMEOUT)?;
             stream.set_read_timeout(Some(HEALTH_TIMEOUT))?;
             stream.write_all(b"GET /health HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")?;
-            let mut answer = String::new();
-            stream.read_to_string(&mut answer)?;
-            Ok(answer)
+            let mut response = String::new();
+            stream.read_to_string(&mut response)?;
+            Ok(response)
         };
-        ask().is_ok_and(|answer| answer.contains(r#""health":"true""#))
+        request().is_ok_and(|response| response.contains(r#""health":"true""#))
     }
 
     pub(super) fn log_text(&self) -> String {

@@ -16,9 +16,11 @@ use mainstay_proto::cluster::{MemberAddRequest, MemberAddResponse};
 use mainstay_proto::maintenance::{HashKvRequest, HashKvResponse, StatusRequest, StatusResponse};
 pub use member::Kind;
 use member::{Launch, Member};
-pub use network::{Network, Wanted};
+pub use network::{Network, NetworkKind};
 use prost::Message;
 
+#[doc(hidden)]
+pub use crate::compat::cluster::*;
 use crate::grpc::{Client, Failure, block_on};
 use crate::process::Directory;
 
@@ -27,7 +29,7 @@ const HEALTH_TIMEOUT: Duration = Duration::from_secs(60);
 /// The timeout for agreeing on a leader: many elections.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
 /// The timeout of one call to one member.
-const ASK_TIMEOUT: Duration = Duration::from_secs(3);
+const CALL_TIMEOUT: Duration = Duration::from_secs(3);
 /// The timeout for replicas to converge.
 const EQUAL_TIMEOUT: Duration = Duration::from_secs(30);
 /// The polling interval.
@@ -40,7 +42,7 @@ pub const MEMBERS_MAX: usize = 7;
 pub struct Options {
     pub kind: Kind,
     pub members: usize,
-    pub network: Wanted,
+    pub network: NetworkKind,
     /// Flags for every member besides those that name addresses and directories.
     pub flags: Vec<String>,
     /// A separate data directory for one member.
@@ -53,7 +55,7 @@ impl Options {
     /// Three directly connected members.
     pub fn three(kind: Kind) -> Options {
         let (flags, data_of, kubernetes) = (Vec::new(), None, false);
-        Options { kind, members: 3, network: Wanted::Direct, flags, data_of, kubernetes }
+        Options { kind, members: 3, network: NetworkKind::Direct, flags, data_of, kubernetes }
     }
 }
 
@@ -224,11 +226,11 @@ impl Cluster {
         path: &str,
         request: &Q,
     ) -> Option<Result<A, Failure>> {
-        let answer = async {
+        let response = async {
             let client = Client::try_connect(self.client(member)).await?;
             client.try_unary(path, request).await
         };
-        block_on(async { tokio::time::timeout(ASK_TIMEOUT, answer).await.ok()? })
+        block_on(async { tokio::time::timeout(CALL_TIMEOUT, response).await.ok()? })
     }
 
     pub fn status(&self, member: usize) -> Option<StatusResponse> {
@@ -330,9 +332,9 @@ impl Cluster {
             .map(|member| {
                 let request = HashKvRequest { revision };
                 let path = "/etcdserverpb.Maintenance/HashKV";
-                let answer: Option<Result<HashKvResponse, Failure>> =
+                let response: Option<Result<HashKvResponse, Failure>> =
                     self.ask(member, path, &request);
-                answer.expect("an answer").expect("a hash")
+                response.expect("an answer").expect("a hash")
             })
             .collect();
         let of = |hash: &HashKvResponse| (hash.hash, hash.compact_revision);

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use super::member::Addresses;
 
 /// A MAC address that no interface has.
-const NOBODY: &str = "02:00:00:00:ff:ff";
+const UNUSED_MAC: &str = "02:00:00:00:ff:ff";
 const CLIENT_PORT: u16 = 2379;
 const PEER_PORT: u16 = 2380;
 /// The host's own number in the network.
@@ -107,7 +107,7 @@ impl Namespaces {
     }
 
     pub(super) fn cut(&self, from: usize, to: usize) -> Result<(), String> {
-        self.neighbour(from, to, NOBODY)
+        self.neighbour(from, to, UNUSED_MAC)
     }
 
     pub(super) fn heal(&self) -> Result<(), String> {

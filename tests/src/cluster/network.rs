@@ -11,7 +11,7 @@ use crate::proxy::Proxy;
 
 /// What a test needs of the network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Wanted {
+pub enum NetworkKind {
     /// Members reach each other directly; nothing can be cut.
     Direct,
     /// Links that can be cut: with namespaces if permitted, else with proxies.
@@ -27,11 +27,11 @@ pub enum Network {
 }
 
 impl Network {
-    pub(super) fn make(wanted: Wanted, members: usize) -> Network {
-        match wanted {
-            Wanted::Direct => Network::Direct((0..members).map(|_| direct()).collect()),
-            Wanted::Proxies => Network::proxies(),
-            Wanted::Links => match Namespaces::make(members) {
+    pub(super) fn make(kind: NetworkKind, members: usize) -> Network {
+        match kind {
+            NetworkKind::Direct => Network::Direct((0..members).map(|_| direct()).collect()),
+            NetworkKind::Proxies => Network::proxies(),
+            NetworkKind::Links => match Namespaces::make(members) {
                 Ok(namespaces) => {
                     eprintln!("links: network namespaces {}", namespaces.name());
                     Network::Namespaces(namespaces)

@@ -3,19 +3,19 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use super::{Cluster, Kind, Options, Wanted};
+use super::{Cluster, Kind, NetworkKind, Options};
 use crate::history::{History, Load, Run, Summary, check};
 use crate::simulation::random::Random;
 
 /// Serializes cluster tests, whose timing suffers when they share few cores.
 pub fn one_at_a_time() -> MutexGuard<'static, ()> {
-    static ALONE: Mutex<()> = Mutex::new(());
-    ALONE.lock().unwrap_or_else(PoisonError::into_inner)
+    static SERIAL: Mutex<()> = Mutex::new(());
+    SERIAL.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Options for three members of the server under test. Reports a skip and returns `None` if it is
 /// missing.
-pub fn options(what: &str, network: Wanted) -> Option<Options> {
+pub fn options(what: &str, network: NetworkKind) -> Option<Options> {
     let kind = Kind::under_test();
     announce(&format!("{what}: three members of {kind:?}"));
     kind.is_present(what).then(|| Options { network, ..Options::three(kind) })
@@ -61,7 +61,7 @@ pub fn random_faults(options: Options, seed: u64, end: Instant) {
     let mut random = Random::new(seed);
     while Instant::now() < end {
         fault(&mut cluster, &mut random);
-        run.wait_answered(20);
+        run.wait_for_responses(20);
     }
     judge("random faults", &run.finish(&cluster));
 }

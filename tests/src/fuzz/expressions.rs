@@ -21,11 +21,11 @@ pub fn cel(bytes: &[u8]) {
         let mut budget = Budget::new(limits::COST_PER_OBJECT);
         let outcome = program.evaluate(&variables, &mut budget);
         let spent = limits::COST_PER_OBJECT - budget.left();
-        let shown = match outcome {
+        let rendered = match outcome {
             Ok(value) => value.to_json().map(|json| json.to_string()),
             Err(error) => Err(error),
         };
-        (shown, spent)
+        (rendered, spent)
     };
     let (first, cost) = run();
     let (second, again) = run();

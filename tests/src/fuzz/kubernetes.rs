@@ -37,7 +37,7 @@ fn split(data: &[u8]) -> Option<(&'static (GroupVersionKind, TypeId), &[u8])> {
 }
 
 /// Checks that a decoded object round-trips through protobuf and JSON.
-fn survives(kind: &GroupVersionKind, type_id: TypeId, value: &Value) {
+fn assert_round_trips(kind: &GroupVersionKind, type_id: TypeId, value: &Value) {
     let schema = Schema::builtin();
     let bytes = pb::encode_message(schema, type_id, value);
     let mut again = pb::decode_message(schema, type_id, &bytes)
@@ -56,7 +56,7 @@ fn object(format: Format, data: &[u8]) {
     let Some(((kind, type_id), data)) = split(data) else { return };
     let decoded = codec::decode_object(Schema::builtin(), *type_id, kind, format, data);
     if let Ok(decoded) = decoded {
-        survives(kind, *type_id, &decoded.value);
+        assert_round_trips(kind, *type_id, &decoded.value);
     }
 }
 
@@ -71,7 +71,7 @@ pub fn protobuf(data: &[u8]) {
             "" => kind.version.to_string().into(),
             group => format!("{group}/{}", kind.version).into(),
         };
-        survives(kind, *type_id, &value);
+        assert_round_trips(kind, *type_id, &value);
     }
 }
 
@@ -121,9 +121,9 @@ pub fn patch(data: &[u8]) {
         }
         // The difference must be applicable too. It is not compared, because a merge patch cannot
         // set null.
-        if let Some(way) = patch::merge::diff(&document, &once) {
+        if let Some(difference) = patch::merge::diff(&document, &once) {
             let mut walked = document.clone();
-            let _refused = patch::merge::apply(&mut walked, way);
+            let _refused = patch::merge::apply(&mut walked, difference);
         }
     }
     let (_, type_id) = KINDS[0];

@@ -27,7 +27,7 @@ impl Random {
 const MOST_BYTES: usize = 4096;
 
 /// Bytes that mean something in many formats.
-const TELLING: [u8; 20] = [
+const INTERESTING_BYTES: [u8; 20] = [
     0, 1, 2, 4, 7, 8, 0x7f, 0x80, 0xfe, 0xff, b'"', b'{', b'}', b'[', b']', b':', b',', b'\n',
     b'-', b'\\',
 ];
@@ -47,8 +47,10 @@ fn change(bytes: &mut Vec<u8>, corpus: &[Vec<u8>], random: &mut Random) {
     let length = random.below(16.min(bytes.len() - at) + 1);
     match random.below(8) {
         0 if at < bytes.len() => bytes[at] ^= 1 << random.below(8),
-        1 if at < bytes.len() => bytes[at] = TELLING[random.below(TELLING.len())],
-        2 => bytes.insert(at, TELLING[random.below(TELLING.len())]),
+        1 if at < bytes.len() => {
+            bytes[at] = INTERESTING_BYTES[random.below(INTERESTING_BYTES.len())]
+        }
+        2 => bytes.insert(at, INTERESTING_BYTES[random.below(INTERESTING_BYTES.len())]),
         3 => drop(bytes.drain(at..at + length)),
         4 => {
             let part = bytes[at..at + length].to_vec();

@@ -23,11 +23,11 @@ fn message(kind: Kind, data: &[u8]) {
     }
     let _refusal = wire::decode_refusal(&received);
     let _number = wire::decode_ping(&received);
-    if let Ok(urls) = wire::decode_join_question(&received) {
-        assert!(wire::join_question(&urls, NEWEST_VERSION).is_some());
+    if let Ok(urls) = wire::decode_join_request(&received) {
+        assert!(wire::join_request(&urls, NEWEST_VERSION).is_some());
     }
-    if let Ok(answer) = wire::decode_join_answer(&received) {
-        assert!(wire::join_answer(&answer, NEWEST_VERSION).is_some());
+    if let Ok(response) = wire::decode_join_response(&received) {
+        assert!(wire::join_response(&response, NEWEST_VERSION).is_some());
     }
     let Ok(message) = wire::decode(&received) else { return };
     let mut encoded = wire::encode(&message, NEWEST_VERSION).expect("it came from somewhere");

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use futures_util::{FutureExt, stream};
 use http::Response;
-use mainstay_etcd::{json_of_answer, request_of_json};
+use mainstay_etcd::{json_of_response, request_of_json};
 use mainstay_net::BoxedBody;
 use mainstay_net::grpc::Messages;
 use mainstay_net::http2::connection::Extra;
@@ -141,7 +141,7 @@ pub fn gateway_json(data: &[u8]) {
             assert!(error.to_string().contains("recursion"), "{path}: {error}");
         }
     }
-    if let Ok(text) = json_of_answer(path, data).expect("a path") {
+    if let Ok(text) = json_of_response(path, data).expect("a path") {
         serde_json::from_str::<mainstay_json::Value>(&text)
             .unwrap_or_else(|error| panic!("{path}: {error}: {text}"));
     }

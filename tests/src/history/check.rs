@@ -59,7 +59,7 @@ pub fn check(history: &History) -> Result<Summary, String> {
     }
     let claims = log.claims(&history.operations)?;
     for operation in &history.operations {
-        log.check_answer(operation).map_err(|what| format!("{what}: {operation:?}"))?;
+        log.check_response(operation).map_err(|what| format!("{what}: {operation:?}"))?;
     }
     check_order(history, &claims)?;
     super::replay::replay(history)?;
@@ -117,10 +117,10 @@ impl<'a> Log<'a> {
         }
         let first = self.changes.partition_point(|change| change.revision < watched.from);
         let expected = &self.changes[first..];
-        for (position, (told, _)) in watched.changes.iter().enumerate() {
-            if expected.get(position) != Some(told) {
+        for (position, (received, _)) in watched.changes.iter().enumerate() {
+            if expected.get(position) != Some(received) {
                 return Err(format!(
-                    "{who} was told {told:?}, where the log has {:?}",
+                    "{who} was told {received:?}, where the log has {:?}",
                     expected.get(position)
                 ));
             }
@@ -203,7 +203,7 @@ impl<'a> Log<'a> {
         }
     }
 
-    fn check_answer(&self, operation: &Operation) -> Result<(), String> {
+    fn check_response(&self, operation: &Operation) -> Result<(), String> {
         let Outcome::Done { revision, changed, pairs } = &operation.outcome else { return Ok(()) };
         if *changed {
             return self.check_change(&operation.call, *revision);
@@ -251,8 +251,8 @@ impl<'a> UnknownDeletions<'a> {
                 by_key.entry(key).or_default().push(position);
             }
         }
-        let over = over(operations.iter(), [].iter());
-        let floors = operations.iter().map(|one| floor(&over, one.invoked).0).collect();
+        let completions = completions(operations.iter(), [].iter());
+        let floors = operations.iter().map(|one| floor(&completions, one.invoked).0).collect();
         UnknownDeletions { operations, by_key, floors }
     }
 
@@ -267,38 +267,39 @@ impl<'a> UnknownDeletions<'a> {
 }
 
 /// Completion times, each with the largest revision returned up to then.
-type Over = Vec<(Micros, i64)>;
+type Completions = Vec<(Micros, i64)>;
 
-fn over<'a>(
+fn completions<'a>(
     operations: impl Iterator<Item = &'a Operation>,
     watched: impl Iterator<Item = &'a Watched>,
-) -> Over {
-    let answered = operations.filter_map(|operation| match operation.outcome {
+) -> Completions {
+    let responded = operations.filter_map(|operation| match operation.outcome {
         Outcome::Done { revision, .. } => Some((operation.returned, revision)),
         _ => None,
     });
-    let told = watched.flat_map(|watched| &watched.changes).map(|(one, at)| (*at, one.revision));
-    let mut over: Over = answered.chain(told).collect();
-    over.sort_unstable();
+    let received =
+        watched.flat_map(|watched| &watched.changes).map(|(one, at)| (*at, one.revision));
+    let mut completions: Completions = responded.chain(received).collect();
+    completions.sort_unstable();
     let mut largest = 0;
-    for (_, revision) in &mut over {
+    for (_, revision) in &mut completions {
         largest = largest.max(*revision);
         *revision = largest;
     }
-    over
+    completions
 }
 
 /// The largest revision returned before this time, and the number of completions until then.
-fn floor(over: &Over, before: Micros) -> (i64, usize) {
-    let count = over.partition_point(|(at, _)| *at < before);
-    (count.checked_sub(1).map_or(0, |last| over[last].1), count)
+fn floor(completions: &Completions, before: Micros) -> (i64, usize) {
+    let count = completions.partition_point(|(at, _)| *at < before);
+    (count.checked_sub(1).map_or(0, |last| completions[last].1), count)
 }
 
 /// Checks real-time order: a call observes everything that completed before it began.
 fn check_order(history: &History, claims: &Claims) -> Result<(), String> {
-    let over = over(history.operations.iter(), history.watched.iter());
+    let completions = completions(history.operations.iter(), history.watched.iter());
     for (position, operation) in history.operations.iter().enumerate() {
-        let (floor, _) = floor(&over, operation.invoked);
+        let (floor, _) = floor(&completions, operation.invoked);
         if let Some(changed_at) = claims.get(&position) {
             if *changed_at <= floor {
                 return Err(format!(
@@ -321,12 +322,12 @@ fn summary(history: &History, claims: &Claims) -> Summary {
         watchers_resumed: history.watched.iter().map(|watched| watched.resumed).sum(),
         ..Summary::default()
     };
-    let mut answers = Vec::new();
+    let mut response_times = Vec::new();
     for (position, operation) in history.operations.iter().enumerate() {
         match &operation.outcome {
             Outcome::Done { .. } => {
                 summary.answered += 1;
-                answers.push(operation.returned);
+                response_times.push(operation.returned);
                 continue;
             }
             Outcome::Unknown(_) if !operation.call.writes() => {}
@@ -340,8 +341,8 @@ fn summary(history: &History, claims: &Claims) -> Summary {
             *summary.reasons.entry(reason.clone()).or_default() += 1;
         }
     }
-    answers.sort_unstable();
-    let gaps = answers.windows(2).map(|pair| pair[1] - pair[0]);
+    response_times.sort_unstable();
+    let gaps = response_times.windows(2).map(|pair| pair[1] - pair[0]);
     summary.longest_gap_ms = gaps.max().unwrap_or_default() / 1000;
     summary
 }
@@ -395,7 +396,8 @@ mod tests {
     fn good() -> History {
         let lost = || Outcome::Unknown("lost".to_owned());
         let changes = vec![change(2, Some("a")), change(3, Some("b")), change(4, None)];
-        let told = [(changes[0].clone(), 15), (changes[1].clone(), 35), (changes[2].clone(), 55)];
+        let received =
+            [(changes[0].clone(), 15), (changes[1].clone(), 35), (changes[2].clone(), 55)];
         History {
             operations: vec![
                 operation([0, 10], put("a"), done(2, true, &[])),
@@ -409,21 +411,21 @@ mod tests {
                 operation([51, 60], get(true), done(3, false, &[("b", 3)])),
             ],
             changes,
-            watched: vec![watched(&told)],
+            watched: vec![watched(&received)],
         }
     }
 
     #[test]
-    fn what_can_be_true_is_let_through() {
+    fn valid_history_passes() {
         let summary = check(&good()).expect("a good history");
         assert_eq!((summary.answered, summary.unknown, summary.unknown_but_done), (7, 1, 1));
         assert_eq!((summary.refused, summary.changes), (1, 3));
     }
 
     #[test]
-    fn every_lie_is_noticed() {
-        type Lie = (&'static str, fn(&mut History));
-        let lies: [Lie; 16] = [
+    fn every_violation_is_detected() {
+        type Violation = (&'static str, fn(&mut History));
+        let violations: [Violation; 16] = [
             ("stale", |all| all.operations[7].outcome = done(3, false, &[("b", 3)])),
             ("the log says", |all| all.operations[1].outcome = done(2, false, &[])),
             ("the log says", |all| all.operations[8].outcome = done(3, false, &[("a", 2)])),
@@ -469,9 +471,9 @@ mod tests {
                 ));
             }),
         ];
-        for (expected, lie) in lies {
+        for (expected, violate) in violations {
             let mut history = good();
-            lie(&mut history);
+            violate(&mut history);
             let found = check(&history).expect_err(expected);
             assert!(found.contains(expected), "{found}, not {expected}");
         }

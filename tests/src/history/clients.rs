@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use super::ask::ask;
+use super::call::send_call;
 use super::{Call, Clock, Operation, Outcome, PREFIX};
 use crate::grpc::{Client, block_on};
 use crate::simulation::random::Random;
@@ -125,8 +125,9 @@ struct Worker {
 
 impl Worker {
     async fn run(mut self) -> Vec<Operation> {
-        let mut seen = Vec::new();
-        while !self.stop.load(Ordering::Relaxed) && seen.len() < CALLS_MAX / self.load.clients {
+        let mut operations = Vec::new();
+        while !self.stop.load(Ordering::Relaxed) && operations.len() < CALLS_MAX / self.load.clients
+        {
             let Some(client) = self.connected().await else {
                 self.move_on();
                 tokio::time::sleep(RETRY_PAUSE).await;
@@ -134,18 +135,18 @@ impl Worker {
             };
             let call = self.choose();
             let invoked = self.clock.now();
-            let asked = ask(&client, &call, self.load.timeout).await;
+            let requested = send_call(&client, &call, self.load.timeout).await;
             let returned = self.clock.now();
-            self.learn(&call, &asked.outcome);
-            let failed = !matches!(asked.outcome, Outcome::Done { .. });
+            self.learn(&call, &requested.outcome);
+            let failed = !matches!(requested.outcome, Outcome::Done { .. });
             let (client, member) = (self.number, self.member);
-            seen.push(Operation {
+            operations.push(Operation {
                 client,
                 member,
                 call,
                 invoked,
                 returned,
-                outcome: asked.outcome,
+                outcome: requested.outcome,
             });
             if !failed {
                 self.answered.fetch_add(1, Ordering::Relaxed);
@@ -155,7 +156,7 @@ impl Worker {
             }
             tokio::time::sleep(if failed { RETRY_PAUSE } else { self.load.pause }).await;
         }
-        seen
+        operations
     }
 
     async fn connected(&mut self) -> Option<Client> {

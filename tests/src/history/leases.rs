@@ -15,7 +15,7 @@ use crate::grpc::{Client, Failure, Stream, block_on};
 const TIMEOUT: Duration = Duration::from_secs(2);
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 /// The interval between reads of the key.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Attempts, round-robin over the members, before the cluster counts as dead.
 const TRIES: usize = 200;
 
@@ -32,7 +32,7 @@ pub struct LeaseHolder {
 
 /// The recorded life of one lease.
 #[derive(Debug, Clone)]
-pub struct LeaseStory {
+pub struct LeaseHistory {
     pub holder: LeaseHolder,
     /// When the last acknowledged renewal (or the grant) was sent. The lease lives at least its TTL
     /// from then.
@@ -45,7 +45,7 @@ pub struct LeaseStory {
     pub forgotten: Option<Micros>,
 }
 
-impl LeaseStory {
+impl LeaseHistory {
     /// # Errors
     /// Describes the violation.
     pub fn check(&self) -> Result<(), String> {
@@ -61,7 +61,7 @@ impl LeaseStory {
 
 impl LeaseHolder {
     /// Runs the holder on its own thread.
-    pub fn start(self, clock: Clock, members: Vec<String>) -> JoinHandle<LeaseStory> {
+    pub fn start(self, clock: Clock, members: Vec<String>) -> JoinHandle<LeaseHistory> {
         std::thread::spawn(move || block_on(Life { holder: self, clock, members }.run()))
     }
 }
@@ -79,70 +79,71 @@ impl Life {
 
     /// Retries on successive members until one responds. Returns the response and when its request
     /// was sent.
-    async fn until_answered<T, F: Future<Output = Option<T>>>(
+    async fn retry_on_members<T, F: Future<Output = Option<T>>>(
         &self,
         what: &str,
-        ask: impl Fn(String) -> F,
+        request: impl Fn(String) -> F,
     ) -> (T, Micros) {
         for attempt in 0..TRIES {
             let member = (self.holder.number + attempt) % self.members.len();
-            let asked_at = self.clock.now();
-            let answer = tokio::time::timeout(TIMEOUT, ask(self.members[member].clone())).await;
-            if let Some(answer) = answer.ok().flatten() {
-                return (answer, asked_at);
+            let sent_at = self.clock.now();
+            let response =
+                tokio::time::timeout(TIMEOUT, request(self.members[member].clone())).await;
+            if let Some(response) = response.ok().flatten() {
+                return (response, sent_at);
             }
             tokio::time::sleep(RETRY_PAUSE).await;
         }
         panic!("{what} was not answered in {TRIES} tries");
     }
 
-    async fn run(self) -> LeaseStory {
+    async fn run(self) -> LeaseHistory {
         // A fixed ID, because a grant without a response may have taken effect.
         let id = 0x1ea5e000 + self.holder.number as i64;
         let (_, granted) = self
-            .until_answered("the grant", |member| grant(member, id, self.holder.ttl_seconds))
+            .retry_on_members("the grant", |member| grant(member, id, self.holder.ttl_seconds))
             .await;
         let key = self.key();
-        self.until_answered("the put", |member| put(member, key.clone(), id)).await;
-        let mut story = LeaseStory {
+        self.retry_on_members("the put", |member| put(member, key.clone(), id)).await;
+        let mut record = LeaseHistory {
             holder: self.holder,
             renewed: granted,
             renewals: 0,
             gone: None,
             forgotten: None,
         };
-        self.renew(id, &mut story).await;
-        self.watch(&mut story).await;
-        story
+        self.renew(id, &mut record).await;
+        self.watch(&mut record).await;
+        record
     }
 
-    async fn renew(&self, id: i64, story: &mut LeaseStory) {
+    async fn renew(&self, id: i64, record: &mut LeaseHistory) {
         let every = Duration::from_millis(self.holder.ttl_seconds as u64 * 1000 / 3);
         let end = self.clock.now() + self.holder.renewed_for.as_micros() as Micros;
         while self.clock.now() + (every.as_micros() as Micros) < end {
             tokio::time::sleep(every).await;
-            let (ttl, asked) = self.until_answered("a renewal", |member| renew(member, id)).await;
+            let (ttl, sent) = self.retry_on_members("a renewal", |member| renew(member, id)).await;
             if ttl <= 0 {
-                story.forgotten = Some(self.clock.now());
+                record.forgotten = Some(self.clock.now());
                 return;
             }
-            (story.renewed, story.renewals) = (asked, story.renewals + 1);
+            (record.renewed, record.renewals) = (sent, record.renewals + 1);
         }
     }
 
     /// Polls until the key is gone.
-    async fn watch(&self, story: &mut LeaseStory) {
+    async fn watch(&self, record: &mut LeaseHistory) {
         let lives = Duration::from_secs(self.holder.ttl_seconds as u64) + self.holder.grace;
-        let until = story.renewed + lives.as_micros() as Micros;
+        let until = record.renewed + lives.as_micros() as Micros;
         let key = self.key();
         while self.clock.now() < until {
             let (found, _) =
-                self.until_answered("a read", |member| exists(member, key.clone())).await;
+                self.retry_on_members("a read", |member| exists(member, key.clone())).await;
             if !found {
-                story.gone = Some(self.clock.now());
+                record.gone = Some(self.clock.now());
                 return;
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 }
@@ -151,8 +152,8 @@ async fn grant(member: String, id: i64, ttl: i64) -> Option<()> {
     let client = Client::try_connect(&member).await?;
     let request = LeaseGrantRequest { ttl, id };
     let path = "/etcdserverpb.Lease/LeaseGrant";
-    let answer: Result<LeaseGrantResponse, Failure> = client.try_unary(path, &request).await?;
-    match answer {
+    let response: Result<LeaseGrantResponse, Failure> = client.try_unary(path, &request).await?;
+    match response {
         Ok(granted) => {
             assert_eq!((granted.id, granted.ttl), (id, ttl));
             Some(())
@@ -166,9 +167,9 @@ async fn grant(member: String, id: i64, ttl: i64) -> Option<()> {
 async fn put(member: String, key: String, lease: i64) -> Option<()> {
     let client = Client::try_connect(&member).await?;
     let request = PutRequest { key: key.into(), value: "held".into(), lease, ..Default::default() };
-    let answer: Result<PutResponse, Failure> =
+    let response: Result<PutResponse, Failure> =
         client.try_unary("/etcdserverpb.KV/Put", &request).await?;
-    answer.ok().map(|_| ())
+    response.ok().map(|_| ())
 }
 
 /// The time that is left; 0 when there is no such lease.
@@ -177,15 +178,15 @@ async fn renew(member: String, id: i64) -> Option<i64> {
     let request = LeaseKeepAliveRequest { id };
     let mut stream: Stream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> =
         client.try_stream_with("/etcdserverpb.Lease/LeaseKeepAlive", &request).await?;
-    stream.try_next().await?.map(|answer| answer.ttl)
+    stream.try_next().await?.map(|response| response.ttl)
 }
 
 async fn exists(member: String, key: String) -> Option<bool> {
     let client = Client::try_connect(&member).await?;
     let request = RangeRequest { key: key.into(), ..Default::default() };
-    let answer: Result<RangeResponse, Failure> =
+    let response: Result<RangeResponse, Failure> =
         client.try_unary("/etcdserverpb.KV/Range", &request).await?;
-    answer.ok().map(|found| !found.kvs.is_empty())
+    response.ok().map(|found| !found.kvs.is_empty())
 }
 
 #[cfg(test)]
@@ -200,15 +201,15 @@ mod tests {
             renewed_for: Duration::ZERO,
             grace: Duration::ZERO,
         };
-        let story =
-            |gone, forgotten| LeaseStory { holder, renewed: 1000, renewals: 0, gone, forgotten };
+        let record =
+            |gone, forgotten| LeaseHistory { holder, renewed: 1000, renewals: 0, gone, forgotten };
         for (gone, forgotten, good) in [
             (Some(5_001_001), None, true),
             (Some(4_999_999), None, false),
             (None, None, false),
             (Some(5_001_001), Some(4_000_000), false),
         ] {
-            assert_eq!(story(gone, forgotten).check().is_ok(), good, "{gone:?} {forgotten:?}");
+            assert_eq!(record(gone, forgotten).check().is_ok(), good, "{gone:?} {forgotten:?}");
         }
     }
 }

@@ -2,7 +2,7 @@
 //! generate load, `watchers` watch every member and resume, `leases` keep keys alive, `check`
 //! verifies by revisions, and `replay` uses the simulator's checker. `Run` combines them.
 
-mod ask;
+mod call;
 mod check;
 mod clients;
 mod leases;
@@ -12,14 +12,16 @@ mod watchers;
 use std::cell::RefCell;
 use std::time::{Duration, Instant};
 
-pub use ask::Asked;
+pub use call::CallResult;
 pub use check::{Summary, check};
 pub use clients::{Clients, Load, seed};
-pub use leases::{LeaseHolder, LeaseStory};
+pub use leases::{LeaseHistory, LeaseHolder};
 use mainstay_proto::watch::WatchResponse;
 pub use watchers::{Watched, Watchers};
 
 use crate::cluster::Cluster;
+#[doc(hidden)]
+pub use crate::compat::history::*;
 use crate::grpc::{Client, block_on};
 
 /// All keys of a history begin with this.
@@ -179,7 +181,7 @@ impl Run {
     }
 
     /// Waits for `more` further successful calls.
-    pub fn wait_answered(&self, more: u64) {
+    pub fn wait_for_responses(&self, more: u64) {
         let (begin, started) = (self.answered(), Instant::now());
         while self.answered() < begin + more {
             assert!(started.elapsed() < WORK_TIMEOUT, "no {more} answers within {WORK_TIMEOUT:?}");
@@ -238,12 +240,12 @@ fn put(
         let member = members[attempt % members.len()];
         let call = Call::Put { key: key.to_owned(), value: value.clone() };
         let invoked = clock.now();
-        let asked = block_on(async {
+        let result = block_on(async {
             let client = Client::try_connect(cluster.client(member)).await?;
-            Some(ask::ask(&client, &call, OWN_TIMEOUT).await)
+            Some(call::send_call(&client, &call, OWN_TIMEOUT).await)
         });
         // What was never sent is no operation.
-        let Some(outcome) = asked.map(|asked| asked.outcome) else { continue };
+        let Some(outcome) = result.map(|result| result.outcome) else { continue };
         let done = match &outcome {
             Outcome::Done { revision, .. } => Some(*revision),
             _ => None,
@@ -259,15 +261,15 @@ fn put(
 
 /// Reads all changes up to `last` with a watch on each member, and checks that they agree.
 fn read_back(cluster: &Cluster, last: i64) -> Vec<Change> {
-    let mut told: Option<Vec<Change>> = None;
+    let mut reference: Option<Vec<Change>> = None;
     for member in 0..cluster.size() {
         let changes = block_on(watchers::all_changes(cluster.client(member), last));
-        match &told {
-            None => told = Some(changes),
+        match &reference {
+            None => reference = Some(changes),
             Some(first) => assert_same(first, &changes, member),
         }
     }
-    told.unwrap_or_default()
+    reference.unwrap_or_default()
 }
 
 fn assert_same(first: &[Change], other: &[Change], member: usize) {

@@ -14,7 +14,7 @@ use crate::grpc::{Client, Stream, block_on};
 const PATH: &str = "/etcdserverpb.Watch/Watch";
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 /// How often an idle watcher checks whether it should stop.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 /// The timeout for receiving the last write.
 const END_TIMEOUT: Duration = Duration::from_secs(30);
@@ -87,7 +87,7 @@ impl Watcher {
                 client.try_stream_with(PATH, &create(self.next_revision())).await
             });
             if let Some(mut stream) = opened.await.ok().flatten() {
-                self.follow(&mut stream, &mut deadline).await;
+                self.receive(&mut stream, &mut deadline).await;
                 self.seen.resumed += 1;
             }
             member = (member + 1) % self.members.len();
@@ -123,13 +123,13 @@ impl Watcher {
         false
     }
 
-    async fn follow(
+    async fn receive(
         &mut self,
         stream: &mut Stream<WatchRequest, WatchResponse>,
         deadline: &mut Option<tokio::time::Instant>,
     ) {
         while !self.has_ended(deadline) {
-            match tokio::time::timeout(LOOK, stream.try_next()).await {
+            match tokio::time::timeout(POLL_INTERVAL, stream.try_next()).await {
                 Err(_) => {}
                 Ok(None | Some(None)) => return,
                 Ok(Some(Some(response))) if response.canceled => {

@@ -56,12 +56,12 @@ impl Kubelet {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
         let address = listener.local_addr().expect("bound");
         let asked = Arc::<Mutex<Vec<String>>>::default();
-        let told = asked.clone();
+        let recorded = asked.clone();
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                let (config, told) = (config.clone(), told.clone());
+                let (config, recorded) = (config.clone(), recorded.clone());
                 // A disconnect ends only that connection.
-                thread::spawn(move || serve(stream, config, &told));
+                thread::spawn(move || serve(stream, config, &recorded));
             }
         });
         Kubelet { address, asked }
@@ -95,18 +95,18 @@ pub(crate) fn server_config(identity: &Identity, client_authority: &str) -> Serv
 fn serve(
     stream: TcpStream,
     config: Arc<ServerConfig>,
-    told: &Mutex<Vec<String>>,
+    recorded: &Mutex<Vec<String>>,
 ) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let session = ServerConnection::new(config).map_err(io::Error::other)?;
     let mut stream = StreamOwned::new(session, stream);
     loop {
         let head = read_head(&mut stream)?;
-        told.lock().expect("no panic while held").push(head.text.clone());
+        recorded.lock().expect("no panic while held").push(head.text.clone());
         if !head.header("upgrade").is_empty() {
-            return talk(stream, &head);
+            return upgrade_connection(stream, &head);
         }
-        answer(&mut stream, &head)?;
+        respond(&mut stream, &head)?;
     }
 }
 
@@ -122,7 +122,7 @@ pub(crate) fn read_head(stream: &mut impl Read) -> io::Result<Head> {
     Ok(Head { target, text })
 }
 
-fn answer(stream: &mut impl Write, head: &Head) -> io::Result<()> {
+fn respond(stream: &mut impl Write, head: &Head) -> io::Result<()> {
     let target = &head.target;
     if target.contains("/waiting") {
         let body = "container \"waiting\" in pod \"web\" is waiting to start: trying and failing";
@@ -147,18 +147,18 @@ fn answer(stream: &mut impl Write, head: &Head) -> io::Result<()> {
 }
 
 /// Serves a connection that upgrades to WebSocket or SPDY.
-fn talk<S: Read + Write>(mut stream: S, head: &Head) -> io::Result<()> {
+fn upgrade_connection<S: Read + Write>(mut stream: S, head: &Head) -> io::Result<()> {
     let forwards = head.target.starts_with("/portForward/");
     if head.header("upgrade").eq_ignore_ascii_case("websocket") {
         let protocols = head.header("sec-websocket-protocol");
-        let wanted = if forwards { websocket::TUNNEL } else { websocket::CHANNELS };
+        let expected = if forwards { websocket::TUNNEL } else { websocket::CHANNELS };
         // Kubelets before 1.36 reject the newer protocols this way.
         let is_old = head.target.contains("/waiting");
-        if is_old || !protocols.split(',').any(|one| one.trim() == wanted) {
+        if is_old || !protocols.split(',').any(|one| one.trim() == expected) {
             let refusal = "HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n";
             return stream.write_all(refusal.as_bytes());
         }
-        let mut socket = WebSocket::accept(stream, head.header("sec-websocket-key"), wanted)?;
+        let mut socket = WebSocket::accept(stream, head.header("sec-websocket-key"), expected)?;
         return match forwards {
             true => Spdy::new(socket).forward(),
             false => socket.run(head),

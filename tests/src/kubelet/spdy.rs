@@ -158,10 +158,10 @@ impl<S: Read + Write> Spdy<S> {
 
     /// Exec: prints a greeting, then echoes standard input until it closes.
     pub(super) fn run(&mut self, head: &Head) -> io::Result<()> {
-        let wanted = ["input", "output", "error"].iter().filter(|name| head.wants(name)).count();
+        let expected = ["input", "output", "error"].iter().filter(|name| head.wants(name)).count();
         let mut streams = HashMap::new();
         // One more stream carries the exit status.
-        while streams.len() <= wanted {
+        while streams.len() <= expected {
             match self.frame()? {
                 Frame::Begin { stream, headers } => {
                     streams.insert(headers["streamtype"].clone(), stream);

@@ -82,22 +82,24 @@ impl<S: Read + Write> WebSocket<S> {
         self.stream.flush()
     }
 
-    fn say(&mut self, channel: u8, text: &[u8]) -> io::Result<()> {
+    fn send_on_channel(&mut self, channel: u8, text: &[u8]) -> io::Result<()> {
         self.send(0x82, &[&[channel], text].concat())
     }
 
     /// Exec: prints a greeting, then echoes standard input until it closes.
     pub(super) fn run(&mut self, head: &Head) -> io::Result<()> {
-        self.say(STDOUT, greeting(head).as_bytes())?;
+        self.send_on_channel(STDOUT, greeting(head).as_bytes())?;
         while head.wants("input") {
             let message = self.message()?;
             match message[..] {
-                [STDIN, ref text @ ..] => self.say(STDOUT, &text.to_ascii_uppercase())?,
+                [STDIN, ref text @ ..] => {
+                    self.send_on_channel(STDOUT, &text.to_ascii_uppercase())?
+                }
                 [CLOSE, STDIN] | [] => break,
                 _ => {}
             }
         }
-        self.say(STATUS, SUCCESS.as_bytes())?;
+        self.send_on_channel(STATUS, SUCCESS.as_bytes())?;
         self.send(0x88, &1000u16.to_be_bytes())
     }
 }

@@ -29,7 +29,7 @@ pub fn shared(path: &str) -> Option<String> {
 }
 
 /// Prints the number of comparisons, and requires at least `least` if the recordings are present.
-pub fn say(what: &str, compared: usize, least: usize) {
+pub fn report(what: &str, compared: usize, least: usize) {
     println!("{what}: {compared} compared");
     let present = crate::data_directory().join("golden").is_dir();
     assert!(!present || compared >= least, "{what}: only {compared} compared");

@@ -12,7 +12,7 @@ use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::http;
 
 /// Long enough for several elections.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 fn start(what: &str) -> Option<Cluster> {
     if !etcdctl::is_present() {
@@ -27,10 +27,10 @@ fn start(what: &str) -> Option<Cluster> {
 }
 
 #[track_caller]
-fn wait_for(what: &str, mut is_so: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
-    while !is_so() {
-        assert!(Instant::now() < deadline, "{what}: not within {PATIENCE:?}");
+fn wait_for(what: &str, mut condition: impl FnMut() -> bool) {
+    let deadline = Instant::now() + TIMEOUT;
+    while !condition() {
+        assert!(Instant::now() < deadline, "{what}: not within {TIMEOUT:?}");
         std::thread::sleep(Duration::from_millis(50));
     }
 }
@@ -42,13 +42,13 @@ fn id(cluster: &Cluster, member: usize) -> String {
 
 #[track_caller]
 fn fails(ctl: &Etcdctl, arguments: &[&str], expected: &str) {
-    let said = ctl.fails(arguments);
-    assert!(said.contains(expected), "{arguments:?}: {said}");
+    let output = ctl.fails(arguments);
+    assert!(output.contains(expected), "{arguments:?}: {output}");
 }
 
 #[test]
-fn a_learner_comes_is_promoted_leads_and_goes() {
-    let _alone = one_at_a_time();
+fn learner_joins_is_promoted_leads_and_is_removed() {
+    let _exclusive = one_at_a_time();
     let Some(mut cluster) = start("a member that comes and goes") else { return };
     let ctl = Etcdctl::new(cluster.client(0));
     ctl.ok(&["put", "a", "1"]);
@@ -91,8 +91,8 @@ fn a_learner_comes_is_promoted_leads_and_goes() {
 }
 
 #[test]
-fn changes_that_make_no_sense_are_refused() {
-    let _alone = one_at_a_time();
+fn invalid_membership_changes_are_refused() {
+    let _exclusive = one_at_a_time();
     let Some(cluster) = start("refused changes of members") else { return };
     let (leader, followers) = cluster.roles();
     let ctl = Etcdctl::new(cluster.client(followers[0]));
@@ -118,8 +118,8 @@ fn changes_that_make_no_sense_are_refused() {
 }
 
 #[test]
-fn a_cluster_without_a_leader_says_so() {
-    let _alone = one_at_a_time();
+fn leaderless_member_reports_no_leader() {
+    let _exclusive = one_at_a_time();
     let Some(mut cluster) = start("no leader") else { return };
     Etcdctl::new(cluster.client(0)).ok(&["put", "a", "1"]);
     let (leader, followers) = cluster.roles();
@@ -142,7 +142,7 @@ fn a_cluster_without_a_leader_says_so() {
         let begun = Instant::now();
         let ended = stream.end().await.expect("the stream ends with an error");
         assert_eq!((ended.code, &ended.message[..]), (14, "etcdserver: no leader"));
-        assert!(begun.elapsed() < PATIENCE, "{:?}", begun.elapsed());
+        assert!(begun.elapsed() < TIMEOUT, "{:?}", begun.elapsed());
 
         let get = |serializable| RangeRequest {
             key: "a".into(),
@@ -161,7 +161,7 @@ fn a_cluster_without_a_leader_says_so() {
             client.unary("/etcdserverpb.KV/Range", &get(false)).await;
         let failure = read.expect_err("no leader").message;
         assert!(failure.starts_with("etcdserver: request timed out"), "{failure}");
-        assert!(begun.elapsed() < PATIENCE, "{:?}", begun.elapsed());
+        assert!(begun.elapsed() < TIMEOUT, "{:?}", begun.elapsed());
     });
     let status = cluster.status(left).expect("a status");
     assert_eq!(status.leader, 0);
@@ -178,8 +178,8 @@ fn a_cluster_without_a_leader_says_so() {
 /// A member is removed while it is down, and the others restart before it returns. It still learns
 /// of its removal.
 #[test]
-fn who_was_removed_while_away_is_told_so_when_it_comes_back() {
-    let _alone = one_at_a_time();
+fn member_removed_while_down_exits_on_restart() {
+    let _exclusive = one_at_a_time();
     let Some(mut cluster) = start("a removed member that comes back") else { return };
     let (leader, followers) = cluster.roles();
     let away = followers[0];
@@ -193,6 +193,6 @@ fn who_was_removed_while_away_is_told_so_when_it_comes_back() {
     }
     cluster.start_member(away);
     wait_for("it is told, and stops", || !cluster.is_running(away));
-    let said = cluster.log(away);
-    assert!(said.contains("permanently removed"), "{said}");
+    let output = cluster.log(away);
+    assert!(output.contains("permanently removed"), "{output}");
 }

@@ -15,20 +15,20 @@ use mainstay_proto::lease::{
 };
 use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion, WatchResponse};
 use mainstay_tests::cluster::scenario::{announce, is_long, judge, one_at_a_time, options};
-use mainstay_tests::cluster::{Cluster, Wanted};
+use mainstay_tests::cluster::{Cluster, NetworkKind};
 use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::history::{Clock, LeaseHolder, Load, Run};
 
 /// Errors that etcd clients also see during restarts, and that a retry resolves.
-const MAY_BE_ASKED_AGAIN: [&str; 2] = ["the connection broke", "14: "];
+const RETRYABLE_ERRORS: [&str; 2] = ["the connection broke", "14: "];
 
 #[test]
 fn members_restart_one_after_the_other() {
-    let _alone = one_at_a_time();
-    let Some(options) = options("a rolling restart", Wanted::Direct) else { return };
+    let _exclusive = one_at_a_time();
+    let Some(options) = options("a rolling restart", NetworkKind::Direct) else { return };
     let mut cluster = Cluster::start(options);
     let run = Run::start(&cluster, &Load::usual());
-    run.wait_answered(200);
+    run.wait_for_responses(200);
     // Restart the leader second, so that one follower restarts before the leader change and one
     // after.
     let (leader, followers) = cluster.roles();
@@ -36,42 +36,42 @@ fn members_restart_one_after_the_other() {
         cluster.stop(member);
         cluster.start_member(member);
         cluster.wait_member_healthy(member);
-        run.wait_answered(200);
+        run.wait_for_responses(200);
     }
     let summary = judge("a rolling restart", &run.finish(&cluster));
-    let again = |reason: &&String| !MAY_BE_ASKED_AGAIN.iter().any(|may| reason.starts_with(may));
+    let again = |reason: &&String| !RETRYABLE_ERRORS.iter().any(|may| reason.starts_with(may));
     let hard: Vec<&String> = summary.reasons.keys().filter(again).collect();
     assert!(hard.is_empty(), "failures that asking again would not have met in etcd: {hard:?}");
 }
 
 /// The last member to stop has no quorum. Its pending requests must fail and it must exit promptly.
 #[test]
-fn members_stop_one_after_the_other_and_none_waits_for_those_that_are_gone() {
-    const SOON: Duration = Duration::from_secs(4);
-    let _alone = one_at_a_time();
-    let Some(options) = options("a stop of all", Wanted::Direct) else { return };
+fn members_stop_promptly_without_a_quorum() {
+    const STOP_TIMEOUT: Duration = Duration::from_secs(4);
+    let _exclusive = one_at_a_time();
+    let Some(options) = options("a stop of all", NetworkKind::Direct) else { return };
     let mut cluster = Cluster::start(options);
     let run = Run::start(&cluster, &Load::usual());
-    run.wait_answered(200);
+    run.wait_for_responses(200);
     let begun = Instant::now();
     for member in 0..3 {
-        let asked = Instant::now();
+        let requested = Instant::now();
         cluster.stop(member);
-        announce(&format!("member {member} stopped within {:?}", asked.elapsed()));
-        assert!(asked.elapsed() < SOON, "member {member}: {:?}", asked.elapsed());
+        announce(&format!("member {member} stopped within {:?}", requested.elapsed()));
+        assert!(requested.elapsed() < STOP_TIMEOUT, "member {member}: {:?}", requested.elapsed());
     }
     (0..3).for_each(|member| cluster.start_member(member));
     cluster.wait_healthy();
     announce(&format!("all stopped and served again within {:?}", begun.elapsed()));
-    run.wait_answered(100);
+    run.wait_for_responses(100);
     judge("a stop of all", &run.finish(&cluster));
 }
 
 /// A client does not need to know which member is the leader.
 #[test]
 fn every_member_serves_everything() {
-    let _alone = one_at_a_time();
-    let Some(options) = options("any member", Wanted::Direct) else { return };
+    let _exclusive = one_at_a_time();
+    let Some(options) = options("any member", NetworkKind::Direct) else { return };
     let cluster = Cluster::start(options);
     let (leader, followers) = cluster.roles();
     announce(&format!("member {leader} leads"));
@@ -158,8 +158,8 @@ async fn watches_are_served(client: &Client, member: usize) {
     assert!(stream.next().await.expect("an answer").created);
     let put = PutRequest { key: key.clone(), value: "seen".into(), ..Default::default() };
     let done: PutResponse = client.unary("/etcdserverpb.KV/Put", &put).await.expect("a put");
-    let told = stream.next().await.expect("an event");
-    let pair = told.events[0].kv.clone().expect("a key");
+    let event = stream.next().await.expect("an event");
+    let pair = event.events[0].kv.clone().expect("a key");
     assert_eq!((pair.key, pair.mod_revision), (key, done.header.expect("a header").revision));
 }
 
@@ -185,8 +185,8 @@ async fn members_are_listed(client: &Client) {
 /// stop.
 #[test]
 fn leases_outlive_their_leaders() {
-    let _alone = one_at_a_time();
-    let Some(options) = options("leases", Wanted::Direct) else { return };
+    let _exclusive = one_at_a_time();
+    let Some(options) = options("leases", NetworkKind::Direct) else { return };
     let mut cluster = Cluster::start(options);
     let (clock, members) = (Clock::start(), cluster.clients());
     // The grace period covers two elections, each of which restarts the full TTL.
@@ -207,10 +207,10 @@ fn leases_outlive_their_leaders() {
         cluster.wait_member_healthy(leader);
     }
     for life in lives {
-        let story = life.join().expect("a holder ends well");
-        announce(&format!("{story:?}"));
-        story.check().unwrap_or_else(|wrong| panic!("{wrong}"));
-        let renewed = !story.holder.renewed_for.is_zero();
-        assert_eq!(story.renewals > 0, renewed, "{story:?}");
+        let history = life.join().expect("a holder ends well");
+        announce(&format!("{history:?}"));
+        history.check().unwrap_or_else(|wrong| panic!("{wrong}"));
+        let renewed = !history.holder.renewed_for.is_zero();
+        assert_eq!(history.renewals > 0, renewed, "{history:?}");
     }
 }

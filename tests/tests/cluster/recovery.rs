@@ -7,21 +7,21 @@ use std::time::{Duration, Instant};
 
 use mainstay_proto::kv::{RangeRequest, RangeResponse};
 use mainstay_tests::cluster::scenario::{judge, one_at_a_time, options};
-use mainstay_tests::cluster::{Cluster, Kind, Options, SmallDisk, Wanted};
+use mainstay_tests::cluster::{Cluster, Kind, NetworkKind, Options, SmallDisk};
 use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::history::{Load, Run};
 
 /// Long enough for several elections.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Enough for a member's preallocated log, plus some slack.
 const DISK_BYTES: u64 = 384 << 20;
 
 #[track_caller]
-fn wait_for(what: &str, mut is_so: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
-    while !is_so() {
-        assert!(Instant::now() < deadline, "{what}: not within {PATIENCE:?}");
+fn wait_for(what: &str, mut condition: impl FnMut() -> bool) {
+    let deadline = Instant::now() + TIMEOUT;
+    while !condition() {
+        assert!(Instant::now() < deadline, "{what}: not within {TIMEOUT:?}");
         std::thread::sleep(Duration::from_millis(50));
     }
 }
@@ -33,8 +33,8 @@ fn id(cluster: &Cluster, member: usize) -> String {
 
 /// A leader with a full disk transfers leadership, and clients keep writing.
 #[test]
-fn a_leader_with_a_full_disk_gives_the_lead_away() {
-    let _alone = one_at_a_time();
+fn leader_with_a_full_disk_transfers_leadership() {
+    let _exclusive = one_at_a_time();
     let disk = match SmallDisk::new(DISK_BYTES) {
         Ok(disk) => disk,
         Err(reason) => return mainstay_tests::skip("a leader with a full disk", reason),
@@ -42,7 +42,9 @@ fn a_leader_with_a_full_disk_gives_the_lead_away() {
     if !etcdctl::is_present() {
         return etcdctl::skipped("a leader with a full disk");
     }
-    let Some(mut options) = options("a leader with a full disk", Wanted::Direct) else { return };
+    let Some(mut options) = options("a leader with a full disk", NetworkKind::Direct) else {
+        return;
+    };
     if options.kind == Kind::Etcd {
         // etcd exits when it cannot write its log.
         return;
@@ -58,7 +60,7 @@ fn a_leader_with_a_full_disk_gives_the_lead_away() {
     }
     // Large values use up the preallocated log space quickly.
     let run = Run::start(&cluster, &Load { padding_bytes: 64 << 10, ..Load::usual() });
-    run.wait_answered(50);
+    run.wait_for_responses(50);
     disk.fill();
     wait_for("another one leads", || {
         cluster.status(member).is_none_or(|status| {
@@ -66,22 +68,22 @@ fn a_leader_with_a_full_disk_gives_the_lead_away() {
             status.leader != 0 && Some(status.leader) != own
         })
     });
-    run.wait_answered(100);
+    run.wait_for_responses(100);
     disk.empty();
     if !cluster.is_running(member) {
         cluster.kill(member);
         cluster.start_member(member);
     }
     cluster.wait_member_healthy(member);
-    run.wait_answered(50);
+    run.wait_for_responses(50);
     judge("a leader with a full disk", &run.finish(&cluster));
 }
 
 /// Two of three members are lost. The third starts a new cluster from its data, a new member joins
 /// it, and a returning old member has no effect.
 #[test]
-fn one_member_that_is_left_begins_a_new_cluster() {
-    let _alone = one_at_a_time();
+fn last_member_forces_a_new_cluster() {
+    let _exclusive = one_at_a_time();
     if !etcdctl::is_present() {
         return etcdctl::skipped("--force-new-cluster");
     }
@@ -121,8 +123,8 @@ fn one_member_that_is_left_begins_a_new_cluster() {
 /// A bit flips in an old record on one disk. The member still starts, and fetches the record from a
 /// peer.
 #[test]
-fn a_damaged_record_is_mended_by_other_members() {
-    let _alone = one_at_a_time();
+fn damaged_record_is_repaired_from_peers() {
+    let _exclusive = one_at_a_time();
     if !etcdctl::is_present() {
         return etcdctl::skipped("damaged records");
     }
@@ -151,8 +153,8 @@ fn a_damaged_record_is_mended_by_other_members() {
                 found.is_ok_and(|found| found.kvs[0].value == marked(10).as_bytes())
             })
         });
-        let said = cluster.log(member);
-        assert!(said.contains("damaged"), "the operator is told: {said}");
+        let output = cluster.log(member);
+        assert!(output.contains("damaged"), "the operator is told: {output}");
     }
     // The repair is durable: it survives a restart without an undamaged peer.
     cluster.assert_replicas_equal(revision);
@@ -173,11 +175,11 @@ fn flip_a_bit_of(data: &Path, bytes: &[u8]) {
     for path in files(data).into_iter().filter(|path| path.extension().is_some_and(|e| e == "log"))
     {
         let content = fs::read(&path).expect("a file of the log");
-        let Some(place) = content.windows(bytes.len()).position(|window| window == bytes) else {
+        let Some(offset) = content.windows(bytes.len()).position(|window| window == bytes) else {
             continue;
         };
         let file = OpenOptions::new().write(true).open(&path).expect("a file of the log");
-        file.write_all_at(&[bytes[0] ^ 1], place as u64).expect("written");
+        file.write_all_at(&[bytes[0] ^ 1], offset as u64).expect("written");
         flipped += 1;
     }
     assert_eq!(flipped, 1, "one record has these bytes");

@@ -11,7 +11,7 @@ use mainstay_tests::users::{BAD_TOKEN, DENIED, failure, log_in, read, set_up, un
 /// signed by the others.
 #[test]
 fn all_members_sign_with_one_authority() {
-    let _alone = one_at_a_time();
+    let _exclusive = one_at_a_time();
     let mut cluster =
         Cluster::start(Options { kubernetes: true, ..Options::three(Kind::Mainstay) });
     let file = |cluster: &Cluster, member: usize, name: &str| {
@@ -21,20 +21,20 @@ fn all_members_sign_with_one_authority() {
         let all: Vec<String> = (0..3).map(|member| file(&cluster, member, name)).collect();
         assert!(all.iter().all(|one| *one == all[0]), "{name} differs");
     }
-    let asks = |cluster: &Cluster, from: usize, at: usize| {
+    let list_namespaces = |cluster: &Cluster, from: usize, at: usize| {
         let admin = Identity {
             certificate: file(cluster, from, "admin.crt"),
             key: file(cluster, from, "admin.key"),
         };
         let trusted = file(cluster, from, "ca.crt");
         let address = cluster.kubernetes(at).expect("it serves Kubernetes");
-        let answer = tls::get(address, "/api/v1/namespaces", &trusted, Some(&admin));
-        answer.expect("an answer").0
+        let response = tls::get(address, "/api/v1/namespaces", &trusted, Some(&admin));
+        response.expect("an answer").0
     };
     for from in 0..3 {
         for at in 0..3 {
-            let said = asks(&cluster, from, at);
-            assert!(said.starts_with("HTTP/1.1 200"), "{from} at {at}: {said}");
+            let output = list_namespaces(&cluster, from, at);
+            assert!(output.starts_with("HTTP/1.1 200"), "{from} at {at}: {output}");
         }
     }
     // A member that lost its files fetches the cluster's CA again.
@@ -43,22 +43,22 @@ fn all_members_sign_with_one_authority() {
     cluster.start_member(1);
     cluster.wait_member_healthy(1);
     assert_eq!(file(&cluster, 1, "ca.crt"), file(&cluster, 0, "ca.crt"));
-    assert!(asks(&cluster, 0, 1).starts_with("HTTP/1.1 200"));
+    assert!(list_namespaces(&cluster, 0, 1).starts_with("HTTP/1.1 200"));
 }
 
 /// A token is self-contained, so every member accepts it immediately, whichever member issued it.
 #[test]
-fn a_token_of_one_member_is_good_at_all() {
-    let _alone = one_at_a_time();
+fn token_is_valid_at_every_member() {
+    let _exclusive = one_at_a_time();
     if !etcdctl::is_present() {
         return etcdctl::skipped("tokens in a cluster");
     }
     let flags = vec!["--bcrypt-cost=4".to_owned()];
     let mut cluster = Cluster::start(Options { flags, ..Options::three(Kind::Mainstay) });
     set_up(&Etcdctl::new(cluster.client(0)));
-    for giver in 0..3 {
+    for issuer in 0..3 {
         let token = block_on(async {
-            let client = Client::connect(cluster.client(giver)).await;
+            let client = Client::connect(cluster.client(issuer)).await;
             log_in(&client, "bob", "bp").await.expect("a token")
         });
         for member in 0..3 {
@@ -75,12 +75,12 @@ fn a_token_of_one_member_is_good_at_all() {
             });
         }
         // The token stays valid after its issuer is killed.
-        cluster.kill(giver);
+        cluster.kill(issuer);
         block_on(async {
-            let other = Client::connect(cluster.client((giver + 1) % 3)).await.with_token(&token);
+            let other = Client::connect(cluster.client((issuer + 1) % 3)).await.with_token(&token);
             until("the token is still good", || async { write(&other, "b").await.is_ok() }).await;
         });
-        cluster.start_member(giver);
-        cluster.wait_member_healthy(giver);
+        cluster.start_member(issuer);
+        cluster.wait_member_healthy(issuer);
     }
 }

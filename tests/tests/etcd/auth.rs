@@ -18,15 +18,15 @@ fn etcdctl_with_users_and_roles_through_restarts() {
     }
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &FLAGS);
-    let nobody = Etcdctl::new(&server.etcd);
-    assert!(nobody.fails(&["auth", "enable"]).contains("root user does not exist"));
-    nobody.ok(&["put", "b", "before"]);
-    set_up(&nobody);
-    let check = |nobody: &Etcdctl| {
-        let (root, bob) = (as_user(nobody, "root:rp"), as_user(nobody, "bob:bp"));
-        assert!(nobody.fails(&["get", "b"]).contains(NOBODY));
+    let anonymous = Etcdctl::new(&server.etcd);
+    assert!(anonymous.fails(&["auth", "enable"]).contains("root user does not exist"));
+    anonymous.ok(&["put", "b", "before"]);
+    set_up(&anonymous);
+    let check = |anonymous: &Etcdctl| {
+        let (root, bob) = (as_user(anonymous, "root:rp"), as_user(anonymous, "bob:bp"));
+        assert!(anonymous.fails(&["get", "b"]).contains(NOBODY));
         assert!(
-            as_user(nobody, "bob:wrong").fails(&["get", "b"]).contains("authentication failed")
+            as_user(anonymous, "bob:wrong").fails(&["get", "b"]).contains("authentication failed")
         );
         assert_eq!(bob.ok(&["get", "b"]), "b\nbefore\n");
         assert_eq!(bob.ok(&["put", "c", "1"]), "OK\n");
@@ -45,8 +45,8 @@ fn etcdctl_with_users_and_roles_through_restarts() {
             &["compaction", "1"],
             &["watch", "z"],
         ] {
-            let said = bob.run_with(denied, "");
-            let text = format!("{}{}", said.stdout, said.stderr);
+            let printed = bob.run_with(denied, "");
+            let text = format!("{}{}", printed.stdout, printed.stderr);
             assert!(text.contains(DENIED), "{denied:?}: {text}");
         }
         assert_eq!(bob.ok(&["user", "get", "bob"]), "User: bob\nRoles: half\n");
@@ -55,7 +55,7 @@ fn etcdctl_with_users_and_roles_through_restarts() {
         let mut watch = bob.start(&["watch", "b", "--rev=2"]);
         assert_eq!(watch.next(3), "PUT|b|before");
     };
-    check(&nobody);
+    check(&anonymous);
     assert!(server.stop().success());
     let server = Mainstay::store(directory.path(), &FLAGS);
     check(&Etcdctl::new(&server.etcd));
@@ -69,21 +69,21 @@ fn etcdctl_with_users_and_roles_through_restarts() {
     // The revocation was acknowledged, so a crash must not undo it.
     server.kill();
     let server = Mainstay::store(directory.path(), &FLAGS);
-    let nobody = Etcdctl::new(&server.etcd);
-    let (root, bob) = (as_user(&nobody, "root:rp"), as_user(&nobody, "bob:bp"));
+    let anonymous = Etcdctl::new(&server.etcd);
+    let (root, bob) = (as_user(&anonymous, "root:rp"), as_user(&anonymous, "bob:bp"));
     assert!(bob.fails(&["get", "g"]).contains(DENIED));
     assert_eq!(bob.ok(&["get", "b"]), "b\nbefore\n");
     root.ok(&["auth", "disable"]);
-    assert_eq!(nobody.ok(&["get", "z"]), "z\n1\n");
+    assert_eq!(anonymous.ok(&["get", "z"]), "z\n1\n");
 }
 
 #[test]
-fn rights_change_on_every_core_before_that_is_acknowledged() {
+fn permission_changes_reach_every_core_before_the_response() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &FLAGS);
     block_on(async {
-        let (nobody, root, bob) = clients(&server).await;
-        let token = log_in(&nobody, "bob", "bp").await.expect("a token");
+        let (anonymous, root, bob) = clients(&server).await;
+        let token = log_in(&anonymous, "bob", "bp").await.expect("a token");
         // The kernel distributes the connections over both cores.
         let mut everywhere = Vec::new();
         for _ in 0..16 {
@@ -107,8 +107,8 @@ fn rights_change_on_every_core_before_that_is_acknowledged() {
         for client in everywhere.iter().chain([&bob]) {
             assert_eq!(failure(write(client, "b").await), BAD_TOKEN);
         }
-        assert!(log_in(&nobody, "bob", "bp").await.is_err());
-        let bob = nobody.with_token(&log_in(&nobody, "bob", "new").await.expect("a token"));
+        assert!(log_in(&anonymous, "bob", "bp").await.is_err());
+        let bob = anonymous.with_token(&log_in(&anonymous, "bob", "new").await.expect("a token"));
         assert_eq!(failure(write(&bob, "b").await), "");
         // A recreated user with the same name does not inherit old tokens.
         auth(&root, "UserDelete", &proto::AuthUserDeleteRequest { name: "bob".to_owned() })
@@ -125,7 +125,7 @@ fn rights_change_on_every_core_before_that_is_acknowledged() {
         // Disabling and re-enabling authentication invalidates all tokens.
         auth(&root, "AuthDisable", &proto::AuthDisableRequest {}).await.expect("off");
         assert_eq!(failure(write(&root, "z").await), "");
-        auth(&nobody, "AuthEnable", &proto::AuthEnableRequest {}).await.expect("on");
+        auth(&anonymous, "AuthEnable", &proto::AuthEnableRequest {}).await.expect("on");
         assert_eq!(failure(write(&root, "z").await), BAD_TOKEN);
     });
     assert!(server.stop().success());
@@ -133,7 +133,7 @@ fn rights_change_on_every_core_before_that_is_acknowledged() {
 
 /// Concurrent auth changes do not overwrite each other.
 #[test]
-fn changes_at_once_add_up() {
+fn concurrent_changes_are_all_applied() {
     const WORKERS: usize = 6;
     const USERS: usize = 8;
     let directory = Directory::new();
@@ -164,7 +164,7 @@ fn changes_at_once_add_up() {
 }
 
 #[test]
-fn simple_tokens_run_out_when_nobody_uses_them() {
+fn idle_simple_tokens_expire() {
     let directory = Directory::new();
     let flags = [FLAGS[0], FLAGS[1], "--auth-token-ttl=2"];
     let server = Mainstay::store(directory.path(), &flags);
@@ -192,14 +192,14 @@ fn signed_tokens() {
     let token = format!("--auth-token=jwt,sign-method=ES256,priv-key={},ttl=3s", file.display());
     let server = Mainstay::store(&data, &[FLAGS[0], FLAGS[1], &token]);
     block_on(async {
-        let (nobody, root, bob) = clients(&server).await;
+        let (anonymous, root, bob) = clients(&server).await;
         assert_eq!(failure(write(&bob, "b").await), "");
         assert_eq!(failure(write(&bob, "z").await), DENIED);
         // A JWT is bound to the auth revision at which it was issued.
         auth(&root, "RoleGrantPermission", &permission(0, "x", "")).await.expect("granted");
         assert_eq!(failure(write(&bob, "b").await), "etcdserver: revision of auth store is old");
         assert_eq!(failure(write(&root, "b").await), "etcdserver: revision of auth store is old");
-        let bob = nobody.with_token(&log_in(&nobody, "bob", "bp").await.expect("a token"));
+        let bob = anonymous.with_token(&log_in(&anonymous, "bob", "bp").await.expect("a token"));
         assert_eq!(failure(write(&bob, "b").await), "");
         until("the token does not run out", || async {
             failure(read(&bob, "b", "").await) == BAD_TOKEN
@@ -250,7 +250,7 @@ fn certificates_name_users() {
 }
 
 #[test]
-fn flags_that_can_not_be_used_are_told_before_anything_is_served() {
+fn invalid_auth_flags_fail_at_startup() {
     let directory = Directory::new();
     let data = directory.path().display().to_string();
     for (flag, expected) in [

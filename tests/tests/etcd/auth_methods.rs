@@ -11,7 +11,7 @@ use mainstay_tests::users::{
 
 /// Calls every unary method anonymously and as a user with limited permissions.
 #[test]
-fn every_method_asks_for_what_etcd_asks_for() {
+fn every_method_requires_the_same_permissions_as_etcd() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &FLAGS);
     block_on(async {
@@ -33,15 +33,15 @@ fn every_method_asks_for_what_etcd_asks_for() {
         macro_rules! table {
             ($($path:literal, $request:expr => $nobody:expr, $bob:expr;)*) => {$(
                 for (client, expected) in [(&nobody, $nobody), (&bob, $bob)] {
-                    let answer: Result<Anything, _> =
+                    let response: Result<Anything, _> =
                         call(client, $path, $request).await;
-                    assert_eq!(failure(answer), expected, "{}, where bob is told {:?}", $path, $bob);
+                    assert_eq!(failure(response), expected, "{}, where bob is told {:?}", $path, $bob);
                 }
                 if $nobody == NOBODY {
                     let bad = nobody.with_token("nonsense");
-                    let answer: Result<Anything, _> =
+                    let response: Result<Anything, _> =
                         call(&bad, $path, $request).await;
-                    assert_eq!(failure(answer), BAD_TOKEN, "{}", $path);
+                    assert_eq!(failure(response), BAD_TOKEN, "{}", $path);
                 }
             )*};
         }
@@ -178,8 +178,8 @@ fn every_method_asks_for_what_etcd_asks_for() {
         // `/usage` reveals key names, so it requires root.
         let usage = |token: &str| {
             let line = if token.is_empty() { String::new() } else { format!("Token: {token}\r\n") };
-            let answer = get_as(&server.etcd, "/usage", &line);
-            (answer.status, answer.body.contains("prefixes"))
+            let response = get_as(&server.etcd, "/usage", &line);
+            (response.status, response.body.contains("prefixes"))
         };
         assert_eq!(usage(""), (403, false));
         assert_eq!(usage("nonsense"), (403, false));

@@ -12,8 +12,8 @@ type WatchStream = mainstay_tests::grpc::Stream<watch::WatchRequest, watch::Watc
 
 async fn open_watch(client: &Client, from: &str, to: &str) -> (WatchStream, watch::WatchResponse) {
     let mut stream: WatchStream = client.stream("/etcdserverpb.Watch/Watch").await;
-    let answer = add_watch(&mut stream, from, to).await;
-    (stream, answer)
+    let response = add_watch(&mut stream, from, to).await;
+    (stream, response)
 }
 
 async fn add_watch(stream: &mut WatchStream, from: &str, to: &str) -> watch::WatchResponse {
@@ -25,7 +25,7 @@ async fn add_watch(stream: &mut WatchStream, from: &str, to: &str) -> watch::Wat
 }
 
 #[test]
-fn watches_see_what_their_user_may_read_and_no_longer_than_that() {
+fn watches_end_when_read_permission_is_revoked() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &FLAGS);
     block_on(async {
@@ -45,15 +45,18 @@ fn watches_see_what_their_user_may_read_and_no_longer_than_that() {
             (&bob, "a", "\0", DENIED),
             (&bob, "", "\0", DENIED),
         ] {
-            let (_stream, answer) = open_watch(client, from, to).await;
-            assert!(answer.created && answer.canceled && answer.watch_id == -1, "{answer:?}");
-            assert_eq!(answer.cancel_reason, reason, "{from:?} {to:?}");
+            let (_stream, response) = open_watch(client, from, to).await;
+            assert!(
+                response.created && response.canceled && response.watch_id == -1,
+                "{response:?}"
+            );
+            assert_eq!(response.cancel_reason, reason, "{from:?} {to:?}");
         }
 
         auth(&root, "RoleGrantPermission", &permission(0, "x", "")).await.expect("granted");
         let (mut idle, _) = open_watch(&bob, "a", "c").await;
-        let kept = add_watch(&mut idle, "x", "").await;
-        assert!(kept.created && !kept.canceled);
+        let remaining = add_watch(&mut idle, "x", "").await;
+        assert!(remaining.created && !remaining.canceled);
         let (mut busy, _) = open_watch(&bob, "b", "").await;
         write(&root, "b").await.expect("written");
         for stream in [&mut idle, &mut busy] {
@@ -70,13 +73,13 @@ fn watches_see_what_their_user_may_read_and_no_longer_than_that() {
         // The stream continues with its remaining watcher.
         write(&root, "x").await.expect("written");
         let event = idle.next().await.expect("an event");
-        assert_eq!((event.watch_id, event.events.len()), (kept.watch_id, 1));
+        assert_eq!((event.watch_id, event.events.len()), (remaining.watch_id, 1));
     });
     assert!(server.stop().success());
 }
 
 #[test]
-fn leaders_are_shown_as_long_as_there_is_a_right_to_them_and_leases_live_without() {
+fn revocation_ends_observe_but_not_keep_alive() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &FLAGS);
     block_on(async {
@@ -124,7 +127,7 @@ fn leaders_are_shown_as_long_as_there_is_a_right_to_them_and_leases_live_without
 }
 
 #[test]
-fn what_began_before_there_were_users_ends_with_them() {
+fn enabling_auth_ends_anonymous_streams() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &FLAGS);
     block_on(async {
@@ -157,13 +160,13 @@ fn what_began_before_there_were_users_ends_with_them() {
             call(&early, election, campaign()).await.expect("elected");
         let (waits, stands) = (early.clone(), early.clone());
         let lock = tokio::spawn(async move {
-            let answer: Result<lock::LockResponse, _> = call(&waits, path, name()).await;
-            failure(answer)
+            let response: Result<lock::LockResponse, _> = call(&waits, path, name()).await;
+            failure(response)
         });
         let candidate = tokio::spawn(async move {
-            let answer: Result<election::CampaignResponse, _> =
+            let response: Result<election::CampaignResponse, _> =
                 call(&stands, election, campaign()).await;
-            failure(answer)
+            failure(response)
         });
         until("both stand in line", async || {
             read(&early, "a", "m").await.expect("read").kvs.len() == 4

@@ -7,7 +7,7 @@ use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::tls::{self, Authority, Identity};
 
 /// Longer than the file reload interval.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 struct Setup {
     directory: Directory,
@@ -51,8 +51,8 @@ impl Setup {
     /// Whether this client is served.
     fn serves(&self, server: &Mainstay, client: Option<&Identity>) -> bool {
         match tls::get(&server.etcd, "/version", &self.authority.pem, client) {
-            Ok((answer, _)) => {
-                assert!(answer.contains("etcdserver"), "{answer}");
+            Ok((response, _)) => {
+                assert!(response.contains("etcdserver"), "{response}");
                 true
             }
             Err(_) => false,
@@ -62,7 +62,7 @@ impl Setup {
 
 #[track_caller]
 fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !holds() {
         assert!(Instant::now() < deadline, "{what}");
         std::thread::sleep(Duration::from_millis(200));
@@ -73,28 +73,28 @@ fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
 fn certificates_are_replaced_without_a_restart() {
     let setup = Setup::new();
     let server = setup.start(&[]);
-    let shown = |trusted: &str| {
+    let served_certificate = |trusted: &str| {
         tls::get(&server.etcd, "/health", trusted, None).map(|(_, certificate)| certificate)
     };
-    let first = shown(&setup.authority.pem).expect("served");
+    let first = served_certificate(&setup.authority.pem).expect("served");
 
     // With only the certificate replaced, the old pair stays in use and one error is logged.
     let other = Authority::new("another CA");
     let next = other.sign("server", &["localhost"], 2);
     setup.write("tls.crt", &next.certificate);
     eventually("the mistake is told", || {
-        assert_eq!(shown(&setup.authority.pem).expect("still served"), first);
+        assert_eq!(served_certificate(&setup.authority.pem).expect("still served"), first);
         server.stderr().contains("the certificates that were served so far stay")
     });
     std::thread::sleep(Duration::from_millis(2500));
-    assert_eq!(shown(&setup.authority.pem).expect("still served"), first);
+    assert_eq!(served_certificate(&setup.authority.pem).expect("still served"), first);
     assert_eq!(server.stderr().matches("served so far stay").count(), 1, "{}", server.stderr());
 
     // With both files replaced, new connections get the new certificate.
     setup.write("tls.key", &next.key);
-    eventually("the new pair is served", || shown(&other.pem).is_ok());
-    assert_ne!(shown(&other.pem).expect("served"), first);
-    assert!(shown(&setup.authority.pem).is_err());
+    eventually("the new pair is served", || served_certificate(&other.pem).is_ok());
+    assert_ne!(served_certificate(&other.pem).expect("served"), first);
+    assert!(served_certificate(&setup.authority.pem).is_err());
     assert!(server.stderr().contains("new certificates taken"));
     assert!(server.stop().success());
 }
@@ -124,7 +124,7 @@ fn revoked_certificates_are_refused_from_then_on() {
 }
 
 #[test]
-fn another_authority_may_vouch_for_clients() {
+fn client_ca_is_reloaded() {
     let setup = Setup::new();
     let other = Authority::new("another CA");
     let (ours, theirs) = (setup.authority.sign("ours", &[], 2), other.sign("theirs", &[], 3));
@@ -137,7 +137,7 @@ fn another_authority_may_vouch_for_clients() {
 }
 
 #[test]
-fn only_certificates_with_the_right_name_are_taken() {
+fn only_allowed_names_are_accepted() {
     let setup = Setup::new();
     let authority = setup.flag("trusted-ca-file", "ca.crt");
     let node = setup.authority.sign("node", &["node.example"], 2);
@@ -176,14 +176,15 @@ fn versions_of_tls_are_chosen() {
 }
 
 #[test]
-fn the_kubernetes_door_takes_new_certificates_too() {
+fn kubernetes_api_reloads_certificates() {
     let setup = Setup::new();
     let data = setup.path("data");
     let own =
         [setup.flag("tls-cert-file", "tls.crt"), setup.flag("tls-private-key-file", "tls.key")];
     let server = Mainstay::serve(&data, &["--cores=1", &own[0], &own[1]]);
     let line = server.banner.lines().find_map(|line| line.trim().strip_prefix("Kubernetes:"));
-    let address = line.expect("a Kubernetes address").trim().strip_prefix("https://").expect("a URL");
+    let address =
+        line.expect("a Kubernetes address").trim().strip_prefix("https://").expect("a URL");
     let live = |trusted: &str| tls::get(address, "/livez", trusted, None);
     eventually("it has started", || {
         live(&setup.authority.pem).expect("served").0.contains("200 OK")

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 use mainstay_tests::process::{Directory, Mainstay};
 
-fn left_out(reason: &str) {
+fn skip(reason: &str) {
     mainstay_tests::skip("the etcd-client crate", reason);
 }
 
@@ -18,7 +18,7 @@ fn has_protoc() -> bool {
 #[test]
 fn everything_the_client_offers() {
     if !has_protoc() {
-        return left_out("protoc is not on PATH (Debian: apt-get install protobuf-compiler)");
+        return skip("protoc is not on PATH (Debian: apt-get install protobuf-compiler)");
     }
     let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("etcd-client");
     // Build inside the workspace's target directory, so that it is cached with it.
@@ -31,7 +31,7 @@ fn everything_the_client_offers() {
         cargo
     };
     if !cargo("fetch").status().expect("cargo runs").success() {
-        return left_out("its crates can't be fetched");
+        return skip("its crates can't be fetched");
     }
     assert!(cargo("build").status().expect("cargo runs").success(), "it does not build");
     let directory = Directory::new();
@@ -40,8 +40,8 @@ fn everything_the_client_offers() {
         .arg(&server.etcd)
         .output()
         .expect("the program runs");
-    let said = String::from_utf8_lossy(&output.stdout);
+    let printed = String::from_utf8_lossy(&output.stdout);
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{said}{errors}");
-    assert_eq!(said.lines().filter(|line| line.starts_with("ok ")).count(), 17, "{said}");
+    assert!(output.status.success(), "{printed}{errors}");
+    assert_eq!(printed.lines().filter(|line| line.starts_with("ok ")).count(), 17, "{printed}");
 }

@@ -57,8 +57,8 @@ fn transactions() {
     assert!(twice.stderr.contains("duplicate key given in txn request"), "{}", twice.stderr);
     // Keys on several cores are written at one revision.
     let many: String = (0..20).map(|number| format!("put many/{number} x\n")).collect();
-    let said = etcdctl.run_with(&["txn"], &format!("\n{many}\n\n"));
-    assert!(said.success, "{}", said.stderr);
+    let output = etcdctl.run_with(&["txn"], &format!("\n{many}\n\n"));
+    assert!(output.success, "{}", output.stderr);
     let found = etcdctl.ok(&["get", "--prefix", "many/", "-w=fields"]);
     let revisions: std::collections::BTreeSet<_> =
         found.lines().filter(|line| line.contains("ModRevision")).collect();
@@ -124,8 +124,8 @@ fn compaction() {
     assert!(etcdctl.fails(&["compaction", "4"]).contains("has been compacted"));
     assert!(etcdctl.fails(&["compaction", "99"]).contains("is a future revision"));
     let fails = etcdctl.run_with(&["watch", "k", "--rev=2"], "");
-    let said = format!("{}{}", fails.stdout, fails.stderr);
-    assert!(said.contains("required revision has been compacted"), "{said}");
+    let output = format!("{}{}", fails.stdout, fails.stderr);
+    assert!(output.contains("required revision has been compacted"), "{output}");
 }
 
 #[test]
@@ -177,9 +177,9 @@ fn a_restart_finds_everything() {
             assert_eq!(etcdctl.ok(&["get", &key]), format!("{key}\n{earlier}\n"));
         }
         etcdctl.ok(&["put", &format!("round/{round}"), &round.to_string()]);
-        let said = etcdctl.ok(&["get", "round/0", "-w=fields"]);
+        let output = etcdctl.ok(&["get", "round/0", "-w=fields"]);
         let revision = format!("\"Revision\" : {}\n", round + 2);
-        assert!(said.contains(&revision), "round {round}: {said}");
+        assert!(output.contains(&revision), "round {round}: {output}");
         let members = etcdctl.ok(&["member", "list"]);
         let id = members.split(',').next().expect("an id").to_owned();
         assert_eq!(*member.get_or_insert_with(|| id.clone()), id, "the member stays the same");

@@ -7,12 +7,12 @@ use std::time::{Duration, Instant};
 use mainstay_tests::process::{Directory, Mainstay};
 
 /// The response timeout, generous for a busy machine.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Sends a request with additional `headers` and the given body bytes.
 fn send(server: &Mainstay, head: &str, headers: &str, body: &str) -> TcpStream {
     let mut stream = TcpStream::connect(&server.etcd).expect("the server listens");
-    stream.set_read_timeout(Some(PATIENCE)).expect("a socket");
+    stream.set_read_timeout(Some(TIMEOUT)).expect("a socket");
     let request = format!("{head} HTTP/1.1\r\nHost: x\r\n{headers}\r\n{body}");
     stream.write_all(request.as_bytes()).expect("sent");
     stream
@@ -25,10 +25,10 @@ fn exchange(server: &Mainstay, head: &str, body: &str) -> (u16, String) {
 
 fn exchange_with(server: &Mainstay, head: &str, headers: &str, body: &str) -> (u16, String) {
     let headers = format!("Connection: close\r\nContent-Length: {}\r\n{headers}", body.len());
-    let mut answer = String::new();
-    send(server, head, &headers, body).read_to_string(&mut answer).expect("an answer in time");
-    let (head, body) = answer.split_once("\r\n\r\n").expect("a head and a body");
-    assert!(head.contains("content-type: application/json"), "{answer}");
+    let mut response = String::new();
+    send(server, head, &headers, body).read_to_string(&mut response).expect("an answer in time");
+    let (head, body) = response.split_once("\r\n\r\n").expect("a head and a body");
+    assert!(head.contains("content-type: application/json"), "{response}");
     let status = head.split(' ').nth(1).and_then(|status| status.parse().ok());
     (status.expect("a status"), body.to_owned())
 }
@@ -55,7 +55,7 @@ fn chunk(text: &str) -> String {
 }
 
 #[test]
-fn answers_and_statuses() {
+fn responses_and_statuses() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--cores=2"]);
     let large = format!(r#"{{"key":"YQ==","value":"{}"}}"#, "A".repeat(2_200_000));
@@ -76,9 +76,9 @@ fn answers_and_statuses() {
         ("POST /v3/watch", "nonsense", 400, r#"{"code":3,"#),
         ("POST /v3/lease/keepalive", r#"{"ID":5}{"ID":6}"#, 200, "\"ID\":\"6\"}}\n"),
     ] {
-        let answer = exchange(&server, head, body);
-        assert_eq!(answer.0, status, "{head} {part}: {}", answer.1);
-        assert!(answer.1.contains(part), "{head} {part}: {}", answer.1);
+        let response = exchange(&server, head, body);
+        assert_eq!(response.0, status, "{head} {part}: {}", response.1);
+        assert!(response.1.contains(part), "{head} {part}: {}", response.1);
     }
 }
 
@@ -93,9 +93,9 @@ fn deadlines() {
         ("soon", 400, r#"{"code":3,"message":"invalid grpc-timeout: soon"}"#),
     ] {
         let header = format!("Grpc-Timeout: {timeout}\r\n");
-        let answer = exchange_with(&server, "POST /v3/kv/put", &header, body);
-        assert_eq!(answer.0, status, "{timeout}: {}", answer.1);
-        assert!(answer.1.contains(part), "{timeout}: {}", answer.1);
+        let response = exchange_with(&server, "POST /v3/kv/put", &header, body);
+        assert_eq!(response.0, status, "{timeout}: {}", response.1);
+        assert!(response.1.contains(part), "{timeout}: {}", response.1);
     }
 }
 
@@ -142,7 +142,7 @@ fn a_watch_ends_with_its_client() {
     let watchers = "etcd_debugging_mvcc_watcher_total";
     assert_eq!(metric(&server, watchers), "1");
     drop(stream);
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while metric(&server, watchers) != "0" {
         assert!(Instant::now() < deadline, "the watcher stays");
         std::thread::sleep(Duration::from_millis(50));

@@ -46,20 +46,20 @@ fn endpoints() {
         ("/", "404 Not Found", "text/plain", "404 page not found\n"),
         ("/etcdserverpb.KV/Range", "415 Unsupported Media Type", "text/plain", "application/grpc"),
     ] {
-        let answer = get(&server, path);
-        assert!(answer.starts_with(&format!("HTTP/1.1 {status}\r\n")), "{path}: {answer}");
-        assert!(answer.contains(&format!("content-type: {content_type}")), "{path}: {answer}");
-        assert!(answer.contains(body), "{path}: {answer}");
+        let response = get(&server, path);
+        assert!(response.starts_with(&format!("HTTP/1.1 {status}\r\n")), "{path}: {response}");
+        assert!(response.contains(&format!("content-type: {content_type}")), "{path}: {response}");
+        assert!(response.contains(body), "{path}: {response}");
     }
-    let answer = exchange(
+    let response = exchange(
         &server,
         b"POST /health HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\nConnection: close\r\n\r\n",
     );
-    assert!(answer.starts_with("HTTP/1.1 405 ") && answer.contains("allow: GET"), "{answer}");
+    assert!(response.starts_with("HTTP/1.1 405 ") && response.contains("allow: GET"), "{response}");
 }
 
 #[test]
-fn nonsense_ends_its_connection_and_nothing_else() {
+fn malformed_input_closes_only_its_connection() {
     let directory = Directory::new();
     let mut server = Mainstay::store(directory.path(), &["--cores=2"]);
     let preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -77,8 +77,8 @@ fn nonsense_ends_its_connection_and_nothing_else() {
         (b"PRI * HTTP/2.0\r\n\r\nXX".to_vec(), "HTTP/1.1 "),
         (Vec::new(), ""),
     ] {
-        let answer = exchange(&server, &sent);
-        assert!(answer.contains(expected), "{:?}: {answer}", &sent[..sent.len().min(20)]);
+        let response = exchange(&server, &sent);
+        assert!(response.contains(expected), "{:?}: {response}", &sent[..sent.len().min(20)]);
         assert!(server.is_running(), "{}", server.stderr());
         assert!(get(&server, "/health").contains("\"true\""));
     }
@@ -86,7 +86,7 @@ fn nonsense_ends_its_connection_and_nothing_else() {
 }
 
 #[test]
-fn a_process_has_manners() {
+fn version_startup_errors_and_shutdown() {
     let version = Command::new(binary()).arg("--version").output().expect("it runs");
     let version = String::from_utf8_lossy(&version.stdout).into_owned();
     assert!(version.starts_with("mainstay 0."), "{version}");
@@ -119,9 +119,9 @@ fn a_process_has_manners() {
         (vec!["store", "--data-dri", "x"], "--data-dir"),
     ] {
         let output = Command::new(binary()).args(&flags).output().expect("it runs");
-        let said = String::from_utf8_lossy(&output.stderr);
+        let message = String::from_utf8_lossy(&output.stderr);
         assert!(!output.status.success(), "{flags:?}");
-        assert!(said.contains(expected), "{flags:?}: {said}");
+        assert!(message.contains(expected), "{flags:?}: {message}");
     }
 
     // An open idle connection does not delay shutdown.

@@ -31,9 +31,9 @@ async fn put_and_get(address: &str, key: &str) {
 fn get(mut stream: impl Read + Write, path: &str) -> String {
     let request = format!("GET {path} HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n");
     stream.write_all(request.as_bytes()).expect("sent");
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).expect("an answer");
-    answer
+    let mut response = String::new();
+    stream.read_to_string(&mut response).expect("an answer");
+    response
 }
 
 /// The URLs on one line of the startup banner.
@@ -61,8 +61,8 @@ fn a_unix_socket_is_served_beside_a_port() {
             let tcp = urls(&server, "etcd v3:")[0].clone();
             put_and_get(tcp.strip_prefix("http://").expect("plain"), "tcp").await;
         });
-        let answer = get(UnixStream::connect(&socket).expect("it listens"), "/health");
-        assert!(answer.contains("\"health\":\"true\""), "{answer}");
+        let response = get(UnixStream::connect(&socket).expect("it listens"), "/health");
+        assert!(response.contains("\"health\":\"true\""), "{response}");
         if etcdctl::is_present() {
             let etcdctl = Etcdctl::new(&format!("unix://{path}"));
             assert_eq!(etcdctl.ok(&["get", "tcp", "--print-value-only"]), "v\n");
@@ -86,8 +86,9 @@ fn tls_over_a_unix_socket() {
     let trusted = std::fs::read_to_string(data.join("pki/ca.crt")).expect("our own authority");
     let session = tls::session(&trusted, None, rustls::ALL_VERSIONS).expect("a session");
     let stream = UnixStream::connect(&socket).expect("it listens");
-    let (answer, _) = tls::get_over(StreamOwned::new(session, stream), "/health").expect("served");
-    assert!(answer.contains("\"true\""), "{answer}");
+    let (response, _) =
+        tls::get_over(StreamOwned::new(session, stream), "/health").expect("served");
+    assert!(response.contains("\"true\""), "{response}");
     let other = tls::Authority::new("another CA").pem;
     let session = tls::session(&other, None, rustls::ALL_VERSIONS).expect("a session");
     let stream = UnixStream::connect(&socket).expect("it listens");
@@ -109,12 +110,12 @@ fn only_a_socket_that_nobody_listens_on_is_replaced() {
     };
     let refused = |expected: &str| {
         let output = start(&socket);
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert!(!output.status.success() && said.contains(expected), "{said}");
+        let message = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert!(!output.status.success() && message.contains(expected), "{message}");
     };
-    let somebody = UnixListener::bind(&socket).expect("free");
+    let other_listener = UnixListener::bind(&socket).expect("free");
     refused("Another process listens there");
-    drop(somebody);
+    drop(other_listener);
     // A child that another test has forked holds the socket until it calls exec.
     while UnixStream::connect(&socket).is_ok() {
         std::thread::sleep(Duration::from_millis(1));
@@ -145,11 +146,14 @@ fn http_can_have_a_port_of_its_own() {
         |line: &str| urls(&server, line)[0].strip_prefix("http://").expect("plain").to_owned();
     let (grpc, http) = (address("etcd v3:"), address("etcd HTTP:"));
     let connect = |address: &str| TcpStream::connect(address).expect("it listens");
-    let answer = get(connect(&http), "/health");
-    assert!(answer.contains("200 OK") && answer.contains("\"true\""), "{answer}");
+    let response = get(connect(&http), "/health");
+    assert!(response.contains("200 OK") && response.contains("\"true\""), "{response}");
     assert!(get(connect(&http), "/metrics").contains("etcd_server_id"));
-    let answer = get(connect(&grpc), "/health");
-    assert!(answer.contains("404") && answer.contains("--listen-client-http-urls"), "{answer}");
+    let response = get(connect(&grpc), "/health");
+    assert!(
+        response.contains("404") && response.contains("--listen-client-http-urls"),
+        "{response}"
+    );
     block_on(async {
         put_and_get(&grpc, "k").await;
         let client = Client::connect(&http).await;

@@ -8,15 +8,15 @@ use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
 /// The response timeout, generous for a busy machine.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// How long a call must stay unanswered to count as waiting.
 const QUIET: Duration = Duration::from_millis(300);
 
 /// A call whose response may be delayed.
-struct Call(TcpStream);
+struct PendingCall(TcpStream);
 
-impl Call {
-    fn start(server: &Mainstay, path: &str, body: &Value) -> Call {
+impl PendingCall {
+    fn start(server: &Mainstay, path: &str, body: &Value) -> PendingCall {
         let mut stream = TcpStream::connect(&server.etcd).expect("the server listens");
         let body = body.to_string();
         let request = format!(
@@ -24,7 +24,7 @@ impl Call {
             body.len()
         );
         stream.write_all(request.as_bytes()).expect("sent");
-        Call(stream)
+        PendingCall(stream)
     }
 
     fn is_waiting(&mut self) -> bool {
@@ -32,8 +32,8 @@ impl Call {
         self.0.peek(&mut [0]).is_err()
     }
 
-    fn answer(mut self) -> Value {
-        self.0.set_read_timeout(Some(PATIENCE)).expect("a socket");
+    fn response(mut self) -> Value {
+        self.0.set_read_timeout(Some(TIMEOUT)).expect("a socket");
         let mut text = String::new();
         self.0.read_to_string(&mut text).expect("an answer in time");
         let (_, body) = text.split_once("\r\n\r\n").expect("a head and a body");
@@ -42,7 +42,7 @@ impl Call {
 }
 
 fn call(server: &Mainstay, path: &str, body: &Value) -> Value {
-    Call::start(server, path, body).answer()
+    PendingCall::start(server, path, body).response()
 }
 
 fn grant(server: &Mainstay, ttl: i64) -> Value {
@@ -50,13 +50,13 @@ fn grant(server: &Mainstay, ttl: i64) -> Value {
 }
 
 fn revoke(server: &Mainstay, lease: &Value) {
-    let answer = call(server, "/v3/lease/revoke", &json!({ "ID": lease }));
-    assert!(answer["header"].is_object(), "{answer}");
+    let response = call(server, "/v3/lease/revoke", &json!({ "ID": lease }));
+    assert!(response["header"].is_object(), "{response}");
 }
 
 /// Waits until exactly `count` keys exist.
 fn wait_for_keys(server: &Mainstay, count: &str) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     let all = json!({ "key": "AA==", "range_end": "AA==", "count_only": true });
     loop {
         let found = call(server, "/v3/kv/range", &all);
@@ -79,7 +79,7 @@ fn a_lock_goes_from_one_to_the_next_in_line() {
 
     let mut waiting = Vec::new();
     for number in 1..4 {
-        waiting.push(Call::start(&server, "/v3/lock/lock", &request(number)));
+        waiting.push(PendingCall::start(&server, "/v3/lock/lock", &request(number)));
         // Wait for each key, so that the waiters queue in this order.
         wait_for_keys(&server, &(number + 1).to_string());
     }
@@ -93,30 +93,30 @@ fn a_lock_goes_from_one_to_the_next_in_line() {
     wait_for_keys(&server, "3");
 
     call(&server, "/v3/lock/unlock", &json!({ "key": first["key"] }));
-    let second = second.answer();
+    let second = second.response();
     assert!(second["key"].is_string(), "{second}");
     assert!(fourth.is_waiting());
     revoke(&server, &leases[1]);
-    assert!(fourth.answer()["key"].is_string());
+    assert!(fourth.response()["key"].is_string());
 
     // A lease is revoked while its owner waits.
-    let mut late = Call::start(&server, "/v3/lock/lock", &request(2));
+    let mut late = PendingCall::start(&server, "/v3/lock/lock", &request(2));
     wait_for_keys(&server, "2");
     assert!(late.is_waiting());
     revoke(&server, &leases[2]);
     revoke(&server, &leases[3]);
-    assert_eq!(late.answer(), json!({ "code": 2, "message": "mutex: session is expired" }));
+    assert_eq!(late.response(), json!({ "code": 2, "message": "mutex: session is expired" }));
 }
 
 #[test]
-fn leadership_goes_on_and_observers_are_told() {
+fn leadership_passes_on_and_observers_are_notified() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--cores=2"]);
     let name = "ZQ==";
-    let observer = Call::start(&server, "/v3/election/observe", &json!({ "name": name }));
-    observer.0.set_read_timeout(Some(PATIENCE)).expect("a socket");
+    let observer = PendingCall::start(&server, "/v3/election/observe", &json!({ "name": name }));
+    observer.0.set_read_timeout(Some(TIMEOUT)).expect("a socket");
     let lines = BufReader::new(observer.0).lines().map_while(Result::ok);
-    let mut told = lines.filter(|line| line.starts_with('{')).map(|line| {
+    let mut observed = lines.filter(|line| line.starts_with('{')).map(|line| {
         let line: Value = serde_json::from_str(&line).expect("JSON");
         line["result"]["kv"]["value"].clone()
     });
@@ -126,20 +126,20 @@ fn leadership_goes_on_and_observers_are_told() {
         json!({ "name": name, "lease": lease, "value": value })
     };
     let leader = call(&server, "/v3/election/campaign", &campaign("YQ=="))["leader"].clone();
-    assert_eq!(told.next(), Some("YQ==".into()));
-    let mut next = Call::start(&server, "/v3/election/campaign", &campaign("Yg=="));
+    assert_eq!(observed.next(), Some("YQ==".into()));
+    let mut next = PendingCall::start(&server, "/v3/election/campaign", &campaign("Yg=="));
     assert!(next.is_waiting());
 
     let proclaimed = json!({ "leader": leader, "value": "Yw==" });
-    let answer = call(&server, "/v3/election/proclaim", &proclaimed);
-    assert!(answer["header"].is_object(), "{answer}");
-    assert_eq!(told.next(), Some("Yw==".into()));
+    let response = call(&server, "/v3/election/proclaim", &proclaimed);
+    assert!(response["header"].is_object(), "{response}");
+    assert_eq!(observed.next(), Some("Yw==".into()));
     let found = call(&server, "/v3/election/leader", &json!({ "name": name }));
     assert_eq!(found["kv"]["value"], "Yw==");
 
     call(&server, "/v3/election/resign", &json!({ "leader": leader }));
-    assert_eq!(next.answer()["leader"]["name"], name);
-    assert_eq!(told.next(), Some("Yg==".into()));
+    assert_eq!(next.response()["leader"]["name"], name);
+    assert_eq!(observed.next(), Some("Yg==".into()));
     let not_leader = json!({ "code": 2, "message": "election: not leader" });
     assert_eq!(call(&server, "/v3/election/proclaim", &proclaimed), not_leader);
     for path in ["/v3/election/proclaim", "/v3/election/resign"] {

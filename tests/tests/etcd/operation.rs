@@ -48,11 +48,11 @@ async fn streamed(
     request: &RangeRequest,
 ) -> (Vec<RangeResponse>, Option<Failure>) {
     let mut stream: Stream<RangeRequest, RangeStreamResponse> = client.open(STREAM, request).await;
-    let mut answers = Vec::new();
-    while let Some(answer) = stream.next().await {
-        answers.push(answer.range_response.expect("always there"));
+    let mut responses = Vec::new();
+    while let Some(response) = stream.next().await {
+        responses.push(response.range_response.expect("always there"));
     }
-    (answers, stream.end().await)
+    (responses, stream.end().await)
 }
 
 #[test]
@@ -84,18 +84,18 @@ fn a_streamed_range_is_the_range_in_parts() {
             RangeRequest { range_end: "a".into(), ..all.clone() },
         ] {
             let whole: RangeResponse = client.unary(RANGE, &request).await.expect("a range");
-            let (answers, end) = streamed(&client, &request).await;
+            let (responses, end) = streamed(&client, &request).await;
             assert_eq!(end, None, "{request:?}");
-            let (last, before) = answers.split_last().expect("at least one answer");
-            for answer in before {
-                assert_eq!((answer.header, answer.more, answer.count), (None, false, 0));
+            let (last, before) = responses.split_last().expect("at least one answer");
+            for response in before {
+                assert_eq!((response.header, response.more, response.count), (None, false, 0));
             }
-            let kvs: Vec<_> = answers.iter().flat_map(|answer| answer.kvs.clone()).collect();
+            let kvs: Vec<_> = responses.iter().flat_map(|response| response.kvs.clone()).collect();
             assert_eq!(RangeResponse { kvs, ..last.clone() }, whole, "{request:?}");
         }
-        let (answers, _) = streamed(&client, &all).await;
-        assert_eq!(answers[0].kvs.len(), 10, "the first answer comes at once");
-        let largest = answers.iter().map(Message::encoded_len).max().expect("answers");
+        let (responses, _) = streamed(&client, &all).await;
+        assert_eq!(responses[0].kvs.len(), 10, "the first answer comes at once");
+        let largest = responses.iter().map(Message::encoded_len).max().expect("answers");
         assert!((700_000..4_000_000).contains(&largest), "{largest} bytes in one answer");
     });
 }
@@ -115,28 +115,28 @@ fn a_streamed_range_is_cut_before_it_is_too_large() {
         }
         let (key, range_end) = ("s/".into(), "s0".into());
         let request = RangeRequest { key, range_end, ..RangeRequest::default() };
-        let (answers, end) = streamed(&client, &request).await;
+        let (responses, end) = streamed(&client, &request).await;
         assert_eq!(end, None);
-        let keys: usize = answers.iter().map(|answer| answer.kvs.len()).sum();
-        let last = answers.last().expect("some");
+        let keys: usize = responses.iter().map(|response| response.kvs.len()).sum();
+        let last = responses.last().expect("some");
         assert_eq!((keys, last.count, last.more), (420, 420, false));
-        let kvs = answers.iter().flat_map(|answer| &answer.kvs);
+        let kvs = responses.iter().flat_map(|response| &response.kvs);
         assert!(kvs.is_sorted_by(|one, other| one.key < other.key), "each once, in order");
-        for answer in &answers {
-            assert!(answer.encoded_len() < 1_600_000, "{} bytes", answer.encoded_len());
+        for response in &responses {
+            assert!(response.encoded_len() < 1_600_000, "{} bytes", response.encoded_len());
         }
         // The limit counts keys sent, not keys read.
         let request = RangeRequest { limit: 405, ..request };
-        let (answers, _) = streamed(&client, &request).await;
-        let keys: usize = answers.iter().map(|answer| answer.kvs.len()).sum();
-        let last = answers.last().expect("some");
+        let (responses, _) = streamed(&client, &request).await;
+        let keys: usize = responses.iter().map(|response| response.kvs.len()).sum();
+        let last = responses.last().expect("some");
         assert_eq!((keys, last.count, last.more), (405, 420, true));
     });
 }
 
 /// Clients that do not read their snapshots block other backups only temporarily.
 #[test]
-fn a_snapshot_that_nobody_takes_gives_its_place_up() {
+fn unread_snapshot_releases_its_slot() {
     const SNAPSHOT: &str = "/etcdserverpb.Maintenance/Snapshot";
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--cores=1"]);
@@ -145,12 +145,12 @@ fn a_snapshot_that_nobody_takes_gives_its_place_up() {
         for number in 0..5 {
             put(&client, &format!("k/{number}"), 1_000_000).await.expect("a put");
         }
-        let mut shut = Vec::new();
+        let mut stalled = Vec::new();
         for _ in 0..4 {
             let other = Client::connect(&server.etcd).await;
             let stream: Stream<SnapshotRequest, SnapshotResponse> =
                 other.open(SNAPSHOT, &SnapshotRequest {}).await;
-            shut.push((other, stream));
+            stalled.push((other, stream));
         }
         let begun = Instant::now();
         let refused = async || {
@@ -166,7 +166,7 @@ fn a_snapshot_that_nobody_takes_gives_its_place_up() {
         }
         assert!(begun.elapsed() > Duration::from_secs(25), "they have their time");
         // The streams time out in the order they were opened, so check the first.
-        let (_client, stream) = shut.remove(0);
+        let (_client, stream) = stalled.remove(0);
         let end = stream.end().await.expect("it was given up");
         assert_eq!(end.code, 4, "{end:?}");
         assert!(end.message.contains("nothing was taken for 30 s"), "{end:?}");
@@ -192,10 +192,10 @@ fn a_streamed_range_stays_at_its_revision() {
         put(&other, "s/50", 1).await.expect("a put");
         let mut kvs = first.kvs;
         let mut last = None;
-        while let Some(answer) = stream.next().await {
-            let answer = answer.range_response.expect("always there");
-            kvs.extend(answer.kvs.clone());
-            last = Some(answer);
+        while let Some(response) = stream.next().await {
+            let response = response.range_response.expect("always there");
+            kvs.extend(response.kvs.clone());
+            last = Some(response);
         }
         let last = last.expect("more than one answer");
         assert_eq!((kvs.len(), last.count, last.more), (50, 50, false));
@@ -228,8 +228,8 @@ fn streamed_ranges_refuse_what_etcd_refuses() {
                 failure(11, "etcdserver: mvcc: required revision is a future revision"),
             ),
         ] {
-            let (answers, end) = streamed(&client, &request).await;
-            assert_eq!((answers, end), (vec![], Some(expected)), "{request:?}");
+            let (responses, end) = streamed(&client, &request).await;
+            assert_eq!((responses, end), (vec![], Some(expected)), "{request:?}");
         }
     });
 }
@@ -241,9 +241,9 @@ async fn alarm(
     alarm: AlarmType,
 ) -> Vec<AlarmMember> {
     let request = AlarmRequest { action: action.into(), member_id, alarm: alarm.into() };
-    let answer: AlarmResponse = client.unary(ALARM, &request).await.expect("an answer");
-    assert!(answer.header.expect("a header").revision > 0);
-    answer.alarms
+    let response: AlarmResponse = client.unary(ALARM, &request).await.expect("an answer");
+    assert!(response.header.expect("a header").revision > 0);
+    response.alarms
 }
 
 async fn status(client: &Client) -> StatusResponse {
@@ -251,7 +251,7 @@ async fn status(client: &Client) -> StatusResponse {
 }
 
 #[test]
-fn alarms_are_raised_kept_and_taken_back() {
+fn alarms_are_raised_persisted_and_cleared() {
     use AlarmAction::{Activate, Deactivate, Get};
     use AlarmType::{Corrupt, NoSpace, None};
     let directory = Directory::new();
@@ -287,9 +287,9 @@ fn alarms_are_raised_kept_and_taken_back() {
             ("/readyz", 200, "ok\n"),
             ("/metrics", 200, "etcd_debugging_server_alarms{alarm_type=\"NOSPACE\""),
         ] {
-            let answer = get(&server.etcd, path);
-            assert_eq!(answer.status, code, "{path}");
-            assert!(answer.body.contains(text), "{path}: {}", answer.body);
+            let response = get(&server.etcd, path);
+            assert_eq!(response.status, code, "{path}");
+            assert!(response.body.contains(text), "{path}: {}", response.body);
         }
         let client = Client::connect(&server.etcd).await;
         assert_eq!(alarm(&client, Deactivate, 8, NoSpace).await, []);
@@ -302,11 +302,11 @@ fn alarms_are_raised_kept_and_taken_back() {
         assert_eq!(status(&client).await.errors, ["alarm:CORRUPT "]);
         assert_eq!(put(&client, "k", 1).await, Err(corrupt.clone()));
         let request = DeleteRangeRequest { key: "k".into(), ..Default::default() };
-        let answer = client.unary::<_, DeleteRangeResponse>(DELETE, &request).await;
-        assert_eq!(answer, Err(corrupt.clone()));
+        let response = client.unary::<_, DeleteRangeResponse>(DELETE, &request).await;
+        assert_eq!(response, Err(corrupt.clone()));
         let request = CompactionRequest { revision: 1, physical: false };
-        let answer = client.unary::<_, CompactionResponse>(COMPACT, &request).await;
-        assert_eq!(answer, Err(corrupt));
+        let response = client.unary::<_, CompactionResponse>(COMPACT, &request).await;
+        assert_eq!(response, Err(corrupt));
         let request = RangeRequest { key: "k".into(), ..Default::default() };
         let read: RangeResponse = client.unary(RANGE, &request).await.expect("reads go on");
         assert_eq!(read.count, 1);
@@ -317,9 +317,9 @@ fn alarms_are_raised_kept_and_taken_back() {
             ("/livez", 200, "ok\n"),
             ("/health", 503, "ALARM CORRUPT"),
         ] {
-            let answer = get(&server.etcd, path);
-            assert_eq!(answer.status, code, "{path}");
-            assert!(answer.body.contains(text), "{path}: {}", answer.body);
+            let response = get(&server.etcd, path);
+            assert_eq!(response.status, code, "{path}");
+            assert!(response.body.contains(text), "{path}: {}", response.body);
         }
         assert_eq!(alarm(&client, Deactivate, 0, Corrupt).await.len(), 1);
         assert_eq!(get(&server.etcd, "/readyz").status, 200);
@@ -351,9 +351,9 @@ fn a_quota_refuses_growth_and_nothing_else() {
         // Reads, deletions, compactions and transactions without puts succeed. Lease grants and
         // puts fail.
         let lease = LeaseGrantRequest { ttl: 60, id: 0 };
-        let answer =
+        let response =
             client.unary::<_, LeaseGrantResponse>("/etcdserverpb.Lease/LeaseGrant", &lease).await;
-        assert_eq!(answer, Err(no_space()));
+        assert_eq!(response, Err(no_space()));
         let key = || Bytes::from_static(b"q/0");
         let op = |request| RequestOp { request: Some(request) };
         let puts = op(Request::Put(PutRequest { key: key(), ..Default::default() }));
@@ -395,9 +395,9 @@ fn alarms_and_bounds_hold_for_locks_and_elections() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--cores=2", "--max-request-bytes=10000"]);
     let ask = |path: &str, body: serde_json::Value| -> String {
-        let answer = post(&server.etcd, path, &body.to_string());
-        let answer: serde_json::Value = serde_json::from_str(&answer.body).expect("JSON");
-        answer["message"].as_str().unwrap_or("").to_owned()
+        let response = post(&server.etcd, path, &body.to_string());
+        let response: serde_json::Value = serde_json::from_str(&response.body).expect("JSON");
+        response["message"].as_str().unwrap_or("").to_owned()
     };
     let raise = |action, kind| {
         block_on(async { alarm(&Client::connect(&server.etcd).await, action, 1, kind).await });
@@ -421,17 +421,17 @@ fn alarms_and_bounds_hold_for_locks_and_elections() {
     assert_eq!(proclaim("Yg=="), "");
 
     let large = "AAAA".repeat(4000);
-    for said in [proclaim(&large), stand(&large)] {
-        assert_eq!(said, "etcdserver: request is too large");
+    for output in [proclaim(&large), stand(&large)] {
+        assert_eq!(output, "etcdserver: request is too large");
     }
     raise(Activate, NoSpace);
-    for said in [proclaim("Yg=="), stand("Yg=="), lock()] {
-        assert_eq!(said, "etcdserver: mvcc: database space exceeded");
+    for output in [proclaim("Yg=="), stand("Yg=="), lock()] {
+        assert_eq!(output, "etcdserver: mvcc: database space exceeded");
     }
     raise(Deactivate, NoSpace);
     raise(Activate, Corrupt);
-    for said in [proclaim("Yg=="), stand("Yg=="), lock(), resign()] {
-        assert_eq!(said, "etcdserver: corrupt cluster");
+    for output in [proclaim("Yg=="), stand("Yg=="), lock(), resign()] {
+        assert_eq!(output, "etcdserver: corrupt cluster");
     }
     raise(Deactivate, Corrupt);
     assert_eq!((proclaim("Yg=="), resign()), (String::new(), String::new()));
@@ -465,7 +465,7 @@ fn an_alarm_of_a_quota_goes_with_the_quota() {
 
 /// Writes through the Kubernetes API also count toward the quota.
 #[test]
-fn a_quota_that_the_kubernetes_door_reaches_raises_the_alarm() {
+fn kubernetes_writes_over_quota_raise_the_alarm() {
     if !kubectl::is_present() {
         return kubectl::skipped("a quota that Kubernetes clients reach");
     }
@@ -476,11 +476,11 @@ fn a_quota_that_the_kubernetes_door_reaches_raises_the_alarm() {
     let literal = format!("--from-literal=value={}", "v".repeat(20_000));
     let refused = (0..9).find_map(|number| {
         let name = format!("map-{number}");
-        let said = kubectl.run_with(&["create", "configmap", &name, &literal], "");
-        (!said.success).then_some(said)
+        let output = kubectl.run_with(&["create", "configmap", &name, &literal], "");
+        (!output.success).then_some(output)
     });
-    let said = refused.expect("the quota holds nobody up").stderr;
-    assert!(said.contains("etcdserver: mvcc: database space exceeded"), "{said}");
+    let output = refused.expect("the quota holds nobody up").stderr;
+    assert!(output.contains("etcdserver: mvcc: database space exceeded"), "{output}");
     assert!(kubectl.run_with(&["get", "namespaces"], "").success, "reads go on");
     let begun = Instant::now();
     loop {
@@ -496,7 +496,7 @@ fn a_quota_that_the_kubernetes_door_reaches_raises_the_alarm() {
 }
 
 #[test]
-fn the_alarm_corrupt_ends_the_kubernetes_doors_writes() {
+fn corrupt_alarm_stops_kubernetes_writes() {
     if !kubectl::is_present() {
         return kubectl::skipped("the CORRUPT alarm in the Kubernetes API");
     }
@@ -511,9 +511,9 @@ fn the_alarm_corrupt_ends_the_kubernetes_doors_writes() {
     };
     raise(AlarmAction::Activate);
     for arguments in [["create", "namespace", "during"], ["delete", "namespace", "before"]] {
-        let said = kubectl.run_with(&arguments, "");
-        assert!(!said.success, "{arguments:?}: {said:?}");
-        assert!(said.stderr.contains("etcdserver: corrupt cluster"), "{said:?}");
+        let output = kubectl.run_with(&arguments, "");
+        assert!(!output.success, "{arguments:?}: {output:?}");
+        assert!(output.stderr.contains("etcdserver: corrupt cluster"), "{output:?}");
     }
     assert!(kubectl.run_with(&["get", "namespaces", "before"], "").success, "reads go on");
     raise(AlarmAction::Deactivate);
@@ -530,7 +530,7 @@ fn the_size_on_disk_counts_everything_that_is_there() {
         let files = files.iter().flat_map(|folder| folder.read_dir().expect("a folder").flatten());
         files.filter_map(|file| file.metadata().ok()).map(|file| file.len()).sum()
     };
-    let told = || -> u64 {
+    let reported = || -> u64 {
         let page = get(&server.etcd, "/metrics").body;
         let line = |line: &&str| line.starts_with("etcd_mvcc_db_total_size_in_bytes ");
         let line = page.lines().find(line).expect("the metric").to_owned();
@@ -541,28 +541,31 @@ fn the_size_on_disk_counts_everything_that_is_there() {
     std::fs::write(directory.path().join("member/snap/unknown"), [0; 12_345]).expect("written");
     // Spare segments are preallocated in the background.
     let begun = Instant::now();
-    while told() != on_disk() {
-        assert!(begun.elapsed() < Duration::from_secs(20), "{} and not {}", told(), on_disk());
+    while reported() != on_disk() {
+        assert!(begun.elapsed() < Duration::from_secs(20), "{} and not {}", reported(), on_disk());
         std::thread::sleep(Duration::from_millis(100));
     }
-    assert!(told() > 12_345);
+    assert!(reported() > 12_345);
     let size = block_on(async { status(&Client::connect(&server.etcd).await).await.db_size });
     assert!(size > 12_345, "{size}");
 }
 
 /// A check that has never run is not reported as failed.
 #[test]
-fn checks_are_told_once_they_were_made() {
+fn health_check_metrics_appear_after_the_first_check() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--cores=1"]);
-    let told = || {
+    let reported = || {
         let page = get(&server.etcd, "/metrics").body;
         let is_check = |line: &&str| line.starts_with("etcd_server_healthcheck{");
         page.lines().filter(is_check).map(str::to_owned).collect::<Vec<_>>()
     };
-    assert_eq!(told(), [""; 0]);
+    assert_eq!(reported(), [""; 0]);
     assert_eq!(get(&server.etcd, "/livez").status, 200);
-    assert_eq!(told(), ["etcd_server_healthcheck{name=\"serializable_read\",type=\"livez\"} 1"]);
+    assert_eq!(
+        reported(),
+        ["etcd_server_healthcheck{name=\"serializable_read\",type=\"livez\"} 1"]
+    );
 }
 
 #[test]
@@ -592,7 +595,7 @@ fn history_is_compacted_by_time() {
 }
 
 #[test]
-fn a_member_that_is_alone() {
+fn standalone_member_maintenance() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--cores=2"]);
     let maintenance = |name: &str| format!("/etcdserverpb.Maintenance/{name}");
@@ -607,9 +610,9 @@ fn a_member_that_is_alone() {
         let path = maintenance("MoveLeader");
         let to_itself = MoveLeaderRequest { target_id: member };
         client.unary::<_, MoveLeaderResponse>(&path, &to_itself).await.expect("it leads already");
-        let answer =
+        let response =
             client.unary::<_, MoveLeaderResponse>(&path, &MoveLeaderRequest { target_id: 5 }).await;
-        assert_eq!(answer, Err(failure(9, "etcdserver: bad leader transferee")));
+        assert_eq!(response, Err(failure(9, "etcdserver: bad leader transferee")));
 
         for (action, version, expected) in [
             (DowngradeAction::Validate, "3.5.0", Ok("3.6")),
@@ -627,25 +630,25 @@ fn a_member_that_is_alone() {
         ] {
             let request = DowngradeRequest { action: action.into(), version: version.to_owned() };
             let path = maintenance("Downgrade");
-            let answer = client.unary::<_, DowngradeResponse>(&path, &request);
-            let answer = answer.await.map(|answer| answer.version);
-            assert_eq!(answer, expected.map(str::to_owned), "{request:?}");
+            let response = client.unary::<_, DowngradeResponse>(&path, &request);
+            let response = response.await.map(|response| response.version);
+            assert_eq!(response, expected.map(str::to_owned), "{request:?}");
         }
 
         let urls = vec!["http://elsewhere:2380".to_owned()];
         let update = |id| MemberUpdateRequest { id, peer_urls: urls.clone() };
         let path = "/etcdserverpb.Cluster/MemberUpdate";
-        let answer = client.unary::<_, MemberListResponse>(path, &update(12345)).await;
-        assert_eq!(answer, Err(failure(5, "etcdserver: member not found")));
+        let response = client.unary::<_, MemberListResponse>(path, &update(12345)).await;
+        assert_eq!(response, Err(failure(5, "etcdserver: member not found")));
         for path in [path, "/etcdserverpb.Cluster/MemberList"] {
-            let answer: MemberListResponse = if path.ends_with("List") {
+            let response: MemberListResponse = if path.ends_with("List") {
                 let request = MemberListRequest { linearizable: true };
                 client.unary(path, &request).await.expect("a list")
             } else {
                 client.unary(path, &update(member)).await.expect("an update")
             };
-            assert_eq!(answer.members.len(), 1);
-            assert_eq!(answer.members[0].peer_urls, urls, "{path}");
+            assert_eq!(response.members.len(), 1);
+            assert_eq!(response.members[0].peer_urls, urls, "{path}");
         }
     });
 }
@@ -682,8 +685,8 @@ fn hashes_tell_states_apart() {
             (9, "etcdserver: mvcc: required revision is a future revision"),
         ] {
             let request = HashKvRequest { revision };
-            let answer = client.unary::<_, HashKvResponse>(path, &request).await;
-            assert_eq!(answer, Err(failure(11, text)), "{revision}");
+            let response = client.unary::<_, HashKvResponse>(path, &request).await;
+            assert_eq!(response, Err(failure(11, text)), "{revision}");
         }
         (all.hash, after.hash)
     });
@@ -715,8 +718,8 @@ fn metrics_have_a_port_of_their_own() {
         ("/usage", 404, "404"),
         ("/livez", 200, "ok"),
     ] {
-        let answer = get(&address, path);
-        assert_eq!(answer.status, code, "{path}");
-        assert!(answer.body.contains(text), "{path}: {}", answer.body);
+        let response = get(&address, path);
+        assert_eq!(response.status, code, "{path}");
+        assert!(response.body.contains(text), "{path}: {}", response.body);
     }
 }

@@ -60,8 +60,8 @@ fn requests_are_validated_in_etcds_words() {
                 failure(11, "etcdserver: mvcc: required revision is a future revision"),
             ),
         ] {
-            let answer = client.unary::<_, RangeResponse>(RANGE, &request).await;
-            assert_eq!(answer, Err(expected), "{request:?}");
+            let reply = client.unary::<_, RangeResponse>(RANGE, &request).await;
+            assert_eq!(reply, Err(expected), "{request:?}");
         }
         let good = PutRequest { key: key(), value: key(), ..PutRequest::default() };
         for (request, expected) in [
@@ -91,34 +91,34 @@ fn requests_are_validated_in_etcds_words() {
                 failure(8, "grpc: received message larger than max (3145736 vs. 2097152)"),
             ),
         ] {
-            let answer = client.unary::<_, PutResponse>(PUT, &request).await;
-            assert_eq!(answer, Err(expected));
+            let reply = client.unary::<_, PutResponse>(PUT, &request).await;
+            assert_eq!(reply, Err(expected));
         }
         let empty = DeleteRangeRequest::default();
-        let answer = client.unary::<_, DeleteRangeResponse>(DELETE, &empty);
-        assert_eq!(answer.await, Err(failure(3, "etcdserver: key is not provided")));
+        let reply = client.unary::<_, DeleteRangeResponse>(DELETE, &empty);
+        assert_eq!(reply.await, Err(failure(3, "etcdserver: key is not provided")));
         for (revision, expected) in [
             (0, failure(11, "etcdserver: mvcc: required revision has been compacted")),
             (-1, failure(11, "etcdserver: mvcc: required revision has been compacted")),
             (99, failure(11, "etcdserver: mvcc: required revision is a future revision")),
         ] {
             let request = CompactionRequest { revision, physical: false };
-            let answer = client.unary::<_, CompactionResponse>(COMPACT, &request).await;
-            assert_eq!(answer, Err(expected), "{revision}");
+            let reply = client.unary::<_, CompactionResponse>(COMPACT, &request).await;
+            assert_eq!(reply, Err(expected), "{revision}");
         }
         let request = LeaseGrantRequest { ttl: 9_000_000_001, id: 0 };
-        let answer =
+        let reply =
             client.unary::<_, LeaseGrantResponse>("/etcdserverpb.Lease/LeaseGrant", &request);
-        assert_eq!(answer.await, Err(failure(11, "etcdserver: too large lease TTL")));
+        assert_eq!(reply.await, Err(failure(11, "etcdserver: too large lease TTL")));
         let request =
             TxnRequest { success: vec![RequestOp { request: None }], ..TxnRequest::default() };
-        let answer = client.unary::<_, TxnResponse>(TXN, &request).await;
-        assert_eq!(answer, Err(failure(3, "etcdserver: key not found")));
+        let reply = client.unary::<_, TxnResponse>(TXN, &request).await;
+        assert_eq!(reply, Err(failure(3, "etcdserver: key not found")));
     });
 }
 
 #[test]
-fn headers_tell_the_newest_revision() {
+fn headers_carry_the_latest_revision() {
     let (_directory, server) = start();
     block_on(async {
         let client = Client::connect(&server.etcd).await;
@@ -210,7 +210,7 @@ fn prefix(prefix: &'static str, end: &'static str) -> WatchCreateRequest {
 }
 
 /// Keys and kinds of a response's events.
-fn seen(response: &WatchResponse) -> Vec<(String, EventType)> {
+fn keys_and_kinds(response: &WatchResponse) -> Vec<(String, EventType)> {
     let one = |event: &mainstay_proto::Event| {
         let kv = event.kv.as_ref().expect("always there");
         (String::from_utf8_lossy(&kv.key).into_owned(), event.kind())
@@ -240,10 +240,16 @@ fn many_watchers_share_a_stream() {
 
         put(&client, "b/1", "x").await;
         let event = stream.next().await.expect("an event");
-        assert_eq!((event.watch_id, seen(&event)), (7, vec![("b/1".into(), EventType::Put)]));
+        assert_eq!(
+            (event.watch_id, keys_and_kinds(&event)),
+            (7, vec![("b/1".into(), EventType::Put)])
+        );
         put(&client, "a/1", "x").await;
         let event = stream.next().await.expect("an event");
-        assert_eq!((event.watch_id, seen(&event)), (0, vec![("a/1".into(), EventType::Put)]));
+        assert_eq!(
+            (event.watch_id, keys_and_kinds(&event)),
+            (0, vec![("a/1".into(), EventType::Put)])
+        );
 
         let cancel = WatchCancelRequest { watch_id: 0 };
         stream.send(&WatchRequest { request_union: Some(WatchRequestUnion::Cancel(cancel)) });
@@ -256,7 +262,7 @@ fn many_watchers_share_a_stream() {
         stream.finish();
         put(&client, "b/2", "x").await;
         let event = stream.next().await.expect("an event");
-        assert_eq!(seen(&event), [("b/2".into(), EventType::Put)]);
+        assert_eq!(keys_and_kinds(&event), [("b/2".into(), EventType::Put)]);
     });
 }
 
@@ -343,7 +349,7 @@ fn progress_never_overtakes_an_event() {
                     assert!(delivered, "round {round}: the event of {} is missing", first.revision);
                     break;
                 }
-                assert_eq!(seen(&response), [(watched.clone(), EventType::Put)]);
+                assert_eq!(keys_and_kinds(&response), [(watched.clone(), EventType::Put)]);
                 delivered = true;
             }
         }
@@ -351,7 +357,7 @@ fn progress_never_overtakes_an_event() {
 }
 
 #[test]
-fn silent_watchers_hear_of_progress_from_time_to_time() {
+fn idle_watchers_get_periodic_progress() {
     let directory = Directory::new();
     let flags = ["--cores=2", "--watch-progress-notify-interval=200ms"];
     let server = Mainstay::store(directory.path(), &flags);
@@ -363,14 +369,14 @@ fn silent_watchers_hear_of_progress_from_time_to_time() {
         for _ in 0..2 {
             assert!(stream.next().await.expect("created").created);
         }
-        let mut told = 0;
+        let mut notified = 0;
         for round in 0..3 {
             let newest = put(&client, &format!("other/{round}"), "x").await.revision;
-            while told < newest {
+            while notified < newest {
                 let notice = stream.next().await.expect("a notice");
                 assert!(notice.events.is_empty());
                 assert_eq!(notice.watch_id, 0, "the other did not ask");
-                told = notice.header.expect("a header").revision;
+                notified = notice.header.expect("a header").revision;
             }
         }
         let newest = put(&client, "a", "x").await.revision;
@@ -385,7 +391,7 @@ fn silent_watchers_hear_of_progress_from_time_to_time() {
 }
 
 #[test]
-fn a_client_that_does_not_read_holds_nobody_up() {
+fn stalled_watcher_does_not_block_others() {
     let (_directory, server) = start();
     block_on(async {
         let lazy = Client::connect(&server.etcd).await;
@@ -425,9 +431,9 @@ fn leases_are_kept_alive_on_a_stream() {
             client.stream(path).await;
         for (id, ttl) in [(1234, 60), (99, 0), (1234, 60)] {
             stream.send(&LeaseKeepAliveRequest { id });
-            let answer = stream.next().await.expect("an answer");
-            assert_eq!((answer.id, answer.ttl), (id, ttl));
-            assert!(answer.header.is_some_and(|header| header.revision > 0));
+            let reply = stream.next().await.expect("an answer");
+            assert_eq!((reply.id, reply.ttl), (id, ttl));
+            assert!(reply.header.is_some_and(|header| header.revision > 0));
         }
         stream.finish();
         assert_eq!(stream.end().await, None);
@@ -466,18 +472,18 @@ fn calls_that_are_not_well_formed_are_refused() {
             (RANGE, GRPC, Bytes::from_static(&[0, 0, 0, 0, 2, 0xff, 0xff]), 13, "unmarshalling"),
             (RANGE, GRPC, [good.clone(), good.clone()].concat().into(), 13, "more than one"),
         ] {
-            let answer = client.raw(path, headers, body).await;
-            let failure = answer.failure().expect("a failure");
+            let reply = client.raw(path, headers, body).await;
+            let failure = reply.failure().expect("a failure");
             assert_eq!(failure.code, code, "{path}: {failure:?}");
             assert!(failure.message.contains(text), "{path}: {failure:?}");
-            let accepted = answer.headers.get("grpc-accept-encoding").is_some();
+            let accepted = reply.headers.get("grpc-accept-encoding").is_some();
             assert_eq!(accepted, text.contains("Decompressor"));
         }
-        let answer = client.raw(RANGE, &[("content-type", "text/plain")], good.clone()).await;
-        assert_eq!(answer.http_status, 415);
-        let answer = client.raw(RANGE, GRPC, good).await;
-        assert_eq!(answer.failure(), None, "the connection goes on");
-        assert_eq!(answer.headers["content-type"], "application/grpc");
+        let reply = client.raw(RANGE, &[("content-type", "text/plain")], good.clone()).await;
+        assert_eq!(reply.http_status, 415);
+        let reply = client.raw(RANGE, GRPC, good).await;
+        assert_eq!(reply.failure(), None, "the connection goes on");
+        assert_eq!(reply.headers["content-type"], "application/grpc");
     });
 }
 

@@ -3,7 +3,7 @@
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::python;
 
-fn left_out(reason: &str) {
+fn skip(reason: &str) {
     mainstay_tests::skip("the Python package etcd3", reason);
 }
 
@@ -11,7 +11,7 @@ fn left_out(reason: &str) {
 fn everything_the_package_offers() {
     let python = match python::interpreter("etcd3", "etcd3, grpc") {
         Ok(python) => python,
-        Err(reason) => return left_out(&reason),
+        Err(reason) => return skip(&reason),
     };
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--cores=2"]);

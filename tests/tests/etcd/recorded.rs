@@ -29,7 +29,7 @@ fn skipped(reason: &str) {
 
 /// Replays all etcd scenarios against `server`.
 fn replay(server: &Mainstay, recordings: &Path, results: &Path) -> BTreeMap<String, Outcome> {
-    let said = Command::new("python3")
+    let output = Command::new("python3")
         .arg(recordings.join("replay.py"))
         .args(["--etcd", &format!("http://{}", server.etcd), "--area", "etcd-*", "--quiet"])
         .arg("--json")
@@ -37,7 +37,7 @@ fn replay(server: &Mainstay, recordings: &Path, results: &Path) -> BTreeMap<Stri
         .output()
         .expect("python3 runs");
     let text = fs::read(results).unwrap_or_else(|error| {
-        panic!("no results ({error}): {}", String::from_utf8_lossy(&said.stderr))
+        panic!("no results ({error}): {}", String::from_utf8_lossy(&output.stderr))
     });
     let results: serde_json::Value = serde_json::from_slice(&text).expect("JSON");
     let results = results.as_object().expect("an object of scenarios");

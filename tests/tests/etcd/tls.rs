@@ -17,7 +17,7 @@ fn flags(directory: &Path, client: Option<&str>) -> Vec<String> {
 }
 
 #[test]
-fn tls_with_certificates_of_our_own() {
+fn tls_with_generated_certificates() {
     if !etcdctl::is_present() {
         etcdctl::skipped("TLS");
         return;
@@ -37,11 +37,11 @@ fn tls_with_certificates_of_our_own() {
 
     // Restart with the same certificates, this time requiring client certificates.
     let authority = format!("--trusted-ca-file={}/pki/ca.crt", directory.path().display());
-    for asking in ["--client-cert-auth", &authority] {
-        let server = Mainstay::store(directory.path(), &["--cores=2", listen, asking]);
+    for client_auth_flag in ["--client-cert-auth", &authority] {
+        let server = Mainstay::store(directory.path(), &["--cores=2", listen, client_auth_flag]);
         let etcdctl = Etcdctl::new(&format!("https://{}", server.etcd));
         let admin = etcdctl.clone().with(flags(directory.path(), Some("admin")));
-        assert_eq!(admin.ok(&["get", "k"]), "k\nv\n", "{asking}");
+        assert_eq!(admin.ok(&["get", "k"]), "k\nv\n", "{client_auth_flag}");
         for others in [flags(directory.path(), None), flags(directory.path(), Some("apiserver"))] {
             etcdctl.clone().with([others, short.clone()].concat()).fails(&["get", "k"]);
         }
@@ -50,7 +50,7 @@ fn tls_with_certificates_of_our_own() {
 }
 
 #[test]
-fn unusable_certificates_are_told_before_anything_is_served() {
+fn invalid_certificates_fail_at_startup() {
     let directory = Directory::new();
     let file = directory.path().join("nonsense.pem");
     std::fs::write(&file, "nonsense").expect("a file");
@@ -67,8 +67,8 @@ fn unusable_certificates_are_told_before_anything_is_served() {
             .args(&flags)
             .output()
             .expect("it runs");
-        let said = String::from_utf8_lossy(&output.stderr);
+        let printed = String::from_utf8_lossy(&output.stderr);
         assert!(!output.status.success(), "{flags:?}");
-        assert!(said.contains(expected), "{flags:?}: {said}");
+        assert!(printed.contains(expected), "{flags:?}: {printed}");
     }
 }

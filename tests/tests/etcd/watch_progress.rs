@@ -28,8 +28,8 @@ fn progress_does_not_overtake_history() {
         for _ in 0..WRITES {
             let value = vec![b'v'; VALUE_BYTES].into();
             let request = PutRequest { key: "k".into(), value, ..PutRequest::default() };
-            let answer: PutResponse = client.unary(PUT, &request).await.expect("a put");
-            newest = answer.header.expect("a header").revision;
+            let reply: PutResponse = client.unary(PUT, &request).await.expect("a put");
+            newest = reply.header.expect("a header").revision;
         }
         // Start in the log, in memory several batches back, and at the last write.
         for behind in [WRITES, 20, 1] {
@@ -45,16 +45,16 @@ fn progress_does_not_overtake_history() {
             for _ in 0..3 {
                 send(&mut stream, WatchRequestUnion::Progress(WatchProgressRequest {}));
             }
-            let mut seen = 0;
+            let mut received = 0;
             loop {
                 let response = stream.next().await.expect("open");
                 assert!(!response.canceled, "{response:?}");
                 if response.watch_id == -1 {
                     let revision = response.header.expect("a header").revision;
-                    assert_eq!((seen, revision), (behind, newest), "{behind} behind");
+                    assert_eq!((received, revision), (behind, newest), "{behind} behind");
                     break;
                 }
-                seen += response.events.len() as i64;
+                received += response.events.len() as i64;
             }
         }
     });

@@ -48,7 +48,7 @@ fn resident_bytes(server: &Mainstay) -> f64 {
     line.and_then(|value| value.parse().ok()).expect("a figure")
 }
 
-fn say(text: &str) {
+fn report(text: &str) {
     let _lost = writeln!(std::io::stderr(), "{text}");
 }
 
@@ -70,8 +70,8 @@ async fn slowest_event(server: &Mainstay) -> Duration {
 
 #[test]
 fn an_idle_watcher_costs_little() {
-    let wanted = std::env::var("MAINSTAY_WATCHERS").ok().and_then(|text| text.parse().ok());
-    let watchers = wanted.unwrap_or(SOME_IDLE);
+    let requested = std::env::var("MAINSTAY_WATCHERS").ok().and_then(|text| text.parse().ok());
+    let watchers = requested.unwrap_or(SOME_IDLE);
     if watchers < ALL_IDLE {
         mainstay_tests::skip(
             "all idle watchers",
@@ -106,7 +106,7 @@ fn an_idle_watcher_costs_little() {
         let after = resident_bytes(&server);
         let each = (after - before) / (per_stream * STREAMS) as f64;
         let slowest = slowest_event(&server).await;
-        say(&format!(
+        report(&format!(
             "{} idle watchers on {STREAMS} streams: made in {took:?}, {each:.0} bytes each; an \
              event elsewhere takes at most {slowest:?}",
             per_stream * STREAMS,
@@ -127,7 +127,7 @@ fn an_idle_watcher_costs_little() {
 }
 
 #[test]
-fn slow_watchers_cost_nobody() {
+fn slow_watchers_do_not_affect_others() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--cores=2"]);
     block_on(async {
@@ -164,7 +164,7 @@ fn slow_watchers_cost_nobody() {
         }
         let after = resident_bytes(&server);
         let each = (after - before) / SLOW as f64;
-        say(&format!(
+        report(&format!(
             "{SLOW} watchers that do not read, 40 MB of events for each: {:.0} MB in all, {each:.0} \
              bytes each; an event for one that reads takes at most {slowest:?}",
             (after - before) / 1e6,

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use mainstay_gate::signer::Signer;
 use mainstay_gate::{discovery, jwt};
-use mainstay_tests::kube::{Caller, Door};
+use mainstay_tests::kube::{Caller, TestServer};
 use mainstay_tests::process::Directory;
 use mainstay_tests::tls;
 use mainstay_tests::webhook::{Act, Webhook, base64};
@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 const SELF: &str = "/apis/authentication.k8s.io/v1/selfsubjectreviews";
 /// How long a changed file may take to reach all cores on a busy machine.
-const SOON: Duration = Duration::from_secs(20);
+const RELOAD_TIMEOUT: Duration = Duration::from_secs(20);
 
 fn write(directory: &Directory, name: &str, content: &Value) -> PathBuf {
     tls::replace(&directory.path().join(name), &content.to_string())
@@ -38,16 +38,16 @@ fn kubeconfig(webhook: &Webhook) -> Value {
 }
 
 /// The user that the server authenticates the caller as, or null.
-fn who(door: &Door, caller: &Caller) -> Value {
-    let answer = door.ask(caller, "POST", SELF, "{}");
-    answer.json()["status"]["userInfo"].clone()
+fn who(kube_api: &TestServer, caller: &Caller) -> Value {
+    let response = kube_api.ask(caller, "POST", SELF, "{}");
+    response.json()["status"]["userInfo"].clone()
 }
 
 #[track_caller]
-fn soon(what: &str, happens: impl Fn() -> bool) {
+fn wait_for_reload(what: &str, happens: impl Fn() -> bool) {
     let begun = Instant::now();
     while !happens() {
-        assert!(begun.elapsed() < SOON, "{what}");
+        assert!(begun.elapsed() < RELOAD_TIMEOUT, "{what}");
         std::thread::sleep(Duration::from_millis(100));
     }
     // Each core reloads files independently.
@@ -55,7 +55,7 @@ fn soon(what: &str, happens: impl Fn() -> bool) {
 }
 
 #[test]
-fn an_identity_provider_is_believed_as_far_as_configured() {
+fn jwt_authenticator_follows_its_configuration() {
     let key = rcgen::KeyPair::generate().expect("a key").serialize_pem();
     let signer = Signer::from_pem(key.as_bytes()).expect("a key");
     let keys: Value =
@@ -98,7 +98,7 @@ fn an_identity_provider_is_believed_as_far_as_configured() {
     }]);
     let directory = Directory::new();
     let file = write(&directory, "authentication.yaml", &configuration(provider_of));
-    let door = Door::open(&[&flag("authentication-config", &file)]);
+    let kube_api = TestServer::open(&[&flag("authentication-config", &file)]);
     let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs();
     let token = |changes: Value| {
         let mut claims = json!({
@@ -110,8 +110,8 @@ fn an_identity_provider_is_believed_as_far_as_configured() {
         Caller::bearer(&jwt::sign(&signer, &claims.clone().into()).expect("random bytes"))
     };
     let alice = token(json!({}));
-    let user = who(&door, &alice);
-    assert_eq!(user["username"], "corp:alice", "{}", door.server.stderr());
+    let user = who(&kube_api, &alice);
+    assert_eq!(user["username"], "corp:alice", "{}", kube_api.server.stderr());
     assert_eq!(user["groups"], json!(["corp:dev", "system:authenticated"]));
     assert_eq!(user["extra"]["corp.example/desk"], json!(["7"]));
     let many = json!({"iss": url, "aud": "door", "exp": now + 600, "teams": ["many", "more"]});
@@ -126,9 +126,9 @@ fn an_identity_provider_is_believed_as_far_as_configured() {
         });
         Caller::bearer(&jwt::sign(&signer, &claims.clone().into()).expect("random bytes"))
     };
-    let bob = who(&door, &distributed("source"));
+    let bob = who(&kube_api, &distributed("source"));
     assert_eq!(bob["groups"], json!(["corp:many", "corp:more", "system:authenticated"]));
-    assert_eq!(door.get(&distributed("nowhere"), "/apis").code, 401);
+    assert_eq!(kube_api.get(&distributed("nowhere"), "/apis").code, 401);
     for (changes, what) in [
         (json!({"aud": "window"}), "for another door"),
         (json!({"exp": now - 1}), "late"),
@@ -136,28 +136,28 @@ fn an_identity_provider_is_believed_as_far_as_configured() {
         (json!({"iss": "https://elsewhere"}), "of another issuer"),
         (json!({"desk": null}), "with a claim that makes no text"),
     ] {
-        let code = door.get(&token(changes), "/apis").code;
+        let code = kube_api.get(&token(changes), "/apis").code;
         // An expression may convert null to a string. All other tokens must be rejected.
         assert!(code == 401 || what.starts_with("with a claim"), "a token {what}: {code}");
     }
-    assert_eq!(door.get(&Caller::nobody(), "/livez").code, 200);
-    assert_eq!(door.get(&Caller::nobody(), "/version").code, 401, "not one of the paths");
-    let asked = provider.asked().iter().filter(|(path, _)| path != "/groups").count();
-    assert!(asked <= 4, "each core asks for the keys once: {asked}");
+    assert_eq!(kube_api.get(&Caller::nobody(), "/livez").code, 200);
+    assert_eq!(kube_api.get(&Caller::nobody(), "/version").code, 401, "not one of the paths");
+    let requested = provider.asked().iter().filter(|(path, _)| path != "/groups").count();
+    assert!(requested <= 4, "each core asks for the keys once: {requested}");
     // A changed file takes effect, and an invalid one is ignored.
     tls::replace(&file, "{");
     std::thread::sleep(Duration::from_secs(2));
-    assert_eq!(door.get(&alice, "/apis").code, 200);
+    assert_eq!(kube_api.get(&alice, "/apis").code, 200);
     write(&directory, "authentication.yaml", &configuration(json!([])));
-    soon("nobody is believed any more", || door.get(&alice, "/apis").code == 401);
-    assert!(door.server.stderr().contains("keeping the previous one"));
+    wait_for_reload("nobody is believed any more", || kube_api.get(&alice, "/apis").code == 401);
+    assert!(kube_api.server.stderr().contains("keeping the previous one"));
 }
 
 #[test]
-fn webhooks_say_who_may_what_and_who_is_who() {
-    let webhook = Webhook::start(&["localhost"], |_, question| {
-        let spec = &question["spec"];
-        let status = match question["kind"].as_str() {
+fn authentication_and_authorization_webhooks() {
+    let webhook = Webhook::start(&["localhost"], |_, request| {
+        let spec = &request["spec"];
+        let status = match request["kind"].as_str() {
             Some("TokenReview") if spec["token"] == "sesame" => {
                 json!({"authenticated": true, "user": {"username": "ali", "groups": ["forty"]}})
             }
@@ -169,7 +169,7 @@ fn webhooks_say_who_may_what_and_who_is_who() {
             },
         };
         Act::Answer(json!({
-            "apiVersion": question["apiVersion"], "kind": question["kind"], "status": status,
+            "apiVersion": request["apiVersion"], "kind": request["kind"], "status": status,
         }))
     });
     let directory = Directory::new();
@@ -190,63 +190,65 @@ fn webhooks_say_who_may_what_and_who_is_who() {
     };
     let only_forty = "'forty' in request.groups";
     let authorization = write(&directory, "authorization.yaml", &authorizers(only_forty));
-    let door = Door::open(&[
+    let kube_api = TestServer::open(&[
         &flag("authorization-config", &authorization),
         &flag("authentication-token-webhook-config-file", &file),
         "--authentication-token-webhook-version=v1",
     ]);
     let ali = Caller::bearer("sesame");
-    assert_eq!(door.get(&Caller::bearer("barley"), "/apis").code, 401);
-    assert_eq!(who(&door, &ali)["username"], "ali", "{}", door.server.stderr());
-    assert_eq!(door.get(&ali, "/api/v1/configmaps").code, 200);
-    let refused = door.get(&ali, "/api/v1/secrets");
+    assert_eq!(kube_api.get(&Caller::bearer("barley"), "/apis").code, 401);
+    assert_eq!(who(&kube_api, &ali)["username"], "ali", "{}", kube_api.server.stderr());
+    assert_eq!(kube_api.get(&ali, "/api/v1/configmaps").code, 200);
+    let refused = kube_api.get(&ali, "/api/v1/secrets");
     assert_eq!(refused.code, 403);
     assert!(refused.text.contains("closed"), "{}", refused.text);
-    assert_eq!(door.get(&ali, "/apis").code, 200, "RBAC is asked next");
-    let alice = door.user("alice", &[]);
+    assert_eq!(kube_api.get(&ali, "/apis").code, 200, "RBAC is asked next");
+    let alice = kube_api.user("alice", &[]);
     webhook.forget();
-    assert_eq!(door.get(&alice, "/api/v1/configmaps").code, 403);
+    assert_eq!(kube_api.get(&alice, "/api/v1/configmaps").code, 403);
     assert!(webhook.asked().is_empty(), "it is not asked about others");
     for _ in 0..10 {
-        assert_eq!(door.get(&ali, "/api/v1/configmaps").code, 200);
+        assert_eq!(kube_api.get(&ali, "/api/v1/configmaps").code, 200);
     }
-    let asked = webhook.asked().len();
-    assert!(asked <= 4, "answers are remembered on each core: {asked}");
+    let requested = webhook.asked().len();
+    assert!(requested <= 4, "answers are remembered on each core: {requested}");
     // Now the webhook is called for all users.
     write(&directory, "authorization.yaml", &authorizers("true"));
-    soon("alice is asked about", || door.get(&alice, "/api/v1/configmaps").code == 200);
+    wait_for_reload("alice is asked about", || {
+        kube_api.get(&alice, "/api/v1/configmaps").code == 200
+    });
     // With the webhook down, everyone but administrators is denied.
     drop(webhook);
-    assert!(door.get(&alice, "/api/v1/pods").code >= 403);
-    assert_eq!(door.get(door.admin(), "/api/v1/pods").code, 200);
+    assert!(kube_api.get(&alice, "/api/v1/pods").code >= 403);
+    assert_eq!(kube_api.get(kube_api.admin(), "/api/v1/pods").code, 200);
 }
 
 #[test]
-fn keys_of_service_accounts_may_change() {
+fn service_account_keys_can_be_rotated() {
     let directory = Directory::new();
     let old = rcgen::KeyPair::generate().expect("a key");
     let new = rcgen::KeyPair::generate_for(&rcgen::PKCS_RSA_SHA256).expect("a key");
     let file = |name: &str, content: String| tls::replace(&directory.path().join(name), &content);
     let signing = file("new.key", new.serialize_pem());
     let checking = file("old.pub", old.public_key_pem());
-    let door = Door::open(&[
+    let kube_api = TestServer::open(&[
         &flag("service-account-signing-key-file", &signing),
         &flag("service-account-key-file", &checking),
         "--service-account-issuer=https://new.example",
         "--service-account-issuer=https://old.example",
     ]);
-    let configuration = door.get(door.admin(), discovery::CONFIGURATION_PATH).json();
+    let configuration = kube_api.get(kube_api.admin(), discovery::CONFIGURATION_PATH).json();
     assert_eq!(configuration["issuer"], "https://new.example");
     assert_eq!(configuration["id_token_signing_alg_values_supported"], json!(["ES256", "RS256"]));
-    let keys = door.get(door.admin(), discovery::KEYS_PATH).json();
+    let keys = kube_api.get(kube_api.admin(), discovery::KEYS_PATH).json();
     assert_eq!(keys["keys"].as_array().map(Vec::len), Some(2));
-    assert_eq!(door.get(&Caller::nobody(), discovery::KEYS_PATH).code, 403);
+    assert_eq!(kube_api.get(&Caller::nobody(), discovery::KEYS_PATH).code, 403);
     let accounts = "/api/v1/namespaces/default/serviceaccounts";
-    let owner = door.create(accounts, json!({"metadata": {"name": "robot"}}));
-    let made = door.create(&format!("{accounts}/robot/token"), json!({}));
+    let owner = kube_api.create(accounts, json!({"metadata": {"name": "robot"}}));
+    let made = kube_api.create(&format!("{accounts}/robot/token"), json!({}));
     let token = made["status"]["token"].as_str().expect("a token");
-    assert_eq!(door.get(&Caller::bearer(token), "/apis").code, 200);
-    assert_eq!(door.get(&Caller::bearer(token), discovery::KEYS_PATH).code, 200);
+    assert_eq!(kube_api.get(&Caller::bearer(token), "/apis").code, 200);
+    assert_eq!(kube_api.get(&Caller::bearer(token), discovery::KEYS_PATH).code, 200);
     let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs();
     let claims = json!({
         "iss": "https://old.example", "aud": ["https://old.example"], "exp": now + 60,
@@ -255,11 +257,11 @@ fn keys_of_service_accounts_may_change() {
     });
     let signer = Signer::from_pem(old.serialize_pem().as_bytes()).expect("a key");
     let earlier = jwt::sign(&signer, &claims.clone().into()).expect("random bytes");
-    assert_eq!(door.get(&Caller::bearer(&earlier), "/apis").code, 200, "old tokens go on");
+    assert_eq!(kube_api.get(&Caller::bearer(&earlier), "/apis").code, 200, "old tokens go on");
 }
 
 #[test]
-fn policies_and_tokens_of_files_and_new_nodes() {
+fn abac_static_tokens_and_bootstrap_tokens() {
     let directory = Directory::new();
     let file = |name: &str, content: &str| tls::replace(&directory.path().join(name), content);
     let policy = file(
@@ -267,16 +269,19 @@ fn policies_and_tokens_of_files_and_new_nodes() {
         r#"{"apiVersion":"abac.authorization.kubernetes.io/v1beta1","kind":"Policy","spec":{"group":"readers","namespace":"*","resource":"*","apiGroup":"*","readonly":true}}"#,
     );
     let tokens = file("tokens.csv", "t1,rita,1,\"readers,others\"\n");
-    let door = Door::open(&[
+    let kube_api = TestServer::open(&[
         "--authorization-mode=ABAC,RBAC",
         &flag("authorization-policy-file", &policy),
         &flag("token-auth-file", &tokens),
         "--enable-bootstrap-token-auth",
     ]);
     let rita = Caller::bearer("t1");
-    assert_eq!(who(&door, &rita)["groups"], json!(["readers", "others", "system:authenticated"]));
-    assert_eq!(door.get(&rita, "/api/v1/secrets").code, 200);
-    let made = door.ask(&rita, "POST", "/api/v1/namespaces", r#"{"metadata":{"name":"x"}}"#);
+    assert_eq!(
+        who(&kube_api, &rita)["groups"],
+        json!(["readers", "others", "system:authenticated"])
+    );
+    assert_eq!(kube_api.get(&rita, "/api/v1/secrets").code, 200);
+    let made = kube_api.ask(&rita, "POST", "/api/v1/namespaces", r#"{"metadata":{"name":"x"}}"#);
     assert_eq!(made.code, 403);
     assert!(made.text.contains("No policy matched."), "{}", made.text);
     let secret = json!({
@@ -285,10 +290,10 @@ fn policies_and_tokens_of_files_and_new_nodes() {
             "usage-bootstrap-authentication": "true"},
     });
     let secrets = "/api/v1/namespaces/kube-system/secrets";
-    door.create(secrets, secret);
+    kube_api.create(secrets, secret);
     let node = Caller::bearer("abcdef.0123456789abcdef");
-    assert_eq!(who(&door, &node)["username"], "system:bootstrap:abcdef");
-    assert_eq!(door.get(&Caller::bearer("abcdef.0123456789abcdee"), "/apis").code, 401);
-    door.delete(&format!("{secrets}/bootstrap-token-abcdef"));
-    assert_eq!(door.get(&node, "/apis").code, 401, "its secret is gone");
+    assert_eq!(who(&kube_api, &node)["username"], "system:bootstrap:abcdef");
+    assert_eq!(kube_api.get(&Caller::bearer("abcdef.0123456789abcdee"), "/apis").code, 401);
+    kube_api.delete(&format!("{secrets}/bootstrap-token-abcdef"));
+    assert_eq!(kube_api.get(&node, "/apis").code, 401, "its secret is gone");
 }

@@ -7,7 +7,7 @@ use mainstay_tests::tls::Authority;
 use serde_json::json;
 
 #[test]
-fn another_api_server_is_part_of_this_one() {
+fn aggregated_api_server_is_proxied() {
     if !kubectl::is_present() {
         return kubectl::skipped("aggregated API servers");
     }
@@ -21,15 +21,16 @@ fn another_api_server_is_part_of_this_one() {
     let kubectl = Kubectl::new(directory.path());
 
     // The configuration that extension servers use to verify proxied requests.
-    let place = ["get", "configmap", "-n", "kube-system", "extension-apiserver-authentication"];
-    let told = kubectl.json(&place)["data"].take();
-    assert_eq!(told["requestheader-allowed-names"], "[\"front-proxy-client\"]");
-    assert_eq!(told["requestheader-username-headers"], "[\"X-Remote-User\"]");
-    let believed = told["requestheader-client-ca-file"].as_str().expect("PEM");
+    let get_config_map =
+        ["get", "configmap", "-n", "kube-system", "extension-apiserver-authentication"];
+    let published = kubectl.json(&get_config_map)["data"].take();
+    assert_eq!(published["requestheader-allowed-names"], "[\"front-proxy-client\"]");
+    assert_eq!(published["requestheader-username-headers"], "[\"X-Remote-User\"]");
+    let proxy_ca = published["requestheader-client-ca-file"].as_str().expect("PEM");
 
     let authority = Authority::new("things");
     let identity = authority.sign("things", &["things.default.svc"], 2);
-    let address = extension::start(&identity, believed);
+    let address = extension::start(&identity, proxy_ca);
     let bundle = file("things.crt", &authority.pem);
     let bundle = std::process::Command::new("base64").args(["-w0", &bundle]).output();
     let bundle = String::from_utf8(bundle.expect("base64 runs").stdout).expect("text");
@@ -52,28 +53,28 @@ fn another_api_server_is_part_of_this_one() {
     let condition = "jsonpath={.status.conditions[0].reason} {.status.conditions[0].message}";
     let state = ["get", "apiservice", name.as_str(), "-o", condition];
     let missing = "ServiceNotFound service/things in \"default\" is not present";
-    kubectl.until(&state, |said| said.stdout == missing);
+    kubectl.until(&state, |output| output.stdout == missing);
     let refused = kubectl.fails(&["get", "--raw", &format!("/apis/{GROUP}/v1")], "");
     assert!(refused.contains("currently unable to handle the request"), "{refused}");
 
     kubectl.ok_with(&["create", "-f", "-"], &service.to_string());
-    kubectl.until(&state, |said| said.stdout == "Passed all checks passed");
+    kubectl.until(&state, |output| output.stdout == "Passed all checks passed");
     // Discovery is updated shortly afterwards on every core.
     let list = ["api-resources", "--cached=false", "--no-headers"];
-    kubectl.until(&list, |said| said.stdout.contains("things.test/v1"));
-    let thing = kubectl.until(&["get", "tg", "one", "-o", "json"], |said| said.success).stdout;
+    kubectl.until(&list, |output| output.stdout.contains("things.test/v1"));
+    let thing = kubectl.until(&["get", "tg", "one", "-o", "json"], |output| output.success).stdout;
     assert!(thing.contains("\"askedBy\": \"kubernetes-admin/system:masters\""), "{thing}");
     assert!(thing.contains("\"authorization\": \"\""), "{thing}");
-    let somebody = ["get", "things", "-o", "jsonpath={.items[0].askedBy}"];
-    let as_alice = [&somebody[..], &["--as=alice", "--as-group=system:masters"]].concat();
+    let list_things = ["get", "things", "-o", "jsonpath={.items[0].askedBy}"];
+    let as_alice = [&list_things[..], &["--as=alice", "--as-group=system:masters"]].concat();
     assert_eq!(kubectl.ok(&as_alice), "alice/system:masters");
-    let refused = kubectl.fails(&[&somebody[..], &["--as=bob"]].concat(), "");
+    let refused = kubectl.fails(&[&list_things[..], &["--as=bob"]].concat(), "");
     assert!(refused.contains("User \"bob\" cannot list resource \"things\""), "{refused}");
-    let explained = kubectl.until(&["explain", "thing.askedBy"], |said| said.success).stdout;
+    let explained = kubectl.until(&["explain", "thing.askedBy"], |output| output.success).stdout;
     assert!(explained.contains("Who asked for it."), "{explained}");
 
     kubectl.ok(&["delete", "apiservice", &name]);
-    kubectl.until(&list, |said| said.success && !said.stdout.contains("things.test"));
+    kubectl.until(&list, |output| output.success && !output.stdout.contains("things.test"));
     let table = kubectl.ok(&["get", "apiservices", "--no-headers"]);
     let apps = table.lines().find(|line| line.starts_with("v1.apps ")).expect("it is there");
     assert_eq!(apps.split_whitespace().collect::<Vec<_>>()[..3], ["v1.apps", "Local", "True"]);

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use mainstay_tests::api::Door;
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::webhook::{Act, Webhook, base64};
 use serde_json::{Value, json};
@@ -49,8 +49,8 @@ fn requests_leave_events() {
     ];
     let flags: Vec<&str> = flags.iter().map(String::as_str).collect();
     let server = Mainstay::serve(directory.path(), &flags);
-    let door = Door::of(&server, directory.path());
-    let mut administrator = door.connect();
+    let api = ApiServer::of(&server, directory.path());
+    let mut administrator = api.connect();
     administrator.create(MAPS, &json!({"metadata": {"name": "c"}, "data": {"a": "<b>"}}));
     let [received, complete] = &events(&log, MAPS, 2)[..] else { unreachable!() };
     assert_eq!(
@@ -77,7 +77,7 @@ fn requests_leave_events() {
 
     // A denied request by another user. The event contains no Secret data.
     let secret = format!("{SECRETS}/s");
-    assert_eq!(door.connect_as("jane", &[]).get(&secret).status, 403);
+    assert_eq!(api.connect_as("jane", &[]).get(&secret).status, 403);
     let refused = &events(&log, &secret, 2)[1];
     assert_eq!(refused["impersonatedUser"]["username"], "jane");
     assert_eq!(refused["responseStatus"]["reason"], "Forbidden");
@@ -150,8 +150,8 @@ fn sending(webhook: &Webhook, flags: &[&str]) -> (Directory, Mainstay) {
 /// The ConfigMap names in each received batch.
 fn batches(webhook: &Webhook) -> Vec<Vec<String>> {
     let name = |event: &Value| event["objectRef"]["name"].as_str().unwrap_or("").to_owned();
-    let asked = webhook.asked();
-    let all = asked.iter().map(|(path, list)| {
+    let requested = webhook.asked();
+    let all = requested.iter().map(|(path, list)| {
         assert_eq!((path.as_str(), &list["kind"]), ("/events", &json!("EventList")));
         list["items"].as_array().expect("a list").iter().map(name).collect()
     });
@@ -171,7 +171,7 @@ fn map(name: &str, bytes: usize) -> Value {
 }
 
 #[test]
-fn events_are_sent_in_batches_until_they_are_taken() {
+fn batches_are_retried_until_accepted() {
     let refusals = std::sync::atomic::AtomicUsize::new(2);
     let webhook = Webhook::start(&["127.0.0.1"], move |_, _| {
         let one_less = |left: usize| left.checked_sub(1);
@@ -188,7 +188,7 @@ fn events_are_sent_in_batches_until_they_are_taken() {
         "--audit-webhook-truncate-max-event-size=3000",
     ];
     let (directory, server) = sending(&webhook, &flags);
-    let mut administrator = Door::of(&server, &directory.path().join("data")).connect();
+    let mut administrator = ApiServer::of(&server, &directory.path().join("data")).connect();
     for (name, bytes) in [("a", 10), ("b", 5000), ("c", 10), ("d", 10)] {
         administrator.create(MAPS, &map(name, bytes));
     }
@@ -205,14 +205,14 @@ fn events_are_sent_in_batches_until_they_are_taken() {
 }
 
 #[test]
-fn requests_wait_for_a_server_that_must_know() {
+fn blocking_mode_waits_for_the_webhook() {
     let webhook =
         Webhook::start(&["127.0.0.1"], |_, list| match list.to_string().contains("unwanted") {
             true => Act::Say(403, String::new(), String::new()),
             false => Act::Say(200, String::new(), String::new()),
         });
     let (directory, server) = sending(&webhook, &["--audit-webhook-mode=blocking"]);
-    let mut administrator = Door::of(&server, &directory.path().join("data")).connect();
+    let mut administrator = ApiServer::of(&server, &directory.path().join("data")).connect();
     for name in ["a", "b"] {
         administrator.create(MAPS, &map(name, 1));
         assert_eq!(batches(&webhook).concat().last().map(String::as_str), Some(name));
@@ -225,11 +225,11 @@ fn requests_wait_for_a_server_that_must_know() {
 
 /// A hanging audit webhook cannot stall the server.
 #[test]
-fn a_server_that_hangs_holds_nobody_up() {
+fn hanging_webhook_does_not_block_requests() {
     let webhook = Webhook::start(&["127.0.0.1"], |_, _| Act::Hang(Duration::from_secs(60)));
     let flags = ["--audit-webhook-batch-max-size=5", "--audit-webhook-batch-buffer-size=20"];
     let (directory, server) = sending(&webhook, &flags);
-    let mut administrator = Door::of(&server, &directory.path().join("data")).connect();
+    let mut administrator = ApiServer::of(&server, &directory.path().join("data")).connect();
     const REQUESTS: usize = 200;
     for _ in 0..REQUESTS {
         assert_eq!(administrator.get(&format!("{MAPS}/absent")).status, 404);

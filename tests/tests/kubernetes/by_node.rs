@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use mainstay_proto::kv::{DeleteRangeRequest, DeleteRangeResponse, PutRequest, PutResponse};
-use mainstay_tests::api::{Connection, Door};
+use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::fuzz::mutate::Random;
 use mainstay_tests::grpc::{Client, block_on};
@@ -20,8 +20,8 @@ async fn put(store: &Client, path: &str, spec: Value) -> i64 {
         format!(r#"{{"kind":"Pod","apiVersion":"v1","metadata":{metadata},"spec":{spec}}}"#);
     let key = format!("/registry/pods/{path}").into();
     let put = PutRequest { key, value: value.into(), ..PutRequest::default() };
-    let answer: PutResponse = store.unary("/etcdserverpb.KV/Put", &put).await.expect("a put");
-    answer.header.expect("a header").revision
+    let response: PutResponse = store.unary("/etcdserverpb.KV/Put", &put).await.expect("a put");
+    response.header.expect("a header").revision
 }
 
 /// Deletes all pods whose path starts with `prefix`.
@@ -60,8 +60,8 @@ fn a_write_at_one_member_is_in_the_next_list_of_another() {
     let flags = vec!["--cores=2".to_owned()];
     let cluster =
         Cluster::start(Options { kubernetes: true, flags, ..Options::three(Kind::Mainstay) });
-    let mut doors =
-        [0, 1, 2].map(|at| Door::at(cluster.kubernetes(at).unwrap(), cluster.data(at)).connect());
+    let mut apis = [0, 1, 2]
+        .map(|at| ApiServer::at(cluster.kubernetes(at).unwrap(), cluster.data(at)).connect());
     let leader = cluster.leader();
     let mut model = BTreeMap::<String, (&str, i64)>::new();
     block_on(async {
@@ -78,9 +78,9 @@ fn a_write_at_one_member_is_in_the_next_list_of_another() {
                 model.insert(path, (node, revision));
             }
             let (scope, prefix) = [("", ""), ("namespaces/default/", "default/")][random.below(2)];
-            let (door, node) = (&mut doors[random.below(3)], ["a", "ab"][random.below(2)]);
+            let (api, node) = (&mut apis[random.below(3)], ["a", "ab"][random.below(2)]);
             let path = format!("/api/v1/{scope}pods?fieldSelector=spec.nodeName%3D{node}");
-            let list = door.get(&path).json();
+            let list = api.get(&path).json();
             let own =
                 model.iter().filter(|(path, (on, _))| *on == node && path.starts_with(prefix));
             let expected: Vec<i64> = own.map(|(_, (_, revision))| *revision).collect();
@@ -88,10 +88,10 @@ fn a_write_at_one_member_is_in_the_next_list_of_another() {
             // Compare with the store at the list's resource version.
             let version = list["metadata"]["resourceVersion"].as_str().unwrap();
             let exact = format!("{path}&resourceVersionMatch=Exact&resourceVersion={version}");
-            assert_eq!(door.get(&exact).json(), list, "step {step}");
+            assert_eq!(api.get(&exact).json(), list, "step {step}");
         }
     });
-    let count: usize = doors.iter_mut().map(indexed).sum();
+    let count: usize = apis.iter_mut().map(indexed).sum();
     assert!((STEPS * 9 / 10..=STEPS).contains(&count), "{count} by the index");
 }
 
@@ -99,9 +99,9 @@ fn a_write_at_one_member_is_in_the_next_list_of_another() {
 fn crowded_nodes_pages_watches_and_the_rights_of_nodes() {
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1", "--cores=2"]);
-    let door = Door::of(&server, directory.path());
+    let api = ApiServer::of(&server, directory.path());
     let (mut admin, mut kubelet) =
-        (door.connect(), door.connect_as("system:node:a", &["system:nodes"]));
+        (api.connect(), api.connect_as("system:node:a", &["system:nodes"]));
     let of = |node: &str| format!("/api/v1/pods?fieldSelector=spec.nodeName%3D{node}");
     let pulling = |node, secret| json!({"nodeName": node, "imagePullSecrets": [{"name": secret}]});
     block_on(async {

@@ -170,15 +170,15 @@ fn c_a_create_compares_with_no_revision() {
         let again = create(&client, key, b"2").await;
         assert!(!again.succeeded && header(again.header) == 2, "no revision is taken");
         assert!(delete(&client, key, 2).await.succeeded);
-        let anew = create(&client, key, b"3").await;
-        assert!(anew.succeeded, "what is deleted has no revision either");
+        let recreated = create(&client, key, b"3").await;
+        assert!(recreated.succeeded, "what is deleted has no revision either");
         let kv = range(&client, get_of(key)).await.kvs.remove(0);
         assert_eq!((kv.create_revision, kv.mod_revision, kv.version), (4, 4, 1));
     });
 }
 
 #[test]
-fn d_a_failed_create_answers_nothing() {
+fn d_a_failed_create_has_no_responses() {
     let (_directory, server) = start();
     block_on(async {
         let client = Client::connect(&server.etcd).await;
@@ -210,7 +210,7 @@ async fn watch(client: &Client, from: i64) -> Stream<WatchRequest, WatchResponse
     stream
 }
 
-fn ask_for_progress(stream: &mut Stream<WatchRequest, WatchResponse>) {
+fn request_progress(stream: &mut Stream<WatchRequest, WatchResponse>) {
     let progress = WatchRequestUnion::Progress(WatchProgressRequest {});
     stream.send(&WatchRequest { request_union: Some(progress) });
 }
@@ -244,7 +244,7 @@ fn e_a_deletion_shows_what_is_deleted() {
 }
 
 #[test]
-fn f_progress_is_told_once_for_a_stream_and_never_early() {
+fn f_progress_is_per_stream_and_never_early() {
     let (_directory, server) = start();
     block_on(async {
         let client = Client::connect(&server.etcd).await;
@@ -254,27 +254,27 @@ fn f_progress_is_told_once_for_a_stream_and_never_early() {
             let revision = header(create(&client, &key, b"1").await.header);
             // An unrelated write advances the revision without an event for this watcher.
             create(&client, &format!("/registry/nodes/{round}"), b"1").await;
-            ask_for_progress(&mut stream);
-            let mut seen = false;
+            request_progress(&mut stream);
+            let mut delivered = false;
             loop {
                 let response = stream.next().await.expect("an answer");
                 if response.events.is_empty() {
                     assert_eq!(response.watch_id, -1, "for all watchers of the stream");
-                    assert!(header(response.header) >= revision && seen, "{response:?}");
+                    assert!(header(response.header) >= revision && delivered, "{response:?}");
                     break;
                 }
-                seen = true;
+                delivered = true;
             }
         }
         // A watcher with a future start revision gets no progress notification.
         let mut later = watch(&client, 1_000_000).await;
-        ask_for_progress(&mut later);
+        request_progress(&mut later);
         assert!(later.is_quiet(Duration::from_millis(500)).await);
     });
 }
 
 #[test]
-fn g_a_missing_key_tells_the_newest_revision() {
+fn g_a_missing_key_returns_the_latest_revision() {
     let (_directory, server) = start();
     block_on(async {
         let client = Client::connect(&server.etcd).await;
@@ -304,8 +304,8 @@ fn h_the_version_promises_progress_requests() {
         fill(&client, 3).await;
         let mut stream: Stream<RangeRequest, RangeStreamResponse> =
             client.open(STREAM, &list(0)).await;
-        let answer = stream.next().await.expect("an answer").range_response.expect("a range");
-        assert_eq!((answer.kvs.len(), answer.count), (3, 3));
+        let reply = stream.next().await.expect("an answer").range_response.expect("a range");
+        assert_eq!((reply.kvs.len(), reply.count), (3, 3));
         assert!(stream.next().await.is_none());
     });
 }
@@ -318,8 +318,8 @@ fn i_a_leader_may_be_required() {
         let headers =
             [("content-type", "application/grpc"), ("te", "trailers"), ("hasleader", "true")];
         let request = mainstay_tests::grpc::frame(&get_of("/registry/health"));
-        let answer = client.raw(RANGE, &headers, request).await;
-        assert_eq!(answer.failure(), None);
+        let reply = client.raw(RANGE, &headers, request).await;
+        assert_eq!(reply.failure(), None);
     });
 }
 
@@ -360,8 +360,8 @@ fn k_messages_have_the_sizes_that_clients_expect() {
         // A request over etcd's limit gets etcd's error, not a transport error.
         let too_large = Failure { code: 3, message: "etcdserver: request is too large".to_owned() };
         for bytes in [1_572_864, 1_572_864 + (512 << 10) - 200] {
-            let answer = client.unary::<_, TxnResponse>(TXN, &request(bytes)).await;
-            assert_eq!(answer, Err(too_large.clone()), "{bytes}");
+            let reply = client.unary::<_, TxnResponse>(TXN, &request(bytes)).await;
+            assert_eq!(reply, Err(too_large.clone()), "{bytes}");
         }
         // Responses have no server-side size limit.
         for number in 0..20 {
@@ -433,15 +433,15 @@ fn compactions_are_agreed_on_by_a_key() {
         assert!(!lost.succeeded);
         assert_eq!(found(&lost).map(|kv| (&kv.value[..], kv.version)), Some((&b"5"[..], 1)));
         let compact = |revision| CompactionRequest { revision, physical: false };
-        let answer: CompactionResponse =
+        let reply: CompactionResponse =
             client.unary(COMPACT, &compact(5)).await.expect("a compaction");
-        assert_eq!(header(answer.header), 12);
+        assert_eq!(header(reply.header), 12);
         let compacted = Failure {
             code: 11,
             message: "etcdserver: mvcc: required revision has been compacted".to_owned(),
         };
-        let answer = client.unary::<_, CompactionResponse>(COMPACT, &compact(5)).await;
-        assert_eq!(answer, Err(compacted.clone()), "by another server already");
+        let reply = client.unary::<_, CompactionResponse>(COMPACT, &compact(5)).await;
+        assert_eq!(reply, Err(compacted.clone()), "by another server already");
         // An expired continue token, and a watch from before the compaction.
         let old = RangeRequest { revision: 4, ..list(10) };
         assert_eq!(client.unary::<_, RangeResponse>(RANGE, &old).await, Err(compacted));
@@ -449,8 +449,8 @@ fn compactions_are_agreed_on_by_a_key() {
         let end = stream.next().await.expect("the end");
         assert_eq!((end.canceled, end.compact_revision), (true, 5));
         let future = RangeRequest { revision: 1000, ..list(10) };
-        let answer = client.unary::<_, RangeResponse>(RANGE, &future).await;
+        let reply = client.unary::<_, RangeResponse>(RANGE, &future).await;
         let text = "etcdserver: mvcc: required revision is a future revision";
-        assert_eq!(answer, Err(Failure { code: 11, message: text.to_owned() }));
+        assert_eq!(reply, Err(Failure { code: 11, message: text.to_owned() }));
     });
 }

@@ -2,7 +2,7 @@
 
 use std::thread;
 
-use mainstay_tests::kubectl::{self, Kubectl, Said};
+use mainstay_tests::kubectl::{self, CommandOutput, Kubectl};
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
@@ -15,12 +15,12 @@ fn start(what: &str) -> Option<(Directory, Mainstay, Kubectl)> {
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--cores=2"]);
     let client = Kubectl::new(directory.path());
-    client.until(&["get", "serviceaccount", "default"], |said| said.success);
+    client.until(&["get", "serviceaccount", "default"], |output| output.success);
     Some((directory, server, client))
 }
 
-fn is_gone(said: &Said) -> bool {
-    !said.success && said.stderr.contains("NotFound")
+fn is_gone(output: &CommandOutput) -> bool {
+    !output.success && output.stderr.contains("NotFound")
 }
 
 fn config_map(name: &str, owners: Value) -> Value {
@@ -48,24 +48,24 @@ const DEFINITION: &str = r#"{"apiVersion": "apiextensions.k8s.io/v1", "kind": "C
             "schema": {"openAPIV3Schema": {"type": "object"}}}]}}"#;
 
 #[test]
-fn a_namespace_is_furnished_and_goes_with_all_that_is_in_it() {
+fn namespace_is_initialized_and_deleted_with_its_content() {
     let Some((_directory, _server, kubectl)) = start("namespaces") else { return };
     kubectl.ok(&["create", "namespace", "a"]);
-    kubectl.until(&["get", "-n", "a", "serviceaccount/default"], |said| said.success);
-    kubectl.until(&["get", "-n", "a", "configmap/kube-root-ca.crt"], |said| {
-        said.success && said.stdout.contains("kube-root-ca.crt")
+    kubectl.until(&["get", "-n", "a", "serviceaccount/default"], |output| output.success);
+    kubectl.until(&["get", "-n", "a", "configmap/kube-root-ca.crt"], |output| {
+        output.success && output.stdout.contains("kube-root-ca.crt")
     });
     kubectl.ok_with(&["create", "-f", "-"], DEFINITION);
-    kubectl.until(&["get", "-n", "a", "boxes"], |said| said.success);
+    kubectl.until(&["get", "-n", "a", "boxes"], |output| output.success);
     let held = json!({"apiVersion": "example.com/v1", "kind": "Box",
         "metadata": {"name": "b", "namespace": "a", "finalizers": ["example.com/hold"]}});
     kubectl.ok_with(&["create", "-f", "-"], &held.to_string());
 
     kubectl.ok(&["delete", "namespace", "a", "--wait=false"]);
-    let said = kubectl.until(&["get", "namespace", "a", "-o", "json"], |said| {
-        said.stdout.contains("SomeFinalizersRemain")
+    let output = kubectl.until(&["get", "namespace", "a", "-o", "json"], |output| {
+        output.stdout.contains("SomeFinalizersRemain")
     });
-    let status: Value = serde_json::from_str(&said.stdout).expect("kubectl prints JSON");
+    let status: Value = serde_json::from_str(&output.stdout).expect("kubectl prints JSON");
     let conditions = status["status"]["conditions"].as_array().expect("a list");
     let message = |kind: &str| {
         let found = conditions.iter().find(|one| one["type"] == kind).expect("a condition");
@@ -85,7 +85,7 @@ fn a_namespace_is_furnished_and_goes_with_all_that_is_in_it() {
 }
 
 #[test]
-fn what_belongs_to_nobody_goes() {
+fn orphans_are_garbage_collected() {
     let Some((_directory, _server, kubectl)) = start("garbage collection") else { return };
     for (policy, child_stays) in [("background", false), ("foreground", false), ("orphan", true)] {
         let uid = create(&kubectl, &config_map("parent", json!([])));
@@ -107,19 +107,19 @@ fn what_belongs_to_nobody_goes() {
     create(&kubectl, &config_map("stays", both));
     create(&kubectl, &config_map("goes", json!([nobody])));
     kubectl.until(&["get", "configmap", "goes"], is_gone);
-    kubectl.until(&["get", "configmap", "stays", "-o", "json"], |said| {
-        said.success && said.stdout.contains(&uid) && !said.stdout.contains("nobody")
+    kubectl.until(&["get", "configmap", "stays", "-o", "json"], |output| {
+        output.success && output.stdout.contains(&uid) && !output.stdout.contains("nobody")
     });
 }
 
 #[test]
 fn a_quota_lets_in_as_many_as_it_says_and_no_more() {
-    const ROOM: usize = 13;
+    const QUOTA: usize = 13;
     const CLIENTS: usize = 8;
     const EACH: usize = 5;
     let Some((_directory, _server, kubectl)) = start("quotas") else { return };
     kubectl.ok(&["create", "namespace", "q"]);
-    kubectl.ok(&["create", "quota", "few", "-n", "q", &format!("--hard=count/secrets={ROOM}")]);
+    kubectl.ok(&["create", "quota", "few", "-n", "q", &format!("--hard=count/secrets={QUOTA}")]);
     // Each client has its own connection, so they are spread over the cores.
     let clients: Vec<_> = (0..CLIENTS)
         .map(|client| {
@@ -131,23 +131,23 @@ fn a_quota_lets_in_as_many_as_it_says_and_no_more() {
                 };
                 let items: Vec<Value> = (0..EACH).map(secret).collect();
                 let list = json!({"apiVersion": "v1", "kind": "List", "items": items});
-                let said = kubectl.run_with(&["create", "-f", "-"], &list.to_string());
-                said.stdout.lines().filter(|line| line.ends_with(" created")).count()
+                let output = kubectl.run_with(&["create", "-f", "-"], &list.to_string());
+                output.stdout.lines().filter(|line| line.ends_with(" created")).count()
             })
         })
         .collect();
     let made: usize = clients.into_iter().map(|client| client.join().expect("no panic")).sum();
     let there = kubectl.ok(&["get", "secrets", "-n", "q", "-o", "name"]).lines().count();
-    assert_eq!((made, there), (ROOM, ROOM));
+    assert_eq!((made, there), (QUOTA, QUOTA));
 
     kubectl.ok(&["delete", "secrets", "-n", "q", "--all"]);
-    kubectl.until(&["get", "quota", "few", "-n", "q", "-o", "json"], |said| {
-        said.stdout.contains("\"count/secrets\": \"0\"")
+    kubectl.until(&["get", "quota", "few", "-n", "q", "-o", "json"], |output| {
+        output.stdout.contains("\"count/secrets\": \"0\"")
     });
 }
 
 #[test]
-fn tokens_and_roles_follow_what_they_are_made_of() {
+fn token_secrets_and_aggregated_roles_are_reconciled() {
     let Some((_directory, _server, kubectl)) = start("tokens and roles") else { return };
     kubectl.ok(&["create", "serviceaccount", "robot"]);
     let secret = json!({"apiVersion": "v1", "kind": "Secret",
@@ -155,13 +155,13 @@ fn tokens_and_roles_follow_what_they_are_made_of() {
         "metadata": {"name": "key", "annotations": {"kubernetes.io/service-account.name": "robot"}}});
     kubectl.ok_with(&["create", "-f", "-"], &secret.to_string());
     let template = "go-template={{.data.token | base64decode}}";
-    let said = kubectl
-        .until(&["get", "secret", "key", "-o", template], |said| said.stdout.starts_with("ey"));
+    let output = kubectl
+        .until(&["get", "secret", "key", "-o", template], |output| output.stdout.starts_with("ey"));
     // Use a TokenReview, because kubectl prefers its certificate to a token.
     let review = json!({"apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview",
-        "spec": {"token": said.stdout}});
-    let answer = kubectl.ok_with(&["create", "-f", "-", "-o", "json"], &review.to_string());
-    assert!(answer.contains("system:serviceaccount:default:robot"), "{answer}");
+        "spec": {"token": output.stdout}});
+    let response = kubectl.ok_with(&["create", "-f", "-", "-o", "json"], &review.to_string());
+    assert!(response.contains("system:serviceaccount:default:robot"), "{response}");
     kubectl.ok(&["delete", "serviceaccount", "robot"]);
     kubectl.until(&["get", "secret", "key"], is_gone);
 
@@ -171,8 +171,8 @@ fn tokens_and_roles_follow_what_they_are_made_of() {
     kubectl.ok_with(&["create", "-f", "-"], &whole.to_string());
     kubectl.ok(&["create", "clusterrole", "part", "--verb=get", "--resource=pods"]);
     kubectl.ok(&["label", "clusterrole", "part", "to=whole"]);
-    kubectl.until(&["get", "clusterrole", "whole", "-o", "json"], |said| {
-        said.stdout.contains("\"pods\"")
+    kubectl.until(&["get", "clusterrole", "whole", "-o", "json"], |output| {
+        output.stdout.contains("\"pods\"")
     });
 }
 

@@ -117,8 +117,8 @@ fn a_webhook_converts_custom_objects() {
     assert_eq!(api.post(V1, &place("v1", "liar", json!({"address": "j:4"}))).status, 201);
     let lie = api.get(&format!("{V2}/liar"));
     assert_eq!(lie.status, 500);
-    let why = "must have the same name: liar != truth";
-    assert!(lie.message().ends_with(why), "{}", lie.message());
+    let expected = "must have the same name: liar != truth";
+    assert!(lie.message().ends_with(expected), "{}", lie.message());
     // Without the webhook the stored version still works.
     drop(webhook);
     assert_eq!(api.get(&format!("{V1}/a")).status, 200);

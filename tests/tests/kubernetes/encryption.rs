@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use mainstay_tests::api::{Connection, Door};
+use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::http;
 use mainstay_tests::kms::Vault;
 use mainstay_tests::process::{Directory, Mainstay};
@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 const SECRETS: &str = "/api/v1/namespaces/default/secrets";
 
 /// The timeout for the server's background work.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 const ONE: (&str, &str) = ("one", "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=");
 const TWO: (&str, &str) = ("two", "ICECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=");
@@ -40,22 +40,22 @@ fn with_service(socket: &Path) -> String {
 }
 
 /// A server and its files.
-struct Site {
+struct Fixture {
     server: Option<Mainstay>,
     directory: Directory,
     config: PathBuf,
     flags: Vec<String>,
 }
 
-impl Site {
-    fn new(config: &str, flags: &[&str]) -> Site {
+impl Fixture {
+    fn new(config: &str, flags: &[&str]) -> Fixture {
         let directory = Directory::new();
         let path = directory.path().join("encryption.json");
         std::fs::write(&path, config).expect("a file");
         let mut all = vec!["--cores=2".to_owned()];
         all.push(format!("--encryption-provider-config={}", path.display()));
         all.extend(flags.iter().map(|flag| (*flag).to_owned()));
-        Site { server: None, directory, config: path, flags: all }
+        Fixture { server: None, directory, config: path, flags: all }
     }
 
     fn start(&mut self) -> Connection {
@@ -69,7 +69,7 @@ impl Site {
     }
 
     fn connect(&self) -> Connection {
-        Door::of(self.server(), &self.directory.path().join("data")).connect()
+        ApiServer::of(self.server(), &self.directory.path().join("data")).connect()
     }
 
     fn stop(&mut self) {
@@ -80,18 +80,18 @@ impl Site {
     fn stored(&self, name: &str) -> Vec<u8> {
         use ::base64::Engine as _;
         let key = base64(&format!("/registry/secrets/default/{name}"));
-        let question = json!({"key": key}).to_string();
-        let answer = http::post(&self.server().etcd, "/v3/kv/range", &question).body;
-        let answer: Value = serde_json::from_str(&answer).expect("JSON");
-        let value = answer["kvs"][0]["value"].as_str().expect("it is there");
+        let request = json!({"key": key}).to_string();
+        let response = http::post(&self.server().etcd, "/v3/kv/range", &request).body;
+        let response: Value = serde_json::from_str(&response).expect("JSON");
+        let value = response["kvs"][0]["value"].as_str().expect("it is there");
         ::base64::engine::general_purpose::STANDARD.decode(value).expect("base64")
     }
 
     #[track_caller]
     fn is_stored_by(&self, name: &str, prefix: &str) {
         let stored = self.stored(name);
-        let shown = String::from_utf8_lossy(&stored[..prefix.len().min(stored.len())]);
-        assert_eq!(shown, prefix, "secret {name}");
+        let actual = String::from_utf8_lossy(&stored[..prefix.len().min(stored.len())]);
+        assert_eq!(actual, prefix, "secret {name}");
     }
 }
 
@@ -102,9 +102,9 @@ fn create(administrator: &mut Connection, name: &str) {
 
 #[track_caller]
 fn is_readable(administrator: &mut Connection, name: &str) -> Value {
-    let answer = administrator.get(&format!("{SECRETS}/{name}"));
-    assert_eq!(answer.status, 200, "{}", answer.text());
-    let secret = answer.json();
+    let response = administrator.get(&format!("{SECRETS}/{name}"));
+    assert_eq!(response.status, 200, "{}", response.text());
+    let secret = response.json();
     assert_eq!(secret["data"]["password"], "aHVudGVyMg==");
     secret
 }
@@ -113,14 +113,14 @@ fn is_readable(administrator: &mut Connection, name: &str) -> Value {
 #[track_caller]
 fn rewrite(administrator: &mut Connection, name: &str) {
     let secret = is_readable(administrator, name);
-    let answer = administrator.put(&format!("{SECRETS}/{name}"), &secret);
-    assert_eq!(answer.status, 200, "{}", answer.text());
+    let response = administrator.put(&format!("{SECRETS}/{name}"), &secret);
+    assert_eq!(response.status, 200, "{}", response.text());
 }
 
 /// Polls until the condition holds.
 #[track_caller]
 fn until(what: &str, mut is_so: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !is_so() {
         assert!(Instant::now() < deadline, "{what}");
         std::thread::sleep(Duration::from_millis(100));
@@ -129,79 +129,83 @@ fn until(what: &str, mut is_so: impl FnMut() -> bool) {
 
 #[test]
 fn secrets_are_encrypted_and_keys_rotate() {
-    let mut site = Site::new(&with_keys(&[ONE]), &[]);
-    let mut administrator = site.start();
+    let mut fixture = Fixture::new(&with_keys(&[ONE]), &[]);
+    let mut administrator = fixture.start();
     create(&mut administrator, "s");
-    site.is_stored_by("s", "k8s:enc:secretbox:v1:one:");
-    site.stop();
+    fixture.is_stored_by("s", "k8s:enc:secretbox:v1:one:");
+    fixture.stop();
 
-    std::fs::write(&site.config, with_keys(&[TWO, ONE])).expect("a file");
-    let mut administrator = site.start();
-    site.is_stored_by("s", "k8s:enc:secretbox:v1:one:");
+    std::fs::write(&fixture.config, with_keys(&[TWO, ONE])).expect("a file");
+    let mut administrator = fixture.start();
+    fixture.is_stored_by("s", "k8s:enc:secretbox:v1:one:");
     rewrite(&mut administrator, "s");
-    site.is_stored_by("s", "k8s:enc:secretbox:v1:two:");
+    fixture.is_stored_by("s", "k8s:enc:secretbox:v1:two:");
 }
 
 /// Rotates a key without a restart, following the steps in the Kubernetes documentation.
 #[test]
 fn keys_rotate_while_the_server_runs() {
-    let mut site =
-        Site::new(&with_keys(&[ONE]), &["--encryption-provider-config-automatic-reload=true"]);
-    let mut administrator = site.start();
+    let mut fixture =
+        Fixture::new(&with_keys(&[ONE]), &["--encryption-provider-config-automatic-reload=true"]);
+    let mut administrator = fixture.start();
     assert_eq!(administrator.get("/healthz/kms-providers").text(), "ok");
     create(&mut administrator, "old");
     let steps = [vec![ONE, TWO], vec![TWO, ONE], vec![TWO]];
     let mut taken = 0;
-    let mut change = |site: &Site, text: &str| {
-        std::fs::write(&site.config, text).expect("a file");
+    let mut change = |fixture: &Fixture, text: &str| {
+        std::fs::write(&fixture.config, text).expect("a file");
         taken += 1;
-        let is_taken = || site.server().stderr().matches("encryption configuration reloaded").count() == taken;
+        let is_taken = || {
+            fixture.server().stderr().matches("encryption configuration reloaded").count() == taken
+        };
         until("the file is taken", is_taken);
     };
-    change(&site, &with_keys(&steps[0]));
+    change(&fixture, &with_keys(&steps[0]));
     create(&mut administrator, "between");
-    site.is_stored_by("between", "k8s:enc:secretbox:v1:one:");
-    change(&site, &with_keys(&steps[1]));
+    fixture.is_stored_by("between", "k8s:enc:secretbox:v1:one:");
+    change(&fixture, &with_keys(&steps[1]));
     create(&mut administrator, "new");
-    site.is_stored_by("new", "k8s:enc:secretbox:v1:two:");
-    site.is_stored_by("old", "k8s:enc:secretbox:v1:one:");
+    fixture.is_stored_by("new", "k8s:enc:secretbox:v1:two:");
+    fixture.is_stored_by("old", "k8s:enc:secretbox:v1:one:");
     for name in ["old", "between", "new"] {
         rewrite(&mut administrator, name);
-        site.is_stored_by(name, "k8s:enc:secretbox:v1:two:");
+        fixture.is_stored_by(name, "k8s:enc:secretbox:v1:two:");
     }
-    change(&site, &with_keys(&steps[2]));
+    change(&fixture, &with_keys(&steps[2]));
     for name in ["old", "between", "new"] {
         is_readable(&mut administrator, name);
     }
 
     // An invalid configuration is ignored.
-    std::fs::write(&site.config, "{").expect("a file");
-    until("it is told", || site.server().stderr().contains("keeping the previous configuration"));
+    std::fs::write(&fixture.config, "{").expect("a file");
+    until("it is told", || {
+        fixture.server().stderr().contains("keeping the previous configuration")
+    });
     create(&mut administrator, "last");
-    site.is_stored_by("last", "k8s:enc:secretbox:v1:two:");
+    fixture.is_stored_by("last", "k8s:enc:secretbox:v1:two:");
 }
 
 #[test]
-fn a_service_keeps_the_key() {
+fn kms_v2_plugin() {
     let directory = Directory::new();
     let socket = directory.path().join("kms.sock");
     let vault = Vault::new("key-1");
     let service = vault.serve(&socket);
-    let mut site = Site::new(&with_service(&socket), &[]);
-    let mut administrator = site.start();
+    let mut fixture = Fixture::new(&with_service(&socket), &[]);
+    let mut administrator = fixture.start();
     until("the service is known", || administrator.get("/readyz/kms-provider-0").status == 200);
     for number in 0..5 {
         create(&mut administrator, &format!("s{number}"));
     }
-    site.is_stored_by("s0", "k8s:enc:kms:v2:vault:");
-    assert!(!String::from_utf8_lossy(&site.stored("s0")).contains("hunter2"));
+    fixture.is_stored_by("s0", "k8s:enc:kms:v2:vault:");
+    assert!(!String::from_utf8_lossy(&fixture.stored("s0")).contains("hunter2"));
     // One seed is used for all values.
-    let asked = vault.state().clone();
-    assert_eq!((asked.encrypted, asked.decrypted), (1, 0));
+    let requested = vault.state().clone();
+    assert_eq!((requested.encrypted, requested.decrypted), (1, 0));
 
     // After a restart, the seed is decrypted once per core.
-    site.stop();
-    let mut administrator = site.start();
+    fixture.stop();
+    let mut administrator = fixture.start();
     for number in 0..5 {
         is_readable(&mut administrator, &format!("s{number}"));
     }
@@ -211,9 +215,9 @@ fn a_service_keeps_the_key() {
     // With the plugin down, cached keys keep working and readiness fails.
     drop(service);
     until("it is missed", || administrator.get("/readyz/kms-provider-0").status == 500);
-    let told = administrator.get("/readyz/kms-provider-0").text();
+    let reported = administrator.get("/readyz/kms-provider-0").text();
     let expected = "failed to perform status section of the healthz check for KMS Provider vault";
-    assert!(told.contains(expected) && told.contains("kms.sock"), "{told}");
+    assert!(reported.contains(expected) && reported.contains("kms.sock"), "{reported}");
     assert!(administrator.get("/readyz").text().contains("[-]kms-provider-0 failed"));
     assert_eq!(administrator.get("/livez").status, 200);
     is_readable(&mut administrator, "s0");
@@ -223,24 +227,24 @@ fn a_service_keeps_the_key() {
     vault.state().key_id = "key-2".to_owned();
     let service = vault.serve(&socket);
     until("it is back", || administrator.get("/healthz/kms-provider-0").status == 200);
-    let is_by = |site: &Site, name: &str, key: &str| {
-        let stored = site.stored(name);
+    let is_by = |fixture: &Fixture, name: &str, key: &str| {
+        let stored = fixture.stored(name);
         assert!(String::from_utf8_lossy(&stored).contains(key), "{name} by {key}");
     };
     create(&mut administrator, "t");
-    is_by(&site, "t", "key-2");
-    is_by(&site, "s0", "key-1");
+    is_by(&fixture, "t", "key-2");
+    is_by(&fixture, "s0", "key-1");
     rewrite(&mut administrator, "s0");
-    is_by(&site, "s0", "key-2");
+    is_by(&fixture, "s0", "key-2");
 
     // After a start without the plugin, Secrets fail with the cause and everything else is served.
-    site.stop();
+    fixture.stop();
     drop(service);
-    let mut administrator = site.start();
+    let mut administrator = fixture.start();
     assert_eq!(administrator.get("/api/v1/namespaces/default").status, 200);
-    let answer = administrator.get(&format!("{SECRETS}/s1"));
-    assert_eq!(answer.status, 500);
-    let message = answer.json()["message"].as_str().unwrap_or_default().to_owned();
+    let response = administrator.get(&format!("{SECRETS}/s1"));
+    assert_eq!(response.status, 500);
+    let message = response.json()["message"].as_str().unwrap_or_default().to_owned();
     assert!(
         message.contains("unable to transform key \"/registry/secrets/default/s1\""),
         "{message}"
@@ -251,8 +255,8 @@ fn a_service_keeps_the_key() {
     vault.state().healthz = "sealed".to_owned();
     let _service = vault.serve(&socket);
     until("it tells how it is", || {
-        let told = administrator.get("/readyz/kms-provider-0").text();
-        told.contains("got unexpected healthz status: sealed")
+        let reported = administrator.get("/readyz/kms-provider-0").text();
+        reported.contains("got unexpected healthz status: sealed")
     });
     is_readable(&mut administrator, "s1");
 }

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
-use mainstay_tests::api::Door;
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
@@ -29,8 +29,8 @@ fn leases_are_renewed_while_lists_storm() {
     const RENEWALS: usize = 30;
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--cores=2"]);
-    let door = Door::of(&server, directory.path());
-    let mut administrator = door.connect();
+    let kube_api = ApiServer::of(&server, directory.path());
+    let mut administrator = kube_api.connect();
     let bindings = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings";
     administrator.create(bindings, &everybody_may_read());
     for number in 0..40 {
@@ -38,30 +38,30 @@ fn leases_are_renewed_while_lists_storm() {
         let data = json!({"metadata": {"name": name}, "data": {"text": "x".repeat(20_000)}});
         administrator.create(CONFIG_MAPS, &data);
     }
-    let mut node = door.connect_as("system:node:n1", &["system:nodes", "system:authenticated"]);
+    let mut node = kube_api.connect_as("system:node:n1", &["system:nodes", "system:authenticated"]);
     let lease = json!({"metadata": {"name": "n1"}, "spec": {"holderIdentity": "n1"}});
     let mut lease = node.create(LEASES, &lease);
     let mut renew = |renewal: usize| {
         lease["spec"]["leaseTransitions"] = renewal.into();
         let begun = Instant::now();
-        let answer = node.put(&format!("{LEASES}/n1"), &lease);
+        let response = node.put(&format!("{LEASES}/n1"), &lease);
         let took = begun.elapsed();
-        assert_eq!(answer.status, 200, "{}", answer.text());
-        lease = answer.json();
+        assert_eq!(response.status, 200, "{}", response.text());
+        lease = response.json();
         took
     };
-    let mut alone: Vec<Duration> = (0..RENEWALS).map(&mut renew).collect();
+    let mut baseline: Vec<Duration> = (0..RENEWALS).map(&mut renew).collect();
     let (over, lists) = (AtomicBool::new(false), AtomicU32::new(0));
     let mut took = Vec::new();
     std::thread::scope(|threads| {
         for client in 0..CLIENTS {
-            let (door, over, lists) = (&door, &over, &lists);
+            let (kube_api, over, lists) = (&kube_api, &over, &lists);
             threads.spawn(move || {
                 let user = format!("storm-{}", client % 4);
-                let mut connection = door.connect_as(&user, &["system:authenticated"]);
+                let mut connection = kube_api.connect_as(&user, &["system:authenticated"]);
                 while !over.load(Ordering::Relaxed) {
-                    let answer = connection.get(CONFIG_MAPS);
-                    assert!(matches!(answer.status, 200 | 429), "{}", answer.text());
+                    let response = connection.get(CONFIG_MAPS);
+                    assert!(matches!(response.status, 200 | 429), "{}", response.text());
                     lists.fetch_add(1, Ordering::Relaxed);
                 }
             });
@@ -72,24 +72,24 @@ fn leases_are_renewed_while_lists_storm() {
         took.extend((0..RENEWALS).map(|renewal| renew(RENEWALS + renewal)));
         over.store(true, Ordering::Relaxed);
     });
-    alone.sort();
+    baseline.sort();
     took.sort();
-    let (usual, middle, longest) = (alone[RENEWALS / 2], took[RENEWALS / 2], took[RENEWALS - 1]);
+    let (usual, middle, longest) = (baseline[RENEWALS / 2], took[RENEWALS / 2], took[RENEWALS - 1]);
     println!(
         "renewals took {usual:?} alone, {middle:?} and at most {longest:?} beside {lists:?} lists"
     );
     // A debug build is much slower per list, and a busy machine adds pauses, which the baseline
     // measures.
     let most = Duration::from_millis(if cfg!(debug_assertions) { 1000 } else { 100 });
-    assert!(middle < most + 5 * usual, "{took:?}, alone {alone:?}");
+    assert!(middle < most + 5 * usual, "{took:?}, alone {baseline:?}");
 }
 
 #[test]
 fn a_level_without_seats_refuses_in_the_end() {
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--cores=2", "--request-timeout=2s"]);
-    let door = Door::of(&server, directory.path());
-    let mut administrator = door.connect();
+    let kube_api = ApiServer::of(&server, directory.path());
+    let mut administrator = kube_api.connect();
     let level = json!({"metadata": {"name": "jail"}, "spec": {"type": "Limited", "limited": {
         "nominalConcurrencyShares": 0, "borrowingLimitPercent": 0,
         "limitResponse": {"type": "Queue", "queuing": {
@@ -105,22 +105,22 @@ fn a_level_without_seats_refuses_in_the_end() {
         }],
     }});
     let schema = administrator.create(SCHEMAS, &schema);
-    let mut prisoner = door.connect_as("prisoner", &["system:authenticated"]);
+    let mut prisoner = kube_api.connect_as("prisoner", &["system:authenticated"]);
     // Each core learns about the change independently.
     let deadline = Instant::now() + Duration::from_secs(10);
-    let answer = loop {
-        let answer = prisoner.get("/version");
-        if answer.status != 200 || Instant::now() > deadline {
-            break answer;
+    let response = loop {
+        let response = prisoner.get("/version");
+        if response.status != 200 || Instant::now() > deadline {
+            break response;
         }
     };
-    assert_eq!(answer.status, 429, "{answer:?}");
-    assert_eq!(answer.text(), "Too many requests, please try again later.\n");
-    assert_eq!(answer.header("retry-after").as_deref(), Some("1"));
+    assert_eq!(response.status, 429, "{response:?}");
+    assert_eq!(response.text(), "Too many requests, please try again later.\n");
+    assert_eq!(response.header("retry-after").as_deref(), Some("1"));
     for (header, object) in
         [("x-kubernetes-pf-flowschema-uid", &schema), ("x-kubernetes-pf-prioritylevel-uid", &level)]
     {
-        assert_eq!(answer.header(header).as_deref(), object["metadata"]["uid"].as_str());
+        assert_eq!(response.header(header).as_deref(), object["metadata"]["uid"].as_str());
     }
     let page = administrator.get("/debug/api_priority_and_fairness/dump_priority_levels").text();
     assert!(page.lines().any(|line| line.starts_with("jail,")), "{page}");
@@ -131,7 +131,7 @@ fn a_level_without_seats_refuses_in_the_end() {
 }
 
 #[test]
-fn clients_and_flags_set_terms() {
+fn cors_hsts_and_timeout_options() {
     let directory = Directory::new();
     let flags = [
         "--cores=1",
@@ -141,16 +141,19 @@ fn clients_and_flags_set_terms() {
         "--enable-priority-and-fairness=false",
     ];
     let server = Mainstay::serve(directory.path(), &flags);
-    let mut connection = Door::of(&server, directory.path()).connect();
-    let answer = connection.get("/version");
-    assert_eq!(answer.header("strict-transport-security").as_deref(), Some("max-age=60; preload"));
-    assert_eq!(answer.header("x-kubernetes-pf-flowschema-uid"), None);
-    let answer = connection.ask("OPTIONS", "/version", "Origin: https://example.com\r\n", None);
-    assert_eq!((answer.status, answer.body.len()), (204, 0));
-    let allowed = answer.header("access-control-allow-origin");
+    let mut connection = ApiServer::of(&server, directory.path()).connect();
+    let response = connection.get("/version");
+    assert_eq!(
+        response.header("strict-transport-security").as_deref(),
+        Some("max-age=60; preload")
+    );
+    assert_eq!(response.header("x-kubernetes-pf-flowschema-uid"), None);
+    let response = connection.ask("OPTIONS", "/version", "Origin: https://example.com\r\n", None);
+    assert_eq!((response.status, response.body.len()), (204, 0));
+    let allowed = response.header("access-control-allow-origin");
     assert_eq!(allowed.as_deref(), Some("https://example.com"));
-    let answer = connection.get("/api/v1/namespaces?timeout=soon");
-    assert_eq!(answer.status, 400);
-    let why = "invalid timeout specified in the request URL - time: invalid duration \"soon\"";
-    assert_eq!(answer.json()["message"], why);
+    let response = connection.get("/api/v1/namespaces?timeout=soon");
+    assert_eq!(response.status, 400);
+    let expected = "invalid timeout specified in the request URL - time: invalid duration \"soon\"";
+    assert_eq!(response.json()["message"], expected);
 }

@@ -3,13 +3,13 @@
 
 use std::time::{Duration, Instant};
 
-use mainstay_tests::api::{Connection, Door};
+use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
 const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
 const LEASE: &str = "/apis/coordination.k8s.io/v1/namespaces/default/leases/l";
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 fn renewed(lease: &Value, micros: usize) -> Value {
     let mut lease = lease.clone();
@@ -22,30 +22,30 @@ fn create(connection: &mut Connection) -> Value {
 }
 
 #[test]
-fn of_heartbeats_for_one_version_one_is_stored() {
+fn one_of_concurrent_heartbeats_wins() {
     let processors = std::thread::available_parallelism().unwrap().get();
     for cores in 1..=processors.min(2) {
         let (directory, cores) = (Directory::new(), format!("--cores={cores}"));
         let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1", &cores]);
-        let door = Door::of(&server, directory.path());
-        let mut connections = [(); 4].map(|()| door.connect());
+        let api = ApiServer::of(&server, directory.path());
+        let mut connections = [(); 4].map(|()| api.connect());
         let mut lease = create(&mut connections[0]);
         for round in 1..50 {
-            let mut answers: Vec<_> = std::thread::scope(|scope| {
+            let mut responses: Vec<_> = std::thread::scope(|scope| {
                 let racing = connections.iter_mut().enumerate().map(|(number, connection)| {
                     let sent = renewed(&lease, 10 * round + number);
                     scope.spawn(move || (connection.put(LEASE, &sent), sent))
                 });
                 racing.collect::<Vec<_>>().into_iter().map(|one| one.join().unwrap()).collect()
             });
-            answers.sort_by_key(|(answer, _)| answer.status);
+            responses.sort_by_key(|(response, _)| response.status);
             // The general path's response to a stale update.
             let late = connections[0].put(LEASE, &renewed(&lease, 999));
-            for (lost, _) in &answers[1..] {
+            for (lost, _) in &responses[1..] {
                 assert_eq!((lost.status, lost.json()), (409, late.json()));
             }
             lease = connections[0].get(LEASE).json();
-            let (won, sent) = &answers[0];
+            let (won, sent) = &responses[0];
             assert_eq!((&won.json(), &sent["spec"]), (&lease, &lease["spec"]));
         }
         let metrics = connections[0].get("/metrics").text();
@@ -58,24 +58,24 @@ fn of_heartbeats_for_one_version_one_is_stored() {
 }
 
 #[test]
-fn a_right_that_is_taken_away_is_gone_from_open_connections() {
+fn revoked_permission_applies_to_open_connections() {
     const BINDINGS: &str = "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings";
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
-    let door = Door::of(&server, directory.path());
-    let (mut admin, mut holder) = (door.connect(), door.connect_as("holder", &[]));
+    let api = ApiServer::of(&server, directory.path());
+    let (mut admin, mut holder) = (api.connect(), api.connect_as("holder", &[]));
     let (mut lease, mut micros) = (create(&mut admin), 0..);
     let mut renew_until = |status: u16| {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         loop {
-            let answer = holder.put(LEASE, &renewed(&lease, micros.next().unwrap()));
-            if answer.status == 200 {
-                lease = answer.json();
+            let response = holder.put(LEASE, &renewed(&lease, micros.next().unwrap()));
+            if response.status == 200 {
+                lease = response.json();
             }
-            if answer.status == status {
+            if response.status == status {
                 return;
             }
-            assert!(Instant::now() < deadline, "not {status}: {}", answer.text());
+            assert!(Instant::now() < deadline, "not {status}: {}", response.text());
         }
     };
     let binding = json!({"metadata": {"name": "b"}, "subjects": [{"kind": "User", "name": "holder"}],
@@ -87,21 +87,21 @@ fn a_right_that_is_taken_away_is_gone_from_open_connections() {
 }
 
 #[test]
-fn a_heartbeat_behind_a_deletion_is_told_that_there_is_no_lease() {
+fn heartbeat_racing_a_deletion_gets_not_found() {
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
-    let door = Door::of(&server, directory.path());
-    let (mut node, mut admin) = (door.connect(), door.connect());
+    let api = ApiServer::of(&server, directory.path());
+    let (mut node, mut admin) = (api.connect(), api.connect());
     for round in 0..100 {
         let first = create(&mut node);
         let lease =
             (1..4).fold(first, |lease, beat| node.put(LEASE, &renewed(&lease, beat)).json());
-        let answer = std::thread::scope(|scope| {
+        let response = std::thread::scope(|scope| {
             scope.spawn(|| assert_eq!(admin.ask("DELETE", LEASE, "", None).status, 200));
             // Some heartbeats arrive while the deletion is being written to disk.
             std::thread::sleep(Duration::from_micros(10 * round));
             node.put(LEASE, &renewed(&lease, 4))
         });
-        assert!(matches!(answer.status, 200 | 404), "{}", answer.text());
+        assert!(matches!(response.status, 200 | 404), "{}", response.text());
     }
 }

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use mainstay_tests::process::{Directory, Mainstay};
 
-fn left_out(reason: &str) {
+fn skip(reason: &str) {
     mainstay_tests::skip("the kube crate", reason);
 }
 
@@ -23,7 +23,7 @@ fn what_operators_in_rust_do() {
         cargo
     };
     if !cargo("fetch").status().expect("cargo runs").success() {
-        return left_out("its crates can't be fetched");
+        return skip("its crates can't be fetched");
     }
     assert!(cargo("build").status().expect("cargo runs").success(), "it does not build");
     let directory = Directory::new();
@@ -33,8 +33,8 @@ fn what_operators_in_rust_do() {
         .arg(&server.etcd)
         .output()
         .expect("the program runs");
-    let said = String::from_utf8_lossy(&output.stdout);
+    let printed = String::from_utf8_lossy(&output.stdout);
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{said}{errors}");
-    assert_eq!(said.lines().filter(|line| line.starts_with("ok ")).count(), 5, "{said}");
+    assert!(output.status.success(), "{printed}{errors}");
+    assert_eq!(printed.lines().filter(|line| line.starts_with("ok ")).count(), 5, "{printed}");
 }

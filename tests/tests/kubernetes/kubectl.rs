@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::kubectl::{self, Kubectl};
 use mainstay_tests::process::{Directory, Mainstay};
-use mainstay_tests::transcript::Place;
+use mainstay_tests::transcript::Session;
 use serde_json::{Value, json};
 
 const MANIFEST: &str = "\
@@ -56,7 +56,7 @@ fn start(what: &str) -> Option<(Directory, Mainstay, Kubectl)> {
     // Disable the controllers that create objects.
     let server = Mainstay::serve(directory.path(), &["--cores=2", "--controllers=namespace"]);
     let client = Kubectl::new(directory.path());
-    client.until(&["get", "namespace", "default"], |said| said.success);
+    client.until(&["get", "namespace", "default"], |output| output.success);
     Some((directory, server, client))
 }
 
@@ -111,13 +111,13 @@ fn replay(file: &Path, home: &Path, kubeconfig: &Path) -> Vec<String> {
     let own = home.join("kubeconfig");
     std::fs::copy(kubeconfig, &own).expect("a kubeconfig");
     let namespace = format!("{name}-{}", std::process::id());
-    let place = Place { folder: home, kubeconfig: &own, namespace: &namespace };
-    let (status, said) = place.run(
+    let session_context = Session { folder: home, kubeconfig: &own, namespace: &namespace };
+    let (status, output) = session_context.run(
         "set -e; kubectl create namespace $NS; kubectl create serviceaccount default -n $NS
          kubectl config set-context --current --namespace=$NS",
     );
-    assert_eq!(status, 0, "{said}");
-    place.replay(&name, &std::fs::read_to_string(file).expect("a text"))
+    assert_eq!(status, 0, "{output}");
+    session_context.replay(&name, &std::fs::read_to_string(file).expect("a text"))
 }
 
 #[test]
@@ -240,7 +240,7 @@ fn objects_outlive_the_process_and_lie_where_a_kube_apiserver_looks() {
     server.kill();
     let _server = Mainstay::serve(directory.path(), &["--cores=1"]);
     let after = kubectl
-        .until(&["get", "deployment", "web", "-n", "demo", "-o", "json"], |said| said.success);
+        .until(&["get", "deployment", "web", "-n", "demo", "-o", "json"], |output| output.success);
     let after: Value = serde_json::from_str(&after.stdout).expect("JSON");
     assert_eq!(after, before);
 }

@@ -39,12 +39,12 @@ fn every_mix_runs_without_errors() {
             .env("KUBECONFIG", directory.path().join("admin.kubeconfig"))
             .output()
             .expect("mainstay-bench runs");
-        let said = String::from_utf8_lossy(&output.stdout);
-        let complained = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success(), "{mix}: {said} {complained}");
+        let printed = String::from_utf8_lossy(&output.stdout);
+        let errors = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success(), "{mix}: {printed} {errors}");
         let figures = std::fs::read(&json).expect("figures were written");
         let figures: Value = serde_json::from_slice(&figures).expect("figures are JSON");
-        assert!(figures["operations"].as_u64() > Some(0), "{mix}: {said}");
+        assert!(figures["operations"].as_u64() > Some(0), "{mix}: {printed}");
         for part in parts {
             assert!(figures["parts"][part]["requests"].as_u64() > Some(0), "{mix}: {figures}");
         }
@@ -63,8 +63,8 @@ fn clients_that_are_nodes_have_the_rights_of_nodes() {
         .env("KUBECONFIG", directory.path().join("admin.kubeconfig"))
         .output()
         .expect("mainstay-bench runs");
-    let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-    assert!(!output.status.success() && said.contains("is forbidden"), "{said}");
+    let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    assert!(!output.status.success() && printed.contains("is forbidden"), "{printed}");
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn starts_are_timed_without_leases_and_with_them() {
         .arg(directory.path())
         .output()
         .expect("mainstay-bench runs");
-    let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-    assert!(output.status.success() && said.contains("100 Leases, after a kill"), "{said}");
+    let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    assert!(output.status.success() && printed.contains("100 Leases, after a kill"), "{printed}");
     assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 0, "something was left");
 }

@@ -31,8 +31,8 @@ fn start(what: &str) -> Option<World> {
     let trusts = format!("--kubelet-certificate-authority={}", ca.display());
     let types = "--kubelet-preferred-address-types=InternalIP,Hostname";
     // Controllers would interfere with the pods and accounts that the test creates.
-    let alone = "--controllers=-*";
-    let server = Mainstay::serve(directory.path(), &["--cores=2", alone, &trusts, types]);
+    let no_controllers = "--controllers=-*";
+    let server = Mainstay::serve(directory.path(), &["--cores=2", no_controllers, &trusts, types]);
     let kubectl = Kubectl::new(directory.path());
     // The kubelet accepts clients signed by the cluster CA.
     let clients = std::fs::read_to_string(directory.path().join("pki/ca.crt")).expect("made");
@@ -69,8 +69,8 @@ fn start(what: &str) -> Option<World> {
 fn logs_come_from_the_kubelet() {
     let Some(world) = start("kubectl logs") else { return };
     let kubectl = &world.kubectl;
-    let said = kubectl.ok(&["logs", "web", "-c", "server", "--tail=5", "--timestamps"]);
-    assert_eq!(said, "asked for /containerLogs/default/web/server?tailLines=5&timestamps=true\n");
+    let output = kubectl.ok(&["logs", "web", "-c", "server", "--tail=5", "--timestamps"]);
+    assert_eq!(output, "asked for /containerLogs/default/web/server?tailLines=5&timestamps=true\n");
     let following = kubectl.start(&["logs", "web", "-c", "server", "--follow"]);
     assert_eq!([following.line(), following.line()], ["line 1", "line 2"]);
     for (arguments, expected) in [
@@ -93,23 +93,24 @@ fn commands_run_by_either_protocol() {
     let Some(world) = start("kubectl exec, attach") else { return };
     for (protocol, expected) in [("true", "websocket"), ("false", "SPDY/3.1")] {
         let kubectl = world.kubectl.clone().with("KUBECTL_REMOTE_COMMAND_WEBSOCKETS", protocol);
-        let said = kubectl.ok(&["exec", "web", "-c", "server", "--", "sh", "-c", "a b"]);
+        let output = kubectl.ok(&["exec", "web", "-c", "server", "--", "sh", "-c", "a b"]);
         let ran = "ran /exec/default/web/server?command=sh&command=-c&command=a+b";
-        assert_eq!(said, format!("{ran}&error=1&output=1\n"), "{protocol}");
-        let said = kubectl.ok_with(&["exec", "-i", "web", "-c", "server", "--", "cat"], "hello\n");
+        assert_eq!(output, format!("{ran}&error=1&output=1\n"), "{protocol}");
+        let output =
+            kubectl.ok_with(&["exec", "-i", "web", "-c", "server", "--", "cat"], "hello\n");
         let ran = "ran /exec/default/web/server?command=cat&error=1&input=1&output=1";
-        assert_eq!(said, format!("{ran}\nHELLO\n"), "{protocol}");
-        let said = kubectl.ok_with(&["attach", "-i", "web", "-c", "server"], "hello\n");
+        assert_eq!(output, format!("{ran}\nHELLO\n"), "{protocol}");
+        let output = kubectl.ok_with(&["attach", "-i", "web", "-c", "server"], "hello\n");
         let ran = "ran /attach/default/web/server?error=1&input=1&output=1";
-        assert!(said.contains(&format!("{ran}\nHELLO\n")), "{protocol}: {said}");
-        let asked = world.kubelet.asked();
-        let last = asked.last().expect("it was asked").to_lowercase();
+        assert!(output.contains(&format!("{ran}\nHELLO\n")), "{protocol}: {output}");
+        let requested = world.kubelet.asked();
+        let last = requested.last().expect("it was asked").to_lowercase();
         let header = format!("upgrade: {}", expected.to_lowercase());
         assert!(last.contains(&header) && !last.contains("authorization"), "{last}");
     }
     // An older kubelet refuses the WebSocket, and kubectl falls back to SPDY.
-    let said = world.kubectl.ok(&["exec", "web", "-c", "waiting", "--", "a"]);
-    assert!(said.starts_with("ran /exec/default/web/waiting?command=a"), "{said}");
+    let output = world.kubectl.ok(&["exec", "web", "-c", "waiting", "--", "a"]);
+    assert!(output.starts_with("ran /exec/default/web/waiting?command=a"), "{output}");
     let path = "/api/v1/namespaces/default/pods/web/exec?container=server&command=a";
     let refused = world.kubectl.fails(&["get", "--raw", path], "");
     assert!(refused.contains("Upgrade request required"), "{refused}");
@@ -128,9 +129,9 @@ fn ports_are_forwarded_by_either_protocol() {
             let mut stream = TcpStream::connect(address).expect("kubectl listens");
             stream.set_read_timeout(Some(Duration::from_secs(20))).expect("a socket");
             stream.write_all(text.as_bytes()).expect("sent");
-            let mut answer = vec![0; text.len()];
-            stream.read_exact(&mut answer).expect("an answer");
-            assert_eq!(answer, text.to_uppercase().as_bytes(), "{protocol}");
+            let mut response = vec![0; text.len()];
+            stream.read_exact(&mut response).expect("an answer");
+            assert_eq!(response, text.to_uppercase().as_bytes(), "{protocol}");
         }
     }
 }
@@ -165,12 +166,12 @@ fn pods_and_services_are_reached_and_this_machine_is_not() {
             let head = String::from_utf8_lossy(&head[..length]).into_owned();
             let path = head.split(' ').nth(1).unwrap_or_default();
             let body = format!("<a href=\"/x\">{path}</a>");
-            let answer = format!(
+            let response = format!(
                 "HTTP/1.1 200 OK\r\ncontent-type: text/html\r\ncontent-length: {}\r\n\
                  connection: close\r\n\r\n{body}",
                 body.len()
             );
-            let _gone = stream.write_all(answer.as_bytes());
+            let _gone = stream.write_all(response.as_bytes());
         }
     });
     let status = json!({"status": {"podIPs": [{"ip": address}], "podIP": address}}).to_string();
@@ -197,9 +198,9 @@ fn pods_and_services_are_reached_and_this_machine_is_not() {
         "/api/v1/namespaces/default/services/web:http/proxy",
         "/api/v1/namespaces/default/services/http:web:80/proxy",
     ] {
-        let said = raw(&format!("{base}/a/b?c=d"));
+        let output = raw(&format!("{base}/a/b?c=d"));
         let page = format!("<a href=\"{base}/x\">/a/b?c=d</a>");
-        assert_eq!(said.stdout, page, "{}", said.stderr);
+        assert_eq!(output.stdout, page, "{}", output.stderr);
     }
     for (path, expected) in [
         ("services/web:81/proxy/", "no service port 81 found for service \"web\""),

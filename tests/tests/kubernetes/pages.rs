@@ -3,7 +3,7 @@
 use std::io::Read as _;
 
 use mainstay_proto::kv::{PutRequest, PutResponse};
-use mainstay_tests::api::Door;
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::json;
@@ -11,10 +11,10 @@ use serde_json::json;
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 
 #[test]
-fn pages_are_parts_of_the_list_or_tell_what_can_not_be_read() {
+fn pages_match_the_list_or_report_undecodable_objects() {
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
-    let mut admin = Door::of(&server, directory.path()).connect();
+    let mut admin = ApiServer::of(&server, directory.path()).connect();
     for number in 0..520 {
         admin.create(MAPS, &json!({"metadata": {"name": format!("m{number}")}}));
     }
@@ -41,7 +41,7 @@ fn pages_are_parts_of_the_list_or_tell_what_can_not_be_read() {
 fn compressed_lists_are_the_same_lists() {
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
-    let mut admin = Door::of(&server, directory.path()).connect();
+    let mut admin = ApiServer::of(&server, directory.path()).connect();
     for number in 0..12 {
         let annotations = json!({"a": number.to_string().repeat(50_000)});
         admin.create(
@@ -67,14 +67,14 @@ fn compressed_lists_are_the_same_lists() {
 }
 
 #[test]
-fn who_does_not_read_a_list_costs_only_its_beginning() {
+fn stalled_list_client_holds_bounded_memory() {
     const OBJECTS: usize = 160;
     const OBJECT_BYTES: usize = 200_000;
     const CLIENTS: usize = 4;
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1", "--cores=1"]);
-    let door = Door::of(&server, directory.path());
-    let mut admin = door.connect();
+    let api = ApiServer::of(&server, directory.path());
+    let mut admin = api.connect();
     for number in 0..OBJECTS {
         let metadata =
             json!({"name": format!("m{number}"), "annotations": {"a": "x".repeat(OBJECT_BYTES)}});
@@ -89,7 +89,7 @@ fn who_does_not_read_a_list_costs_only_its_beginning() {
         ("pretty=true", "json"),
     ] {
         let mut stall = || {
-            let mut client = door.connect();
+            let mut client = api.connect();
             let line = format!("Accept: application/{accept}\r\n");
             client.begin("GET", &format!("{MAPS}?{query}"), &line, 0).unwrap();
             assert_eq!(client.receive(12).unwrap(), b"HTTP/1.1 200");

@@ -39,9 +39,9 @@ fn map(name: &str, data: Value) -> Value {
 }
 
 /// Repeats a request until ten responses show that the policy has reached the cores.
-fn settled(api: &Api, ask: impl Fn(&Api) -> Reply, wanted: impl Fn(&Reply) -> bool) {
+fn settled(api: &Api, ask: impl Fn(&Api) -> Reply, expected: impl Fn(&Reply) -> bool) {
     for _ in 0..10 {
-        api.until(&wanted, &ask);
+        api.until(&expected, &ask);
     }
 }
 
@@ -81,8 +81,8 @@ fn rules_use_variables_parameters_and_rights() {
         |reply| reply.status == 403,
     );
     let refused = api.post(MAPS, &many);
-    let why = "configmaps \"many\" is forbidden: ValidatingAdmissionPolicy 'sizes' with binding 'sizes' denied request: 3 of 2";
-    assert_eq!(refused.message(), why);
+    let message = "configmaps \"many\" is forbidden: ValidatingAdmissionPolicy 'sizes' with binding 'sizes' denied request: 3 of 2";
+    assert_eq!(refused.message(), message);
     let few = api.post(MAPS, &map("few", json!({"a": "1"})));
     assert_eq!(few.status, 201, "{}", few.body);
     // A parameter change takes effect immediately.
@@ -135,7 +135,7 @@ fn configurations_are_merged_into_objects() {
 }
 
 #[test]
-fn a_policy_tells_which_of_its_expressions_fit_no_object() {
+fn policy_status_reports_type_errors() {
     let (_directory, _server, api) = start();
     let path = format!("{GROUP}/validatingadmissionpolicies");
     let policy = json!({"metadata": {"name": "typed"}, "spec": {
@@ -156,6 +156,6 @@ fn a_policy_tells_which_of_its_expressions_fit_no_object() {
     let warnings = &checked.body["status"]["typeChecking"]["expressionWarnings"];
     assert_eq!(warnings.as_array().map(Vec::len), Some(1), "{warnings}");
     assert_eq!(warnings[0]["fieldRef"], "spec.validations[1].expression");
-    let why = warnings[0]["warning"].as_str().unwrap_or_default();
-    assert!(why.contains("undefined field 'replica'"), "{why}");
+    let message = warnings[0]["warning"].as_str().unwrap_or_default();
+    assert!(message.contains("undefined field 'replica'"), "{message}");
 }

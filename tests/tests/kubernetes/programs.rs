@@ -17,10 +17,10 @@ use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
 /// The timeout for each state. Controllers retry with exponential backoff.
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// Errors that the programs may log, and why they are not the server's fault.
-const USUAL_ERRORS: [(&str, &str); 8] = [
+const EXPECTED_ERRORS: [(&str, &str); 8] = [
     ("the object has been modified", "two controllers wrote at the same time"),
     ("is not as new as written version", "a controller waits for its own write"),
     ("because it is being terminated", "a controller noticed late that its namespace ends"),
@@ -63,7 +63,7 @@ impl Program {
             letters.next().is_some_and(|level| "EF".contains(level))
                 && letters.take(4).all(|letter| letter.is_ascii_digit())
         };
-        let is_usual = |line: &&str| USUAL_ERRORS.iter().any(|(known, _)| line.contains(known));
+        let is_usual = |line: &&str| EXPECTED_ERRORS.iter().any(|(known, _)| line.contains(known));
         log.lines().filter(is_error).filter(|line| !is_usual(line)).map(str::to_owned).collect()
     }
 }
@@ -98,7 +98,7 @@ impl Node {
             while !stop.load(Ordering::Relaxed) {
                 let pods = api.get("/api/v1/pods?fieldSelector=spec.nodeName%3Dpretended");
                 for pod in pods.body["items"].as_array().into_iter().flatten() {
-                    Node::look_after(&api, pod, &mut started);
+                    Node::sync_pod(&api, pod, &mut started);
                 }
                 thread::sleep(Duration::from_millis(200));
             }
@@ -106,7 +106,7 @@ impl Node {
         Node { stopping, thread: Some(thread) }
     }
 
-    fn look_after(api: &Api, pod: &Value, started: &mut u32) {
+    fn sync_pod(api: &Api, pod: &Value, started: &mut u32) {
         let metadata = &pod["metadata"];
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let (namespace, name) = (text(&metadata["namespace"]), text(&metadata["name"]));
@@ -181,7 +181,7 @@ fn objects() -> Vec<(String, Value)> {
     // Created as autoscaling/v1 and read by the controller as v2.
     let scaler = json!({"minReplicas": 1, "maxReplicas": 3, "scaleTargetRef": target,
         "targetCPUUtilizationPercentage": 80});
-    let of = |place: &str, object| (place.to_owned(), object);
+    let of = |path: &str, object| (path.to_owned(), object);
     vec![
         of(&format!("{APPS}/deployments"), workload("web", json!({"replicas": 2}))),
         of(
@@ -223,7 +223,7 @@ fn objects() -> Vec<(String, Value)> {
 }
 
 /// The expected results: a path, a JSON pointer and a value. Null matches any value.
-fn consequences() -> Vec<(String, &'static str, Value)> {
+fn expected_state() -> Vec<(String, &'static str, Value)> {
     let slices = "/apis/discovery.k8s.io/v1/namespaces/work/endpointslices";
     vec![
         (format!("{APPS}/deployments/web"), "/status/availableReplicas", json!(2)),
@@ -251,11 +251,11 @@ fn consequences() -> Vec<(String, &'static str, Value)> {
 }
 
 /// Polls `path` until the condition holds.
-fn until(api: &Api, path: &str, what: &str, is_so: impl Fn(u16, &Value) -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+fn until(api: &Api, path: &str, what: &str, condition: impl Fn(u16, &Value) -> bool) {
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let reply = api.get(path);
-        if is_so(reply.status, &reply.body) {
+        if condition(reply.status, &reply.body) {
             return;
         }
         assert!(Instant::now() < deadline, "{path} is not yet {what}: {}", reply.body);
@@ -297,7 +297,7 @@ fn controllers_and_scheduler_do_their_work() {
         let made = api.post(&path, &object);
         assert_eq!(made.status, 201, "{path}: {}", made.message());
     }
-    for (path, field, expected) in consequences() {
+    for (path, field, expected) in expected_state() {
         until(&api, &path, &format!("at {field} {expected}"), |_, object| {
             object.pointer(field).is_some_and(|value| expected.is_null() || *value == expected)
         });

@@ -3,7 +3,7 @@
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::python;
 
-fn left_out(reason: &str) {
+fn skip(reason: &str) {
     mainstay_tests::skip("the Python package kubernetes", reason);
 }
 
@@ -11,7 +11,7 @@ fn left_out(reason: &str) {
 fn what_programs_in_python_do() {
     let python = match python::interpreter("kubernetes", "kubernetes.informer") {
         Ok(python) => python,
-        Err(reason) => return left_out(&reason),
+        Err(reason) => return skip(&reason),
     };
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--cores=2"]);

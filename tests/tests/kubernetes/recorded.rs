@@ -131,9 +131,9 @@ fn replay(
     for area in AREAS {
         command.args(["--area", area]);
     }
-    let said = command.output().expect("python3 runs");
+    let output = command.output().expect("python3 runs");
     let text = fs::read(results).unwrap_or_else(|error| {
-        panic!("no results ({error}): {}", String::from_utf8_lossy(&said.stderr))
+        panic!("no results ({error}): {}", String::from_utf8_lossy(&output.stderr))
     });
     let results: serde_json::Value = serde_json::from_slice(&text).expect("JSON");
     let results = results.as_object().expect("an object of scenarios");
@@ -156,7 +156,7 @@ fn replay_on_a_new_server(recordings: &Path) -> BTreeMap<String, Outcome> {
 }
 
 /// Creation times have one-second resolution, so a table may show a new object as one second old.
-fn met_the_next_second(outcome: &Outcome) -> bool {
+fn crossed_a_second_boundary(outcome: &Outcome) -> bool {
     let words: Vec<&str> = outcome.difference.split_whitespace().collect();
     words.ends_with(&["expected:", "0s", "got:", "1s"])
 }
@@ -169,9 +169,9 @@ fn kubernetes_scenarios() {
     }
     let mut outcomes = replay_on_a_new_server(&recordings);
     for _ in 0..2 {
-        if outcomes.values().any(met_the_next_second) {
+        if outcomes.values().any(crossed_a_second_boundary) {
             let mut again = replay_on_a_new_server(&recordings);
-            again.retain(|id, _| met_the_next_second(&outcomes[id]));
+            again.retain(|id, _| crossed_a_second_boundary(&outcomes[id]));
             println!("replayed for the sake of an age: {:?}", again.keys());
             outcomes.extend(again);
         }

@@ -3,7 +3,7 @@
 
 use std::process::Command;
 
-use mainstay_tests::api::Door;
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::etcd::{self, Etcd};
 use mainstay_tests::http;
@@ -40,12 +40,15 @@ impl Pair {
 
 /// Each server's writes are visible in the other's reads, lists and watches. Conflicts are
 /// reported, and finalizers and controllers work on whichever server leads.
-fn two_agree(pair: &Pair) {
+fn assert_servers_agree(pair: &Pair) {
     let [one, other] = &pair.clients;
     let watch = other.start(&["get", "configmaps", "-w", "--no-headers", "-o", "name"]);
     one.ok(&["create", "configmap", "shared", "--from-literal=who=one"]);
-    let seen = std::iter::repeat_with(|| watch.line()).take(10);
-    assert!(seen.into_iter().any(|line| line == "configmap/shared"), "the watch tells of it");
+    let events_seen = std::iter::repeat_with(|| watch.line()).take(10);
+    assert!(
+        events_seen.into_iter().any(|line| line == "configmap/shared"),
+        "the watch tells of it"
+    );
     other.ok(&["patch", "configmap", "shared", "-p", r#"{"data":{"who":"other"}}"#]);
     let read = one.ok(&["get", "configmap", "shared", "-o", "jsonpath={.data.who}"]);
     assert_eq!(read, "other");
@@ -64,32 +67,32 @@ fn two_api_servers_share_a_store() {
     }
     let directory = Directory::new();
     let store = Mainstay::store(directory.path(), &[]);
-    two_agree(&Pair::start(&format!("http://{}", store.etcd)));
+    assert_servers_agree(&Pair::start(&format!("http://{}", store.etcd)));
 }
 
 /// Both servers charge the same quota concurrently.
 #[test]
 fn two_api_servers_share_a_quota() {
-    const ROOM: usize = 13;
+    const QUOTA: usize = 13;
     const CLIENTS: usize = 8;
     const EACH: usize = 5;
     let directory = Directory::new();
     let store = Mainstay::store(directory.path(), &[]);
     let pair = Pair::start(&format!("http://{}", store.etcd));
-    let doors = [0, 1].map(|one: usize| Door::of(&pair.servers[one], pair.directories[one].path()));
-    let mut administrator = doors[0].connect();
+    let apis =
+        [0, 1].map(|one: usize| ApiServer::of(&pair.servers[one], pair.directories[one].path()));
+    let mut administrator = apis[0].connect();
     let metadata = json!({"metadata": {"name": "q"}});
     administrator.create("/api/v1/namespaces", &metadata);
-    let hard =
-        json!({"metadata": {"name": "few"}, "spec": {"hard": {"count/secrets": ROOM.to_string()}}});
+    let hard = json!({"metadata": {"name": "few"}, "spec": {"hard": {"count/secrets": QUOTA.to_string()}}});
     administrator.create("/api/v1/namespaces/q/resourcequotas", &hard);
     let secrets = "/api/v1/namespaces/q/secrets";
     let made: usize = std::thread::scope(|threads| {
         let clients: Vec<_> = (0..CLIENTS)
             .map(|client| {
-                let door = &doors[client % doors.len()];
+                let api = &apis[client % apis.len()];
                 threads.spawn(move || {
-                    let mut connection = door.connect();
+                    let mut connection = api.connect();
                     let mut create = |number| {
                         let name = format!("s-{client}-{number}");
                         connection.post(secrets, &json!({"metadata": {"name": name}})).status
@@ -101,14 +104,14 @@ fn two_api_servers_share_a_quota() {
         clients.into_iter().map(|client| client.join().expect("no panic")).sum()
     });
     let there = administrator.get(secrets).json()["items"].as_array().map_or(0, Vec::len);
-    assert_eq!((made, there), (ROOM, ROOM));
+    assert_eq!((made, there), (QUOTA, QUOTA));
 
     // Deleted objects free their quota once no write can still be in flight.
     let gone = administrator.ask("DELETE", secrets, "", None);
     assert_eq!(gone.status, 200, "{}", gone.text());
     let deadline = std::time::Instant::now() + std::time::Duration::from_secs(30);
     let more = json!({"metadata": {"name": "more"}});
-    while doors[1].connect().post(secrets, &more).status != 201 {
+    while apis[1].connect().post(secrets, &more).status != 201 {
         assert!(std::time::Instant::now() < deadline, "there is room again");
         std::thread::sleep(std::time::Duration::from_millis(200));
     }
@@ -125,11 +128,11 @@ fn two_api_servers_share_a_real_etcd() {
     }
     let directory = Directory::new();
     let etcd = Etcd::start(directory.path());
-    two_agree(&Pair::start(&format!("http://{}", etcd.address)));
+    assert_servers_agree(&Pair::start(&format!("http://{}", etcd.address)));
 }
 
 #[test]
-fn etcd_and_an_api_server_show_each_other_certificates() {
+fn mutual_tls_with_external_etcd() {
     if !kubectl::is_present() {
         return kubectl::skipped(WHAT);
     }
@@ -165,10 +168,10 @@ fn etcd_and_an_api_server_show_each_other_certificates() {
 /// The number of keys with this prefix.
 fn count(store: &Mainstay, prefix: &str) -> Value {
     let end = format!("{}0", prefix.trim_end_matches('/'));
-    let question = json!({"key": base64(prefix), "range_end": base64(&end), "count_only": true});
-    let answer = http::post(&store.etcd, "/v3/kv/range", &question.to_string()).body;
-    let answer: Value = serde_json::from_str(&answer).expect("JSON");
-    answer["count"].clone()
+    let request = json!({"key": base64(prefix), "range_end": base64(&end), "count_only": true});
+    let response = http::post(&store.etcd, "/v3/kv/range", &request.to_string()).body;
+    let response: Value = serde_json::from_str(&response).expect("JSON");
+    response["count"].clone()
 }
 
 #[test]
@@ -179,7 +182,7 @@ fn events_may_have_a_store_of_their_own() {
     let apart = format!("--etcd-servers-overrides=/events#http://{}", events.etcd);
     let url = format!("http://{}", main.etcd);
     let server = Mainstay::apiserver(directories[2].path(), &url, &[&apart]);
-    let mut client = Door::of(&server, directories[2].path()).connect();
+    let mut client = ApiServer::of(&server, directories[2].path()).connect();
     let folder = "/api/v1/namespaces/default/events";
     let event = json!({
         "metadata": {"name": "one"}, "reason": "Tested",
@@ -197,12 +200,12 @@ fn events_may_have_a_store_of_their_own() {
     client.create(folder, &json!({
         "metadata": {"name": "two"}, "involvedObject": {"kind": "Pod", "namespace": "default", "name": "a"},
     }));
-    let seen = client.get(&watch).text();
-    assert!(seen.contains("\"two\"") && !seen.contains("\"one\""), "{seen}");
+    let events_seen = client.get(&watch).text();
+    assert!(events_seen.contains("\"two\"") && !events_seen.contains("\"one\""), "{events_seen}");
 }
 
 #[test]
-fn the_service_kubernetes_leads_to_all_servers_that_live() {
+fn kubernetes_service_lists_all_live_servers() {
     if !kubectl::is_present() {
         return kubectl::skipped(WHAT);
     }
@@ -220,7 +223,7 @@ fn the_service_kubernetes_leads_to_all_servers_that_live() {
     assert_eq!(kubectl.ok(&endpoints), "192.0.2.1 192.0.2.2");
     assert_eq!(kubectl.ok(&slice), r#"["192.0.2.1"] ["192.0.2.2"]"#);
     second.stop();
-    kubectl.until(&endpoints, |said| said.stdout == "192.0.2.1");
+    kubectl.until(&endpoints, |output| output.stdout == "192.0.2.1");
 }
 
 #[test]
@@ -239,12 +242,12 @@ fn a_member_of_the_cluster_may_die() {
     one.ok(&["create", "configmap", "before"]);
     cluster.kill(cluster.leader());
     // A write with an unknown outcome returns an error, so the client retries.
-    let created = one.until(&["create", "configmap", "after"], |said| {
-        said.success || said.stderr.contains("already exists")
+    let created = one.until(&["create", "configmap", "after"], |output| {
+        output.success || output.stderr.contains("already exists")
     });
     drop(created);
-    other.until(&["get", "configmap", "after"], |said| said.success);
-    let mut seen = std::iter::repeat_with(|| watch.line()).take(10);
-    assert!(seen.any(|line| line == "configmap/before"));
-    assert!(seen.any(|line| line == "configmap/after"), "the watch goes on");
+    other.until(&["get", "configmap", "after"], |output| output.success);
+    let mut events_seen = std::iter::repeat_with(|| watch.line()).take(10);
+    assert!(events_seen.any(|line| line == "configmap/before"));
+    assert!(events_seen.any(|line| line == "configmap/after"), "the watch goes on");
 }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use mainstay_tests::api::Door;
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
@@ -43,7 +43,7 @@ fn texts(value: &Value) -> Vec<String> {
 }
 
 /// Expands a review's rules into individual permissions.
-fn told(status: &Value) -> Rights {
+fn reported(status: &Value) -> Rights {
     let mut rights = Rights::new();
     let rules = |name: &str| status[name].as_array().cloned().unwrap_or_default();
     for rule in rules("resourceRules") {
@@ -75,8 +75,8 @@ fn default_roles_allow_what_they_should() {
     const ROLES: [&str; 4] = ["cluster-admin", "admin", "edit", "view"];
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--cores=1"]);
-    let door = Door::of(&server, directory.path());
-    let mut administrator = door.connect();
+    let api = ApiServer::of(&server, directory.path());
+    let mut administrator = api.connect();
     administrator.create("/api/v1/namespaces", &json!({"metadata": {"name": NAMESPACE}}));
     let group = "rbac.authorization.k8s.io";
     for role in ROLES {
@@ -102,14 +102,14 @@ fn default_roles_allow_what_they_should() {
             user => (user, &[]),
         };
         let groups = [groups, &["system:authenticated"]].concat();
-        let answer = door
+        let response = api
             .connect_as(user, &groups)
             .post("/apis/authorization.k8s.io/v1/selfsubjectrulesreviews", &review);
-        assert_eq!(answer.status, 201, "{section}: {}", answer.text());
-        let status = answer.json()["status"].clone();
-        let told = told(&status);
-        let missing: Vec<_> = rights.difference(&told).collect();
-        let more: Vec<_> = told.difference(&rights).collect();
+        assert_eq!(response.status, 201, "{section}: {}", response.text());
+        let status = response.json()["status"].clone();
+        let reported = reported(&status);
+        let missing: Vec<_> = rights.difference(&reported).collect();
+        let more: Vec<_> = reported.difference(&rights).collect();
         assert!(missing.is_empty() && more.is_empty(), "{section}: {missing:?} {more:?}");
         assert_eq!(status["incomplete"], is_incomplete, "{section}");
     }

@@ -3,17 +3,17 @@
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
-use mainstay_tests::api::{Connection, Door};
+use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::cluster::free_port;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::raw::{self, flag, kind};
 use serde_json::json;
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 #[test]
-fn who_asks_early_whether_it_is_ready_is_not_told_no_at_once() {
+fn early_readiness_check_waits_for_startup() {
     let (directory, port) = (Directory::new(), free_port());
     let (address, flag) = (format!("127.0.0.1:{port}"), format!("--secure-port={port}"));
     std::thread::scope(|scope| {
@@ -21,26 +21,26 @@ fn who_asks_early_whether_it_is_ready_is_not_told_no_at_once() {
         let begun = Instant::now();
         let has_certificates = || directory.path().join("admin.kubeconfig").exists();
         while !has_certificates() || TcpStream::connect(&address).is_err() {
-            assert!(begun.elapsed() < PATIENCE, "it listens");
+            assert!(begun.elapsed() < TIMEOUT, "it listens");
             std::thread::sleep(Duration::from_millis(1));
         }
-        let mut connection = Door::at(&address, directory.path()).connect();
-        let asked = Instant::now();
-        let answer = connection.get("/readyz");
+        let mut connection = ApiServer::at(&address, directory.path()).connect();
+        let sent_at = Instant::now();
+        let response = connection.get("/readyz");
         // On a busy machine, startup may take longer than the check waits.
-        let waited = asked.elapsed();
-        assert!(answer.status == 200 || waited >= Duration::from_millis(250), "{waited:?}");
+        let waited = sent_at.elapsed();
+        assert!(response.status == 200 || waited >= Duration::from_millis(250), "{waited:?}");
         assert!(starting.join().expect("it starts").stop().success());
     });
 }
 
 #[test]
-fn a_stop_is_announced_and_lets_requests_end() {
+fn graceful_shutdown_drains_requests() {
     let directory = Directory::new();
     let flags = ["--cores=1", "--shutdown-delay-duration=3s", "--shutdown-send-retry-after"];
     let server = Mainstay::serve(directory.path(), &flags);
-    let door = Door::of(&server, directory.path());
-    let (mut writer, mut reader) = (door.connect(), door.connect());
+    let api = ApiServer::of(&server, directory.path());
+    let (mut writer, mut reader) = (api.connect(), api.connect());
     // A request in flight, whose body is incomplete.
     let map = json!({"metadata": {"name": "slow"}}).to_string();
     let (first, rest) = map.split_at(10);
@@ -51,18 +51,18 @@ fn a_stop_is_announced_and_lets_requests_end() {
     server.signal("TERM");
     let begun = Instant::now();
     while reader.get("/readyz").status == 200 {
-        assert!(begun.elapsed() < PATIENCE, "load balancers are told");
+        assert!(begun.elapsed() < TIMEOUT, "load balancers are told");
         std::thread::sleep(Duration::from_millis(10));
     }
     assert_eq!(reader.get(MAPS).status, 200, "and everybody is served as before");
 
     // After the delay, new requests are rejected.
     let refused = loop {
-        let answer = reader.get(MAPS);
-        if answer.status != 200 {
-            break answer;
+        let response = reader.get(MAPS);
+        if response.status != 200 {
+            break response;
         }
-        assert!(begun.elapsed() < PATIENCE, "nothing new begins");
+        assert!(begun.elapsed() < TIMEOUT, "nothing new begins");
         std::thread::sleep(Duration::from_millis(50));
     };
     assert!(begun.elapsed() > Duration::from_secs(2), "{:?}", begun.elapsed());
@@ -70,7 +70,7 @@ fn a_stop_is_announced_and_lets_requests_end() {
     assert_eq!(refused.text(), "The apiserver is shutting down, please try again later.\n");
     assert_eq!(refused.header("retry-after").as_deref(), Some("5"));
     assert_eq!(refused.header("connection").as_deref(), Some("close"));
-    assert_eq!(door.connect().get("/livez").status, 200, "whoever looks after it is answered");
+    assert_eq!(api.connect().get("/livez").status, 200, "whoever looks after it is answered");
 
     // The request in flight completes, and then the server exits.
     writer.send(rest).expect("sent");
@@ -86,12 +86,12 @@ fn frame(connection: &mut Connection) -> (u8, u8, Vec<u8>) {
 }
 
 #[test]
-fn clients_are_asked_to_connect_anew_now_and_then() {
+fn goaway_chance_sends_goaway() {
     // At a chance of 1 in 50, 2,000 requests without a GOAWAY are practically impossible.
     const REQUESTS: u32 = 2000;
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--cores=1", "--goaway-chance=0.02"]);
-    let mut connection = Door::of(&server, directory.path()).connect();
+    let mut connection = ApiServer::of(&server, directory.path()).connect();
     connection.send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n").expect("sent");
     connection.send(raw::settings(&[])).expect("sent");
     // GET and https from the static table, and the rest as literals without indexing.

@@ -2,24 +2,24 @@
 
 use std::time::{Duration, Instant};
 
-use mainstay_tests::kube::Door;
+use mainstay_tests::kube::TestServer;
 use serde_json::{Value, json};
 
 /// The timeout for controllers on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn list(version: &str, plural: &str, namespaced: bool) -> String {
-    let place = if namespaced { "namespaces/default/" } else { "" };
-    format!("/apis/{version}/{place}{plural}")
+    let scope = if namespaced { "namespaces/default/" } else { "" };
+    format!("/apis/{version}/{scope}{plural}")
 }
 
 /// Polls an object until the condition holds.
 #[track_caller]
-fn until(door: &Door, path: &str, wanted: impl Fn(&Value) -> bool) -> Value {
-    let deadline = Instant::now() + PATIENCE;
+fn until(api: &TestServer, path: &str, condition: impl Fn(&Value) -> bool) -> Value {
+    let deadline = Instant::now() + TIMEOUT;
     loop {
-        let object = door.get(door.admin(), path).json();
-        if wanted(&object) {
+        let object = api.get(api.admin(), path).json();
+        if condition(&object) {
             return object;
         }
         assert!(Instant::now() < deadline, "{path} stays {object}");
@@ -28,9 +28,9 @@ fn until(door: &Door, path: &str, wanted: impl Fn(&Value) -> bool) -> Value {
 }
 
 #[test]
-fn what_is_off_is_served_when_it_is_asked_for() {
+fn disabled_versions_can_be_enabled() {
     let gate = "--feature-gates=CBORServingAndStorage=true";
-    let door = Door::open(&["--runtime-config=api/all=true", gate]);
+    let api = TestServer::open(&["--runtime-config=api/all=true", gate]);
     let gang = json!({"gang": {"minCount": 2}});
     for (version, plural, namespaced, name, spec) in [
         (
@@ -80,27 +80,27 @@ fn what_is_off_is_served_when_it_is_asked_for() {
         ),
     ] {
         let path = list(version, plural, namespaced);
-        let created = door.create(&path, json!({"metadata": {"name": name}, "spec": spec}));
+        let created = api.create(&path, json!({"metadata": {"name": name}, "spec": spec}));
         assert_eq!(created["apiVersion"], version);
         for accept in ["application/vnd.kubernetes.protobuf", "application/cbor"] {
-            let caller = door.admin().clone().saying("accept", accept);
-            let answer = door.get(&caller, &path);
-            assert!(answer.code == 200 && answer.text.contains(name), "{path} as {accept}");
+            let caller = api.admin().clone().saying("accept", accept);
+            let response = api.get(&caller, &path);
+            assert!(response.code == 200 && response.text.contains(name), "{path} as {accept}");
         }
     }
     // The same object in two versions with different field names.
     let request = json!({"name": "r", "deviceClassName": "c"});
     let claim = json!({"metadata": {"name": "c"}, "spec": {"devices": {"requests": [request]}}});
-    door.create(&list("resource.k8s.io/v1beta1", "resourceclaims", true), claim);
+    api.create(&list("resource.k8s.io/v1beta1", "resourceclaims", true), claim);
     let newer = list("resource.k8s.io/v1", "resourceclaims/c", true);
-    let newer = door.get(door.admin(), &newer).json();
+    let newer = api.get(api.admin(), &newer).json();
     assert_eq!(newer["spec"]["devices"]["requests"][0]["exactly"]["deviceClassName"], "c");
     let target = json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "d"});
     let scaler = json!({"metadata": {"name": "a"}, "spec": {
         "scaleTargetRef": target, "maxReplicas": 3, "targetCPUUtilizationPercentage": 70}});
-    door.create(&list("autoscaling/v1", "horizontalpodautoscalers", true), scaler);
+    api.create(&list("autoscaling/v1", "horizontalpodautoscalers", true), scaler);
     let newer = list("autoscaling/v2", "horizontalpodautoscalers/a", true);
-    let metric = &door.get(door.admin(), &newer).json()["spec"]["metrics"][0];
+    let metric = &api.get(api.admin(), &newer).json()["spec"]["metrics"][0];
     assert_eq!(metric["resource"]["target"]["averageUtilization"], 70);
 }
 
@@ -109,34 +109,34 @@ fn services_have_addresses_of_both_families_and_of_further_ranges() {
     const SERVICES: &str = "/api/v1/namespaces/default/services";
     const RANGES: &str = "/apis/networking.k8s.io/v1/servicecidrs";
     const ADDRESSES: &str = "/apis/networking.k8s.io/v1/ipaddresses";
-    let door = Door::open(&["--service-cluster-ip-range=10.0.0.0/24,fd00::/112"]);
+    let api = TestServer::open(&["--service-cluster-ip-range=10.0.0.0/24,fd00::/112"]);
     let service = |name: &str, more: Value| {
         let mut spec = json!({"ports": [{"port": 80}]});
         spec.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
         json!({"metadata": {"name": name}, "spec": spec})
     };
-    let both = door.create(SERVICES, service("both", json!({"ipFamilyPolicy": "PreferDualStack"})));
+    let both = api.create(SERVICES, service("both", json!({"ipFamilyPolicy": "PreferDualStack"})));
     assert_eq!(both["spec"]["ipFamilies"], json!(["IPv4", "IPv6"]));
     let second = both["spec"]["clusterIPs"][1].as_str().unwrap().to_owned();
     let address = format!("{ADDRESSES}/{second}");
-    assert_eq!(door.get(door.admin(), &address).json()["spec"]["parentRef"]["name"], "both");
+    assert_eq!(api.get(api.admin(), &address).json()["spec"]["parentRef"]["name"], "both");
     // Switching to single-stack releases the second address.
-    let patcher = door.admin().clone().saying("content-type", "application/merge-patch+json");
+    let patcher = api.admin().clone().saying("content-type", "application/merge-patch+json");
     let one = r#"{"spec": {"ipFamilyPolicy": "SingleStack"}}"#;
-    let one = door.ask(&patcher, "PATCH", &format!("{SERVICES}/both"), one).json();
+    let one = api.ask(&patcher, "PATCH", &format!("{SERVICES}/both"), one).json();
     assert_eq!(one["spec"]["clusterIPs"], json!([both["spec"]["clusterIP"]]));
-    assert_eq!(door.get(door.admin(), &address).code, 404);
+    assert_eq!(api.get(api.admin(), &address).code, 404);
 
     let elsewhere = service("elsewhere", json!({"clusterIP": "192.168.0.2"}));
-    let refused = door.ask(door.admin(), "POST", SERVICES, &elsewhere.to_string());
+    let refused = api.ask(api.admin(), "POST", SERVICES, &elsewhere.to_string());
     assert_eq!(refused.code, 422, "{}", refused.text);
     let range = json!({"metadata": {"name": "more"}, "spec": {"cidrs": ["192.168.0.0/29"]}});
-    door.create(RANGES, range);
+    api.create(RANGES, range);
     let path = format!("{RANGES}/more");
-    until(&door, &path, |range| range["status"]["conditions"][0]["status"] == "True");
-    door.create(SERVICES, elsewhere);
+    until(&api, &path, |range| range["status"]["conditions"][0]["status"] == "True");
+    api.create(SERVICES, elsewhere);
     // The range is not deleted while a Service uses it.
-    door.delete(&path);
-    let held = until(&door, &path, |range| range["status"]["conditions"][0]["status"] == "False");
+    api.delete(&path);
+    let held = until(&api, &path, |range| range["status"]["conditions"][0]["status"] == "False");
     assert_eq!(held["status"]["conditions"][0]["reason"], "Terminating");
 }

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use mainstay_tests::api::Door;
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::kubernetes::{Api, Reply};
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::webhook::{Act, Webhook, base64, verdict};
@@ -13,34 +13,34 @@ const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 /// An object name that the webhook always allows, used to detect when it is being called.
 const PROBE: &str = "probe";
 
-fn patch(question: &Value, operations: &Value) -> Act {
+fn patch(admission_review: &Value, operations: &Value) -> Act {
     let patch = base64(&operations.to_string());
-    verdict(question, true, &json!({"patchType": "JSONPatch", "patch": patch}))
+    verdict(admission_review, true, &json!({"patchType": "JSONPatch", "patch": patch}))
 }
 
 /// The mock webhook's behavior, selected by path.
-fn act(path: &str, question: &Value) -> Act {
-    let request = &question["request"];
+fn act(path: &str, admission_review: &Value) -> Act {
+    let request = &admission_review["request"];
     let name = request["name"].as_str().unwrap_or_default();
     if name == PROBE {
-        return verdict(question, true, &json!({}));
+        return verdict(admission_review, true, &json!({}));
     }
     match path.split('?').next().unwrap_or_default() {
-        "/allow" => verdict(question, true, &json!({"warnings": ["be careful"]})),
+        "/allow" => verdict(admission_review, true, &json!({"warnings": ["be careful"]})),
         "/deny" => {
             let status = json!({"code": 418, "reason": "Teapot", "message": "no coffee"});
-            verdict(question, false, &json!({"status": status}))
+            verdict(admission_review, false, &json!({"status": status}))
         }
         "/label" => {
             let add =
                 json!([{"op": "add", "path": "/metadata/labels", "value": {"by": "webhook"}}]);
-            patch(question, &add)
+            patch(admission_review, &add)
         }
         "/lie" => Act::Answer(json!({
             "kind": "AdmissionReview", "apiVersion": "admission.k8s.io/v1",
             "response": {"uid": "somebody-else", "allowed": true},
         })),
-        "/broken-patch" => patch(question, &json!([{"op": "remove", "path": "/none"}])),
+        "/broken-patch" => patch(admission_review, &json!([{"op": "remove", "path": "/none"}])),
         "/garbage" => Act::Say(200, String::new(), "<html>".to_owned()),
         "/fails" => Act::Say(500, "content-type: text/plain\r\n".to_owned(), "oops".to_owned()),
         "/redirect" => Act::Say(307, "location: /allow\r\n".to_owned(), String::new()),
@@ -92,8 +92,8 @@ impl World {
         while in_a_row < 10 {
             let before = self.webhook.asked().len();
             self.create(&format!("{PROBE}?dryRun=All"));
-            let was_asked = self.webhook.asked().len() > before;
-            in_a_row = if was_asked { in_a_row + 1 } else { 0 };
+            let was_called = self.webhook.asked().len() > before;
+            in_a_row = if was_called { in_a_row + 1 } else { 0 };
         }
         self.webhook.forget();
     }
@@ -148,9 +148,9 @@ fn webhooks_allow_deny_and_change() {
 }
 
 #[test]
-fn webhooks_that_misbehave_are_told_of() {
+fn misbehaving_webhooks_are_reported() {
     let world = World::new();
-    for (kind, path, why) in [
+    for (kind, path, expected) in [
         (MUTATING, "/lie", "received invalid webhook response: expected response.uid="),
         (MUTATING, "/broken-patch", "Unable to remove nonexistent key: none"),
         (MUTATING, "/garbage", "failed to call webhook: couldn't get version/kind"),
@@ -160,7 +160,7 @@ fn webhooks_that_misbehave_are_told_of() {
         world.configure(kind, path, &json!({}));
         let refused = world.create("x");
         assert_eq!((refused.status, &refused.body["reason"]), (500, &json!("InternalError")));
-        assert!(refused.message().contains(why), "{path}: {}", refused.message());
+        assert!(refused.message().contains(expected), "{path}: {}", refused.message());
         world.forget(kind);
     }
     world.configure(VALIDATING, "/hang", &json!({"timeoutSeconds": 1}));
@@ -179,7 +179,7 @@ fn webhooks_that_misbehave_are_told_of() {
 
 /// The ImagePolicyWebhook plugin, which is off by default.
 #[test]
-fn images_are_judged_by_another_server() {
+fn image_policy_webhook() {
     let webhook = Webhook::start(&["127.0.0.1"], |_, review| {
         let allowed = !review["spec"]["containers"].to_string().contains("stolen");
         let reason = if allowed { "" } else { "nobody knows it" };
@@ -216,7 +216,7 @@ fn images_are_judged_by_another_server() {
         &format!("--admission-control-config-file={file}"),
     ];
     let server = Mainstay::serve(&directory.path().join("data"), &flags);
-    let mut client = Door::of(&server, &directory.path().join("data")).connect();
+    let mut client = ApiServer::of(&server, &directory.path().join("data")).connect();
     let account = json!({"metadata": {"name": "default"}});
     client.create("/api/v1/namespaces/default/serviceaccounts", &account);
     let mut run = |name: &str, image: &str| {
@@ -227,8 +227,8 @@ fn images_are_judged_by_another_server() {
     assert_eq!(run("good", "ours/it:1").status, 201);
     let refused = run("bad", "stolen/it:1");
     assert_eq!(refused.status, 403);
-    let why = refused.json()["message"].as_str().unwrap_or_default().to_owned();
+    let cause = refused.json()["message"].as_str().unwrap_or_default().to_owned();
     let expected = "image policy webhook backend denied one or more images: nobody knows it";
-    assert!(why.ends_with(expected), "{why}");
+    assert!(cause.ends_with(expected), "{cause}");
     assert_eq!(webhook.asked().len(), 2);
 }

@@ -17,7 +17,7 @@ const WATCH: &str = "/etcdserverpb.Watch/Watch";
 const MIB: usize = 1 << 20;
 /// Allowance for allocator and buffer overhead beyond the accounted memory.
 const SLACK: usize = 64 * MIB;
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Floods use whole cores. They run one at a time, so that one test's bystander is not slowed by
 /// another test.
@@ -51,8 +51,8 @@ fn watch(stream: u32, key: &'static str) -> Vec<u8> {
 }
 
 #[test]
-fn floods_are_cut_off_and_cost_nobody_anything() {
-    let _alone = one_flood_at_a_time();
+fn floods_are_cut_off_without_affecting_others() {
+    let _exclusive = one_flood_at_a_time();
     let directory = Directory::new();
     let server = start(&directory, &["--grpc-keepalive-min-time=0"]);
     let open = raw::frame(kind::HEADERS, flag::END_HEADERS, 1, &raw::call_block(WATCH));
@@ -102,7 +102,7 @@ fn early_pings_are_answered_as_grpc_servers_do() {
     let ping = raw::frame(kind::PING, 0, 0, &[1; 8]);
     for _ in 0..4 {
         raw.send(&ping).expect("sent");
-        let pong = raw.find(PATIENCE, |frame| frame.kind == kind::PING);
+        let pong = raw.find(TIMEOUT, |frame| frame.kind == kind::PING);
         assert!(pong.is_some_and(|frame| frame.flags == flag::ACK), "far enough apart");
         std::thread::sleep(Duration::from_millis(1100));
     }
@@ -112,7 +112,7 @@ fn early_pings_are_answered_as_grpc_servers_do() {
 }
 
 #[test]
-fn who_answers_no_ping_is_gone() {
+fn client_that_ignores_pings_is_disconnected() {
     let directory = Directory::new();
     let flags = ["--grpc-keepalive-interval=1s", "--grpc-keepalive-timeout=1s"];
     let server = start(&directory, &flags);
@@ -120,17 +120,17 @@ fn who_answers_no_ping_is_gone() {
     let mut lively = Raw::connect(&server.etcd, &[]);
     let begun = Instant::now();
     while begun.elapsed() < Duration::from_secs(5) {
-        let ping = lively.find(PATIENCE, |frame| frame.kind == kind::PING).expect("open");
+        let ping = lively.find(TIMEOUT, |frame| frame.kind == kind::PING).expect("open");
         let pong = raw::frame(kind::PING, flag::ACK, 0, &ping.payload);
         lively.send(&pong).expect("open");
     }
-    assert!(silent.find(PATIENCE, |_| false).is_none(), "it ends");
+    assert!(silent.find(TIMEOUT, |_| false).is_none(), "it ends");
     assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());
     assert!(server.stop().success());
 }
 
 #[test]
-fn connections_are_limited_and_the_refused_are_told() {
+fn excess_connections_get_an_error() {
     let directory = Directory::new();
     let server = start(
         &directory,
@@ -140,11 +140,11 @@ fn connections_are_limited_and_the_refused_are_told() {
     let held: Vec<Raw> = (0..4)
         .map(|_| {
             let mut raw = Raw::connect(plain, &[]);
-            raw.find(PATIENCE, |frame| frame.kind == kind::SETTINGS).expect("served");
+            raw.find(TIMEOUT, |frame| frame.kind == kind::SETTINGS).expect("served");
             raw
         })
         .collect();
-    let goaway = Raw::connect(plain, &[]).find(PATIENCE, |frame| frame.kind == kind::GOAWAY);
+    let goaway = Raw::connect(plain, &[]).find(TIMEOUT, |frame| frame.kind == kind::GOAWAY);
     let goaway = goaway.expect("told");
     assert_eq!(goaway.code(), raw::ENHANCE_YOUR_CALM);
     assert_eq!(goaway.text(), "too many connections");
@@ -152,22 +152,22 @@ fn connections_are_limited_and_the_refused_are_told() {
     let ask = |address: &str| {
         let mut raw = Raw::plain(address);
         raw.send(get).expect("sent");
-        String::from_utf8_lossy(&raw.rest(PATIENCE).expect("an end")).into_owned()
+        String::from_utf8_lossy(&raw.rest(TIMEOUT).expect("an end")).into_owned()
     };
     assert!(ask(plain).starts_with("HTTP/1.1 503 "), "{}", ask(plain));
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !server.stderr().contains("no room for more clients") {
         assert!(Instant::now() < deadline, "{}", server.stderr());
         std::thread::sleep(Duration::from_millis(20));
     }
     // Each listener has its own limit. Excess TLS connections are closed without a response.
-    let crowd: Vec<Raw> = (0..4).map(|_| Raw::plain(encrypted)).collect();
+    let connections: Vec<Raw> = (0..4).map(|_| Raw::plain(encrypted)).collect();
     std::thread::sleep(Duration::from_millis(200));
     assert_eq!(ask(encrypted), "");
-    drop((held, crowd));
+    drop((held, connections));
     let begun = Instant::now();
     while !ask(plain).starts_with("HTTP/1.1 200 ") {
-        assert!(begun.elapsed() < PATIENCE, "there is room again");
+        assert!(begun.elapsed() < TIMEOUT, "there is room again");
         std::thread::sleep(Duration::from_millis(20));
     }
     assert!(server.stop().success());
@@ -212,9 +212,9 @@ fn slow_clients_are_cut_off_in_time() {
             let mut raw = Raw::plain(address);
             let head = "POST /v3/kv/range HTTP/1.1\r\nhost: x\r\ncontent-length: 5000\r\n\r\n{";
             raw.send(head.as_bytes()).expect("sent");
-            let (lasted, said) = drip(raw, b' ');
-            let said = String::from_utf8_lossy(&said).into_owned();
-            assert!(said.contains("comes too slowly"), "{said}");
+            let (lasted, output) = drip(raw, b' ');
+            let output = String::from_utf8_lossy(&output).into_owned();
+            assert!(output.contains("comes too slowly"), "{output}");
             assert!(seconds(14, 120).contains(&lasted), "HTTP/1.1 body: {lasted:?}");
         });
         scope.spawn(|| {
@@ -222,7 +222,7 @@ fn slow_clients_are_cut_off_in_time() {
             let mut raw = Raw::connect(address, &[]);
             let begun = Instant::now();
             raw.send(&raw::frame(kind::HEADERS, 0, 1, &raw::call_block(RANGE))).expect("sent");
-            let goaway = raw.find(PATIENCE, |frame| frame.kind == kind::GOAWAY).expect("told");
+            let goaway = raw.find(TIMEOUT, |frame| frame.kind == kind::GOAWAY).expect("told");
             assert_eq!(goaway.code(), raw::ENHANCE_YOUR_CALM);
             assert!(seconds(9, 20).contains(&begun.elapsed()), "{:?}", begun.elapsed());
         });
@@ -248,7 +248,7 @@ fn slow_clients_are_cut_off_in_time() {
             let begun = Instant::now();
             std::thread::sleep(Duration::from_secs(45));
             // The data buffered by the kernel arrives, and then the connection ends.
-            let received = raw.rest(PATIENCE).expect("an end").len();
+            let received = raw.rest(TIMEOUT).expect("an end").len();
             assert!(received < 64 * MIB, "{received}");
             assert!(begun.elapsed() < Duration::from_secs(60));
         });
@@ -258,8 +258,8 @@ fn slow_clients_are_cut_off_in_time() {
 }
 
 #[test]
-fn answers_that_are_not_taken_are_bounded() {
-    let _alone = one_flood_at_a_time();
+fn unread_responses_are_bounded() {
+    let _exclusive = one_flood_at_a_time();
     let directory = Directory::new();
     let server = start(&directory, &[]);
     put(&server, "large", MIB);
@@ -302,7 +302,7 @@ fn answers_that_are_not_taken_are_bounded() {
 
 #[test]
 fn all_clients_together_hold_no_more_than_the_process_may() {
-    let _alone = one_flood_at_a_time();
+    let _exclusive = one_flood_at_a_time();
     let directory = Directory::new();
     let budget = 96 * MIB;
     let flag = format!("--max-held-bytes={budget}");
@@ -311,7 +311,7 @@ fn all_clients_together_hold_no_more_than_the_process_may() {
     let before = server.memory_bytes();
     let bystander = Bystander::start(&server.etcd);
     let range = RangeRequest { key: "large".into(), ..Default::default() };
-    let mut crowd = Vec::new();
+    let mut connections = Vec::new();
     // Each connection may hold 8 MiB, so 200 would exceed 1 GB. Watches hold as much.
     for number in 0..200u32 {
         let mut raw = Raw::connect(&server.etcd, &[(raw::INITIAL_WINDOW, number % 2)]);
@@ -323,7 +323,7 @@ fn all_clients_together_hold_no_more_than_the_process_may() {
             // The connection may already have been refused.
             let _sent = raw.send(&bytes);
         }
-        crowd.push(raw);
+        connections.push(raw);
         // Pace the requests, since they also cost CPU.
         std::thread::sleep(Duration::from_millis(20));
         let grown = server.memory_bytes().saturating_sub(before);
@@ -331,11 +331,11 @@ fn all_clients_together_hold_no_more_than_the_process_may() {
     }
     bystander.assert_fine("beside them");
     // New clients are served once the others are gone.
-    drop(crowd);
+    drop(connections);
     let begun = Instant::now();
     block_on(async {
         while Client::try_connect(&server.etcd).await.is_none() {
-            assert!(begun.elapsed() < PATIENCE, "there is room again");
+            assert!(begun.elapsed() < TIMEOUT, "there is room again");
         }
     });
     assert!(server.stop().success());
@@ -343,14 +343,14 @@ fn all_clients_together_hold_no_more_than_the_process_may() {
 
 #[test]
 fn requests_that_are_not_read_are_bounded() {
-    let _alone = one_flood_at_a_time();
+    let _exclusive = one_flood_at_a_time();
     let directory = Directory::new();
     let server = start(&directory, &["--max-held-bytes=67108864"]);
     let before = server.memory_bytes();
     let bystander = Bystander::start(&server.etcd);
     // Watches with a zero response window stop reading. Their clients fill the request window with
     // small frames, which would cost many times their size if each were retained.
-    let mut crowd = Vec::new();
+    let mut connections = Vec::new();
     for _ in 0..40 {
         let mut raw = Raw::connect(&server.etcd, &[(raw::INITIAL_WINDOW, 0)]);
         let head = raw::frame(kind::HEADERS, flag::END_HEADERS, 1, &raw::call_block(WATCH));
@@ -361,9 +361,9 @@ fn requests_that_are_not_read_are_bounded() {
         bytes.extend(raw::frame(kind::PING, 0, 0, &[7; 8]));
         // Pace the connections: wait until this one's data has been processed or refused.
         if raw.send(&bytes).is_ok() {
-            raw.find(PATIENCE, |frame| frame.kind == kind::PING && frame.flags & flag::ACK != 0);
+            raw.find(TIMEOUT, |frame| frame.kind == kind::PING && frame.flags & flag::ACK != 0);
         }
-        crowd.push(raw);
+        connections.push(raw);
         let grown = server.memory_bytes().saturating_sub(before);
         assert!(grown < 64 * MIB + SLACK, "{grown} bytes more");
     }
@@ -377,12 +377,12 @@ fn streams_and_requests_have_a_size() {
     let flags = ["--max-concurrent-streams=10", "--max-request-bytes=4194304"];
     let server = start(&directory, &flags);
     let mut raw = Raw::connect(&server.etcd, &[]);
-    let settings = raw.find(PATIENCE, |frame| frame.kind == kind::SETTINGS).expect("settings");
+    let settings = raw.find(TIMEOUT, |frame| frame.kind == kind::SETTINGS).expect("settings");
     assert!(settings.payload.chunks(6).any(|setting| setting == [0, 3, 0, 0, 0, 10]));
     for at in 0..11 {
         raw.send(&watch(2 * at + 1, "k")).expect("sent");
     }
-    let reset = raw.find(PATIENCE, |frame| frame.kind == kind::RST_STREAM).expect("refused");
+    let reset = raw.find(TIMEOUT, |frame| frame.kind == kind::RST_STREAM).expect("refused");
     assert_eq!((reset.stream, reset.code()), (21, raw::REFUSED_STREAM));
     put(&server, "k", 3 * MIB);
     let request =
@@ -415,10 +415,12 @@ fn too_many_header_fields_are_refused() {
     block.extend([0xbe; 4000]);
     raw.send(&raw::frame(kind::HEADERS, 0, 1, &block[..8000])).expect("sent");
     raw.send(&raw::frame(kind::CONTINUATION, flag::END_HEADERS, 1, &block[8000..])).expect("sent");
-    let answer = raw.find(PATIENCE, |frame| frame.kind == kind::HEADERS).expect("an answer");
-    assert!(String::from_utf8_lossy(&answer.payload).contains("431") || answer.payload.len() < 10);
+    let response = raw.find(TIMEOUT, |frame| frame.kind == kind::HEADERS).expect("an answer");
+    assert!(
+        String::from_utf8_lossy(&response.payload).contains("431") || response.payload.len() < 10
+    );
     raw.send(&watch(3, "k")).expect("sent");
-    let next = raw.find(PATIENCE, |frame| frame.kind == kind::HEADERS && frame.stream == 3);
+    let next = raw.find(TIMEOUT, |frame| frame.kind == kind::HEADERS && frame.stream == 3);
     assert!(next.is_some(), "the next call is served");
     // HTTP/1.1: an endless request head.
     let mut raw = Raw::plain(&server.etcd);
@@ -428,8 +430,8 @@ fn too_many_header_fields_are_refused() {
         let field = format!("field: {}\r\n", "x".repeat(8000));
         while writer.send(field.as_bytes()).is_ok() {}
     });
-    let said = raw.rest(PATIENCE).expect("an end");
-    assert!(said.is_empty() || said.starts_with(b"HTTP/1.1 431"), "{}", said.len());
+    let output = raw.rest(TIMEOUT).expect("an end");
+    assert!(output.is_empty() || output.starts_with(b"HTTP/1.1 431"), "{}", output.len());
     drop(raw);
     writing.join().expect("the writer ends");
     let grown = server.memory_bytes().saturating_sub(before);

@@ -53,9 +53,9 @@ fn watchers_hold_no_more_than_the_process_may() {
         // Add watchers until the budget is exhausted.
         let mut made = 0;
         let refused = loop {
-            let answer = watch(&mut stream, made, KEY_BYTES).await;
-            if answer.canceled {
-                break answer;
+            let response = watch(&mut stream, made, KEY_BYTES).await;
+            if response.canceled {
+                break response;
             }
             made += 1;
             assert!(made < 2 * budget / KEY_BYTES, "nobody is refused");
@@ -110,8 +110,8 @@ fn all_leases_may_be_renewed_at_once() {
             if number + WAITING < RENEWALS {
                 stream.send(&LeaseKeepAliveRequest { id: 7 });
             }
-            let answer = stream.next().await.unwrap_or_else(|| panic!("cut off after {number}"));
-            assert_eq!((answer.id, answer.ttl), (7, 600));
+            let response = stream.next().await.unwrap_or_else(|| panic!("cut off after {number}"));
+            assert_eq!((response.id, response.ttl), (7, 600));
         }
     });
     assert!(server.stop().success());
@@ -119,7 +119,7 @@ fn all_leases_may_be_renewed_at_once() {
 
 /// Write transactions whose responses are too large to buffer for a client that does not read.
 #[test]
-fn what_was_written_is_not_told_to_be_written_again() {
+fn committed_writes_are_not_reported_as_retryable() {
     const WRITES: u32 = 40;
     let directory = Directory::new();
     let server = start(&directory, &[]);
@@ -143,23 +143,23 @@ fn what_was_written_is_not_told_to_be_written_again() {
     }
     raw.send(&calls).expect("sent");
     // Each call gets either response headers or an error.
-    let (mut answered, mut told, mut refused, mut words) = (0, 0, 0, String::new());
-    while answered + told + refused < WRITES {
+    let (mut responded, mut failed, mut refused, mut messages) = (0, 0, 0, String::new());
+    while responded + failed + refused < WRITES {
         let frame = raw.next(Duration::from_secs(30)).expect("in time").expect("open");
         match frame.kind {
             kind::RST_STREAM if frame.code() == raw::REFUSED_STREAM => refused += 1,
             kind::HEADERS if frame.flags & flag::END_STREAM != 0 => {
-                told += 1;
-                words += &String::from_utf8_lossy(&frame.payload);
+                failed += 1;
+                messages += &String::from_utf8_lossy(&frame.payload);
             }
-            kind::HEADERS => answered += 1,
+            kind::HEADERS => responded += 1,
             _ => {}
         }
     }
-    assert!(answered > 0 && told > 0, "{answered} answered, {told} told, {refused} refused");
+    assert!(responded > 0 && failed > 0, "{responded} answered, {failed} told, {refused} refused");
     // The error must say that the outcome is unknown, not that the write was rejected.
-    assert!(words.contains("etcdserver: request timed out"), "{words}");
-    assert!(!words.contains("too many requests"), "{words}");
+    assert!(messages.contains("etcdserver: request timed out"), "{messages}");
+    assert!(!messages.contains("too many requests"), "{messages}");
     block_on(async {
         let client = Client::connect(&server.etcd).await;
         let all = RangeRequest {

@@ -4,17 +4,17 @@
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
-use mainstay_tests::kube::Door;
+use mainstay_tests::kube::TestServer;
 use serde_json::{Value, json};
 
 const CORE: &str = "/api/v1/namespaces/default";
 /// Far longer than a rejection takes, and far shorter than an unbounded evaluation.
-const PROMPT: Duration = Duration::from_secs(20);
+const REJECTION_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A user who can write a pod's status controls the target of `proxy`.
 #[test]
 fn proxies_lead_to_nothing_that_only_the_server_reaches() {
-    let door = Door::open(&[]);
+    let api = TestServer::open(&[]);
     let secret = TcpListener::bind("127.0.0.1:0").expect("a free port");
     secret.set_nonblocking(true).expect("a socket");
     let port = secret.local_addr().expect("an address").port();
@@ -24,10 +24,10 @@ fn proxies_lead_to_nothing_that_only_the_server_reaches() {
         let name = format!("p{number}");
         let spec = json!({"nodeName": "n", "containers": [{"name": "c", "image": "i"}]});
         let pod = json!({"metadata": {"name": name}, "spec": spec});
-        let mut pod = door.create(&format!("{CORE}/pods"), pod);
+        let mut pod = api.create(&format!("{CORE}/pods"), pod);
         pod["status"] = json!({"phase": "Running", "podIP": address, "podIPs": [{"ip": address}]});
         let path = format!("{CORE}/pods/{name}");
-        let written = door.ask(door.admin(), "PUT", &format!("{path}/status"), &pod.to_string());
+        let written = api.ask(api.admin(), "PUT", &format!("{path}/status"), &pod.to_string());
         // Validation already rejects some of these as pod IPs.
         if written.code != 200 {
             assert_eq!(written.code, 422, "{address}: {}", written.text);
@@ -35,7 +35,7 @@ fn proxies_lead_to_nothing_that_only_the_server_reaches() {
         }
         for scheme in ["", "https:"] {
             let path = format!("{CORE}/pods/{scheme}{name}:{port}/proxy/");
-            let refused = door.get(door.admin(), &path);
+            let refused = api.get(api.admin(), &path);
             assert_eq!(refused.code, 400, "{address}: {}", refused.text);
             assert!(refused.text.contains("address not allowed"), "{address}: {}", refused.text);
         }
@@ -57,7 +57,7 @@ fn nested(list: &str, levels: usize) -> String {
 
 #[test]
 fn expressions_end_however_they_are_written() {
-    let door = Door::open(&[]);
+    let api = TestServer::open(&[]);
     // A CRD with an unbounded rule is rejected by cost estimation.
     let list = json!({"type": "array", "items": {"type": "string"}});
     let definition = |rules: &str| {
@@ -75,13 +75,13 @@ fn expressions_end_however_they_are_written() {
     let definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
     let begun = Instant::now();
     let costly = definition(&nested("self.list", 4)).to_string();
-    let refused = door.ask(door.admin(), "POST", definitions, &costly);
+    let refused = api.ask(api.admin(), "POST", definitions, &costly);
     assert_eq!(refused.code, 422, "{}", refused.text);
     assert!(refused.text.contains("exceeds budget"), "{}", refused.text);
     let deep = definition(&format!("{}true{}", "(".repeat(50_000), ")".repeat(50_000)));
-    let refused = door.ask(door.admin(), "POST", definitions, &deep.to_string());
+    let refused = api.ask(api.admin(), "POST", definitions, &deep.to_string());
     assert_eq!(refused.code, 422, "{}", refused.text.chars().take(200).collect::<String>());
-    assert!(begun.elapsed() < PROMPT, "{:?}", begun.elapsed());
+    assert!(begun.elapsed() < REJECTION_TIMEOUT, "{:?}", begun.elapsed());
 
     // A policy's input size is unknown in advance, so it is stopped at run time.
     let group = "/apis/admissionregistration.k8s.io/v1";
@@ -90,24 +90,24 @@ fn expressions_end_however_they_are_written() {
     let policy = json!({"metadata": {"name": "bomb"}, "spec": {
         "matchConstraints": matching, "validations": rule(&nested("object.data", 5)),
     }});
-    door.create(&format!("{group}/validatingadmissionpolicies"), policy);
+    api.create(&format!("{group}/validatingadmissionpolicies"), policy);
     let binding = json!({"metadata": {"name": "bomb"},
         "spec": {"policyName": "bomb", "validationActions": ["Deny"]}});
-    door.create(&format!("{group}/validatingadmissionpolicybindings"), binding);
+    api.create(&format!("{group}/validatingadmissionpolicybindings"), binding);
     let data: serde_json::Map<String, Value> =
         (0..200).map(|number| (format!("k{number}"), "v".into())).collect();
-    let deadline = Instant::now() + PROMPT;
+    let deadline = Instant::now() + REJECTION_TIMEOUT;
     for number in 0.. {
         let map = json!({"metadata": {"name": format!("m{number}")}, "data": data}).to_string();
         let begun = Instant::now();
-        let answer = door.ask(door.admin(), "POST", &format!("{CORE}/configmaps"), &map);
-        assert!(begun.elapsed() < PROMPT, "{:?}", begun.elapsed());
-        if answer.code == 422 {
-            assert!(answer.text.contains("cost limit exceeded"), "{}", answer.text);
+        let response = api.ask(api.admin(), "POST", &format!("{CORE}/configmaps"), &map);
+        assert!(begun.elapsed() < REJECTION_TIMEOUT, "{:?}", begun.elapsed());
+        if response.code == 422 {
+            assert!(response.text.contains("cost limit exceeded"), "{}", response.text);
             break;
         }
         // Each core learns about the policy independently.
-        assert!(Instant::now() < deadline, "{}", answer.text);
+        assert!(Instant::now() < deadline, "{}", response.text);
         std::thread::sleep(Duration::from_millis(100));
     }
 }

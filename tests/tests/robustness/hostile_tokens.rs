@@ -4,44 +4,44 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use mainstay_gate::jwt;
 use mainstay_gate::signer::Signer;
-use mainstay_tests::kube::{Answer, Caller, Door};
+use mainstay_tests::kube::{Caller, Response, TestServer};
 use serde_json::{Value, json};
 
 const ISSUER: &str = "https://kubernetes.default.svc.cluster.local";
 const ACCOUNTS: &str = "/api/v1/namespaces/default/serviceaccounts";
 /// A path that every authenticated user may read.
-const FOR_ALL_KNOWN: &str = "/apis";
+const AUTHENTICATED_PATH: &str = "/apis";
 
 fn now() -> i64 {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs();
     i64::try_from(now).expect("a while ago")
 }
 
-fn account(door: &Door, name: &str) -> Value {
-    door.create(ACCOUNTS, json!({"metadata": {"name": name}}))
+fn account(kube_api: &TestServer, name: &str) -> Value {
+    kube_api.create(ACCOUNTS, json!({"metadata": {"name": name}}))
 }
 
 /// Requests a token from the server.
-fn request(door: &Door, name: &str, spec: Value) -> String {
-    let made = door.create(&format!("{ACCOUNTS}/{name}/token"), json!({"spec": spec}));
+fn request(kube_api: &TestServer, name: &str, spec: Value) -> String {
+    let made = kube_api.create(&format!("{ACCOUNTS}/{name}/token"), json!({"spec": spec}));
     made["status"]["token"].as_str().expect("a token").to_owned()
 }
 
-fn use_token(door: &Door, token: &str) -> Answer {
-    door.get(&Caller::bearer(token), FOR_ALL_KNOWN)
+fn use_token(kube_api: &TestServer, token: &str) -> Response {
+    kube_api.get(&Caller::bearer(token), AUTHENTICATED_PATH)
 }
 
 /// The status of a TokenReview for `token`.
-fn review(door: &Door, token: &str) -> Value {
+fn review(kube_api: &TestServer, token: &str) -> Value {
     let review = json!({"spec": {"token": token}});
-    door.create("/apis/authentication.k8s.io/v1/tokenreviews", review)["status"].clone()
+    kube_api.create("/apis/authentication.k8s.io/v1/tokenreviews", review)["status"].clone()
 }
 
 #[test]
-fn forged_late_and_foreign_tokens_open_nothing() {
-    let door = Door::open(&[]);
-    let owner = account(&door, "robot");
-    let own = Signer::from_pem(door.read("pki/sa.key").as_bytes()).expect("the server's key");
+fn forged_expired_and_foreign_tokens_are_rejected() {
+    let kube_api = TestServer::open(&[]);
+    let owner = account(&kube_api, "robot");
+    let own = Signer::from_pem(kube_api.read("pki/sa.key").as_bytes()).expect("the server's key");
     let claims = |changes: Value| {
         let mut claims = json!({
             "iss": ISSUER, "aud": [ISSUER], "exp": now() + 600, "nbf": now() - 600,
@@ -58,7 +58,7 @@ fn forged_late_and_foreign_tokens_open_nothing() {
     };
     let sign = |claims: Value| jwt::sign(&own, &claims.clone().into()).expect("random bytes");
     // These tokens are signed with the server's key, so only their claims can be invalid.
-    assert_eq!(use_token(&door, &sign(claims(json!({})))).code, 200);
+    assert_eq!(use_token(&kube_api, &sign(claims(json!({})))).code, 200);
     for (changes, expected) in [
         (json!({"exp": now() - 100}), "has expired"),
         (json!({"nbf": now() + 600}), "not valid yet"),
@@ -72,11 +72,11 @@ fn forged_late_and_foreign_tokens_open_nothing() {
         ),
     ] {
         let token = sign(claims(changes.clone()));
-        assert_eq!(use_token(&door, &token).code, 401, "{changes}");
-        let status = review(&door, &token);
+        assert_eq!(use_token(&kube_api, &token).code, 401, "{changes}");
+        let status = review(&kube_api, &token);
         assert!(status["authenticated"] != true, "{changes}: {status}");
-        let why = status["error"].as_str().unwrap_or("");
-        assert!(why.contains(expected), "{changes}: {why}, not {expected}");
+        let message = status["error"].as_str().unwrap_or("");
+        assert!(message.contains(expected), "{changes}: {message}, not {expected}");
     }
     let key = rcgen::KeyPair::generate().expect("a key").serialize_pem();
     let other = Signer::from_pem(key.as_bytes()).expect("a key");
@@ -93,42 +93,42 @@ fn forged_late_and_foreign_tokens_open_nothing() {
         format!("{}.{}.{}", parts[0], parts[1], &parts[2][1..]),
         "x".to_owned(),
     ] {
-        assert_eq!(use_token(&door, &forged).code, 401, "{forged}");
+        assert_eq!(use_token(&kube_api, &forged).code, 401, "{forged}");
     }
 }
 
 #[test]
 fn tokens_end_with_what_they_are_bound_to() {
-    let door = Door::open(&[]);
-    account(&door, "robot");
+    let kube_api = TestServer::open(&[]);
+    account(&kube_api, "robot");
     let secrets = "/api/v1/namespaces/default/secrets";
-    let secret = door.create(secrets, json!({"metadata": {"name": "lock"}}));
+    let secret = kube_api.create(secrets, json!({"metadata": {"name": "lock"}}));
     let reference = json!({
         "apiVersion": "v1", "kind": "Secret", "name": "lock", "uid": secret["metadata"]["uid"],
     });
-    let free = request(&door, "robot", json!({}));
-    let bound = request(&door, "robot", json!({"boundObjectRef": reference}));
+    let free = request(&kube_api, "robot", json!({}));
+    let bound = request(&kube_api, "robot", json!({"boundObjectRef": reference}));
     // Use each token twice, so that the checks below also cover cached results.
     for token in [&free, &bound, &free, &bound] {
-        assert_eq!(use_token(&door, token).code, 200);
+        assert_eq!(use_token(&kube_api, token).code, 200);
     }
-    door.delete(&format!("{secrets}/lock"));
-    assert_eq!(use_token(&door, &bound).code, 401, "its secret is gone");
-    door.create(secrets, json!({"metadata": {"name": "lock"}}));
-    assert_eq!(use_token(&door, &bound).code, 401, "another secret of that name");
-    assert_eq!(use_token(&door, &free).code, 200);
-    door.delete(&format!("{ACCOUNTS}/robot"));
-    assert_eq!(use_token(&door, &free).code, 401, "its account is gone");
-    account(&door, "robot");
-    assert_eq!(use_token(&door, &free).code, 401, "another account of that name");
+    kube_api.delete(&format!("{secrets}/lock"));
+    assert_eq!(use_token(&kube_api, &bound).code, 401, "its secret is gone");
+    kube_api.create(secrets, json!({"metadata": {"name": "lock"}}));
+    assert_eq!(use_token(&kube_api, &bound).code, 401, "another secret of that name");
+    assert_eq!(use_token(&kube_api, &free).code, 200);
+    kube_api.delete(&format!("{ACCOUNTS}/robot"));
+    assert_eq!(use_token(&kube_api, &free).code, 401, "its account is gone");
+    account(&kube_api, "robot");
+    assert_eq!(use_token(&kube_api, &free).code, 401, "another account of that name");
 }
 
 #[test]
-fn a_pod_lends_its_name_to_its_own_account_alone() {
-    let door = Door::open(&[]);
-    account(&door, "robot");
-    account(&door, "chief");
-    let pod = door.create(
+fn token_binds_only_to_a_pod_of_the_same_account() {
+    let kube_api = TestServer::open(&[]);
+    account(&kube_api, "robot");
+    account(&kube_api, "chief");
+    let pod = kube_api.create(
         "/api/v1/namespaces/default/pods",
         json!({"metadata": {"name": "p"}, "spec": {
             "serviceAccountName": "robot", "containers": [{"name": "c", "image": "i"}]}}),
@@ -136,8 +136,9 @@ fn a_pod_lends_its_name_to_its_own_account_alone() {
     let reference =
         json!({"apiVersion": "v1", "kind": "Pod", "name": "p", "uid": pod["metadata"]["uid"]});
     let spec = json!({"spec": {"boundObjectRef": reference}}).to_string();
-    let ask =
-        |name: &str| door.ask(door.admin(), "POST", &format!("{ACCOUNTS}/{name}/token"), &spec);
+    let ask = |name: &str| {
+        kube_api.ask(kube_api.admin(), "POST", &format!("{ACCOUNTS}/{name}/token"), &spec)
+    };
     assert_eq!(ask("robot").code, 201);
     let refused = ask("chief");
     assert_eq!(refused.code, 400);
@@ -150,29 +151,29 @@ fn secrets_and_tokens_are_never_in_the_log() {
     let file = directory.path().join("tokens.csv");
     std::fs::write(&file, "hunter2-file,alice,1\n").expect("a file");
     let flag = format!("--token-auth-file={}", file.display());
-    let door = Door::open(&["--log-level=debug", &flag]);
-    account(&door, "robot");
-    let token = request(&door, "robot", json!({}));
-    assert_eq!(use_token(&door, &token).code, 200);
-    assert_eq!(use_token(&door, "hunter2-file").code, 200);
+    let kube_api = TestServer::open(&["--log-level=debug", &flag]);
+    account(&kube_api, "robot");
+    let token = request(&kube_api, "robot", json!({}));
+    assert_eq!(use_token(&kube_api, &token).code, 200);
+    assert_eq!(use_token(&kube_api, "hunter2-file").code, 200);
     for wrong in ["hunter2-wrong", &format!("{token}hunter2"), "hunter2.hunter2.hunter2"] {
-        assert_eq!(use_token(&door, wrong).code, 401, "{wrong}");
-        review(&door, wrong);
+        assert_eq!(use_token(&kube_api, wrong).code, 401, "{wrong}");
+        review(&kube_api, wrong);
     }
     let secrets = "/api/v1/namespaces/default/secrets";
     let data = json!({"metadata": {"name": "s"}, "stringData": {"password": "hunter2"}});
-    door.create(secrets, data);
+    kube_api.create(secrets, data);
     for body in [
         r#"{"metadata": {"name": "t"}, "stringData": {"password": "hunter2", "x": 7}}"#,
         r#"{"metadata": {"name": "t"}, "data": {"password": "hunter2!"}}"#,
         r#"{"stringData": {"password": "hunter2"#,
     ] {
-        let refused = door.ask(door.admin(), "POST", secrets, body);
+        let refused = kube_api.ask(kube_api.admin(), "POST", secrets, body);
         assert!((400..500).contains(&refused.code), "{}", refused.text);
     }
-    let said = door.server.stderr();
-    assert!(!said.contains("hunter2"), "{said}");
+    let output = kube_api.server.stderr();
+    assert!(!output.contains("hunter2"), "{output}");
     let signature = token.rsplit('.').next().expect("a signature");
-    assert!(!said.contains(signature), "{said}");
-    assert!(door.server.stop().success());
+    assert!(!output.contains(signature), "{output}");
+    assert!(kube_api.server.stop().success());
 }

@@ -1,6 +1,6 @@
 //! Attempts at impersonation, unauthorized reads and privilege escalation.
 
-use mainstay_tests::kube::{Caller, Door, GOOD_YEAR};
+use mainstay_tests::kube::{Caller, GOOD_YEAR, TestServer};
 use mainstay_tests::tls::Authority;
 use serde_json::{Value, json};
 
@@ -11,18 +11,18 @@ fn rule(verbs: &[&str], group: &str, resources: &[&str]) -> Value {
     json!({"verbs": verbs, "apiGroups": [group], "resources": resources})
 }
 
-fn secret(door: &Door, name: &str) {
-    door.create(SECRETS, json!({"metadata": {"name": name}, "stringData": {"a": "b"}}));
+fn secret(api: &TestServer, name: &str) {
+    api.create(SECRETS, json!({"metadata": {"name": name}, "stringData": {"a": "b"}}));
 }
 
 #[test]
-fn certificates_of_others_open_nothing() {
+fn untrusted_certificates_are_rejected() {
     let directory = mainstay_tests::process::Directory::new();
     let proxies = Authority::new("proxies");
     let file = directory.path().join("proxies.crt");
     std::fs::write(&file, &proxies.pem).expect("a file");
     let authority = format!("--requestheader-client-ca-file={}", file.display());
-    let door = Door::open(&[
+    let api = TestServer::open(&[
         &authority,
         "--requestheader-allowed-names=front",
         "--requestheader-username-headers=X-Remote-User",
@@ -30,10 +30,10 @@ fn certificates_of_others_open_nothing() {
     ]);
     let masters: &[&str] = &["system:masters"];
     let stranger = Authority::new("clients").sign_user("root", masters, GOOD_YEAR);
-    let late = door.authority.sign_user("root", masters, 2020);
+    let late = api.authority.sign_user("root", masters, 2020);
     for (identity, what) in [(stranger, "of another authority"), (late, "that has expired")] {
-        match door.try_ask(&Caller::with(identity), "GET", SECRETS, "") {
-            Ok(answer) => assert_eq!(answer.code, 401, "a certificate {what}"),
+        match api.try_request(&Caller::with(identity), "GET", SECRETS, "") {
+            Ok(response) => assert_eq!(response.code, 401, "a certificate {what}"),
             Err(error) => assert!(!error.to_string().is_empty(), "refused by the handshake"),
         }
     }
@@ -42,65 +42,65 @@ fn certificates_of_others_open_nothing() {
     };
     let front = Caller::with(proxies.sign_user("front", &[], GOOD_YEAR));
     let back = Caller::with(proxies.sign_user("back", masters, GOOD_YEAR));
-    assert_eq!(door.get(&boss(front.clone()), SECRETS).code, 200, "the proxy is believed");
-    assert_eq!(door.get(&front, SECRETS).code, 401, "it is no user itself");
-    assert_eq!(door.get(&boss(back.clone()), SECRETS).code, 401, "a proxy of another name");
-    assert_eq!(door.get(&back, SECRETS).code, 401, "its groups mean nothing");
-    assert_eq!(door.get(&boss(door.user("alice", &[])), SECRETS).code, 403, "a user is no proxy");
-    assert_eq!(door.get(&boss(Caller::nobody()), SECRETS).code, 403, "nobody is no proxy");
+    assert_eq!(api.get(&boss(front.clone()), SECRETS).code, 200, "the proxy is believed");
+    assert_eq!(api.get(&front, SECRETS).code, 401, "it is no user itself");
+    assert_eq!(api.get(&boss(back.clone()), SECRETS).code, 401, "a proxy of another name");
+    assert_eq!(api.get(&back, SECRETS).code, 401, "its groups mean nothing");
+    assert_eq!(api.get(&boss(api.user("alice", &[])), SECRETS).code, 403, "a user is no proxy");
+    assert_eq!(api.get(&boss(Caller::nobody()), SECRETS).code, 403, "nobody is no proxy");
 }
 
 #[test]
-fn nobody_becomes_somebody_else() {
-    let door = Door::open(&[]);
-    secret(&door, "s");
-    let alice = door.user("alice", &[]);
+fn impersonation_requires_permission() {
+    let api = TestServer::open(&[]);
+    secret(&api, "s");
+    let alice = api.user("alice", &[]);
     let acting = |name: &str, groups: &[&str]| {
         let caller = alice.clone().saying("Impersonate-User", name);
         groups.iter().fold(caller, |caller, group| caller.saying("Impersonate-Group", group))
     };
-    assert_eq!(door.get(&acting("kubernetes-admin", &["system:masters"]), SECRETS).code, 403);
+    assert_eq!(api.get(&acting("kubernetes-admin", &["system:masters"]), SECRETS).code, 403);
     // Permission to impersonate users does not cover groups.
-    door.allow("alice", "", json!([rule(&["impersonate"], "", &["users"])]));
-    assert_eq!(door.get(&acting("bob", &[]), "/apis").code, 200);
+    api.allow("alice", "", json!([rule(&["impersonate"], "", &["users"])]));
+    assert_eq!(api.get(&acting("bob", &[]), "/apis").code, 200);
     for group in ["system:masters", "system:nodes", "system:serviceaccounts", "dev"] {
-        let refused = door.get(&acting("bob", &[group]), "/apis");
+        let refused = api.get(&acting("bob", &[group]), "/apis");
         assert_eq!(refused.code, 403, "{group}: {}", refused.text);
     }
     let accounts = acting("system:serviceaccount:kube-system:namespace-controller", &[]);
-    assert_eq!(door.get(&accounts, "/apis").code, 403, "accounts are no users");
+    assert_eq!(api.get(&accounts, "/apis").code, 403, "accounts are no users");
     for (header, value) in [("Impersonate-Uid", "7"), ("Impersonate-Extra-Scopes", "all")] {
         let caller = acting("bob", &[]).saying(header, value);
-        assert_eq!(door.get(&caller, "/apis").code, 403, "{header}");
+        assert_eq!(api.get(&caller, "/apis").code, 403, "{header}");
     }
     // Constrained impersonation also needs permission for the impersonated action.
     let constrained = json!([
         rule(&["impersonate:user-info"], "authentication.k8s.io", &["users"]),
         rule(&["impersonate-on:user-info:list"], "", &["configmaps"]),
     ]);
-    door.allow("carol", "", constrained);
-    door.allow("bob", "", json!([rule(&["list", "get"], "", &["configmaps", "secrets"])]));
-    let carol = door.user("carol", &[]).saying("Impersonate-User", "bob");
-    assert_eq!(door.get(&carol, "/api/v1/configmaps").code, 200);
-    assert_eq!(door.get(&carol, "/api/v1/secrets").code, 403);
-    assert_eq!(door.get(&carol, &format!("{SECRETS}/s")).code, 403);
+    api.allow("carol", "", constrained);
+    api.allow("bob", "", json!([rule(&["list", "get"], "", &["configmaps", "secrets"])]));
+    let carol = api.user("carol", &[]).saying("Impersonate-User", "bob");
+    assert_eq!(api.get(&carol, "/api/v1/configmaps").code, 200);
+    assert_eq!(api.get(&carol, "/api/v1/secrets").code, 403);
+    assert_eq!(api.get(&carol, &format!("{SECRETS}/s")).code, 403);
 }
 
 #[test]
-fn nobody_gives_away_more_than_they_have() {
-    let door = Door::open(&[]);
+fn rbac_prevents_escalation() {
+    let api = TestServer::open(&[]);
     let all_of_rbac = rule(
         &["create", "update", "patch", "get"],
         "rbac.authorization.k8s.io",
         &["roles", "rolebindings", "clusterroles", "clusterrolebindings"],
     );
     let pods = rule(&["get"], "", &["pods"]);
-    door.allow("alice", "", json!([all_of_rbac, pods]));
-    let alice = door.user("alice", &[]);
+    api.allow("alice", "", json!([all_of_rbac, pods]));
+    let alice = api.user("alice", &[]);
     let secrets = rule(&["get"], "", &["secrets"]);
     let role = |name: &str, rule: &Value| json!({"metadata": {"name": name}, "rules": [rule]});
     let in_default = format!("{RBAC}/namespaces/default");
-    let create = |path: &str, object: Value| door.ask(&alice, "POST", path, &object.to_string());
+    let create = |path: &str, object: Value| api.ask(&alice, "POST", path, &object.to_string());
     assert_eq!(create(&format!("{in_default}/roles"), role("own", &pods)).code, 201);
     assert_eq!(create(&format!("{RBAC}/clusterroles"), role("own", &pods)).code, 201);
     for path in [format!("{in_default}/roles"), format!("{RBAC}/clusterroles")] {
@@ -127,33 +127,33 @@ fn nobody_gives_away_more_than_they_have() {
     let aggregated = json!({"metadata": {"name": "all"}, "aggregationRule":
         {"clusterRoleSelectors": [{"matchLabels": {"kubernetes.io/bootstrapping": "rbac-defaults"}}]}});
     assert_eq!(create(&format!("{RBAC}/clusterroles"), aggregated).code, 403);
-    door.create(&format!("{RBAC}/clusterroles"), role("powerful", &secrets));
+    api.create(&format!("{RBAC}/clusterroles"), role("powerful", &secrets));
     let label =
         json!({"metadata": {"labels": {"rbac.authorization.k8s.io/aggregate-to-view": "true"}}});
     let patch = |path: &str, change: &Value| {
         let caller = alice.clone().saying("Content-Type", "application/merge-patch+json");
-        door.ask(&caller, "PATCH", path, &change.to_string()).code
+        api.ask(&caller, "PATCH", path, &change.to_string()).code
     };
     assert_eq!(patch(&format!("{RBAC}/clusterroles/powerful"), &label), 403);
     assert_eq!(patch(&format!("{RBAC}/clusterroles/own"), &label), 200);
     assert_eq!(patch(&format!("{RBAC}/clusterroles/own"), &json!({"rules": [secrets]})), 403);
-    assert_eq!(door.get(&alice, SECRETS).code, 403);
+    assert_eq!(api.get(&alice, SECRETS).code, 403);
 }
 
 #[test]
 fn a_node_reads_what_its_own_pods_need() {
-    let door = Door::open(&[]);
+    let api = TestServer::open(&[]);
     for name in ["a", "b"] {
-        secret(&door, name);
-        door.create("/api/v1/nodes", json!({"metadata": {"name": name}}));
+        secret(&api, name);
+        api.create("/api/v1/nodes", json!({"metadata": {"name": name}}));
         let volumes = json!([{"name": "v", "secret": {"secretName": name}}]);
         let containers = json!([{"name": "c", "image": "i"}]);
         let spec = json!({"nodeName": name, "volumes": volumes, "containers": containers});
         let pod = json!({"metadata": {"name": name}, "spec": spec});
-        door.create("/api/v1/namespaces/default/pods", pod);
+        api.create("/api/v1/namespaces/default/pods", pod);
     }
-    let node = door.user("system:node:a", &["system:nodes"]);
-    assert_eq!(door.get(&node, &format!("{SECRETS}/a")).code, 200);
+    let node = api.user("system:node:a", &["system:nodes"]);
+    assert_eq!(api.get(&node, &format!("{SECRETS}/a")).code, 200);
     for (path, what) in [
         (format!("{SECRETS}/b"), "the secret of another node's pod"),
         (SECRETS.to_owned(), "all secrets"),
@@ -163,15 +163,15 @@ fn a_node_reads_what_its_own_pods_need() {
         ("/api/v1/namespaces/default/pods/b".to_owned(), "another node's pod"),
         ("/api/v1/pods".to_owned(), "all pods"),
     ] {
-        let refused = door.get(&node, &path);
+        let refused = api.get(&node, &path);
         assert_eq!(refused.code, 403, "{what}: {}", refused.text);
     }
     // The node could otherwise gain access by creating a pod that references the Secret.
     let spec = json!({"nodeName": "a", "containers": [{"name": "c", "image": "i"}],
         "volumes": [{"name": "v", "secret": {"secretName": "b"}}]});
     let pod = json!({"metadata": {"name": "mirror"}, "spec": spec}).to_string();
-    let refused = door.ask(&node, "POST", "/api/v1/namespaces/default/pods", &pod);
+    let refused = api.ask(&node, "POST", "/api/v1/namespaces/default/pods", &pod);
     assert_eq!(refused.code, 403, "{}", refused.text);
-    let other = door.user("system:node:a", &["dev"]);
-    assert_eq!(door.get(&other, &format!("{SECRETS}/a")).code, 403, "the name alone is no node");
+    let other = api.user("system:node:a", &["dev"]);
+    assert_eq!(api.get(&other, &format!("{SECRETS}/a")).code, 403, "the name alone is no node");
 }

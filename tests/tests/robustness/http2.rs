@@ -25,7 +25,7 @@ use tokio::task::{JoinHandle, LocalSet, spawn_local};
 
 thread_local! {
     /// If set, this thread's streams do not wake their writer when they have room again.
-    static IS_SILENT: Cell<bool> = const { Cell::new(false) };
+    static DROPS_WAKEUPS: Cell<bool> = const { Cell::new(false) };
     /// How many more times `poll_close` on this thread returns pending.
     static LATE_CLOSES: Cell<u32> = const { Cell::new(0) };
 }
@@ -51,8 +51,8 @@ impl AsyncWrite for Stream {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        let mut nobody = Context::from_waker(Waker::noop());
-        let context = if IS_SILENT.get() { &mut nobody } else { context };
+        let mut noop_context = Context::from_waker(Waker::noop());
+        let context = if DROPS_WAKEUPS.get() { &mut noop_context } else { context };
         tokio::io::AsyncWrite::poll_write(Pin::new(&mut self.0), context, bytes)
     }
 
@@ -117,7 +117,7 @@ fn real_time(duration: Duration) -> Sleep {
 }
 
 /// Shortens all of the server's timeouts.
-fn haste(_: Duration) -> Sleep {
+fn short_sleep(_: Duration) -> Sleep {
     Box::pin(tokio::time::sleep(Duration::from_millis(50)))
 }
 
@@ -186,21 +186,21 @@ fn a_thousand_streams_at_once() {
             }
         });
         let client = server.client(65_535).await;
-        let mut answers = Vec::new();
+        let mut responses = Vec::new();
         for at in 0..STREAMS {
             let mut client = client.clone().ready().await.expect("ready");
             let path = format!("/{at}");
-            let (answer, _) = client.send_request(request("GET", &path), true).expect("sent");
-            answers.push(spawn_local(async move {
-                let answer = answer.await.expect("an answer");
-                assert_eq!(answer.status(), 200);
-                assert_eq!(answer.headers()["content-length"], path.len().to_string().as_str());
-                assert!(answer.headers().contains_key("date"));
-                assert_eq!(read(answer.into_body()).await.0, path.as_bytes());
+            let (response, _) = client.send_request(request("GET", &path), true).expect("sent");
+            responses.push(spawn_local(async move {
+                let response = response.await.expect("an answer");
+                assert_eq!(response.status(), 200);
+                assert_eq!(response.headers()["content-length"], path.len().to_string().as_str());
+                assert!(response.headers().contains_key("date"));
+                assert_eq!(read(response.into_body()).await.0, path.as_bytes());
             }));
         }
-        for answer in answers {
-            answer.await.expect("answered");
+        for response in responses {
+            response.await.expect("answered");
         }
     });
 }
@@ -227,7 +227,7 @@ fn large_bodies_and_trailers_go_both_ways() {
         let mut server = serve(real_time, echo);
         let mut client = server.client(50_000).await;
         let sent: Vec<u8> = (0..8u32 << 20).map(|at| (at ^ (at >> 11)) as u8).collect();
-        let (answer, mut body) = client.send_request(request("POST", "/"), false).expect("sent");
+        let (response, mut body) = client.send_request(request("POST", "/"), false).expect("sent");
         let sender = spawn_local({
             let sent = Bytes::from(sent.clone());
             async move {
@@ -243,7 +243,7 @@ fn large_bodies_and_trailers_go_both_ways() {
                 body.send_trailers(trailers).expect("sent");
             }
         });
-        let (received, trailers) = read(answer.await.expect("an answer").into_body()).await;
+        let (received, trailers) = read(response.await.expect("an answer").into_body()).await;
         sender.await.expect("all sent");
         assert!(received == sent, "{} bytes", received.len());
         assert_eq!(trailers.expect("trailers")["checksum"], "right");
@@ -251,17 +251,17 @@ fn large_bodies_and_trailers_go_both_ways() {
 }
 
 #[test]
-fn a_whole_large_answer_fits_through_a_small_window() {
+fn large_response_fits_through_a_small_window() {
     run(async {
         let mut server = serve(real_time, |_| async { text(vec![7; 3 << 20]) });
         let mut client = server.client(1000).await;
-        let (answer, _) = client.send_request(request("GET", "/"), true).expect("sent");
-        assert_eq!(read(answer.await.expect("an answer").into_body()).await.0, vec![7; 3 << 20]);
+        let (response, _) = client.send_request(request("GET", "/"), true).expect("sent");
+        assert_eq!(read(response.await.expect("an answer").into_body()).await.0, vec![7; 3 << 20]);
     });
 }
 
 #[test]
-fn nothing_is_produced_for_who_does_not_read() {
+fn stalled_reader_applies_backpressure() {
     run(async {
         let produced = Rc::new(Cell::new(0));
         let counter = produced.clone();
@@ -278,12 +278,12 @@ fn nothing_is_produced_for_who_does_not_read() {
             }
         });
         let mut client = server.client(100_000).await;
-        let (answer, _) = client.send_request(request("GET", "/endless"), true).expect("sent");
-        let mut endless = answer.await.expect("an answer").into_body();
+        let (response, _) = client.send_request(request("GET", "/endless"), true).expect("sent");
+        let mut endless = response.await.expect("an answer").into_body();
         for round in 1..=5 {
             // Other streams are served in the meantime.
-            let (answer, _) = client.send_request(request("GET", "/small"), true).expect("sent");
-            assert_eq!(read(answer.await.expect("an answer").into_body()).await.0, b"small");
+            let (response, _) = client.send_request(request("GET", "/small"), true).expect("sent");
+            assert_eq!(read(response.await.expect("an answer").into_body()).await.0, b"small");
             tokio::time::sleep(Duration::from_millis(20)).await;
             let most = round * 100_000 + 1000;
             assert!(produced.get() <= most, "round {round}: {} bytes", produced.get());
@@ -301,7 +301,7 @@ fn nothing_is_produced_for_who_does_not_read() {
 /// Lists take turns. A list whose turn has come blocks the others, so its body must be polled even
 /// without window space.
 #[test]
-fn a_body_that_works_is_not_left_alone() {
+fn pending_body_is_polled_without_window() {
     run(async {
         let (turn, took_it) = (Rc::new(Notify::new()), Rc::new(Cell::new(false)));
         let (next, taken) = (turn.clone(), took_it.clone());
@@ -321,10 +321,10 @@ fn a_body_that_works_is_not_left_alone() {
         });
         // The stream window is large enough to use up the connection window.
         let mut client = server.client(2 << 20).await;
-        let (answer, _) = client.send_request(request("GET", "/turn"), true).expect("sent");
-        let _waiting = answer.await.expect("an answer");
-        let (answer, _) = client.send_request(request("GET", "/endless"), true).expect("sent");
-        let _unread = answer.await.expect("an answer");
+        let (response, _) = client.send_request(request("GET", "/turn"), true).expect("sent");
+        let _waiting = response.await.expect("an answer");
+        let (response, _) = client.send_request(request("GET", "/endless"), true).expect("sent");
+        let _unread = response.await.expect("an answer");
         tokio::time::sleep(Duration::from_millis(50)).await;
         turn.notify_one();
         tokio::time::sleep(Duration::from_millis(50)).await;
@@ -333,26 +333,26 @@ fn a_body_that_works_is_not_left_alone() {
 }
 
 #[test]
-fn a_full_socket_is_looked_at_again() {
-    const ANSWER_BYTES: usize = 1 << 20;
+fn full_socket_is_polled_again() {
+    const RESPONSE_BYTES: usize = 1 << 20;
     run(async {
-        IS_SILENT.set(true);
+        DROPS_WAKEUPS.set(true);
         let mut server =
-            serve(real_time, |_| async { Response::new(BoxedBody::full(vec![7; ANSWER_BYTES])) });
-        let mut client = server.client(2 * ANSWER_BYTES as u32).await;
-        let (answer, _) = client.send_request(request("GET", "/"), true).expect("sent");
-        let body = read(answer.await.expect("an answer").into_body());
+            serve(real_time, |_| async { Response::new(BoxedBody::full(vec![7; RESPONSE_BYTES])) });
+        let mut client = server.client(2 * RESPONSE_BYTES as u32).await;
+        let (response, _) = client.send_request(request("GET", "/"), true).expect("sent");
+        let body = read(response.await.expect("an answer").into_body());
         let body = tokio::time::timeout(Duration::from_secs(10), body).await.expect("it goes on");
-        assert_eq!(body.0.len(), ANSWER_BYTES);
+        assert_eq!(body.0.len(), RESPONSE_BYTES);
     });
 }
 
 #[test]
-fn answers_that_nobody_takes_are_refused_beyond_a_bound() {
-    const ANSWER_BYTES: usize = 1 << 20;
+fn unread_responses_are_refused_beyond_the_limit() {
+    const RESPONSE_BYTES: usize = 1 << 20;
     const STREAMS: usize = 20;
     run(async {
-        let content = Bytes::from(vec![7; ANSWER_BYTES]);
+        let content = Bytes::from(vec![7; RESPONSE_BYTES]);
         let mut server = serve(real_time, move |_| {
             let content = content.clone();
             async move {
@@ -362,26 +362,26 @@ fn answers_that_nobody_takes_are_refused_beyond_a_bound() {
             }
         });
         let mut client = server.client(0).await;
-        let answers: Vec<_> = (0..STREAMS)
+        let responses: Vec<_> = (0..STREAMS)
             .map(|_| client.send_request(request("GET", "/"), true).expect("sent").0)
             .collect();
-        let mut kept = Vec::new();
-        for answer in answers {
-            let answer = answer.await.expect("an answer's head");
-            match answer.status().as_u16() {
-                200 => kept.push(answer),
-                429 => assert_eq!(answer.headers()["retry-after"], "1"),
+        let mut accepted = Vec::new();
+        for response in responses {
+            let response = response.await.expect("an answer's head");
+            match response.status().as_u16() {
+                200 => accepted.push(response),
+                429 => assert_eq!(response.headers()["retry-after"], "1"),
                 other => panic!("{other}"),
             }
         }
-        assert_eq!(kept.len(), limits::PENDING_BYTES / ANSWER_BYTES + 1);
+        assert_eq!(accepted.len(), limits::PENDING_BYTES / RESPONSE_BYTES + 1);
     });
 }
 
 #[test]
-fn an_answer_that_is_not_taken_goes_after_a_while() {
+fn unread_response_times_out() {
     run(async {
-        let mut server = serve(haste, |request: Request<RequestBody>| async move {
+        let mut server = serve(short_sleep, |request: Request<RequestBody>| async move {
             match request.uri().path() {
                 "/watch" => Response::new(BoxedBody::stream(stream::repeat_with(|| {
                     Ok(Bytes::from_static(&[7; 300_000]))
@@ -445,7 +445,7 @@ fn a_reset_drops_what_is_done_for_the_stream() {
         });
         let mut client = server.client(65_535).await;
         for (at, path) in ["/handler", "/reader", "/answer"].into_iter().enumerate() {
-            let (answer, mut body) =
+            let (response, mut body) =
                 client.send_request(request("POST", path), false).expect("sent");
             body.send_data(Bytes::from_static(b"some"), false).expect("sent");
             while started.get() as usize != at + 1 {
@@ -453,27 +453,27 @@ fn a_reset_drops_what_is_done_for_the_stream() {
             }
             assert_eq!(dropped.get() as usize, at);
             body.send_reset(h2::Reason::CANCEL);
-            drop(answer);
+            drop(response);
             while dropped.get() as usize != at + 1 {
                 tokio::task::yield_now().await;
             }
         }
         // The connection is still usable.
-        let (answer, _) = client.send_request(request("GET", "/answer"), true).expect("sent");
-        assert_eq!(answer.await.expect("an answer").status(), 200);
+        let (response, _) = client.send_request(request("GET", "/answer"), true).expect("sent");
+        assert_eq!(response.await.expect("an answer").status(), 200);
     });
 }
 
 #[test]
-fn a_broken_answer_resets_its_stream() {
+fn body_error_resets_its_stream() {
     run(async {
         let mut server = serve(real_time, |_| async {
             let items = [Ok(Bytes::from_static(b"begun")), Err("broken".into())];
             Response::new(BoxedBody::stream(stream::iter(items)))
         });
         let mut client = server.client(65_535).await;
-        let (answer, _) = client.send_request(request("GET", "/"), true).expect("sent");
-        let mut body = answer.await.expect("an answer").into_body();
+        let (response, _) = client.send_request(request("GET", "/"), true).expect("sent");
+        let mut body = response.await.expect("an answer").into_body();
         let error = loop {
             match body.data().await.expect("not the end") {
                 Ok(data) => assert_eq!(data, "begun"),
@@ -485,16 +485,16 @@ fn a_broken_answer_resets_its_stream() {
 }
 
 #[test]
-fn an_answer_may_come_before_all_of_the_request() {
+fn response_may_precede_the_request_body() {
     run(async {
         let mut server = serve(real_time, |_| async { text("enough") });
         let mut client = server.client(65_535).await;
         for _ in 0..100 {
-            let (answer, mut body) =
+            let (response, mut body) =
                 client.send_request(request("POST", "/"), false).expect("sent");
             body.send_data(Bytes::from(vec![7; 60_000]), false).expect("sent");
-            let answer = answer.await.expect("an answer");
-            assert_eq!(read(answer.into_body()).await.0, b"enough");
+            let response = response.await.expect("an answer");
+            assert_eq!(read(response.into_body()).await.0, b"enough");
         }
     });
 }
@@ -504,10 +504,10 @@ fn head_has_no_body() {
     run(async {
         let mut server = serve(real_time, |_| async { text("twelve bytes") });
         let mut client = server.client(65_535).await;
-        let (answer, _) = client.send_request(request("HEAD", "/"), true).expect("sent");
-        let answer = answer.await.expect("an answer");
-        assert_eq!(answer.headers()["content-length"], "12");
-        assert!(answer.body().is_end_stream());
+        let (response, _) = client.send_request(request("HEAD", "/"), true).expect("sent");
+        let response = response.await.expect("an answer");
+        assert_eq!(response.headers()["content-length"], "12");
+        assert!(response.body().is_end_stream());
     });
 }
 
@@ -519,11 +519,11 @@ fn a_graceful_end_lets_requests_finish() {
             text(request.uri().path().to_owned())
         });
         let mut client = server.client(65_535).await;
-        let (answer, _) = client.send_request(request("GET", "/late"), true).expect("sent");
+        let (response, _) = client.send_request(request("GET", "/late"), true).expect("sent");
         tokio::time::sleep(Duration::from_millis(20)).await;
         server.shutdown.take().expect("once").send(()).expect("the server lives");
-        let answer = answer.await.expect("an answer");
-        assert_eq!(read(answer.into_body()).await.0, b"/late");
+        let response = response.await.expect("an answer");
+        assert_eq!(read(response.into_body()).await.0, b"/late");
         assert!(server.ended.await.expect("no panic").is_ok());
     });
 }
@@ -532,7 +532,7 @@ fn a_graceful_end_lets_requests_finish() {
 fn the_end_waits_for_what_the_socket_still_holds() {
     run(async {
         LATE_CLOSES.set(3);
-        let mut server = serve(haste, |_| std::future::pending());
+        let mut server = serve(short_sleep, |_| std::future::pending());
         let mut client = server.stream.take().expect("one client");
         tokio::io::AsyncWriteExt::write_all(&mut client, &[b'?'; 100]).await.expect("room");
         assert!(matches!(server.ended.await.expect("no panic"), Err(DriveError::Fault(_))));
@@ -545,7 +545,7 @@ fn the_end_does_not_wait_for_ever_without_keep_alive() {
     run(async {
         LATE_CLOSES.set(u32::MAX);
         let bounds = Bounds { keep_alive_interval: Duration::ZERO, ..Bounds::default() };
-        let mut server = serve_within(bounds, haste, |_| std::future::pending());
+        let mut server = serve_within(bounds, short_sleep, |_| std::future::pending());
         let mut client = server.stream.take().expect("one client");
         let settings = [0, 0, 0, 4, 0, 0, 0, 0, 0];
         let goaway = [0, 0, 8, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
@@ -557,26 +557,26 @@ fn the_end_does_not_wait_for_ever_without_keep_alive() {
 }
 
 #[test]
-fn who_hangs_at_the_end_is_cut_off() {
+fn hanging_request_is_cut_off_at_shutdown() {
     run(async {
-        let mut server = serve(haste, |_| std::future::pending());
+        let mut server = serve(short_sleep, |_| std::future::pending());
         let mut client = server.client(65_535).await;
-        let (answer, _) = client.send_request(request("GET", "/"), true).expect("sent");
+        let (response, _) = client.send_request(request("GET", "/"), true).expect("sent");
         server.shutdown.take().expect("once").send(()).expect("the server lives");
         assert!(server.ended.await.expect("no panic").is_ok());
-        assert!(answer.await.is_err());
+        assert!(response.await.is_err());
     });
 }
 
 #[test]
-fn who_answers_pings_stays_and_who_does_not_goes() {
+fn only_clients_that_ignore_pings_are_disconnected() {
     run(async {
-        let mut server = serve(haste, |_| async { text("here") });
+        let mut server = serve(short_sleep, |_| async { text("here") });
         let mut client = server.client(65_535).await;
         tokio::time::sleep(Duration::from_millis(500)).await;
-        let (answer, _) = client.send_request(request("GET", "/"), true).expect("sent");
-        assert_eq!(answer.await.expect("an answer").status(), 200);
-        let silent = serve(haste, |_| async { text("never") });
+        let (response, _) = client.send_request(request("GET", "/"), true).expect("sent");
+        assert_eq!(response.await.expect("an answer").status(), 200);
+        let silent = serve(short_sleep, |_| async { text("never") });
         assert!(matches!(silent.ended.await.expect("no panic"), Err(DriveError::Silent)));
     });
 }

@@ -27,9 +27,9 @@ fn filled() -> Directory {
                 value: vec![b'v'; 200].into(),
                 ..kv::PutRequest::default()
             };
-            let answer: Result<kv::PutResponse, _> =
+            let response: Result<kv::PutResponse, _> =
                 client.unary("/etcdserverpb.KV/Put", &request).await;
-            answer.expect("a put");
+            response.expect("a put");
         }
     });
     assert!(server.stop().success());
@@ -44,12 +44,12 @@ fn count(directory: &Path) -> i64 {
         count_only: true,
         ..kv::RangeRequest::default()
     };
-    let answer: kv::RangeResponse = block_on(async {
+    let response: kv::RangeResponse = block_on(async {
         Client::connect(&server.etcd).await.unary("/etcdserverpb.KV/Range", &request).await
     })
     .expect("a range");
     assert!(server.stop().success());
-    answer.count
+    response.count
 }
 
 /// The error output of a start that must fail.
@@ -59,38 +59,38 @@ fn refusal(directory: &Path) -> String {
         .arg(directory)
         .output()
         .expect("the binary runs");
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert!(!output.status.success(), "it started: {said}");
-    said
+    let message = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert!(!output.status.success(), "it started: {message}");
+    message
 }
 
 /// The segment and offset that contain the given bytes.
-fn place(directory: &Path, wanted: &[u8]) -> (PathBuf, usize) {
+fn locate(directory: &Path, needle: &[u8]) -> (PathBuf, usize) {
     let wal = directory.join("member/wal");
     let files = std::fs::read_dir(&wal).expect("a log").map(|entry| entry.expect("a file").path());
     for file in files.filter(|path| path.extension().is_some_and(|ending| ending == "log")) {
         let bytes = std::fs::read(&file).expect("a segment");
-        if let Some(offset) = bytes.windows(wanted.len()).position(|window| window == wanted) {
+        if let Some(offset) = bytes.windows(needle.len()).position(|window| window == needle) {
             return (file, offset);
         }
     }
-    panic!("{wanted:?} is not in the log");
+    panic!("{needle:?} is not in the log");
 }
 
 #[test]
 fn damage_in_the_middle_of_the_log_is_refused_by_file_and_offset() {
     const BLOCK: usize = 4096;
     let directory = filled();
-    let (file, offset) = place(directory.path(), &key(KEYS / 2));
+    let (file, offset) = locate(directory.path(), &key(KEYS / 2));
     let whole = std::fs::read(&file).expect("a segment");
     let mut damaged = whole.clone();
     damaged[offset + 1] ^= 0x10;
     std::fs::write(&file, &damaged).expect("written");
 
-    let said = refusal(directory.path());
+    let output = refusal(directory.path());
     let name = file.file_name().expect("a name").to_string_lossy().into_owned();
     let frame = (offset / BLOCK * BLOCK).to_string();
-    assert!(said.contains(&name) && said.contains(&frame), "{name} at {frame}: {said}");
+    assert!(output.contains(&name) && output.contains(&frame), "{name} at {frame}: {output}");
     assert_eq!(std::fs::read(&file).expect("a segment"), damaged, "a refusal changes nothing");
 
     std::fs::write(&file, &whole).expect("written");
@@ -104,8 +104,8 @@ fn a_directory_of_a_newer_program_is_refused() {
     let ours = std::fs::read_to_string(&format).expect("FORMAT");
     std::fs::write(&format, ours.replace("mainstay-format 1", "mainstay-format 3"))
         .expect("written");
-    let said = refusal(directory.path());
-    assert!(said.contains("FORMAT") || said.contains("newer"), "{said}");
+    let output = refusal(directory.path());
+    assert!(output.contains("FORMAT") || output.contains("newer"), "{output}");
     std::fs::write(&format, ours).expect("written");
     assert_eq!(count(directory.path()), KEYS as i64);
 }
@@ -113,8 +113,8 @@ fn a_directory_of_a_newer_program_is_refused() {
 #[test]
 fn a_directory_that_cannot_be_written_is_refused() {
     // Use /proc, where even root cannot create directories.
-    let said = refusal(Path::new("/proc/mainstay"));
-    assert!(said.contains("/proc/mainstay"), "{said}");
+    let output = refusal(Path::new("/proc/mainstay"));
+    assert!(output.contains("/proc/mainstay"), "{output}");
 }
 
 #[test]
@@ -125,8 +125,8 @@ fn too_many_cores_are_refused() {
         .arg(directory.path())
         .output()
         .expect("the binary runs");
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(!output.status.success() && said.contains("--cores=1000"), "{said}");
+    let message = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && message.contains("--cores=1000"), "{message}");
 }
 
 #[test]
@@ -143,8 +143,8 @@ fn a_second_server_touches_nothing_of_the_first() {
         .arg(directory.path())
         .output()
         .expect("the binary runs");
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(!output.status.success() && said.contains("in use by another process"), "{said}");
+    let message = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && message.contains("in use by another process"), "{message}");
     assert!(read() == before, "the first one's files are as they were");
     assert!(first.stop().success());
 }
@@ -158,8 +158,8 @@ fn a_start_with_a_wrong_flag_begins_no_log_and_removes_none() {
             .arg(directory.path())
             .output()
             .expect("the binary runs");
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert!(!output.status.success() && said.contains("--controllers"), "{said}");
+        let message = String::from_utf8_lossy(&output.stderr);
+        assert!(!output.status.success() && message.contains("--controllers"), "{message}");
     };
     let empty = Directory::new();
     refused(&empty);
@@ -186,7 +186,7 @@ fn a_small_server_has_no_huge_pages() {
 }
 
 #[test]
-fn the_store_alone_writes_no_kubeconfig() {
+fn store_command_writes_no_kubeconfig() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--listen-client-urls=https://127.0.0.1:0"]);
     assert!(directory.path().join("pki/ca.crt").exists());

@@ -17,19 +17,19 @@ const WRITERS: usize = 8;
 /// Keys that all writers overwrite, in addition to their write-once keys.
 const HOT_KEYS: usize = 4;
 /// The timeout for a round's first acknowledgement on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Everything that the server has reported as committed.
 #[derive(Default)]
-struct Told {
+struct Acknowledged {
     /// The key and value of each acknowledged write or delivered event, by revision. Both must
     /// survive.
     writes: BTreeMap<i64, (Bytes, Bytes)>,
     acknowledged: usize,
-    shown: usize,
+    watched: usize,
 }
 
-impl Told {
+impl Acknowledged {
     fn note(&mut self, revision: i64, key: Bytes, value: Bytes) {
         let before = self.writes.insert(revision, (key.clone(), value.clone()));
         if let Some(before) = before {
@@ -41,35 +41,35 @@ impl Told {
 #[test]
 fn fifty_kills_lose_nothing_that_was_acknowledged() {
     let directory = Directory::new();
-    let told = Arc::new(Mutex::new(Told::default()));
+    let promises = Arc::new(Mutex::new(Acknowledged::default()));
     let mut written = 0;
     for round in 0..KILLS {
         let server = Mainstay::store(directory.path(), &[]);
         let address = server.etcd.clone();
         let found = block_on(everything(&address));
-        check(&found, &told.lock().expect("no panic"), round);
-        let writing = Arc::clone(&told);
+        check(&found, &promises.lock().expect("no panic"), round);
+        let writing = Arc::clone(&promises);
         let clients = std::thread::spawn(move || block_on(write(&address, round, writing)));
         let started = Instant::now();
-        while told.lock().expect("no panic").acknowledged == written {
-            assert!(started.elapsed() < PATIENCE, "round {round}: nothing was acknowledged");
+        while promises.lock().expect("no panic").acknowledged == written {
+            assert!(started.elapsed() < TIMEOUT, "round {round}: nothing was acknowledged");
             std::thread::sleep(Duration::from_millis(1));
         }
         // Vary the moment of the kill.
         std::thread::sleep(Duration::from_millis((round as u64 * 37) % 160));
         server.kill();
         clients.join().expect("the clients end when the server does");
-        written = told.lock().expect("no panic").acknowledged;
+        written = promises.lock().expect("no panic").acknowledged;
     }
     let server = Mainstay::store(directory.path(), &[]);
-    let told = told.lock().expect("no panic");
-    check(&block_on(everything(&server.etcd)), &told, KILLS);
-    assert!(told.shown > 0, "no event was shown");
+    let promises = promises.lock().expect("no panic");
+    check(&block_on(everything(&server.etcd)), &promises, KILLS);
+    assert!(promises.watched > 0, "no event was shown");
     println!(
         "{KILLS} kills, {} acknowledged writes and {} events shown, up to revision {}",
-        told.acknowledged,
-        told.shown,
-        told.writes.keys().next_back().expect("writes"),
+        promises.acknowledged,
+        promises.watched,
+        promises.writes.keys().next_back().expect("writes"),
     );
     assert!(server.stop().success());
 }
@@ -94,8 +94,8 @@ async fn everything(address: &str) -> Found {
     Found { revision: response.header.expect("a header").revision, records: records.collect() }
 }
 
-fn check(found: &Found, told: &Told, round: usize) {
-    for (&revision, (key, value)) in &told.writes {
+fn check(found: &Found, promises: &Acknowledged, round: usize) {
+    for (&revision, (key, value)) in &promises.writes {
         assert!(
             revision <= found.revision,
             "round {round}: revision {revision} of {key:?} is gone, the store is at {}",
@@ -116,10 +116,10 @@ fn check(found: &Found, told: &Told, round: usize) {
 }
 
 /// Writes and watches until the server is gone.
-async fn write(address: &str, round: usize, told: Arc<Mutex<Told>>) {
+async fn write(address: &str, round: usize, promises: Arc<Mutex<Acknowledged>>) {
     let mut tasks = tokio::task::JoinSet::new();
     for writer in 0..WRITERS {
-        let (address, told) = (address.to_owned(), Arc::clone(&told));
+        let (address, promises) = (address.to_owned(), Arc::clone(&promises));
         tasks.spawn(async move {
             let Some(client) = Client::try_connect(&address).await else { return };
             for number in 0.. {
@@ -135,12 +135,12 @@ async fn write(address: &str, round: usize, told: Arc<Mutex<Told>>) {
                     ..kv::PutRequest::default()
                 };
                 let path = "/etcdserverpb.KV/Put";
-                let answer = client.try_unary::<_, kv::PutResponse>(path, &request).await;
-                let Some(Ok(response)) = answer else { return };
+                let reply = client.try_unary::<_, kv::PutResponse>(path, &request).await;
+                let Some(Ok(response)) = reply else { return };
                 let revision = response.header.expect("a header").revision;
-                let mut told = told.lock().expect("no panic");
-                told.acknowledged += 1;
-                told.note(revision, request.key, request.value);
+                let mut promises = promises.lock().expect("no panic");
+                promises.acknowledged += 1;
+                promises.note(revision, request.key, request.value);
             }
         });
     }
@@ -159,11 +159,11 @@ async fn write(address: &str, round: usize, told: Arc<Mutex<Told>>) {
             request_union: Some(watch::WatchRequestUnion::Create(create)),
         });
         while let Some(Some(response)) = stream.try_next().await {
-            let mut told = told.lock().expect("no panic");
+            let mut promises = promises.lock().expect("no panic");
             for event in response.events {
                 let record = event.kv.expect("a record");
-                told.shown += 1;
-                told.note(record.mod_revision, record.key, record.value);
+                promises.watched += 1;
+                promises.note(record.mod_revision, record.key, record.value);
             }
         }
     });

@@ -8,7 +8,8 @@ use mainstay_tests::etcd::{self, Etcd};
 use mainstay_tests::etcdctl::Etcdctl;
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::migration::{
-    Seen, compact_and_go_on, delete, events, fill, keys_at, look, look_at, refused, text, tool,
+    StoreContents, compact_and_go_on, delete, events, fill, keys_at, look, look_at, refused, text,
+    tool,
 };
 use mainstay_tests::process::{Directory, Mainstay};
 
@@ -20,10 +21,10 @@ fn etcdctl(arguments: &[&str]) -> String {
         .args(arguments)
         .output()
         .expect("etcdctl runs");
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
+    let printed = String::from_utf8_lossy(&output.stdout).into_owned();
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "etcdctl {arguments:?}: {said}{errors}");
-    said
+    assert!(output.status.success(), "etcdctl {arguments:?}: {printed}{errors}");
+    printed
 }
 
 /// Saves a snapshot of a server, checks it with etcdctl, and starts a real etcd from it.
@@ -80,7 +81,7 @@ fn an_empty_store_is_a_snapshot_too() {
 
 /// An etcd's current state and its history since `compacted`.
 struct Original {
-    seen: Seen,
+    state: StoreContents,
     compacted: i64,
     history: Vec<(i64, Vec<KeyValue>)>,
     events: Vec<Event>,
@@ -88,28 +89,28 @@ struct Original {
 
 impl Original {
     async fn of(client: &Client, compacted: i64) -> Original {
-        let seen = look(client).await;
+        let state = look(client).await;
         let mut history = Vec::new();
-        for revision in (compacted..=seen.revision).step_by(17) {
+        for revision in (compacted..=state.revision).step_by(17) {
             let read = keys_at(client, revision).await.expect("not compacted");
             history.push((revision, read.kvs));
         }
-        let events = events(client, compacted + 1, seen.revision).await;
-        Original { seen, compacted, history, events }
+        let events = events(client, compacted + 1, state.revision).await;
+        Original { state, compacted, history, events }
     }
 
     /// Asserts that the server at `address` has the same state and history.
     fn compare(&self, address: &str) {
         block_on(async {
             let client = Client::connect(address).await;
-            assert_eq!(look(&client).await, self.seen);
+            assert_eq!(look(&client).await, self.state);
             for (revision, keys) in &self.history {
                 let read = keys_at(&client, *revision).await.expect("not compacted");
                 assert!(read.kvs == *keys, "the keys at revision {revision}");
             }
             let older = keys_at(&client, self.compacted - 1).await.expect_err("compacted");
             assert!(older.message.contains("required revision has been compacted"), "{older:?}");
-            let events = events(&client, self.compacted + 1, self.seen.revision).await;
+            let events = events(&client, self.compacted + 1, self.state.revision).await;
             assert_eq!(events.len(), self.events.len());
             for (one, other) in events.iter().zip(&self.events) {
                 assert_eq!((&one.kv, one.kind), (&other.kv, other.kind));
@@ -137,19 +138,19 @@ fn an_etcd_moves_in_with_its_history() {
     Etcdctl::new(&etcd.address).ok(&["snapshot", "save", &file]);
 
     // Import from a snapshot file, a running server and a data directory.
-    let said = tool(&["import", "--from", &file, "--data-dir", &path("a")]);
+    let printed = tool(&["import", "--from", &file, "--data-dir", &path("a")]);
     let expected =
-        format!("revision {}, compacted up to {};", original.seen.revision, original.compacted);
-    assert!(said.contains(&expected) && said.contains(" 2 leases,"), "{said}");
+        format!("revision {}, compacted up to {};", original.state.revision, original.compacted);
+    assert!(printed.contains(&expected) && printed.contains(" 2 leases,"), "{printed}");
     tool(&["import", "--endpoints", &etcd.address, "--data-dir", &path("b")]);
     let directory = text(&data.path().join("etcd")).to_owned();
-    let said = refused(&["import", "--from", &directory, "--data-dir", &path("c")]);
-    assert!(said.contains("in use by an etcd"), "{said}");
+    let printed = refused(&["import", "--from", &directory, "--data-dir", &path("c")]);
+    assert!(printed.contains("in use by an etcd"), "{printed}");
     etcd.stop();
-    let said = tool(&["import", "--from", &directory, "--data-dir", &path("c")]);
-    assert!(said.contains("warning: changes that the etcd had not moved"), "{said}");
-    let said = refused(&["import", "--from", &file, "--data-dir", &path("a")]);
-    assert!(said.contains("is not empty"), "{said}");
+    let printed = tool(&["import", "--from", &directory, "--data-dir", &path("c")]);
+    assert!(printed.contains("warning: changes that the etcd had not moved"), "{printed}");
+    let printed = refused(&["import", "--from", &file, "--data-dir", &path("a")]);
+    assert!(printed.contains("is not empty"), "{printed}");
 
     for (name, cores) in [("a", "--cores=2"), ("b", "--cores=1"), ("c", "--cores=2")] {
         let verified = tool(&["log", "verify", "--data-dir", &path(name)]);
@@ -165,10 +166,10 @@ fn an_etcd_moves_in_with_its_history() {
 
     // Export the latest state back to a real etcd.
     let exported = path("exported.db");
-    let said = tool(&["export", "--data-dir", &path("a"), "--to", &exported]);
-    assert!(said.contains(&format!("at revision {}", original.seen.revision)), "{said}");
+    let printed = tool(&["export", "--data-dir", &path("a"), "--to", &exported]);
+    assert!(printed.contains(&format!("at revision {}", original.state.revision)), "{printed}");
     let etcd = etcd_from_file(Path::new(&exported), work.path());
-    assert_eq!(look_at(&etcd.address), original.seen);
+    assert_eq!(look_at(&etcd.address), original.state);
 }
 
 #[test]
@@ -181,10 +182,10 @@ fn a_damaged_snapshot_is_refused_and_leaves_nothing_behind() {
     block_on(async { fill(&Client::connect(&server.etcd).await).await });
     let path = |name: &str| text(&work.path().join(name)).to_owned();
     tool(&["export", "--endpoints", &server.etcd, "--to", &path("good.db")]);
-    let said = refused(&["export", "--endpoints", &server.etcd, "--to", &path("good.db")]);
-    assert!(said.contains("already exists"), "{said}");
-    let said = refused(&["log", "verify", "--data-dir", text(data.path())]);
-    assert!(said.contains("is in use by another process"), "{said}");
+    let printed = refused(&["export", "--endpoints", &server.etcd, "--to", &path("good.db")]);
+    assert!(printed.contains("already exists"), "{printed}");
+    let printed = refused(&["log", "verify", "--data-dir", text(data.path())]);
+    assert!(printed.contains("is in use by another process"), "{printed}");
 
     let good = std::fs::read(path("good.db")).expect("just written");
     let mut changed = good.clone();
@@ -199,8 +200,8 @@ fn a_damaged_snapshot_is_refused_and_leaves_nothing_behind() {
         let (file, to) = (path(file), path("to"));
         let mut arguments = vec!["import", "--from", &file, "--data-dir", &to];
         arguments.extend_from_slice(flags);
-        let said = refused(&arguments);
-        assert!(said.contains(expected), "{said}");
+        let printed = refused(&arguments);
+        assert!(printed.contains(expected), "{printed}");
         assert!(!Path::new(&to).exists() && !Path::new(&path("to.importing")).exists());
     }
     tool(&["import", "--from", &path("good.db"), "--data-dir", &path("to")]);

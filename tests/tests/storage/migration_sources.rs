@@ -9,7 +9,7 @@ use mainstay_bbolt::etcd::write::{Chunks, Contents, Facts, KeyVersion};
 use mainstay_proto::KeyValue;
 use mainstay_tests::etcd::{self, Etcd};
 use mainstay_tests::etcdctl::Etcdctl;
-use mainstay_tests::grpc::{Answer, Client, block_on};
+use mainstay_tests::grpc::{Client, Response, block_on};
 use mainstay_tests::migration::{delete, fill, keys_at, look, look_at, refused, text, tool};
 use mainstay_tests::process::{Directory, Mainstay};
 use tokio::net::TcpListener;
@@ -77,8 +77,8 @@ fn keys_of_very_different_age_are_found() {
         let server = Mainstay::store(Path::new(&path("data")), &[cores]);
         block_on(async {
             let client = Client::connect(&server.etcd).await;
-            let seen = look(&client).await;
-            assert_eq!((seen.revision, seen.keys.len()), (revision, 3));
+            let state = look(&client).await;
+            assert_eq!((state.revision, state.keys.len()), (revision, 3));
             for older in compacted..revision {
                 let read = keys_at(&client, older).await.expect("not compacted");
                 let changed = (older - compacted) as usize;
@@ -131,18 +131,18 @@ fn a_store_whose_revision_was_raised_goes_on_from_there() {
         let work = Directory::new();
         let path = |name: &str| text(&work.path().join(name)).to_owned();
         std::fs::write(path("raised.db"), &file).expect("written");
-        let said = tool(&["import", "--from", &path("raised.db"), "--data-dir", &path("data")]);
+        let output = tool(&["import", "--from", &path("raised.db"), "--data-dir", &path("data")]);
         let expected = format!("revision {revision}, compacted up to {revision}; 2 versions,");
-        assert!(said.contains(&expected), "{said}");
+        assert!(output.contains(&expected), "{output}");
         let verified = tool(&["log", "verify", "--data-dir", &path("data")]);
         assert!(verified.contains("the log is intact"), "{verified}");
         for deleted in ["a", "b"] {
             let server = Mainstay::store(Path::new(&path("data")), &["--cores=2"]);
             block_on(async {
                 let client = Client::connect(&server.etcd).await;
-                let seen = look(&client).await;
+                let state = look(&client).await;
                 let (more, left) = if deleted == "a" { (0, 2) } else { (1, 1) };
-                assert_eq!((seen.revision, seen.keys.len()), (revision + more, left));
+                assert_eq!((state.revision, state.keys.len()), (revision + more, left));
                 let older = keys_at(&client, revision - 1).await.expect_err("compacted");
                 assert!(older.message.contains("has been compacted"), "{older:?}");
                 delete(&client, deleted, "").await;
@@ -187,13 +187,13 @@ fn from_a_server_with_tls() {
         // A client without a certificate is rejected after it sends its first request.
         (&["--cacert", &authority], "asking https://"),
     ] {
-        let said = refused(&[&source[..], flags].concat());
-        assert!(said.contains(expected), "{flags:?}: {said}");
+        let output = refused(&[&source[..], flags].concat());
+        assert!(output.contains(expected), "{flags:?}: {output}");
         assert!(!Path::new(&to).exists());
     }
     let all = ["--cacert", &authority, "--cert", &certificate, "--key", &key];
-    let said = tool(&[&source[..], &all].concat());
-    assert!(said.contains("revision 1, "), "{said}");
+    let output = tool(&[&source[..], &all].concat());
+    assert!(output.contains("revision 1, "), "{output}");
 }
 
 #[test]
@@ -214,27 +214,27 @@ fn users_and_roles_come_along_unless_left_behind() {
     etcdctl.ok(&["auth", "enable"]);
     let path = |name: &str| text(&work.path().join(name)).to_owned();
     let source = ["import", "--endpoints", &etcd.address, "--data-dir"];
-    let said = refused(&[&source[..], &[&path("none")]].concat());
-    assert!(said.contains("the server refused: "), "{said}");
-    let said = refused(&[&source[..], &[&path("none"), "--user", "root:wrong"]].concat());
-    assert!(said.contains("authentication failed"), "{said}");
-    let said = tool(&[&source[..], &[&path("with"), "--user", "root:secret"]].concat());
-    assert!(said.contains(" 2 users, ") && !said.contains("warning"), "{said}");
+    let output = refused(&[&source[..], &[&path("none")]].concat());
+    assert!(output.contains("the server refused: "), "{output}");
+    let output = refused(&[&source[..], &[&path("none"), "--user", "root:wrong"]].concat());
+    assert!(output.contains("authentication failed"), "{output}");
+    let output = tool(&[&source[..], &[&path("with"), "--user", "root:secret"]].concat());
+    assert!(output.contains(" 2 users, ") && !output.contains("warning"), "{output}");
     let listed = tool(&["log", "dump", "--data-dir", &path("with")]);
     assert!(listed.contains("document etcd-auth ("), "{listed}");
     // With authentication enabled, only root can take a snapshot. It includes the users.
     let server = Mainstay::store(Path::new(&path("with")), &["--cores=1"]);
     let saved = path("saved.db");
     let save = ["export", "--endpoints", &server.etcd, "--to", &saved];
-    let said = refused(&save);
-    assert!(said.contains("the server refused: "), "{said}");
+    let output = refused(&save);
+    assert!(output.contains("the server refused: "), "{output}");
     tool(&[&save[..], &["--user", "root:secret"]].concat());
     assert!(server.stop().success());
-    let said = tool(&["import", "--from", &saved, "--data-dir", &path("again")]);
-    assert!(said.contains(" 2 users, 1 roles;"), "{said}");
+    let output = tool(&["import", "--from", &saved, "--data-dir", &path("again")]);
+    assert!(output.contains(" 2 users, 1 roles;"), "{output}");
     let left = ["--user", "root:secret", "--without-auth"];
-    let said = tool(&[&source[..], &[&path("without")], &left].concat());
-    assert!(said.contains("2 users and 1 roles were left behind: everybody can"), "{said}");
+    let output = tool(&[&source[..], &[&path("without")], &left].concat());
+    assert!(output.contains("2 users and 1 roles were left behind: everybody can"), "{output}");
     let listed = tool(&["log", "dump", "--data-dir", &path("without")]);
     assert!(!listed.contains("etcd-auth"), "{listed}");
     // Export with the users: the real etcd requires passwords as before.
@@ -251,11 +251,11 @@ fn users_and_roles_come_along_unless_left_behind() {
 }
 
 /// A proxy that forwards all calls except Snapshot.
-async fn without_snapshots(listener: TcpListener, behind: Client) {
+async fn without_snapshots(listener: TcpListener, upstream: Client) {
     let (socket, _) = listener.accept().await.expect("a client");
     let mut connection = h2::server::handshake(socket).await.expect("HTTP/2");
     while let Some(Ok((request, mut respond))) = connection.accept().await {
-        let behind = behind.clone();
+        let upstream = upstream.clone();
         tokio::spawn(async move {
             let (parts, mut body) = request.into_parts();
             let mut sent = Vec::new();
@@ -269,11 +269,11 @@ async fn without_snapshots(listener: TcpListener, behind: Client) {
                 return;
             }
             let headers = [("content-type", "application/grpc"), ("te", "trailers")];
-            let answer: Answer = behind.raw(parts.uri.path(), &headers, sent.into()).await;
+            let response: Response = upstream.raw(parts.uri.path(), &headers, sent.into()).await;
             let head = head.body(()).expect("a head");
             let mut stream = respond.send_response(head, false).expect("sent");
-            stream.send_data(answer.data, false).expect("sent");
-            stream.send_trailers(answer.trailers).expect("sent");
+            stream.send_data(response.data, false).expect("sent");
+            stream.send_trailers(response.trailers).expect("sent");
         });
     }
 }
@@ -283,7 +283,7 @@ fn from_a_server_without_snapshots_key_by_key() {
     let (data, work) = (Directory::new(), Directory::new());
     let server = Mainstay::store(data.path(), &["--cores=2"]);
     let to = text(&work.path().join("data")).to_owned();
-    let said = block_on(async {
+    let output = block_on(async {
         let client = Client::connect(&server.etcd).await;
         fill(&client).await;
         // Enough keys for several pages.
@@ -304,8 +304,8 @@ fn from_a_server_without_snapshots_key_by_key() {
         tokio::task::spawn_blocking(run).await.expect("no panic")
     });
     assert!(
-        said.contains("the server has no snapshots: the newest versions were listed"),
-        "{said}"
+        output.contains("the server has no snapshots: the newest versions were listed"),
+        "{output}"
     );
     let before = look_at(&server.etcd);
     assert!(before.keys.len() > 2_300, "{}", before.keys.len());
@@ -348,11 +348,11 @@ fn from_a_data_directory_with_a_snapshot_of_its_own() {
     });
     assert!(server.stop().success());
     let directory = text(data.path());
-    let said = tool(&["snapshot", "inspect", "--data-dir", directory]);
-    assert!(said.contains(": intact; index "), "{said}");
-    let said = tool(&["snapshot", "inspect", "--data-dir", directory, "-o", "json"]);
-    let said: serde_json::Value = serde_json::from_str(said.trim()).expect("one line of JSON");
-    assert_eq!(said["leases"], 2, "{said}");
+    let output = tool(&["snapshot", "inspect", "--data-dir", directory]);
+    assert!(output.contains(": intact; index "), "{output}");
+    let output = tool(&["snapshot", "inspect", "--data-dir", directory, "-o", "json"]);
+    let output: serde_json::Value = serde_json::from_str(output.trim()).expect("one line of JSON");
+    assert_eq!(output["leases"], 2, "{output}");
     tool(&["log", "verify", "--data-dir", directory]);
     tool(&["export", "--data-dir", directory, "--to", &path("out.db")]);
     tool(&["import", "--from", &path("out.db"), "--data-dir", &path("data")]);

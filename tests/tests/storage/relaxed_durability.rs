@@ -22,8 +22,8 @@ async fn try_put(client: &Client, key: &str, value: &str) -> Option<i64> {
         ..kv::PutRequest::default()
     };
     let path = "/etcdserverpb.KV/Put";
-    let answer = client.try_unary::<_, kv::PutResponse>(path, &request).await?.ok()?;
-    Some(answer.header.expect("a header").revision)
+    let reply = client.try_unary::<_, kv::PutResponse>(path, &request).await?.ok()?;
+    Some(reply.header.expect("a header").revision)
 }
 
 async fn put(client: &Client, key: &str, value: &str) -> i64 {
@@ -72,38 +72,38 @@ fn lose_from(directory: &Path, revision: i64) -> usize {
 }
 
 #[test]
-fn after_a_power_failure_no_revision_that_was_shown_means_anything_else() {
+fn visible_revisions_are_not_reused_after_power_loss() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &[CLASSES]);
-    let (kept, shown) = block_on(async {
+    let (durable_revision, visible) = block_on(async {
         let client = Client::connect(&server.etcd).await;
         put(&client, "/m/first", "x").await;
-        let kept = put(&client, "/f/kept", "x").await;
-        let mut shown = kept;
+        let durable_revision = put(&client, "/f/kept", "x").await;
+        let mut visible = durable_revision;
         for number in 0..200 {
-            shown = put(&client, &format!("/m/{number}"), "lost").await;
+            visible = put(&client, &format!("/m/{number}"), "lost").await;
         }
-        (kept, shown)
+        (durable_revision, visible)
     });
-    assert_eq!(shown, kept + 200);
+    assert_eq!(visible, durable_revision + 200);
     server.kill();
-    assert!(lose_from(directory.path(), kept) > 0, "nothing could be lost");
+    assert!(lose_from(directory.path(), durable_revision) > 0, "nothing could be lost");
 
     let server = Mainstay::store(directory.path(), &[CLASSES]);
     block_on(async {
         let (records, revision) = everything(&server.etcd).await;
         let keys: Vec<&[u8]> = records.keys().map(|key| &key[..]).collect();
         assert_eq!(keys, [&b"/f/kept"[..], b"/m/first"]);
-        assert!(revision > shown + 1, "{revision} may have been shown, up to {shown}");
+        assert!(revision > visible + 1, "{revision} may have been shown, up to {visible}");
         let client = Client::connect(&server.etcd).await;
         // Reads and watches at possibly lost revisions get a compaction error.
         let old: Result<kv::RangeResponse, _> =
-            client.unary("/etcdserverpb.KV/Range", &range("/", shown)).await;
+            client.unary("/etcdserverpb.KV/Range", &range("/", visible)).await;
         assert!(format!("{old:?}").contains("compacted"), "{old:?}");
         let create = watch::WatchCreateRequest {
             key: Bytes::from_static(b"/m/"),
             range_end: Bytes::from_static(b"/m0"),
-            start_revision: shown + 1,
+            start_revision: visible + 1,
             ..watch::WatchCreateRequest::default()
         };
         let mut stream = client
@@ -112,12 +112,12 @@ fn after_a_power_failure_no_revision_that_was_shown_means_anything_else() {
         stream.send(&watch::WatchRequest {
             request_union: Some(watch::WatchRequestUnion::Create(create)),
         });
-        let mut told = None;
-        while told.is_none() {
+        let mut reported = None;
+        while reported.is_none() {
             let response = stream.try_next().await.flatten().expect("an answer");
-            told = (response.compact_revision > 0).then_some(response.compact_revision);
+            reported = (response.compact_revision > 0).then_some(response.compact_revision);
         }
-        assert_eq!(told, Some(revision));
+        assert_eq!(reported, Some(revision));
         assert_eq!(put(&client, "/f/new", "x").await, revision + 1);
     });
     assert!(server.stop().success());
@@ -129,32 +129,32 @@ fn after_a_power_failure_no_revision_that_was_shown_means_anything_else() {
 }
 
 /// Acknowledged writes by revision: key, value and whether the class is `fsync`.
-type Told = BTreeMap<i64, (String, String, bool)>;
+type AcknowledgedWrites = BTreeMap<i64, (String, String, bool)>;
 
 #[test]
 fn kills_lose_only_what_may_be_lost() {
     const KILLS: usize = 12;
     let directory = Directory::new();
-    let told = Arc::new(Mutex::new(Told::new()));
+    let reported = Arc::new(Mutex::new(AcknowledgedWrites::new()));
     let (mut lost, mut acknowledged) = (0, 0);
     for round in 0..KILLS {
         let server = Mainstay::store(directory.path(), &[CLASSES]);
         let (records, revision) = block_on(everything(&server.etcd));
         {
-            let mut told = told.lock().expect("no panic");
-            acknowledged += told.len();
-            let durable = told.iter().rev().find(|(_, (.., fsync))| *fsync);
+            let mut reported = reported.lock().expect("no panic");
+            acknowledged += reported.len();
+            let durable = reported.iter().rev().find(|(_, (.., fsync))| *fsync);
             let durable = durable.map_or(0, |(&revision, _)| revision);
-            for (&at, (key, value, _)) in told.iter() {
+            for (&at, (key, value, _)) in reported.iter() {
                 assert!(at <= revision, "round {round}: {at} is to come again after {revision}");
                 let found = records.get(key.as_bytes());
                 let there = found.is_some_and(|(now, found)| *now == at && found == value);
                 assert!(there || at > durable, "round {round}: {key} of {at} is gone");
                 lost += usize::from(!there);
             }
-            told.clear();
+            reported.clear();
         }
-        let (address, notes) = (server.etcd.clone(), Arc::clone(&told));
+        let (address, notes) = (server.etcd.clone(), Arc::clone(&reported));
         let clients = std::thread::spawn(move || block_on(write(&address, round, notes)));
         std::thread::sleep(Duration::from_millis(200 + (round as u64 * 37) % 160));
         server.kill();
@@ -164,19 +164,21 @@ fn kills_lose_only_what_may_be_lost() {
     println!("{KILLS} kills, {acknowledged} acknowledged writes, {lost} relaxed ones lost");
 }
 
-async fn write(address: &str, round: usize, told: Arc<Mutex<Told>>) {
+async fn write(address: &str, round: usize, reported: Arc<Mutex<AcknowledgedWrites>>) {
     let mut tasks = tokio::task::JoinSet::new();
     // Mostly relaxed writers, so that there are stretches without an `fsync` write.
     for (writer, prefix) in ["m", "m", "r", "f"].into_iter().enumerate() {
-        let (address, told) = (address.to_owned(), Arc::clone(&told));
+        let (address, reported) = (address.to_owned(), Arc::clone(&reported));
         tasks.spawn(async move {
             let Some(client) = Client::try_connect(&address).await else { return };
             for number in 0.. {
                 let key = format!("/{prefix}/{round}/{writer}/{number}");
                 let value = format!("{round}.{writer}.{number}");
                 let Some(revision) = try_put(&client, &key, &value).await else { return };
-                let before =
-                    told.lock().expect("no panic").insert(revision, (key, value, prefix == "f"));
+                let before = reported
+                    .lock()
+                    .expect("no panic")
+                    .insert(revision, (key, value, prefix == "f"));
                 assert_eq!(before, None, "revision {revision} was used twice");
                 if prefix == "f" {
                     tokio::time::sleep(Duration::from_millis(30)).await;

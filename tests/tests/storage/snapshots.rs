@@ -18,13 +18,13 @@ const WRITERS: usize = 8;
 const KEYS: usize = 20;
 const VALUE_BYTES: usize = 64 << 10;
 /// Revisions that each compaction retains.
-const KEPT: i64 = 100;
+const RETAINED_REVISIONS: i64 = 100;
 /// The timeout for a round's first acknowledgement on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The acknowledged writes and the requested compactions.
 #[derive(Default)]
-struct Told {
+struct Acknowledged {
     /// The key and value prefix of each write, by revision.
     writes: BTreeMap<i64, (String, String)>,
     /// The highest requested compaction revision, whether or not it succeeded.
@@ -34,19 +34,19 @@ struct Told {
 #[test]
 fn kills_during_snapshots_lose_nothing() {
     let directory = Directory::new();
-    let told = Arc::new(Mutex::new(Told::default()));
+    let acknowledged = Arc::new(Mutex::new(Acknowledged::default()));
     let (mut snapshots, mut interrupted, mut old_reads) = (0, 0, 0);
     let mut newest = String::new();
     for round in 0..KILLS {
         let server = Mainstay::store(directory.path(), &[]);
         let address = server.etcd.clone();
-        old_reads += block_on(check(&address, &told.lock().expect("no panic"), round));
-        let writing = Arc::clone(&told);
-        let before = told.lock().expect("no panic").writes.len();
+        old_reads += block_on(check(&address, &acknowledged.lock().expect("no panic"), round));
+        let writing = Arc::clone(&acknowledged);
+        let before = acknowledged.lock().expect("no panic").writes.len();
         let clients = std::thread::spawn(move || block_on(work(&address, round, writing)));
         let started = Instant::now();
-        while told.lock().expect("no panic").writes.len() == before {
-            assert!(started.elapsed() < PATIENCE, "round {round}: nothing was acknowledged");
+        while acknowledged.lock().expect("no panic").writes.len() == before {
+            assert!(started.elapsed() < TIMEOUT, "round {round}: nothing was acknowledged");
             std::thread::sleep(Duration::from_millis(1));
         }
         // Every other round ends during or just after a snapshot.
@@ -67,14 +67,14 @@ fn kills_during_snapshots_lose_nothing() {
         newest = found;
     }
     let server = Mainstay::store(directory.path(), &[]);
-    old_reads += block_on(check(&server.etcd, &told.lock().expect("no panic"), KILLS));
+    old_reads += block_on(check(&server.etcd, &acknowledged.lock().expect("no panic"), KILLS));
     assert!(files(directory.path(), "snap", "tmp").is_empty(), "what was interrupted is removed");
     let first = files(directory.path(), "wal", "log").remove(0);
     println!(
         "{KILLS} kills, {} acknowledged writes, {old_reads} reads of old revisions; {snapshots} \
          rounds completed a snapshot, {interrupted} were killed while one was written; the log \
          begins with {first}",
-        told.lock().expect("no panic").writes.len(),
+        acknowledged.lock().expect("no panic").writes.len(),
     );
     assert!(snapshots > 0, "no snapshot was taken");
     assert!(old_reads > 0, "no old revision was read");
@@ -106,20 +106,20 @@ async fn range(client: &Client, key: &str, end: &str, revision: i64) -> kv::Rang
 
 /// Checks the server's contents against the acknowledged writes. Returns the number of historical
 /// reads.
-async fn check(address: &str, told: &Told, round: usize) -> usize {
+async fn check(address: &str, acknowledged: &Acknowledged, round: usize) -> usize {
     let client = Client::connect(address).await;
     let all = range(&client, "/crash/", "/crash0", 0).await;
     let found: BTreeMap<&[u8], i64> =
         all.kvs.iter().map(|record| (&record.key[..], record.mod_revision)).collect();
     let reached = all.header.expect("a header").revision;
-    for (&revision, (key, _)) in &told.writes {
+    for (&revision, (key, _)) in &acknowledged.writes {
         assert!(revision <= reached, "round {round}: {revision} of {key} is gone, now {reached}");
         let now = found.get(key.as_bytes());
         let now = now.unwrap_or_else(|| panic!("round {round}: {key} of {revision} is gone"));
         assert!(*now >= revision, "round {round}: {key} fell back from {revision} to {now}");
     }
     // Every acknowledged revision that is not compacted reads back unchanged.
-    let readable: Vec<_> = told.writes.range(told.compacted..).collect();
+    let readable: Vec<_> = acknowledged.writes.range(acknowledged.compacted..).collect();
     let mut old_reads = 0;
     for &(&revision, (key, begins)) in readable.iter().step_by(7) {
         let read = range(&client, key, "", revision).await;
@@ -130,24 +130,28 @@ async fn check(address: &str, told: &Told, round: usize) -> usize {
     }
     // The same holds for the state at the compaction revision, however old its keys are.
     let mut oldest: BTreeMap<&String, (i64, &String)> = BTreeMap::new();
-    for (&revision, (key, begins)) in told.writes.range(..=told.compacted) {
+    for (&revision, (key, begins)) in acknowledged.writes.range(..=acknowledged.compacted) {
         oldest.insert(key, (revision, begins));
     }
     for (key, (revision, _)) in oldest {
-        let read = range(&client, key, "", told.compacted.max(1)).await;
+        let read = range(&client, key, "", acknowledged.compacted.max(1)).await;
         let record = read.kvs.first().unwrap_or_else(|| panic!("{key} at {revision} is gone"));
         // A committed but unacknowledged write may lie in between.
-        assert!(record.mod_revision >= revision, "round {round}: {key} at {}", told.compacted);
+        assert!(
+            record.mod_revision >= revision,
+            "round {round}: {key} at {}",
+            acknowledged.compacted
+        );
         old_reads += usize::from(found[key.as_bytes()] > record.mod_revision);
     }
     old_reads
 }
 
 /// Writes and compacts until the server is gone.
-async fn work(address: &str, round: usize, told: Arc<Mutex<Told>>) {
+async fn work(address: &str, round: usize, acknowledged: Arc<Mutex<Acknowledged>>) {
     let mut tasks = tokio::task::JoinSet::new();
     for writer in 0..WRITERS {
-        let (address, told) = (address.to_owned(), Arc::clone(&told));
+        let (address, acknowledged) = (address.to_owned(), Arc::clone(&acknowledged));
         tasks.spawn(async move {
             let Some(client) = Client::try_connect(&address).await else { return };
             for number in 0.. {
@@ -161,10 +165,11 @@ async fn work(address: &str, round: usize, told: Arc<Mutex<Told>>) {
                     ..kv::PutRequest::default()
                 };
                 let path = "/etcdserverpb.KV/Put";
-                let answer = client.try_unary::<_, kv::PutResponse>(path, &request).await;
-                let Some(Ok(response)) = answer else { return };
+                let reply = client.try_unary::<_, kv::PutResponse>(path, &request).await;
+                let Some(Ok(response)) = reply else { return };
                 let revision = response.header.expect("a header").revision;
-                let before = told.lock().expect("no panic").writes.insert(revision, (key, begins));
+                let before =
+                    acknowledged.lock().expect("no panic").writes.insert(revision, (key, begins));
                 assert_eq!(before, None, "revision {revision} was used twice");
             }
         });
@@ -175,19 +180,19 @@ async fn work(address: &str, round: usize, told: Arc<Mutex<Told>>) {
         loop {
             tokio::time::sleep(Duration::from_millis(150)).await;
             let revision = {
-                let mut told = told.lock().expect("no panic");
-                let newest = told.writes.keys().next_back().copied().unwrap_or(0);
-                let revision = newest - KEPT;
-                if revision <= told.compacted {
+                let mut acknowledged = acknowledged.lock().expect("no panic");
+                let newest = acknowledged.writes.keys().next_back().copied().unwrap_or(0);
+                let revision = newest - RETAINED_REVISIONS;
+                if revision <= acknowledged.compacted {
                     continue;
                 }
-                told.compacted = revision;
+                acknowledged.compacted = revision;
                 revision
             };
             let request = kv::CompactionRequest { revision, ..kv::CompactionRequest::default() };
             let path = "/etcdserverpb.KV/Compact";
-            let answer = client.try_unary::<_, kv::CompactionResponse>(path, &request).await;
-            if !matches!(answer, Some(Ok(_))) {
+            let reply = client.try_unary::<_, kv::CompactionResponse>(path, &request).await;
+            if !matches!(reply, Some(Ok(_))) {
                 return;
             }
         }

@@ -10,7 +10,7 @@ use mainstay_bbolt::etcd::read::{self, Facts, Version};
 use mainstay_bbolt::etcd::{Lease, document};
 use mainstay_bbolt::reader;
 use mainstay_engine::effect::{Change, Control, Effect};
-use mainstay_engine::runtime::disk::offline::Filling;
+use mainstay_engine::runtime::disk::offline::DirectoryBuilder;
 use mainstay_engine::{Record, limits};
 
 use super::source::Database;
@@ -51,9 +51,9 @@ pub(super) fn load(
     let mut loaded = Loaded { notes: notes(&facts), bytes: pages.bytes(), ..Loaded::default() };
     loaded.notes.extend(database.note.clone());
 
-    let mut filling = Filling::create(directory)?;
+    let mut builder = DirectoryBuilder::create(directory)?;
     for lease in &facts.leases {
-        add_lease(&mut filling, lease)?;
+        add_lease(&mut builder, lease)?;
     }
     loaded.leases = facts.leases.len();
     if without_auth && !facts.auth.is_empty() {
@@ -64,7 +64,7 @@ pub(super) fn load(
         ));
     } else if !facts.auth.is_empty() {
         let content = document::encode(&facts.auth).map_err(Failure::Other)?;
-        filling.control(Control::Document { name: document::NAME.into(), content })?;
+        builder.control(Control::Document { name: document::NAME.into(), content })?;
         (loaded.users, loaded.roles) = (facts.auth.users.len(), facts.auth.roles.len());
     }
 
@@ -79,30 +79,30 @@ pub(super) fn load(
             loaded.versions += 1;
         }
         if version.place.main != transaction.revision {
-            transaction.write(&mut filling)?;
+            transaction.write(&mut builder)?;
             progress.show((total_pages - versions.pages_left()) * page_bytes, loaded.bytes);
         }
         transaction.add(version)?;
     }
-    transaction.write(&mut filling)?;
+    transaction.write(&mut builder)?;
     loaded.compacted = facts.compacted;
     loaded.revision = versions.revision().max(facts.compacted);
     // Advance first: a store cannot be compacted to a revision that it has not reached.
-    filling.advance(loaded.revision)?;
+    builder.advance(loaded.revision)?;
     if facts.compacted > 0 {
-        filling.control(Control::Compact { revision: facts.compacted })?;
+        builder.control(Control::Compact { revision: facts.compacted })?;
     }
-    filling.finish(loaded.revision)?;
+    builder.finish(loaded.revision)?;
     loaded.time = progress.end();
     Ok(loaded)
 }
 
-fn add_lease(filling: &mut Filling, lease: &Lease) -> Result<(), Failure> {
+fn add_lease(builder: &mut DirectoryBuilder, lease: &Lease) -> Result<(), Failure> {
     let Lease { id, ttl, remaining_ttl } = *lease;
     let ttl = ttl.clamp(limits::LEASE_TTL_MIN, limits::LEASE_TTL_MAX);
-    filling.control(Control::LeaseGrant { id, ttl })?;
+    builder.control(Control::LeaseGrant { id, ttl })?;
     if remaining_ttl > 0 {
-        filling.control(Control::LeaseCheckpoint { remaining: vec![(id, remaining_ttl)] })?;
+        builder.control(Control::LeaseCheckpoint { remaining: vec![(id, remaining_ttl)] })?;
     }
     Ok(())
 }
@@ -137,10 +137,10 @@ impl Transaction {
         Ok(())
     }
 
-    fn write(&mut self, filling: &mut Filling) -> Result<(), Failure> {
+    fn write(&mut self, builder: &mut DirectoryBuilder) -> Result<(), Failure> {
         let Transaction { revision, changes, .. } = std::mem::take(self);
         if !changes.is_empty() {
-            filling.effect(Effect { revision, changes })?;
+            builder.effect(Effect { revision, changes })?;
         }
         Ok(())
     }

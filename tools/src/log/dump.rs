@@ -78,7 +78,7 @@ impl Dump {
             | FrameKind::Restart => Vec::new(),
         };
         let items: Vec<Item> =
-            items.into_iter().filter_map(|item| self.wanted(item, everything)).collect();
+            items.into_iter().filter_map(|item| self.filter_item(item, everything)).collect();
         if !everything && items.is_empty() {
             return Ok(Ok(()));
         }
@@ -106,7 +106,7 @@ impl Dump {
     }
 
     /// Reduces an item to what the filters select.
-    fn wanted(&self, item: Item, everything: bool) -> Option<Item> {
+    fn filter_item(&self, item: Item, everything: bool) -> Option<Item> {
         match item {
             item if everything => Some(item),
             Item::Effect(mut effect) => {

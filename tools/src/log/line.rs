@@ -10,7 +10,7 @@ use mainstay_engine::log::{HardState, Membership};
 use serde_json::{Value, json};
 
 /// Bytes of a key or name that are printed.
-const SHOWN_BYTES: usize = 256;
+const PRINTED_BYTES: usize = 256;
 
 pub(super) fn kind(header: &FrameHeader) -> &'static str {
     match header.kind {
@@ -59,14 +59,14 @@ pub(super) fn frame_json(frame: &ScannedFrame, items: Vec<Value>) -> Value {
 
 /// Describes a frame without a batch: hard state or membership.
 pub(super) fn facts(frame: &ScannedFrame) -> Option<String> {
-    let promises = |state: HardState| {
+    let hard_state_text = |state: HardState| {
         format!("term {} vote {:016x} commit {}", state.term, state.vote, state.commit)
     };
     match frame.header.kind {
-        FrameKind::HardState => decode_hard_state(&frame.payload).ok().map(promises),
+        FrameKind::HardState => decode_hard_state(&frame.payload).ok().map(hard_state_text),
         FrameKind::Membership => Membership::decode(&frame.payload).map(|found| members(&found)),
         FrameKind::Restart => Restart::decode(&frame.payload).map(|restart| {
-            format!("{}; {}", members(&restart.membership), promises(restart.hard_state))
+            format!("{}; {}", members(&restart.membership), hard_state_text(restart.hard_state))
         }),
         FrameKind::SegmentStart | FrameKind::Entry => None,
     }
@@ -95,7 +95,7 @@ pub(super) fn item_text(item: &Item) -> Vec<String> {
     match item {
         Item::Effect(effect) => {
             let change = |record: &Record| {
-                let key = shown(record.key());
+                let key = printable(record.key());
                 if record.is_tombstone() {
                     return format!("revision {} delete {key}", effect.revision);
                 }
@@ -122,7 +122,7 @@ pub(super) fn item_text(item: &Item) -> Vec<String> {
             }
             Control::Compact { revision } => format!("compact up to revision {revision}"),
             Control::Document { name, content } => {
-                format!("document {} ({} bytes)", shown(name), content.len())
+                format!("document {} ({} bytes)", printable(name), content.len())
             }
         }],
     }
@@ -134,7 +134,7 @@ pub(super) fn item_json(item: &Item) -> Value {
             let change = |record: &Record| {
                 let mut change = json!({
                     "type": if record.is_tombstone() { "delete" } else { "put" },
-                    "key": shown(record.key()),
+                    "key": printable(record.key()),
                 });
                 if !record.is_tombstone() {
                     change["createRevision"] = record.create_revision().into();
@@ -163,13 +163,13 @@ pub(super) fn item_json(item: &Item) -> Value {
             json!({ "type": "compact", "revision": revision })
         }
         Item::Control(Control::Document { name, content }) => {
-            json!({ "type": "document", "name": shown(name), "contentBytes": content.len() })
+            json!({ "type": "document", "name": printable(name), "contentBytes": content.len() })
         }
     }
 }
 
 /// Bytes as text: what is not printable ASCII is escaped as in Rust's and Go's strings.
-pub(super) fn shown(bytes: &[u8]) -> String {
-    let text = bytes[..bytes.len().min(SHOWN_BYTES)].escape_ascii().to_string();
-    if bytes.len() > SHOWN_BYTES { format!("{text}... ({} bytes)", bytes.len()) } else { text }
+pub(super) fn printable(bytes: &[u8]) -> String {
+    let text = bytes[..bytes.len().min(PRINTED_BYTES)].escape_ascii().to_string();
+    if bytes.len() > PRINTED_BYTES { format!("{text}... ({} bytes)", bytes.len()) } else { text }
 }

@@ -23,7 +23,7 @@ pub(crate) struct Verify {
 
 /// Totals and position of the log read so far.
 #[derive(Default)]
-struct Seen {
+struct LogSummary {
     frames: u64,
     entries: u64,
     revisions: u64,
@@ -45,16 +45,16 @@ impl Verify {
         let directory = IdleDirectory::open(&self.common.data_dir)?;
         let mut frames = directory.frames()?;
         let mut progress = Progress::new("verifying");
-        let mut seen = Seen::default();
+        let mut summary = LogSummary::default();
         while let Some(frame) = frames.next_frame()? {
-            seen.take(&frame)?;
+            summary.take(&frame)?;
             let (done, total) = frames.progress();
             progress.show(done, total);
         }
-        seen.check_gap()?;
+        summary.check_gap()?;
         let (_, total) = frames.progress();
         let took = rate(total, progress.end());
-        let (index, revision) = seen.reached.unwrap_or_default();
+        let (index, revision) = summary.reached.unwrap_or_default();
         let cut = frames.cut().map(|cut| {
             format!(
                 "{} byte {}: the unfinished end of a crash ({}), never acknowledged; the next \
@@ -64,16 +64,16 @@ impl Verify {
         });
         if self.common.output == Output::Json {
             let report = json!({
-                "frames": seen.frames,
-                "entries": seen.entries,
-                "revisions": seen.revisions,
-                "changes": seen.changes,
-                "payloadBytes": seen.bytes,
-                "replacedEntries": seen.replaced,
-                "beginsAfterRevision": seen.begins_after,
+                "frames": summary.frames,
+                "entries": summary.entries,
+                "revisions": summary.revisions,
+                "changes": summary.changes,
+                "payloadBytes": summary.bytes,
+                "replacedEntries": summary.replaced,
+                "beginsAfterRevision": summary.begins_after,
                 "index": index,
                 "revision": revision,
-                "compactRevision": seen.compacted,
+                "compactRevision": summary.compacted,
                 "unfinishedEnd": cut,
             });
             println!("{report}");
@@ -82,7 +82,11 @@ impl Verify {
         println!(
             "the log is intact: {} frames, {} entries up to index {index}, revisions {}..{revision} \
              with {} changes, compacted up to {}; {took}",
-            seen.frames, seen.entries, seen.begins_after, seen.changes, seen.compacted
+            summary.frames,
+            summary.entries,
+            summary.begins_after,
+            summary.changes,
+            summary.compacted
         );
         if let Some(cut) = cut {
             println!("{cut}");
@@ -91,7 +95,7 @@ impl Verify {
     }
 }
 
-impl Seen {
+impl LogSummary {
     /// Checks one frame. The reader has verified its checksums and chain position.
     fn take(&mut self, frame: &ScannedFrame) -> Result<(), Failure> {
         let header = &frame.header;
@@ -146,18 +150,18 @@ impl Seen {
             FrameKind::Membership => {
                 let membership = Membership::decode(&frame.payload);
                 membership.ok_or_else(|| wrong("a membership that makes no sense".to_owned()))?;
-                self.follow(header.index, header.revision_before).map_err(wrong)?;
+                self.check_follows(header.index, header.revision_before).map_err(wrong)?;
                 self.entries += 1;
                 self.reached = Some((header.index, header.revision_after));
             }
             FrameKind::Entry => {
                 let batch =
                     decode(header, &frame.payload).map_err(|error| wrong(error.to_string()))?;
-                self.follow(batch.index, batch.revision_before).map_err(wrong)?;
+                self.check_follows(batch.index, batch.revision_before).map_err(wrong)?;
                 let revision = batch.revision_before;
                 self.entries += 1;
-                let place = format!("{} byte {}", file_name(header.segment), frame.offset);
-                self.items(&batch.items, revision, batch.revision_after, &place);
+                let location = format!("{} byte {}", file_name(header.segment), frame.offset);
+                self.items(&batch.items, revision, batch.revision_after, &location);
                 self.reached = Some((batch.index, batch.revision_after));
             }
         }
@@ -165,7 +169,7 @@ impl Seen {
     }
 
     /// Checks that an entry continues the log.
-    fn follow(&self, entry: u64, revision_before: i64) -> Result<(), String> {
+    fn check_follows(&self, entry: u64, revision_before: i64) -> Result<(), String> {
         let (index, revision) = self.reached.unwrap_or_default();
         if entry != index + 1 {
             return Err(format!("entry {entry} where {} comes next", index + 1));
@@ -178,13 +182,13 @@ impl Seen {
         Ok(())
     }
 
-    fn items(&mut self, items: &[Item], before: i64, after: i64, place: &str) {
+    fn items(&mut self, items: &[Item], before: i64, after: i64, location: &str) {
         let mut revision = before;
         for item in items {
             match item {
                 Item::Effect(effect) => {
                     if effect.revision != revision + 1 {
-                        self.gap = Some((effect.revision, place.to_owned()));
+                        self.gap = Some((effect.revision, location.to_owned()));
                     }
                     revision = effect.revision;
                     self.revisions += 1;
@@ -198,7 +202,7 @@ impl Seen {
             }
         }
         if revision != after {
-            self.gap = Some((after, place.to_owned()));
+            self.gap = Some((after, location.to_owned()));
         }
     }
 
@@ -206,9 +210,9 @@ impl Seen {
     /// may lack some.
     fn check_gap(&self) -> Result<(), Failure> {
         match &self.gap {
-            Some((revision, place)) if *revision - 1 > self.compacted => {
+            Some((revision, location)) if *revision - 1 > self.compacted => {
                 Err(Failure::other(format!(
-                    "{place}: revisions are missing before {revision}, and history is compacted \
+                    "{location}: revisions are missing before {revision}, and history is compacted \
                      up to {} only",
                     self.compacted
                 )))

@@ -18,7 +18,7 @@ use super::{Access, tls};
 use crate::failure::Failure;
 
 /// How long a server may be silent.
-const SILENCE: Duration = Duration::from_secs(60);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The largest message taken. etcd sends snapshots in messages of 32 KiB, lists in one.
 const MESSAGE_BYTES_MAX: usize = 512 << 20;
@@ -36,7 +36,7 @@ pub(super) enum CallError {
     Refused { code: u32, message: String },
     #[error(transparent)]
     Broken(#[from] h2::Error),
-    #[error("the server was silent for {} seconds", SILENCE.as_secs())]
+    #[error("the server was silent for {} seconds", IDLE_TIMEOUT.as_secs())]
     Silent,
     #[error("{0}")]
     Failed(String),
@@ -73,14 +73,14 @@ impl Client {
             None => (false, endpoint),
         };
         let address = address.trim_end_matches('/');
-        let socket = in_time(TcpStream::connect(address)).await?.map_err(Failure::other)?;
+        let socket = with_timeout(TcpStream::connect(address)).await?.map_err(Failure::other)?;
         socket.set_nodelay(true).map_err(Failure::other)?;
         let (sender, base) = if secure {
             let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
             let host = host.trim_start_matches('[').trim_end_matches(']');
             let name = ServerName::try_from(host.to_owned()).map_err(Failure::other)?;
             let connecting = tls::connector(access)?.connect(name, socket.compat());
-            let socket = in_time(connecting).await?.map_err(Failure::other)?;
+            let socket = with_timeout(connecting).await?.map_err(Failure::other)?;
             (handshake(socket.compat()).await?, format!("https://{address}"))
         } else {
             (handshake(socket).await?, format!("http://{address}"))
@@ -97,9 +97,9 @@ impl Client {
             .split_once(':')
             .ok_or_else(|| Failure::other("--user takes the name, a colon and the password"))?;
         let request = AuthenticateRequest { name: name.to_owned(), password: password.to_owned() };
-        let answer: AuthenticateResponse =
+        let reply: AuthenticateResponse =
             self.unary("/etcdserverpb.Auth/Authenticate", &request).await?;
-        Ok(answer.token)
+        Ok(reply.token)
     }
 
     /// A call of one message each way.
@@ -108,10 +108,10 @@ impl Client {
         path: &str,
         request: &Q,
     ) -> Result<A, CallError> {
-        let mut answers = self.stream::<Q, A>(path, request).await?;
-        let answer = answers.next().await?;
-        while answers.next().await?.is_some() {}
-        answer.ok_or_else(|| CallError::Failed("the server sent no response".to_owned()))
+        let mut responses = self.stream::<Q, A>(path, request).await?;
+        let reply = responses.next().await?;
+        while responses.next().await?.is_some() {}
+        reply.ok_or_else(|| CallError::Failed("the server sent no response".to_owned()))
     }
 
     /// A call of one message there and many back.
@@ -119,7 +119,7 @@ impl Client {
         &self,
         path: &str,
         request: &Q,
-    ) -> Result<Answers<A>, CallError> {
+    ) -> Result<ResponseStream<A>, CallError> {
         let mut head = Request::builder()
             .method("POST")
             .uri(format!("{}{path}", self.base))
@@ -129,7 +129,7 @@ impl Client {
             head = head.header("token", token);
         }
         let head = head.body(()).map_err(|error| CallError::Failed(error.to_string()))?;
-        let mut sender = in_time(self.sender.clone().ready()).await??;
+        let mut sender = with_timeout(self.sender.clone().ready()).await??;
         let (response, mut sending) = sender.send_request(head, false)?;
         let length = request.encoded_len();
         let mut frame = BytesMut::with_capacity(PREFIX_BYTES + length);
@@ -137,12 +137,12 @@ impl Client {
         frame.put_u32(length as u32);
         request.encode_raw(&mut frame);
         sending.send_data(frame.freeze(), true)?;
-        let (parts, body) = in_time(response).await??.into_parts();
+        let (parts, body) = with_timeout(response).await??.into_parts();
         if parts.status != StatusCode::OK {
             return Err(CallError::Failed(format!("the server responded with {}", parts.status)));
         }
         let buffer = BytesMut::new();
-        Ok(Answers { body, headers: parts.headers, buffer, kind: std::marker::PhantomData })
+        Ok(ResponseStream { body, headers: parts.headers, buffer, kind: std::marker::PhantomData })
     }
 }
 
@@ -151,7 +151,8 @@ async fn handshake(
 ) -> Result<SendRequest<Bytes>, Failure> {
     let mut builder = h2::client::Builder::new();
     builder.initial_window_size(WINDOW_BYTES).initial_connection_window_size(WINDOW_BYTES);
-    let (sender, connection) = in_time(builder.handshake(socket)).await?.map_err(Failure::other)?;
+    let (sender, connection) =
+        with_timeout(builder.handshake(socket)).await?.map_err(Failure::other)?;
     // A connection error surfaces on its streams.
     tokio::task::spawn_local(async move {
         let _ended = connection.await;
@@ -160,22 +161,22 @@ async fn handshake(
 }
 
 /// The response messages of a call.
-pub(super) struct Answers<A> {
+pub(super) struct ResponseStream<A> {
     body: RecvStream,
     headers: HeaderMap,
     buffer: BytesMut,
     kind: std::marker::PhantomData<A>,
 }
 
-impl<A: Message + Default> Answers<A> {
+impl<A: Message + Default> ResponseStream<A> {
     /// The next message; `None` at the end of a call that went well.
     pub(super) async fn next(&mut self) -> Result<Option<A>, CallError> {
         loop {
             if let Some(message) = self.take()? {
                 return Ok(Some(message));
             }
-            let Some(chunk) = in_time(self.body.data()).await? else {
-                let trailers = in_time(self.body.trailers()).await??.unwrap_or_default();
+            let Some(chunk) = with_timeout(self.body.data()).await? else {
+                let trailers = with_timeout(self.body.trailers()).await??.unwrap_or_default();
                 check_status(&trailers, &self.headers)?;
                 return Ok(None);
             };
@@ -214,6 +215,6 @@ fn check_status(trailers: &HeaderMap, headers: &HeaderMap) -> Result<(), CallErr
     }
 }
 
-async fn in_time<F: Future>(future: F) -> Result<F::Output, CallError> {
-    timeout(SILENCE, future).await.map_err(|_| CallError::Silent)
+async fn with_timeout<F: Future>(future: F) -> Result<F::Output, CallError> {
+    timeout(IDLE_TIMEOUT, future).await.map_err(|_| CallError::Silent)
 }

@@ -17,7 +17,9 @@ const HTTP2: &[u8] = b"h2";
 /// A connector that trusts `--cacert` and presents `--cert`.
 pub(super) fn connector(access: &Access) -> Result<TlsConnector, Failure> {
     let Some(authority) = &access.cacert else {
-        return Err(Failure::other("https needs --cacert, the CA that signed the server's certificate"));
+        return Err(Failure::other(
+            "https needs --cacert, the CA that signed the server's certificate",
+        ));
     };
     let mut roots = RootCertStore::empty();
     for certificate in certificates(authority)? {

@@ -86,13 +86,13 @@ fn parse_type(name: &str, definition: &Map<String, Value>) -> Result<TypeRow, Sc
     let none = Map::new();
     let properties = definition.get("properties").and_then(Value::as_object).unwrap_or(&none);
     for (field, property) in properties {
-        let place = format!("{name}.{field}");
-        let property = object(Some(property), &place)?;
+        let position = format!("{name}.{field}");
+        let property = object(Some(property), &position)?;
         let strategy = text(property, "x-kubernetes-patch-strategy").unwrap_or("");
         row.fields.insert(
             field.clone(),
             FieldRow {
-                kind: kind(property, &place)?,
+                kind: kind(property, &position)?,
                 required: required.contains(field),
                 value: false,
                 always: false,
@@ -122,7 +122,7 @@ fn kinds(definition: &Map<String, Value>) -> Vec<String> {
     kinds
 }
 
-fn kind(property: &Map<String, Value>, place: &str) -> Result<String, SchemaError> {
+fn kind(property: &Map<String, Value>, position: &str) -> Result<String, SchemaError> {
     if let Some(reference) = text(property, "$ref") {
         let name = reference.trim_start_matches("#/$defs/");
         return Ok(scalar(name).unwrap_or(name).to_owned());
@@ -135,14 +135,14 @@ fn kind(property: &Map<String, Value>, place: &str) -> Result<String, SchemaErro
         ("number", _) => "double".to_owned(),
         ("string", "byte") => "bytes".to_owned(),
         ("string", _) => "string".to_owned(),
-        ("array", _) => list_kind(property, place)?,
-        ("object", _) => map_kind(property, place)?,
-        (other, _) => return Err(problem(place, &format!("type {other:?} is not known"))),
+        ("array", _) => list_kind(property, position)?,
+        ("object", _) => map_kind(property, position)?,
+        (other, _) => return Err(problem(position, &format!("type {other:?} is not known"))),
     })
 }
 
-fn list_kind(property: &Map<String, Value>, place: &str) -> Result<String, SchemaError> {
-    let element = kind(object(property.get("items"), place)?, place)?;
+fn list_kind(property: &Map<String, Value>, position: &str) -> Result<String, SchemaError> {
+    let element = kind(object(property.get("items"), position)?, position)?;
     let keys = strings(property.get("x-kubernetes-list-map-keys")).join(",");
     Ok(match text(property, "x-kubernetes-list-type") {
         Some("set") => format!("[set]{element}"),
@@ -151,8 +151,8 @@ fn list_kind(property: &Map<String, Value>, place: &str) -> Result<String, Schem
     })
 }
 
-fn map_kind(property: &Map<String, Value>, place: &str) -> Result<String, SchemaError> {
-    let value = kind(object(property.get("additionalProperties"), place)?, place)?;
+fn map_kind(property: &Map<String, Value>, position: &str) -> Result<String, SchemaError> {
+    let value = kind(object(property.get("additionalProperties"), position)?, position)?;
     let atomic = text(property, "x-kubernetes-map-type") == Some("atomic");
     Ok(format!("{{{}}}{value}", if atomic { "atomic" } else { "" }))
 }
@@ -170,9 +170,9 @@ fn plain_type(property: &Map<String, Value>) -> &str {
 
 fn object<'a>(
     value: Option<&'a Value>,
-    place: &str,
+    position: &str,
 ) -> Result<&'a Map<String, Value>, SchemaError> {
-    value.and_then(Value::as_object).ok_or_else(|| problem(place, "an object is expected"))
+    value.and_then(Value::as_object).ok_or_else(|| problem(position, "an object is expected"))
 }
 
 fn text<'a>(object: &'a Map<String, Value>, name: &str) -> Option<&'a str> {
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_understood_is_refused_with_its_place() {
+    fn unknown_definitions_are_rejected_with_their_path() {
         for (text, message) in [
             ("{}", "the definitions: $defs: an object is expected"),
             (

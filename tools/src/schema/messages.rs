@@ -118,7 +118,7 @@ mod tests {
             }";
         let mut messages = Messages::new();
         read_source(source, "io.k8s.api.core.v1", &mut messages);
-        let told: Vec<String> = messages
+        let actual: Vec<String> = messages
             .iter()
             .flat_map(|(name, fields)| {
                 fields.iter().map(move |(field, row)| {
@@ -132,6 +132,6 @@ mod tests {
             "io.k8s.api.core.v1.volume.volumesource 2 io.k8s.api.core.v1.volumesource",
             "io.k8s.api.core.v1.volumesource.hostpath 3 ",
         ];
-        assert_eq!(told, expected);
+        assert_eq!(actual, expected);
     }
 }

@@ -106,10 +106,11 @@ impl<S: Source + ?Sized> Versions<'_, S> {
     #[allow(clippy::should_implement_trait)] // it can fail
     pub fn next(&mut self) -> Result<Option<Version>, Error> {
         while let Some((key, value)) = self.entries.next()? {
-            let wrong = |reason: &str| content(bucket::KEY, key, reason);
-            let place = RevisionKey::decode(key).ok_or_else(|| wrong("the key is no revision"))?;
+            let invalid = |reason: &str| content(bucket::KEY, key, reason);
+            let place =
+                RevisionKey::decode(key).ok_or_else(|| invalid("the key is no revision"))?;
             if place.main <= FIRST_REVISION {
-                return Err(wrong("a store begins at revision 1, its first change is 2"));
+                return Err(invalid("a store begins at revision 1, its first change is 2"));
             }
             self.revision = self.revision.max(place.main);
             // `etcdutl snapshot restore --bump-revision` records the new revision as an empty
@@ -119,13 +120,13 @@ impl<S: Source + ?Sized> Versions<'_, S> {
             }
             let kv: KeyValue = message(bucket::KEY, key, value)?;
             if kv.key.is_empty() {
-                return Err(wrong("a version of the empty key"));
+                return Err(invalid("a version of the empty key"));
             }
             let fits = kv.mod_revision == place.main
                 && (1..=kv.mod_revision).contains(&kv.create_revision)
                 && kv.version > 0;
             if !place.tombstone && !fits {
-                return Err(wrong("its value tells another revision, or no version"));
+                return Err(invalid("its value tells another revision, or no version"));
             }
             return Ok(Some(Version { place, kv }));
         }
@@ -167,16 +168,17 @@ fn read_meta<S: Source + ?Sized>(
     facts: &mut Facts,
 ) -> Result<(), Error> {
     while let Some((key, value)) = entries.next()? {
-        let wrong = |reason| content(bucket::META, key, reason);
+        let invalid = |reason| content(bucket::META, key, reason);
         let number = || {
-            let bytes = value.try_into().map_err(|_| wrong("the value is no number of 8 bytes"))?;
+            let bytes =
+                value.try_into().map_err(|_| invalid("the value is no number of 8 bytes"))?;
             Ok(u64::from_be_bytes(bytes))
         };
         match key {
             // A scheduled compaction counts too, because etcd resumes it at the next start.
             name::FINISHED_COMPACTION | name::SCHEDULED_COMPACTION => {
-                let revision =
-                    RevisionKey::decode(value).ok_or_else(|| wrong("the value is no revision"))?;
+                let revision = RevisionKey::decode(value)
+                    .ok_or_else(|| invalid("the value is no revision"))?;
                 facts.compacted = facts.compacted.max(revision.main);
             }
             name::CONSISTENT_INDEX => facts.consistent_index = number()?,
@@ -231,8 +233,8 @@ fn message<M: Message + Default>(
 }
 
 fn content(bucket: &'static str, key: &[u8], reason: &str) -> Error {
-    let shown = &key[..key.len().min(64)];
-    Error::Content { bucket, key: shown.escape_ascii().to_string(), reason: reason.to_owned() }
+    let prefix = &key[..key.len().min(64)];
+    Error::Content { bucket, key: prefix.escape_ascii().to_string(), reason: reason.to_owned() }
 }
 
 fn text(value: &[u8]) -> String {

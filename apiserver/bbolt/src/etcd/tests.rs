@@ -139,11 +139,11 @@ fn facts_and_versions_read_back() {
     let mut leases = read.leases;
     leases.sort_by_key(|lease| lease.id);
     assert_eq!(leases, expected.leases);
-    let places: Vec<_> = read_versions(&database)
+    let positions: Vec<_> = read_versions(&database)
         .into_iter()
         .map(|version| (version.place.main, version.place.sub, version.place.tombstone))
         .collect();
-    assert_eq!(places, [(2, 0, false), (50, 0, false), (90, 0, false), (90, 1, true)]);
+    assert_eq!(positions, [(2, 0, false), (50, 0, false), (90, 0, false), (90, 1, true)]);
 }
 
 #[test]
@@ -161,7 +161,7 @@ fn an_entry_without_a_value_is_a_revision_without_a_version() {
 }
 
 #[test]
-fn names_that_no_database_holds_are_refused() {
+fn unrepresentable_names_are_refused() {
     let user = |name: &str| User { name: name.to_owned().into(), ..User::default() };
     let role = |name: &str| Role { name: name.to_owned().into(), ..Role::default() };
     let long = "n".repeat(KEY_BYTES_MAX);
@@ -187,7 +187,7 @@ fn names_that_no_database_holds_are_refused() {
 }
 
 #[test]
-fn users_and_roles_survive_the_way_through_the_store() {
+fn auth_document_round_trips() {
     let auth = facts().auth;
     let document = document::encode(&auth).expect("good names");
     assert_eq!(document::decode(&document), Ok(auth.clone()));

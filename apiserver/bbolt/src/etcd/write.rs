@@ -97,7 +97,7 @@ impl<V: KeyVersion> Contents<V> {
 
     /// Runs the measuring pass, which determines the file size.
     pub fn plan(&self) -> Plan {
-        let mut pass = Pass { writer: Writer::measure(), next: None, place: (0, 0) };
+        let mut pass = Pass { writer: Writer::measure(), next: None, last_revision: (0, 0) };
         pass.advance(self, usize::MAX);
         pass.end(self).0
     }
@@ -112,7 +112,7 @@ pub struct Chunks<V> {
 
 impl<V: KeyVersion> Chunks<V> {
     pub fn new(contents: Arc<Contents<V>>, plan: Plan) -> Chunks<V> {
-        let pass = Pass { writer: Writer::write(plan), next: None, place: (0, 0) };
+        let pass = Pass { writer: Writer::write(plan), next: None, last_revision: (0, 0) };
         Chunks { contents, pass: Some(pass) }
     }
 
@@ -136,7 +136,7 @@ struct Pass {
     /// Index of the next version, once the leading buckets are written.
     next: Option<usize>,
     /// The main and sub revision of the last version.
-    place: (i64, i64),
+    last_revision: (i64, i64),
 }
 
 impl Pass {
@@ -166,8 +166,8 @@ impl Pass {
 
     fn put_version<V: KeyVersion>(&mut self, version: &V) {
         let main = version.mod_revision();
-        let sub = if self.place.0 == main { self.place.1 + 1 } else { 0 };
-        self.place = (main, sub);
+        let sub = if self.last_revision.0 == main { self.last_revision.1 + 1 } else { 0 };
+        self.last_revision = (main, sub);
         let tombstone = version.version() == 0;
         let key = RevisionKey { main, sub, tombstone }.encode();
         let length = key_value_bytes(version);
@@ -186,22 +186,22 @@ impl Pass {
 
 /// Checks that the writer accepts these sorted keys.
 fn check_keys(what: &str, entries: &Entries) -> Result<(), Error> {
-    let wrong = |key: &[u8], reason: String| {
-        let shown = key[..key.len().min(64)].escape_ascii();
-        Err(Error::Unwritable { what: format!("the {what} {shown}"), reason })
+    let invalid = |key: &[u8], reason: String| {
+        let prefix = key[..key.len().min(64)].escape_ascii();
+        Err(Error::Unwritable { what: format!("the {what} {prefix}"), reason })
     };
     for (key, _) in entries {
         match key.len() {
-            0 => return wrong(key, "it has no name".to_owned()),
+            0 => return invalid(key, "it has no name".to_owned()),
             1..=KEY_BYTES_MAX => {}
             bytes => {
                 let reason = format!("its name has {bytes} bytes, at most {KEY_BYTES_MAX} fit");
-                return wrong(key, reason);
+                return invalid(key, reason);
             }
         }
     }
     match entries.windows(2).find(|pair| pair[0].0 == pair[1].0) {
-        Some(pair) => wrong(&pair[0].0, "it is there twice".to_owned()),
+        Some(pair) => invalid(&pair[0].0, "it is there twice".to_owned()),
         None => Ok(()),
     }
 }

@@ -64,11 +64,11 @@ impl Checker<'_> {
             return None;
         }
         let mut letters = BTreeMap::new();
-        let wanted: Vec<Type> =
+        let expected: Vec<Type> =
             overload.arguments.iter().map(|of| self.instance(of, &mut letters)).collect();
         let result = self.instance(&overload.result, &mut letters);
         let pairs: Vec<(&Type, &Type)> =
-            arguments.iter().map(|argument| &argument.of).zip(&wanted).collect();
+            arguments.iter().map(|argument| &argument.of).zip(&expected).collect();
         self.known.fit(&pairs).then(|| self.known.resolve(&result, false))
     }
 

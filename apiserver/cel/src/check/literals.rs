@@ -60,11 +60,11 @@ fn unwrapped(of: &Type, is_optional: bool) -> &Type {
 
 /// Whether a type is that of the elements before.
 fn fits(first: &mut Option<Type>, of: &Type, at: &Expression, issues: &mut Vec<Issue>) -> bool {
-    let wanted = first.get_or_insert_with(|| of.clone());
-    if wanted == of {
+    let expected = first.get_or_insert_with(|| of.clone());
+    if expected == of {
         return true;
     }
-    issues.push(issue(at, format!("expected type '{wanted}' but found '{of}'")));
+    issues.push(issue(at, format!("expected type '{expected}' but found '{of}'")));
     false
 }
 
@@ -110,7 +110,7 @@ fn format(expression: &Expression, call: &Call, issues: &mut Vec<Issue>) {
             (Ok(clause), Some(argument)) => (clause, &argument.value),
         };
         used += 1;
-        if let Some(bad) = unshown(clause, argument) {
+        if let Some(bad) = unformattable(clause, argument) {
             return issues.push(issue(bad, clause.refusal(&bad.of)));
         }
     }
@@ -123,13 +123,13 @@ fn format(expression: &Expression, call: &Call, issues: &mut Vec<Issue>) {
 }
 
 /// The part of an argument that a clause cannot format.
-fn unshown(clause: Clause, argument: &Expression) -> Option<&Expression> {
+fn unformattable(clause: Clause, argument: &Expression) -> Option<&Expression> {
     if !clause.takes(&argument.of) {
         return Some(argument);
     }
     match (clause, &argument.kind) {
         (Clause::Text, Kind::List(_) | Kind::Map(_)) => {
-            argument.children().into_iter().find_map(|child| unshown(clause, child))
+            argument.children().into_iter().find_map(|child| unformattable(clause, child))
         }
         _ => None,
     }

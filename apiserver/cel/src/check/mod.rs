@@ -6,7 +6,7 @@ mod unify;
 
 use std::sync::Arc;
 
-use self::unify::{Known, most_general};
+use self::unify::{Substitutions, most_general};
 use crate::ast::{Comprehension, Expression, Kind, Literal, Select, Structure};
 use crate::environment::Environment;
 use crate::error::Issue;
@@ -15,8 +15,12 @@ use crate::types::{self, Type};
 
 /// Writes types into the tree.
 pub(crate) fn check(tree: &mut Expression, environment: &Environment) -> Result<(), Vec<Issue>> {
-    let mut checker =
-        Checker { environment, scope: Vec::new(), known: Known::default(), issues: Vec::new() };
+    let mut checker = Checker {
+        environment,
+        scope: Vec::new(),
+        known: Substitutions::default(),
+        issues: Vec::new(),
+    };
     checker.check(tree);
     checker.finish(tree);
     if checker.known.is_exhausted() {
@@ -36,7 +40,7 @@ struct Checker<'a> {
     environment: &'a Environment,
     /// Variables of loops, the innermost last.
     scope: Vec<(Box<str>, Type)>,
-    known: Known,
+    known: Substitutions,
     issues: Vec<Issue>,
 }
 
@@ -50,8 +54,8 @@ impl Checker<'_> {
         Type::Error
     }
 
-    fn mismatch(&mut self, position: u32, wanted: &Type, found: &Type) {
-        self.issue(position, format!("expected type '{wanted}' but found '{found}'"));
+    fn mismatch(&mut self, position: u32, expected: &Type, found: &Type) {
+        self.issue(position, format!("expected type '{expected}' but found '{found}'"));
     }
 
     fn check(&mut self, expression: &mut Expression) {
@@ -192,14 +196,14 @@ impl Checker<'_> {
         for field in &mut structure.fields {
             self.check(&mut field.value);
             let given = self.element_type(&field.value, field.is_optional);
-            let Some(wanted) = of.type_of(&field.name) else {
+            let Some(expected) = of.type_of(&field.name) else {
                 self.issue(field.position, format!("undefined field '{}'", field.name));
                 continue;
             };
-            if !self.known.fit(&[(&wanted, &given)]) {
+            if !self.known.fit(&[(&expected, &given)]) {
                 let name = &field.name;
                 let message = format!(
-                    "expected type of field '{name}' is '{wanted}' but provided type is '{given}'"
+                    "expected type of field '{name}' is '{expected}' but provided type is '{given}'"
                 );
                 self.issue(field.position, message);
             }
@@ -234,12 +238,12 @@ impl Checker<'_> {
         if let Some(name) = &fold.second_variable {
             self.scope.push((name.clone(), second));
         }
-        for (part, wanted) in
+        for (part, expected) in
             [(&mut fold.condition, Type::Bool), (&mut fold.step, fold.initial.of.clone())]
         {
             self.check(part);
-            if !self.known.fit(&[(&wanted, &part.of)]) {
-                self.mismatch(part.position, &wanted, &part.of);
+            if !self.known.fit(&[(&expected, &part.of)]) {
+                self.mismatch(part.position, &expected, &part.of);
             }
         }
         self.scope.truncate(outside + 1);

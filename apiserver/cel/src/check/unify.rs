@@ -12,15 +12,15 @@ const MADE: u32 = 2_000_000;
 
 /// The bindings of type variables.
 #[derive(Default)]
-pub(super) struct Known {
+pub(super) struct Substitutions {
     types: Vec<Option<Type>>,
     /// Previous bindings, for rolling back a failed unification.
-    trail: Vec<(u32, Option<Type>)>,
+    undo_log: Vec<(u32, Option<Type>)>,
     work: u32,
     made: u32,
 }
 
-impl Known {
+impl Substitutions {
     pub(super) fn new_variable(&mut self) -> Type {
         self.types.push(None);
         Type::Variable(self.types.len() as u32 - 1)
@@ -40,24 +40,24 @@ impl Known {
 
     fn learn(&mut self, variable: &Type, of: Type) {
         let Type::Variable(number) = variable else { return };
-        if let Some(place) = self.types.get_mut(*number as usize) {
-            let before = place.replace(of);
-            self.trail.push((*number, before));
+        if let Some(slot) = self.types.get_mut(*number as usize) {
+            let before = slot.replace(of);
+            self.undo_log.push((*number, before));
         }
     }
 
     /// Whether the second type of each pair is assignable to the first. On failure no bindings are
     /// kept.
     pub(super) fn fit(&mut self, pairs: &[(&Type, &Type)]) -> bool {
-        let start = self.trail.len();
+        let start = self.undo_log.len();
         let fits = pairs.iter().all(|(left, right)| self.assignable(left, right));
         if !fits {
-            for (number, before) in self.trail.drain(start..).rev() {
+            for (number, before) in self.undo_log.drain(start..).rev() {
                 self.types[number as usize] = before;
             }
         }
         if start == 0 {
-            self.trail.clear();
+            self.undo_log.clear();
         }
         fits
     }

@@ -4,7 +4,7 @@ use super::Evaluation;
 use super::logic::is_path;
 use crate::ast::{Expression, Kind, Literal, Select};
 use crate::error::EvaluationError;
-use crate::library::convert::shown;
+use crate::library::convert::display;
 use crate::value::{Key, List, Outcome, Value};
 
 /// The result of a lookup.
@@ -65,9 +65,9 @@ impl<'a> Evaluation<'a, '_> {
             Err(_) if is_optional => Ok(Value::Optional(None)),
             Ok(Some(found)) => Ok(found),
             Ok(None) if matches!(operand, Value::List(_)) => {
-                Err(EvaluationError::new(format!("index out of bounds: {}", shown(&key))))
+                Err(EvaluationError::new(format!("index out of bounds: {}", display(&key))))
             }
-            Ok(None) => Err(no_such_key(&shown(&key))),
+            Ok(None) => Err(no_such_key(&display(&key))),
             Err(error) => Err(error),
         }
     }

@@ -67,7 +67,7 @@ impl<'a> Evaluation<'a, '_> {
         let initial = self.value(&fold.initial)?;
         let accumulator = self.scope.len();
         self.scope.push((&fold.accumulator, Ok(initial)));
-        let goes_through = matches!(&fold.condition.kind, Kind::Literal(Literal::Bool(true)));
+        let is_unconditional = matches!(&fold.condition.kind, Kind::Literal(Literal::Bool(true)));
         for index in 0..range.len() {
             self.tools.meter.work(1)?;
             let (first, second) = range.step(index, fold.second_variable.is_some());
@@ -75,7 +75,7 @@ impl<'a> Evaluation<'a, '_> {
             if let Some(name) = &fold.second_variable {
                 self.scope.push((name, second));
             }
-            if !goes_through && !self.goes_on(fold)? {
+            if !is_unconditional && !self.should_continue(fold)? {
                 break;
             }
             let step = self.value(&fold.step);
@@ -83,7 +83,7 @@ impl<'a> Evaluation<'a, '_> {
             match step {
                 Err(EvaluationError::CostExceeded) => return Err(EvaluationError::CostExceeded),
                 // No later iteration can absorb the error.
-                Err(error) if goes_through => return Err(error),
+                Err(error) if is_unconditional => return Err(error),
                 step => self.scope[accumulator].1 = step,
             }
         }
@@ -91,7 +91,7 @@ impl<'a> Evaluation<'a, '_> {
         self.value(&fold.result)
     }
 
-    fn goes_on(&mut self, fold: &'a Comprehension) -> Result<bool, EvaluationError> {
+    fn should_continue(&mut self, fold: &'a Comprehension) -> Result<bool, EvaluationError> {
         Ok(!matches!(self.value(&fold.condition)?, Value::Bool(false)))
     }
 }

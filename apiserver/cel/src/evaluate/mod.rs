@@ -107,8 +107,8 @@ impl<'a, 'v> Evaluation<'a, 'v> {
 
     /// Evaluates a constant subtree once. It is free, because cel-go folds it at compile time.
     fn constant(&mut self, expression: &'a Expression) -> Outcome<'a> {
-        let place = std::ptr::from_ref(expression);
-        if let Some(known) = self.constants.get(&place) {
+        let address = std::ptr::from_ref(expression);
+        if let Some(known) = self.constants.get(&address) {
             return Ok(known.clone());
         }
         let cost = self.tools.meter.cost;
@@ -123,7 +123,7 @@ impl<'a, 'v> Evaluation<'a, 'v> {
             _ => Value::Null,
         };
         self.tools.meter.cost = cost;
-        self.constants.insert(place, value.clone());
+        self.constants.insert(address, value.clone());
         Ok(value)
     }
 
@@ -270,9 +270,9 @@ fn optional<'a>(value: Value<'a>, what: &str) -> Result<Option<Value<'a>>, Evalu
     match value {
         Value::Optional(value) => Ok(value.map(|value| (*value).clone())),
         other => {
-            let shown = crate::library::convert::shown(&other);
+            let formatted = crate::library::convert::display(&other);
             let message =
-                format!("cannot initialize optional {what} from non-optional value {shown}");
+                format!("cannot initialize optional {what} from non-optional value {formatted}");
             Err(EvaluationError::new(message))
         }
     }
@@ -314,8 +314,8 @@ fn insert(arguments: Vec<Value<'_>>) -> Outcome<'_> {
     let entries = std::rc::Rc::make_mut(&mut map);
     for (key, value) in new {
         if entries.contains_key(&key) {
-            let shown = crate::library::convert::shown(&key.value());
-            let message = format!("insert failed: key {shown} already exists");
+            let formatted = crate::library::convert::display(&key.value());
+            let message = format!("insert failed: key {formatted} already exists");
             return Err(EvaluationError::new(message));
         }
         entries.insert(key, value);

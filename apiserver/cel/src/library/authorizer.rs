@@ -9,23 +9,26 @@ use crate::value::{Outcome, Value};
 /// Authorizes requests. The API server implements it for the requesting user.
 pub trait Authorizer: fmt::Debug {
     /// Decides on a request. `service_account` (namespace and name) replaces the requesting user.
-    fn authorize(&self, service_account: Option<(&str, &str)>, question: &Question<'_>)
-    -> Decision;
+    fn authorize(
+        &self,
+        service_account: Option<(&str, &str)>,
+        attributes: &Attributes<'_>,
+    ) -> Decision;
 }
 
 /// The action to authorize.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Question<'q> {
+pub enum Attributes<'q> {
     /// A non-resource path.
     Path {
         path: &'q str,
         verb: &'q str,
     },
-    Resource(ResourceQuestion<'q>),
+    Resource(ResourceAttributes<'q>),
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ResourceQuestion<'q> {
+pub struct ResourceAttributes<'q> {
     pub verb: &'q str,
     pub group: &'q str,
     pub resource: &'q str,
@@ -53,9 +56,9 @@ pub struct Identity<'a> {
 }
 
 impl<'a> Identity<'a> {
-    fn ask(&self, question: &Question<'_>) -> Outcome<'a> {
+    fn authorize(&self, attributes: &Attributes<'_>) -> Outcome<'a> {
         let account = self.service_account.as_ref().map(|(space, name)| (&**space, &**name));
-        Ok(Value::Decision(Rc::new(self.authorizer.authorize(account, question))))
+        Ok(Value::Decision(Rc::new(self.authorizer.authorize(account, attributes))))
     }
 }
 
@@ -92,7 +95,7 @@ impl<'a> Value<'a> {
     /// The variable `authorizer.requestResource`: a check on the resource of the request.
     pub fn request_resource(
         authorizer: Rc<dyn Authorizer + 'a>,
-        of: &ResourceQuestion<'_>,
+        of: &ResourceAttributes<'_>,
     ) -> Value<'a> {
         Value::ResourceCheck(Rc::new(ResourceCheck {
             identity: Identity { authorizer, service_account: None },
@@ -164,11 +167,11 @@ pub(super) fn function(name: &str) -> Option<Function> {
 /// A copy of a resource check with one attribute set.
 fn narrowed<'a>(
     arguments: &[Value<'a>],
-    place: for<'c> fn(&'c mut ResourceCheck<'a>) -> &'c mut String,
+    field_of: for<'c> fn(&'c mut ResourceCheck<'a>) -> &'c mut String,
 ) -> Outcome<'a> {
     let Some(Value::ResourceCheck(check)) = arguments.first() else { return wrong() };
     let mut check = (**check).clone();
-    *place(&mut check) = text(arguments, 1)?.to_string();
+    *field_of(&mut check) = text(arguments, 1)?.to_string();
     Ok(Value::ResourceCheck(Rc::new(check)))
 }
 
@@ -176,10 +179,10 @@ fn check<'a>(arguments: &[Value<'a>]) -> Outcome<'a> {
     let verb = text(arguments, 1)?;
     match arguments.first() {
         Some(Value::PathCheck(check)) => {
-            check.identity.ask(&Question::Path { path: &check.path, verb })
+            check.identity.authorize(&Attributes::Path { path: &check.path, verb })
         }
         Some(Value::ResourceCheck(check)) => {
-            check.identity.ask(&Question::Resource(ResourceQuestion {
+            check.identity.authorize(&Attributes::Resource(ResourceAttributes {
                 verb,
                 group: &check.group,
                 resource: &check.resource,

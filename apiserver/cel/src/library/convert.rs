@@ -135,14 +135,14 @@ fn to_string<'a>(tools: &mut Tools<'_>, value: &Value<'a>) -> Outcome<'a> {
         | Value::Timestamp(_)
         | Value::Duration(_)
         | Value::Ip(_)
-        | Value::Cidr(_) => shown(value),
+        | Value::Cidr(_) => display(value),
         _ => return wrong(),
     };
     Ok(Value::text(text))
 }
 
 /// A simple value as text; of others, only the type.
-pub(crate) fn shown(value: &Value<'_>) -> String {
+pub(crate) fn display(value: &Value<'_>) -> String {
     match value {
         Value::Null => "null".to_owned(),
         Value::Bool(value) => value.to_string(),
@@ -183,7 +183,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn doubles_as_go_shows_them() {
+    fn doubles_are_formatted_as_in_go() {
         for (value, expected) in [
             (1.0, "1"),
             (1.5, "1.5"),

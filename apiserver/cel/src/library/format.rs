@@ -41,9 +41,9 @@ pub(crate) fn pieces(format: &str) -> Vec<Piece<'_>> {
             pieces.push(Piece::Plain(&rest[..at]));
         }
         rest = &rest[at + 1..];
-        if let Some(behind) = rest.strip_prefix('%') {
+        if let Some(after) = rest.strip_prefix('%') {
             pieces.push(Piece::Plain("%"));
-            rest = behind;
+            rest = after;
             continue;
         }
         if rest.is_empty() {
@@ -135,9 +135,9 @@ impl Clause {
         format!("error during formatting: {only}, was given {}", of.runtime_name())
     }
 
-    fn show(self, value: &Value<'_>, shower: &mut Shower) -> Result<(), EvaluationError> {
+    fn show(self, value: &Value<'_>, writer: &mut ValueWriter) -> Result<(), EvaluationError> {
         let text = match (self, value) {
-            (Clause::Text, value) => return shower.value(value, false),
+            (Clause::Text, value) => return writer.value(value, false),
             (Clause::Decimal, Value::Int(number)) => number.to_string(),
             (Clause::Decimal, Value::Uint(number)) => number.to_string(),
             (Clause::Binary, Value::Bool(value)) => u8::from(*value).to_string(),
@@ -156,7 +156,7 @@ impl Clause {
             },
             (_, value) => return Err(EvaluationError::new(self.refusal(&value.type_of()))),
         };
-        shower.push(&text)
+        writer.push(&text)
     }
 
     fn digits(self, number: u64) -> String {
@@ -234,32 +234,32 @@ fn thousands(number: &str) -> String {
 
 pub(super) fn format<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     let [Value::String(format), Value::List(values)] = arguments else { return wrong() };
-    let mut shower = Shower { text: String::new(), depth: 0 };
+    let mut writer = ValueWriter { text: String::new(), depth: 0 };
     let mut index = 0;
     for piece in pieces(format) {
         match piece {
-            Piece::Plain(text) => shower.push(text)?,
+            Piece::Plain(text) => writer.push(text)?,
             Piece::Argument(clause) => {
                 let Some(value) = values.get(index) else {
                     let message = format!("index {index} out of range");
                     return Err(EvaluationError::new(message));
                 };
                 index += 1;
-                clause.map_err(EvaluationError::new)?.show(&value?, &mut shower)?;
+                clause.map_err(EvaluationError::new)?.show(&value?, &mut writer)?;
             }
         }
     }
-    tools.meter.bytes(shower.text.len())?;
-    Ok(Value::text(shower.text))
+    tools.meter.bytes(writer.text.len())?;
+    Ok(Value::text(writer.text))
 }
 
 /// Writes values, those in lists and maps as they would stand in an expression.
-struct Shower {
+struct ValueWriter {
     text: String,
     depth: u32,
 }
 
-impl Shower {
+impl ValueWriter {
     fn push(&mut self, text: &str) -> Result<(), EvaluationError> {
         if self.text.len() + text.len() > limits::TEXT_BYTES {
             return Err(EvaluationError::CostExceeded);
@@ -287,13 +287,13 @@ impl Shower {
                 let mut entries = Vec::new();
                 for key in map.keys() {
                     let Some(value) = map.get(&key)? else { continue };
-                    let shown = match &key {
+                    let formatted = match &key {
                         Key::String(text) => quoted(text.as_bytes()),
-                        other => convert::shown(&other.value()),
+                        other => convert::display(&other.value()),
                     };
-                    let mut entry = Shower { text: String::new(), depth: self.depth };
+                    let mut entry = ValueWriter { text: String::new(), depth: self.depth };
                     entry.value(&value, true)?;
-                    entries.push(format!("{shown}:{}", entry.text));
+                    entries.push(format!("{formatted}:{}", entry.text));
                 }
                 entries.sort();
                 self.depth -= 1;
@@ -320,7 +320,7 @@ impl Shower {
             | Value::String(_)
             | Value::Timestamp(_)
             | Value::Duration(_)
-            | Value::Type(_) => convert::shown(value),
+            | Value::Type(_) => convert::display(value),
             other if is_inside => {
                 let name = other.type_of().runtime_name();
                 let message = format!("error during formatting: no formatting function for {name}");

@@ -89,9 +89,9 @@ pub(super) fn list<'v, 'a>(
 fn has_all<'a>(
     tools: &mut Tools<'_>,
     all: &List<'a>,
-    wanted: &List<'a>,
+    needle: &List<'a>,
 ) -> Result<bool, EvaluationError> {
-    for value in wanted.iter() {
+    for value in needle.iter() {
         if !contains(tools, all, &value?)? {
             return Ok(false);
         }
@@ -124,10 +124,10 @@ fn extreme<'a>(arguments: &[Value<'a>], name: &str, worse: Ordering) -> Outcome<
 }
 
 fn position<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>], is_last: bool) -> Outcome<'a> {
-    let (list, Some(wanted)) = (list(arguments, 0)?, arguments.get(1)) else { return wrong() };
+    let (list, Some(needle)) = (list(arguments, 0)?, arguments.get(1)) else { return wrong() };
     let mut found = -1;
     for (index, value) in list.iter().enumerate() {
-        if equal(&value?, wanted, &mut tools.meter)? {
+        if equal(&value?, needle, &mut tools.meter)? {
             found = index as i64;
             if !is_last {
                 break;
@@ -139,7 +139,7 @@ fn position<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>], is_last: bool) -
 
 fn slice<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     let (list, start, end) = (list(arguments, 0)?, int(arguments, 1)?, int(arguments, 2)?);
-    let cannot = |why: String| failed(format!("cannot slice({start}, {end}), {why}"));
+    let cannot = |detail: String| failed(format!("cannot slice({start}, {end}), {detail}"));
     let (Ok(from), Ok(to)) = (usize::try_from(start), usize::try_from(end)) else {
         return cannot("negative indexes not supported".to_owned());
     };

@@ -142,19 +142,21 @@ fn is_link_local_multicast(address: &IpAddr) -> bool {
 
 /// Parses an IP address, with Go's error texts for the common mistakes.
 fn address(text: &str) -> Result<IpAddr, String> {
-    let shown = quoted(text.as_bytes());
+    let quoted_text = quoted(text.as_bytes());
     let (plain, zone) = text.split_once('%').unwrap_or((text, ""));
     match plain.parse::<IpAddr>() {
         Ok(IpAddr::V6(_)) if !zone.is_empty() => {
-            Err(format!("IP address {shown} with zone value is not allowed"))
+            Err(format!("IP address {quoted_text} with zone value is not allowed"))
         }
         Ok(IpAddr::V6(address)) if address.to_ipv4_mapped().is_some() => {
-            Err(format!("IPv4-mapped IPv6 address {shown} is not allowed"))
+            Err(format!("IPv4-mapped IPv6 address {quoted_text} is not allowed"))
         }
         Ok(address) if plain.len() == text.len() => Ok(address),
         _ => {
             let problem = address_problem(text);
-            Err(format!("IP Address {shown} parse error during conversion from string: {problem}"))
+            Err(format!(
+                "IP Address {quoted_text} parse error during conversion from string: {problem}"
+            ))
         }
     }
 }
@@ -217,9 +219,9 @@ fn ipv6_problem(text: &str) -> String {
 
 fn network(text: &str) -> Result<Cidr, String> {
     let problem = |problem: String| {
-        let shown = quoted(text.as_bytes());
+        let quoted_text = quoted(text.as_bytes());
         Err(format!(
-            "network address parse error during conversion from string: netip.ParsePrefix({shown}): {problem}"
+            "network address parse error during conversion from string: netip.ParsePrefix({quoted_text}): {problem}"
         ))
     };
     let Some((address_text, bits)) = text.rsplit_once('/') else {
@@ -237,8 +239,8 @@ fn network(text: &str) -> Result<Cidr, String> {
         return problem("prefix length out of range".to_owned());
     };
     if matches!(address, IpAddr::V6(address) if address.to_ipv4_mapped().is_some()) {
-        let shown = quoted(text.as_bytes());
-        return Err(format!("IPv4-mapped IPv6 address {shown} is not allowed"));
+        let quoted_text = quoted(text.as_bytes());
+        return Err(format!("IPv4-mapped IPv6 address {quoted_text} is not allowed"));
     }
     Ok(Cidr { address, prefix_length })
 }

@@ -39,10 +39,10 @@ pub(super) fn function(name: &str) -> Option<Function> {
     })
 }
 
-fn order<'a>(arguments: &[Value<'a>], wanted: &[Ordering]) -> Outcome<'a> {
+fn order<'a>(arguments: &[Value<'a>], target: &[Ordering]) -> Outcome<'a> {
     let [one, two] = arguments else { return wrong() };
     let order = compare(one, two)?;
-    Ok(Value::Bool(order.is_some_and(|order| wanted.contains(&order))))
+    Ok(Value::Bool(order.is_some_and(|order| target.contains(&order))))
 }
 
 fn int<'a>(value: Option<i64>) -> Outcome<'a> {
@@ -116,12 +116,12 @@ fn position<'a>(
     tools: &mut Tools<'_>,
     elements: &[Value<'a>],
     key: impl Fn(&Value<'a>) -> Result<Option<Value<'a>>, EvaluationError>,
-    wanted: &Value<'a>,
+    target: &Value<'a>,
 ) -> Result<Option<usize>, EvaluationError> {
-    let wanted = key(wanted)?.unwrap_or_else(|| wanted.clone());
+    let target = key(target)?.unwrap_or_else(|| target.clone());
     for (index, element) in elements.iter().enumerate() {
         let own = key(element)?.unwrap_or_else(|| element.clone());
-        if equal(&own, &wanted, &mut tools.meter)? {
+        if equal(&own, &target, &mut tools.meter)? {
             return Ok(Some(index));
         }
     }
@@ -194,7 +194,7 @@ fn negate<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
 
 fn is_in<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     match arguments {
-        [wanted, Value::List(list)] => Ok(Value::Bool(contains(tools, list, wanted)?)),
+        [target, Value::List(list)] => Ok(Value::Bool(contains(tools, list, target)?)),
         [key, Value::Map(map)] => {
             let found = Key::new(key).map(|key| map.get(&key)).transpose()?.flatten();
             Ok(Value::Bool(found.is_some()))
@@ -206,10 +206,10 @@ fn is_in<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
 pub(super) fn contains<'a>(
     tools: &mut Tools<'_>,
     list: &List<'a>,
-    wanted: &Value<'a>,
+    target: &Value<'a>,
 ) -> Result<bool, EvaluationError> {
     for element in list.iter() {
-        if equal(&element?, wanted, &mut tools.meter)? {
+        if equal(&element?, target, &mut tools.meter)? {
             return Ok(true);
         }
     }

@@ -47,8 +47,8 @@ fn unwrap<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
             Value::Optional(Some(value)) => values.push((*value).clone()),
             Value::Optional(None) => {}
             other => {
-                let shown = super::convert::shown(&other);
-                return failed(format!("value {shown} is not optional"));
+                let formatted = super::convert::display(&other);
+                return failed(format!("value {formatted} is not optional"));
             }
         }
     }

@@ -30,9 +30,9 @@ impl Semver {
             let is_number = part.bytes().all(|byte| byte.is_ascii_digit());
             check(part, "Prerelease is empty", "prerelease")?;
             if is_number && part.len() > 1 && part.starts_with('0') {
-                let shown = quoted(part.as_bytes());
+                let quoted_text = quoted(part.as_bytes());
                 return Err(format!(
-                    "Numeric PreRelease version must not contain leading zeroes {shown}"
+                    "Numeric PreRelease version must not contain leading zeroes {quoted_text}"
                 ));
             }
         }
@@ -67,19 +67,19 @@ fn parts(one: &str, two: &str) -> Ordering {
 }
 
 fn split(text: &str, sign: char) -> (&str, Option<&str>) {
-    text.split_once(sign).map_or((text, None), |(before, behind)| (before, Some(behind)))
+    text.split_once(sign).map_or((text, None), |(before, after)| (before, Some(after)))
 }
 
 fn number(text: &str, name: &str) -> Result<u64, String> {
-    let shown = quoted(text.as_bytes());
+    let quoted_text = quoted(text.as_bytes());
     if text.is_empty() || !text.bytes().all(|byte| byte.is_ascii_digit()) {
         let name = name.to_lowercase();
-        return Err(format!("Invalid character(s) found in {name} number {shown}"));
+        return Err(format!("Invalid character(s) found in {name} number {quoted_text}"));
     }
     if text.len() > 1 && text.starts_with('0') {
-        return Err(format!("{name} number must not contain leading zeroes {shown}"));
+        return Err(format!("{name} number must not contain leading zeroes {quoted_text}"));
     }
-    text.parse().map_err(|_| format!("{name} number {shown} is out of range"))
+    text.parse().map_err(|_| format!("{name} number {quoted_text} is out of range"))
 }
 
 fn check(part: &str, empty: &str, name: &str) -> Result<(), String> {
@@ -90,8 +90,8 @@ fn check(part: &str, empty: &str, name: &str) -> Result<(), String> {
     match is_fine {
         true => Ok(()),
         false => {
-            let shown = quoted(part.as_bytes());
-            Err(format!("Invalid character(s) found in {name} {shown}"))
+            let quoted_text = quoted(part.as_bytes());
+            Err(format!("Invalid character(s) found in {name} {quoted_text}"))
         }
     }
 }

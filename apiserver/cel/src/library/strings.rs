@@ -63,7 +63,7 @@ fn out_of_range<'a>(index: i64) -> Outcome<'a> {
 }
 
 /// The byte offset of a character index, which may be the end of the string.
-fn place(text: &str, index: i64) -> Option<usize> {
+fn byte_offset(text: &str, index: i64) -> Option<usize> {
     let index = usize::try_from(index).ok()?;
     if text.is_ascii() {
         return (index <= text.len()).then_some(index);
@@ -72,7 +72,7 @@ fn place(text: &str, index: i64) -> Option<usize> {
 }
 
 fn char_at<'a>(text: &Text<'a>, index: i64) -> Outcome<'a> {
-    let Some(at) = place(text, index) else { return out_of_range(index) };
+    let Some(at) = byte_offset(text, index) else { return out_of_range(index) };
     Ok(Value::text(text[at..].chars().next().map(String::from).unwrap_or_default()))
 }
 
@@ -85,9 +85,9 @@ fn substring<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> 
     if let Some(end) = end.filter(|end| start > *end) {
         return failed(format!("invalid substring range. start: {start}, end: {end}"));
     }
-    let Some(from) = place(whole, start) else { return out_of_range(start) };
+    let Some(from) = byte_offset(whole, start) else { return out_of_range(start) };
     let to = match end {
-        Some(end) => match place(whole, end) {
+        Some(end) => match byte_offset(whole, end) {
             Some(to) => to,
             None => return out_of_range(end),
         },
@@ -106,9 +106,9 @@ pub(super) fn index_of<'a>(arguments: &[Value<'a>]) -> Outcome<'a> {
     if start < 0 {
         return out_of_range(start);
     }
-    let found = place(whole, start)
+    let found = byte_offset(whole, start)
         .and_then(|from| whole[from..].find(&**part))
-        .map(|found| (found, place(whole, start).unwrap_or(0)));
+        .map(|found| (found, byte_offset(whole, start).unwrap_or(0)));
     Ok(Value::Int(
         found.map_or(-1, |(found, from)| start + whole[from..from + found].chars().count() as i64),
     ))
@@ -133,12 +133,12 @@ pub(super) fn last_index_of<'a>(arguments: &[Value<'a>]) -> Outcome<'a> {
         return Ok(Value::Int(-1));
     }
     let last_start = start.min(length - part.chars().count() as i64);
-    let end = place(whole, last_start).map(|at| at + part.len());
+    let end = byte_offset(whole, last_start).map(|at| at + part.len());
     let found = end.and_then(|end| whole.get(..end)).and_then(|head| head.rfind(&**part));
     let found = match (found, end) {
         // The end fell inside a character, so only earlier matches are possible.
         (None, Some(_)) => {
-            let at = place(whole, last_start).unwrap_or(0);
+            let at = byte_offset(whole, last_start).unwrap_or(0);
             whole[..at].rfind(&**part)
         }
         (found, _) => found,
@@ -175,9 +175,9 @@ fn split<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
                     parts.push(rest);
                     break;
                 }
-                let (character, behind) = rest.split_at(first.len_utf8());
+                let (character, after) = rest.split_at(first.len_utf8());
                 parts.push(character);
-                rest = behind;
+                rest = after;
             }
             parts
         }
@@ -201,8 +201,8 @@ fn join<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
         match element? {
             Value::String(text) => joined.push_str(&text),
             other => {
-                let shown = super::convert::shown(&other);
-                return failed(format!("join: invalid input: {shown}"));
+                let formatted = super::convert::display(&other);
+                return failed(format!("join: invalid input: {formatted}"));
             }
         }
         if joined.len() > crate::limits::TEXT_BYTES {

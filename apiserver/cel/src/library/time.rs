@@ -141,20 +141,20 @@ pub(crate) fn parse_duration(text: &str) -> Option<i64> {
     let mut total: i128 = 0;
     while !rest.is_empty() {
         let end = rest.find(|c: char| !c.is_ascii_digit() && c != '.')?;
-        let (number, behind) = rest.split_at(end);
+        let (number, after) = rest.split_at(end);
         let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
         if whole.is_empty() && fraction.is_empty() || fraction.contains('.') {
             return None;
         }
-        let end = behind.find(|c: char| c.is_ascii_digit() || c == '.').unwrap_or(behind.len());
-        let (unit, behind) = behind.split_at(end);
+        let end = after.find(|c: char| c.is_ascii_digit() || c == '.').unwrap_or(after.len());
+        let (unit, after) = after.split_at(end);
         let nanoseconds = UNITS.iter().find(|(name, _)| *name == unit)?.1;
         let digits = |text: &str| if text.is_empty() { Some(0) } else { text.parse::<i128>().ok() };
         total = total.checked_add(digits(whole)?.checked_mul(nanoseconds)?)?;
         // More digits than these are finer than a nanosecond.
         let fraction = &fraction[..fraction.len().min(15)];
         total += digits(fraction)? * nanoseconds / 10_i128.pow(fraction.len() as u32);
-        rest = behind;
+        rest = after;
     }
     if text.len() == usize::from(is_negative) {
         return None;
@@ -193,8 +193,8 @@ mod tests {
             (".s", None),
             ("9223372037s", None),
         ] {
-            let shown = parse_duration(text).map(show_duration);
-            assert_eq!(shown.as_deref(), expected, "{text}");
+            let formatted = parse_duration(text).map(show_duration);
+            assert_eq!(formatted.as_deref(), expected, "{text}");
         }
     }
 
@@ -211,8 +211,8 @@ mod tests {
             ("2016-12-31T23:59:60Z", None),
             ("2020-01-01t00:00:00z", None),
         ] {
-            let shown = parse_timestamp(text).map(show_timestamp);
-            assert_eq!(shown.as_deref(), expected, "{text}");
+            let formatted = parse_timestamp(text).map(show_timestamp);
+            assert_eq!(formatted.as_deref(), expected, "{text}");
         }
     }
 }

@@ -85,18 +85,18 @@ fn scheme(text: &str) -> Result<(&str, &str), String> {
 }
 
 fn check_host(host: &str) -> Result<(), String> {
-    let behind = match host.starts_with('[') {
+    let after = match host.starts_with('[') {
         true => match host.rfind(']') {
             Some(end) => &host[end + 1..],
             None => return Err("missing ']' in host".to_owned()),
         },
         false => host.rfind(':').map_or("", |colon| &host[colon..]),
     };
-    let port = behind.strip_prefix(':').unwrap_or(behind);
-    let is_port = behind.is_empty()
-        || (behind.starts_with(':') && port.bytes().all(|byte| byte.is_ascii_digit()));
+    let port = after.strip_prefix(':').unwrap_or(after);
+    let is_port = after.is_empty()
+        || (after.starts_with(':') && port.bytes().all(|byte| byte.is_ascii_digit()));
     if !is_port {
-        return Err(format!("invalid port {} after host", quoted(behind.as_bytes())));
+        return Err(format!("invalid port {} after host", quoted(after.as_bytes())));
     }
     let is_bad = |byte: &u8| b" \"<>\\^`{|}".contains(byte);
     match host.bytes().find(is_bad) {
@@ -109,21 +109,21 @@ fn check_host(host: &str) -> Result<(), String> {
 fn unescape(text: &str, is_query: bool) -> Result<String, String> {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.as_bytes();
-    while let Some((first, behind)) = rest.split_first() {
-        rest = behind;
+    while let Some((first, after)) = rest.split_first() {
+        rest = after;
         match first {
             b'%' => {
-                let digits = behind.get(..2).and_then(|digits| std::str::from_utf8(digits).ok());
+                let digits = after.get(..2).and_then(|digits| std::str::from_utf8(digits).ok());
                 let byte = digits
                     .filter(|digits| digits.bytes().all(|byte| byte.is_ascii_hexdigit()))
                     .and_then(|digits| u8::from_str_radix(digits, 16).ok());
                 let Some(byte) = byte else {
-                    let mut shown = vec![b'%'];
-                    shown.extend(behind.iter().take(2));
-                    return Err(format!("invalid URL escape {}", quoted(&shown)));
+                    let mut formatted = vec![b'%'];
+                    formatted.extend(after.iter().take(2));
+                    return Err(format!("invalid URL escape {}", quoted(&formatted)));
                 };
                 bytes.push(byte);
-                rest = &behind[2..];
+                rest = &after[2..];
             }
             b'+' if is_query => bytes.push(b' '),
             other => bytes.push(*other),

@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_token_is_told() {
+    fn invalid_tokens_are_reported() {
         for (source, position, text) in [
             ("a = b", 2, "= "),
             ("$", 0, "$"),

@@ -290,8 +290,8 @@ impl Maker {
 
     fn sort_by(self, target: Expression, arguments: Vec<Expression>) -> Expanded {
         if matches!(&target.kind, Kind::Literal(_) | Kind::Map(_) | Kind::Structure(_)) {
-            let why = "sortBy can only be applied to a list, identifier, comprehension, call or select expression";
-            return Err(at(&target, why));
+            let message = "sortBy can only be applied to a list, identifier, comprehension, call or select expression";
+            return Err(at(&target, message));
         }
         let input = || Expression::identifier(self.0, SORTED);
         let keys = self.map(input(), arguments)?;
@@ -302,8 +302,8 @@ impl Maker {
     /// `cel.bind(name, value, result)`.
     fn bind(self, mut arguments: Vec<Expression>) -> Expanded {
         let Kind::Identifier(variable) = &arguments[0].kind else {
-            let why = "cel.bind() variable names must be simple identifiers";
-            return Err(at(&arguments[0], why));
+            let message = "cel.bind() variable names must be simple identifiers";
+            return Err(at(&arguments[0], message));
         };
         let variable = variable.clone();
         let result = arguments.remove(2);

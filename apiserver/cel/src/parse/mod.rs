@@ -140,12 +140,12 @@ impl<'a> Parser<'a> {
         }
         let next = self.next();
         let (name, quoted) = (expected::name(&next), format!("'{sign}'"));
-        let fits_behind = match sign {
+        let can_follow = match sign {
             ":" => expected::starts_operand(&next),
             _ => self.follow.last().is_some_and(|names| names.contains(&name.as_str())),
         };
         let is_next = self.second().token == Token::Sign(sign);
-        if !is_next && fits_behind {
+        if !is_next && can_follow {
             self.syntax(format!("missing {quoted} at '{}'", next.text));
             return Ok(next.position);
         }

@@ -125,7 +125,7 @@ fn values_that_are_nested_deeply() {
 }
 
 #[test]
-fn what_is_allowed_fits_the_stack_of_a_thread() {
+fn deepest_allowed_expressions_fit_a_thread_stack() {
     // Threads have 2 MiB, and the server needs some of it itself.
     const STACK_BYTES: usize = 1_400_000;
     let brackets = |open: &str, close: &str| {

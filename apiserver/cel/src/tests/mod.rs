@@ -37,12 +37,12 @@ fn show(value: &Value<'_>) -> String {
         Value::Uint(value) => format!("{value}u"),
         Value::Double(value) => {
             // Go's %v has an exponent only from 1e21 on.
-            let shown = if value.is_finite() {
+            let formatted = if value.is_finite() {
                 format!("{value}")
             } else {
                 crate::library::convert::double(*value)
             };
-            format!("double({shown})")
+            format!("double({formatted})")
         }
         Value::String(text) => serde_json::to_string(&**text).expect("a text"),
         Value::Bytes(bytes) => {
@@ -105,9 +105,9 @@ fn run(source: &str) -> String {
         Err(errors) if errors.is_of_constant() => return format!("constant: {errors}"),
         Err(errors) => {
             let text = errors.to_string();
-            let shown: Vec<&str> =
+            let formatted: Vec<&str> =
                 text.lines().filter_map(|line| line.strip_prefix("ERROR: <input>:")).collect();
-            return format!("invalid: {}", shown.join(" | "));
+            return format!("invalid: {}", formatted.join(" | "));
         }
     };
     let object = json!({"a": 1, "spec": {"replicas": 3, "name": "n"}, "list": [1, 2, 3],
@@ -122,7 +122,7 @@ fn run(source: &str) -> String {
 }
 
 #[test]
-fn expressions_are_worth_what_the_real_thing_says() {
+fn results_and_costs_match_cel_go() {
     let tables = [
         ("syntax", include_str!("syntax.txt")),
         ("errors", include_str!("errors.txt")),

@@ -28,7 +28,7 @@ pub fn from_json(json: &Json) -> Value<'_> {
 
 /// A value of the type that a schema says.
 pub fn typed<'a>(json: &'a Json, declared: &'a Declared) -> Outcome<'a> {
-    let invalid = |why: &str| Err(EvaluationError::new(format!("invalid data, {why}")));
+    let invalid = |detail: &str| Err(EvaluationError::new(format!("invalid data, {detail}")));
     match (&declared.reading, json) {
         (_, Json::Null) if declared.is_nullable => Ok(Value::Null),
         (_, Json::Null) => invalid("got null for schema with nullable=false"),

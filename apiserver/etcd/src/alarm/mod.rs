@@ -33,7 +33,7 @@ const DOCUMENT: &[u8] = b"etcd/alarms";
 const RECOVERY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How often alarms raised by other members are loaded.
-const FOLLOW_INTERVAL: Duration = Duration::from_millis(250);
+const SYNC_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Retries after a concurrent change, and the wait between them: 2 seconds in total.
 const EDIT_ATTEMPTS: usize = 1_000;
@@ -84,9 +84,9 @@ impl Alarms {
     }
 
     /// Reloads the alarms whenever other members change them. Runs on one core until shutdown.
-    pub async fn follow(&self, store: &Store, shutdown: &Shutdown) {
+    pub async fn sync(&self, store: &Store, shutdown: &Shutdown) {
         let mut known = None;
-        while timer::timeout(FOLLOW_INTERVAL, shutdown.requested()).await.is_none() {
+        while timer::timeout(SYNC_INTERVAL, shutdown.requested()).await.is_none() {
             let version = store.documents_version();
             if known.replace(version) != Some(version) {
                 self.load(store).await;
@@ -166,7 +166,7 @@ impl Alarms {
                 self.quota.bytes(),
             ),
         );
-        self.edit_or_tell(store, |set| set.raise(alarm, true)).await;
+        self.edit_or_log(store, |set| set.raise(alarm, true)).await;
     }
 
     /// Clears the quota's own alarm if there is space again.
@@ -184,7 +184,7 @@ impl Alarms {
                 LogLevel::Warn,
                 format_args!("{used} bytes are in use: writes are accepted again"),
             );
-            self.edit_or_tell(store, AlarmSet::lower_automatic).await;
+            self.edit_or_log(store, AlarmSet::lower_automatic).await;
         }
     }
 
@@ -245,7 +245,7 @@ impl Alarms {
     }
 
     /// An alarm that cannot be persisted still applies until the member stops.
-    async fn edit_or_tell<R>(&self, store: &Store, edit: impl Fn(&mut AlarmSet) -> R) {
+    async fn edit_or_log<R>(&self, store: &Store, edit: impl Fn(&mut AlarmSet) -> R) {
         if let Err(error) = self.edit(store, edit).await {
             log::write(LogLevel::Warn, format_args!("failed to persist an alarm: {error}"));
         }

@@ -21,9 +21,9 @@ pub(super) struct AlarmSet {
 impl AlarmSet {
     /// The alarms of one type, or all for `None`.
     pub(super) fn list(&self, kind: AlarmType) -> Vec<AlarmMember> {
-        let wanted =
+        let matches =
             |alarm: &&AlarmMember| kind == AlarmType::None || alarm.alarm == i32::from(kind);
-        self.alarms.iter().filter(wanted).copied().collect()
+        self.alarms.iter().filter(matches).copied().collect()
     }
 
     /// Adds an alarm unless the set is full, and returns whether it is active. An alarm that an

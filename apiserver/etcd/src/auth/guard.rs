@@ -68,7 +68,7 @@ impl Caller {
     }
 
     /// The token, valid or not, if one was sent. Empty if it is malformed.
-    pub(super) fn shown_token(&self) -> Option<&str> {
+    pub(super) fn presented_token(&self) -> Option<&str> {
         self.token.as_deref()
     }
 
@@ -152,8 +152,8 @@ impl Auth {
     pub(super) async fn newest(&self) -> Result<Known, Status> {
         // Read the version first: content newer than its version only causes one extra reload.
         let version = self.version();
-        if self.options.has_company && self.options.tokens.lack_secret() {
-            self.learn_secret().await;
+        if self.options.is_clustered && self.options.tokens.lack_secret() {
+            self.load_secret().await;
         }
         let content = self.store.document(document::NAME).await;
         let before = self.known.borrow().clone();
@@ -174,7 +174,7 @@ impl Auth {
     }
 
     /// Loads the token secret, if there is one.
-    async fn learn_secret(&self) {
+    async fn load_secret(&self) {
         if let Some(secret) = self.store.document(TOKEN_SECRET).await {
             self.options.tokens.set_secret(&secret);
         }
@@ -183,7 +183,7 @@ impl Auth {
     /// Ensures that the cluster has a token secret before a token is issued. The first member to
     /// need one chooses it.
     pub(super) async fn agree_on_secret(&self) -> Result<(), Status> {
-        if !self.options.has_company || !self.options.tokens.lack_secret() {
+        if !self.options.is_clustered || !self.options.tokens.lack_secret() {
             return Ok(());
         }
         let mut secret = [0; SECRET_BYTES];
@@ -193,7 +193,7 @@ impl Auth {
             Ok(()) | Err(StoreError::DocumentChanged) => {}
             Err(error) => return Err(from_store(error)),
         }
-        self.learn_secret().await;
+        self.load_secret().await;
         Ok(())
     }
 
@@ -204,19 +204,19 @@ impl Auth {
         view: &View,
     ) -> Result<Option<Identity>, EtcdError> {
         let state = &view.state;
-        let Some(token) = caller.shown_token() else {
+        let Some(token) = caller.presented_token() else {
             if !self.options.client_cert_auth || caller.gateway {
                 return Ok(None);
             }
             let identity = |user| Identity { user, revision: state.revision };
             return Ok(caller.common_name().map(identity));
         };
-        let shown = self.options.tokens.find(token).ok_or(errors::INVALID_AUTH_TOKEN)?;
-        if !state.is_token_good(&shown.user, shown.made_at) {
+        let claims = self.options.tokens.find(token).ok_or(errors::INVALID_AUTH_TOKEN)?;
+        if !state.is_token_good(&claims.user, claims.made_at) {
             return Err(errors::INVALID_AUTH_TOKEN);
         }
-        let revision = if shown.speaks_for_now { state.revision } else { shown.made_at };
-        Ok(Some(Identity { user: shown.user, revision }))
+        let revision = if claims.tracks_permissions { state.revision } else { claims.made_at };
+        Ok(Some(Identity { user: claims.user, revision }))
     }
 
     /// Authorizes a unary request. Returns `None` while authentication is disabled.
@@ -232,7 +232,7 @@ impl Auth {
             return Ok(None);
         }
         let permit = Permit::new(caller, request.need()?, version);
-        self.look(&permit, &view).await?;
+        self.authorize(&permit, &view).await?;
         Ok(Some(permit))
     }
 
@@ -241,7 +241,7 @@ impl Auth {
         let permit = Permit::new(caller, need, self.version());
         let view = self.view().await?;
         if view.state.enabled {
-            self.look(&permit, &view).await?;
+            self.authorize(&permit, &view).await?;
         }
         Ok(permit)
     }
@@ -254,7 +254,7 @@ impl Auth {
         }
         let view = self.view().await?;
         if view.state.enabled {
-            self.look(permit, &view).await?;
+            self.authorize(permit, &view).await?;
         }
         permit.version.set(version);
         Ok(())
@@ -275,47 +275,47 @@ impl Auth {
             }
         };
         match select(pin!(work), pin!(lost)).await {
-            Either::Left((answer, _)) => answer,
+            Either::Left((result, _)) => result,
             Either::Right((status, _)) => Err(status),
         }
     }
 
-    async fn look(&self, permit: &Permit, view: &View) -> Result<(), Status> {
+    async fn authorize(&self, permit: &Permit, view: &View) -> Result<(), Status> {
         let need = &permit.need;
         if need.who == Who::Anyone {
             return Ok(());
         }
         let before = permit.identity.borrow().clone();
         let identity = match before {
-            Some(known) if permit.caller.token.is_some() => Some(keep(known, view)?),
+            Some(known) if permit.caller.token.is_some() => Some(revalidate(known, view)?),
             _ => self.identify(&permit.caller, view)?,
         };
         permit.identity.replace(identity.clone());
         if view.check(identity.as_ref(), need)? {
-            self.look_at_leases(identity.as_ref(), need, view).await?;
+            self.authorize_leases(identity.as_ref(), need, view).await?;
         }
         Ok(())
     }
 
-    async fn look_at_leases(
+    async fn authorize_leases(
         &self,
         who: Option<&Identity>,
         need: &Need,
         view: &View,
     ) -> Result<(), Status> {
         for (access, lease) in &need.leases {
-            self.look_at_lease(who, *access, *lease, view).await?;
+            self.authorize_lease(who, *access, *lease, view).await?;
         }
         if need.all_leases {
             for lease in self.store.leases().await.map_err(from_store)? {
-                self.look_at_lease(who, Access::Read, lease, view).await?;
+                self.authorize_lease(who, Access::Read, lease, view).await?;
             }
         }
         Ok(())
     }
 
     /// A missing lease is not a permission error; the request itself reports it.
-    async fn look_at_lease(
+    async fn authorize_lease(
         &self,
         who: Option<&Identity>,
         access: Access,
@@ -349,7 +349,7 @@ impl Auth {
             waiting.next_id += 1;
             waiting.next_id
         };
-        let _forget = Forget { auth: self, id };
+        let _guard = WakerGuard { auth: self, id };
         let mut known = Waker::noop().clone();
         poll_fn(|context| {
             if self.version() != since {
@@ -365,8 +365,8 @@ impl Auth {
     }
 
     /// Wakes the tasks that wait for changes. Runs until shutdown.
-    pub(crate) async fn tell_of_changes(self: Rc<Self>, shutdown: Shutdown) {
-        let mut told = self.version();
+    pub(crate) async fn notify_changes(self: Rc<Self>, shutdown: Shutdown) {
+        let mut notified = self.version();
         loop {
             // Preload for the first request after a change, which also reports any error.
             let _unreadable = self.view().await;
@@ -375,8 +375,8 @@ impl Auth {
                 return;
             }
             let version = self.version();
-            if version != told {
-                told = version;
+            if version != notified {
+                notified = version;
                 // Keep the wakers: some tasks have already seen this change and wait for the next.
                 self.waiting.borrow().wakers.values().for_each(Waker::wake_by_ref);
             }
@@ -385,7 +385,7 @@ impl Auth {
 }
 
 /// A token's identity stays valid unless the user was deleted or the password changed.
-fn keep(known: Identity, view: &View) -> Result<Identity, EtcdError> {
+fn revalidate(known: Identity, view: &View) -> Result<Identity, EtcdError> {
     if !view.state.is_token_good(&known.user, known.revision) {
         return Err(errors::INVALID_AUTH_TOKEN);
     }
@@ -393,12 +393,12 @@ fn keep(known: Identity, view: &View) -> Result<Identity, EtcdError> {
 }
 
 /// Removes a waker when its task stops waiting.
-struct Forget<'a> {
+struct WakerGuard<'a> {
     auth: &'a Auth,
     id: u64,
 }
 
-impl Drop for Forget<'_> {
+impl Drop for WakerGuard<'_> {
     fn drop(&mut self) {
         self.auth.waiting.borrow_mut().wakers.remove(&self.id);
     }

@@ -32,7 +32,7 @@ pub struct AuthOptions {
     /// A client without a token is the user named by its certificate.
     client_cert_auth: bool,
     /// Other members must accept this member's tokens.
-    has_company: bool,
+    is_clustered: bool,
 }
 
 impl AuthOptions {
@@ -45,13 +45,13 @@ impl AuthOptions {
         simple_token_ttl: Duration,
         bcrypt_cost: u32,
         client_cert_auth: bool,
-        has_company: bool,
+        is_clustered: bool,
     ) -> Result<AuthOptions, String> {
         Ok(AuthOptions {
             tokens: Tokens::new(token_flag, simple_token_ttl)?,
             passwords: Passwords::new(bcrypt_cost),
             client_cert_auth,
-            has_company,
+            is_clustered,
         })
     }
 }

@@ -23,7 +23,7 @@ pub(crate) trait Guarded {
     const WAITS: bool = false;
 
     /// Whether a learner serves the request, which is true if it reads only local state.
-    fn learners_answer(&self) -> bool {
+    fn is_served_by_learners(&self) -> bool {
         false
     }
 

@@ -91,7 +91,7 @@ impl KeySet {
     /// Whether every key of `span` is in the set. For an empty span, its start key must be.
     pub(super) fn covers(&self, span: &Span) -> bool {
         let behind = self.0.partition_point(|own| own.start <= span.start);
-        let Some(own) = behind.checked_sub(1).and_then(|place| self.0.get(place)) else {
+        let Some(own) = behind.checked_sub(1).and_then(|index| self.0.get(index)) else {
             return false;
         };
         match (&own.end, &span.end) {
@@ -218,14 +218,14 @@ mod tests {
         #[test]
         fn a_range_is_covered_if_every_key_of_it_is(
             permissions in prop::collection::vec((word(), range_end()), 0..6),
-            asked in (word(), range_end()),
+            requested in (word(), range_end()),
         ) {
             let set = KeySet::of(permissions.iter().map(as_span));
             let universe = universe();
-            let mut keys = universe.iter().filter(|key| holds(&asked.0, &asked.1, key)).peekable();
+            let mut keys = universe.iter().filter(|key| holds(&requested.0, &requested.1, key)).peekable();
             prop_assume!(keys.peek().is_some());
             let allowed = |key: &String| permissions.iter().any(|(k, end)| holds(k, end, key));
-            prop_assert_eq!(set.covers(&as_span(&asked)), keys.all(allowed));
+            prop_assert_eq!(set.covers(&as_span(&requested)), keys.all(allowed));
         }
     }
 }

@@ -20,7 +20,7 @@ use crate::validate;
 impl Guarded for RangeRequest {
     const READS: bool = true;
 
-    fn learners_answer(&self) -> bool {
+    fn is_served_by_learners(&self) -> bool {
         self.serializable
     }
 
@@ -51,7 +51,7 @@ impl Guarded for TxnRequest {
 }
 
 impl Guarded for StatusRequest {
-    fn learners_answer(&self) -> bool {
+    fn is_served_by_learners(&self) -> bool {
         true
     }
 

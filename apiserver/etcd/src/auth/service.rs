@@ -19,33 +19,33 @@ use super::guard::Caller;
 use super::need::{Need, Who};
 use super::state::AuthState;
 use crate::errors::{EtcdError, from_store};
-use crate::{Door, errors, limits};
+use crate::{EtcdServer, errors, limits};
 
 /// Login retries when the password changes during verification.
 const LOGIN_ATTEMPTS: usize = 8;
 
-fn header(door: &Door) -> Option<ResponseHeader> {
-    Some(door.header(door.store.revision()))
+fn header(server: &EtcdServer) -> Option<ResponseHeader> {
+    Some(server.header(server.store.revision()))
 }
 
 /// Applies a change to the latest auth state with compare-and-swap, if the caller is root in that
 /// state. Every core sees it once it is committed.
 async fn change(
-    door: &Door,
+    server: &EtcdServer,
     caller: &Caller,
     apply: impl Fn(&mut AuthState) -> Result<(), EtcdError>,
 ) -> Result<Option<ResponseHeader>, Status> {
     for _ in 0..limits::AUTH_CHANGE_ATTEMPTS {
-        let newest = door.auth.newest().await?;
+        let newest = server.auth.newest().await?;
         let view = &newest.view;
         if view.state.enabled {
-            let identity = door.auth.identify(caller, view)?;
+            let identity = server.auth.identify(caller, view)?;
             view.check(identity.as_ref(), &Need::who(Who::Root))?;
         }
         let mut state = view.state.clone();
         apply(&mut state)?;
         if state == view.state {
-            return Ok(header(door));
+            return Ok(header(server));
         }
         let content = document::encode(&state);
         if content.len() > limits::AUTH_DOCUMENT_BYTES
@@ -53,8 +53,8 @@ async fn change(
         {
             return Err(errors::AUTH_TOO_LARGE.into());
         }
-        match door.store.swap_document(document::NAME, newest.content, content).await {
-            Ok(()) => return Ok(header(door)),
+        match server.store.swap_document(document::NAME, newest.content, content).await {
+            Ok(()) => return Ok(header(server)),
             Err(StoreError::DocumentChanged) => timer::sleep(limits::AUTH_CHANGE_WAIT).await,
             Err(error) => return Err(from_store(error)),
         }
@@ -63,22 +63,22 @@ async fn change(
 }
 
 pub(crate) async fn status(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     _request: AuthStatusRequest,
 ) -> Result<AuthStatusResponse, Status> {
-    let view = door.auth.view().await?;
+    let view = server.auth.view().await?;
     let AuthState { enabled, revision, .. } = view.state;
-    Ok(AuthStatusResponse { header: header(&door), enabled, auth_revision: revision })
+    Ok(AuthStatusResponse { header: header(&server), enabled, auth_revision: revision })
 }
 
 /// Issues a token for a valid password.
 pub(crate) async fn authenticate(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: AuthenticateRequest,
 ) -> Result<AuthenticateResponse, Status> {
-    let options = door.auth.options.clone();
+    let options = server.auth.options.clone();
     for _ in 0..LOGIN_ATTEMPTS {
-        let view = door.auth.view().await?;
+        let view = server.auth.view().await?;
         let user = match view.state.password_of(&request.name) {
             Ok(user) => Some(user),
             Err(errors::AUTH_FAILED) => None,
@@ -90,7 +90,7 @@ pub(crate) async fn authenticate(
         }
         // Verification is slow. If the password changed meanwhile, a new token would be valid for a
         // password that was not verified.
-        let newest = door.auth.view().await?;
+        let newest = server.auth.view().await?;
         let since = |state: &AuthState| {
             let user = state.users.get(&request.name).map(|user| user.password_revision);
             (user, state.tokens_since, state.enabled)
@@ -98,95 +98,95 @@ pub(crate) async fn authenticate(
         if since(&newest.state) != since(&view.state) {
             continue;
         }
-        door.auth.agree_on_secret().await?;
+        server.auth.agree_on_secret().await?;
         let (name, revision) = (request.name.clone(), newest.state.revision);
         let token = run_blocking(move || options.tokens.make(&name, revision)).await;
         let token = token.map_err(|_| errors::TOO_MANY_REQUESTS)??;
-        return Ok(AuthenticateResponse { header: header(&door), token });
+        return Ok(AuthenticateResponse { header: header(&server), token });
     }
     Err(errors::TOO_MANY_REQUESTS.into())
 }
 
 /// The request's base64 hash, or the hash of its password.
-async fn hashed(door: &Door, password: String, hash: &str) -> Result<Bytes, Status> {
+async fn hashed(server: &EtcdServer, password: String, hash: &str) -> Result<Bytes, Status> {
     if password.is_empty() && !hash.is_empty() {
         let hash = BASE64.decode(hash).map_err(|_| errors::NO_PASSWORD_USER)?;
         return Ok(hash.into());
     }
-    Ok(door.auth.options.passwords.hash(password).await?)
+    Ok(server.auth.options.passwords.hash(password).await?)
 }
 
 /// An empty password is valid, unless the options say `no_password`.
 pub(crate) async fn user_add(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     caller: Rc<Caller>,
     request: proto::AuthUserAddRequest,
 ) -> Result<proto::AuthUserAddResponse, Status> {
     let proto::AuthUserAddRequest { name, password, options, hashed_password } = request;
     let password = match options.is_some_and(|options| options.no_password) {
         true => None,
-        false => Some(hashed(&door, password, &hashed_password).await?),
+        false => Some(hashed(&server, password, &hashed_password).await?),
     };
-    let header = change(&door, &caller, |state| state.add_user(&name, password.as_ref())).await?;
+    let header = change(&server, &caller, |state| state.add_user(&name, password.as_ref())).await?;
     Ok(proto::AuthUserAddResponse { header })
 }
 
 /// As in etcd, an empty new password disables password logins.
 pub(crate) async fn user_change_password(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     caller: Rc<Caller>,
     request: proto::AuthUserChangePasswordRequest,
 ) -> Result<proto::AuthUserChangePasswordResponse, Status> {
     let proto::AuthUserChangePasswordRequest { name, password, hashed_password } = request;
     let password = match password.is_empty() && hashed_password.is_empty() {
         true => Bytes::new(),
-        false => hashed(&door, password, &hashed_password).await?,
+        false => hashed(&server, password, &hashed_password).await?,
     };
-    let header = change(&door, &caller, |state| state.change_password(&name, &password)).await?;
+    let header = change(&server, &caller, |state| state.change_password(&name, &password)).await?;
     Ok(proto::AuthUserChangePasswordResponse { header })
 }
 
 pub(crate) async fn user_get(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: proto::AuthUserGetRequest,
 ) -> Result<proto::AuthUserGetResponse, Status> {
-    let roles = door.auth.view().await?.state.roles_of(&request.name)?;
-    Ok(proto::AuthUserGetResponse { header: header(&door), roles })
+    let roles = server.auth.view().await?.state.roles_of(&request.name)?;
+    Ok(proto::AuthUserGetResponse { header: header(&server), roles })
 }
 
 pub(crate) async fn user_list(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     _request: proto::AuthUserListRequest,
 ) -> Result<proto::AuthUserListResponse, Status> {
-    let users = door.auth.view().await?.state.users.keys().cloned().collect();
-    Ok(proto::AuthUserListResponse { header: header(&door), users })
+    let users = server.auth.view().await?.state.users.keys().cloned().collect();
+    Ok(proto::AuthUserListResponse { header: header(&server), users })
 }
 
 pub(crate) async fn role_get(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     request: proto::AuthRoleGetRequest,
 ) -> Result<proto::AuthRoleGetResponse, Status> {
-    let permissions = door.auth.view().await?.state.permissions_of(&request.role)?;
-    Ok(proto::AuthRoleGetResponse { header: header(&door), permissions })
+    let permissions = server.auth.view().await?.state.permissions_of(&request.role)?;
+    Ok(proto::AuthRoleGetResponse { header: header(&server), permissions })
 }
 
 pub(crate) async fn role_list(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     _request: proto::AuthRoleListRequest,
 ) -> Result<proto::AuthRoleListResponse, Status> {
-    let roles = door.auth.view().await?.state.roles.keys().cloned().collect();
-    Ok(proto::AuthRoleListResponse { header: header(&door), roles })
+    let roles = server.auth.view().await?.state.roles.keys().cloned().collect();
+    Ok(proto::AuthRoleListResponse { header: header(&server), roles })
 }
 
 /// Defines methods that make one change to the state.
 macro_rules! changes {
     ($($name:ident($request:ty) -> $response:ident: |$state:ident, $ask:ident| $apply:expr;)*) => {$(
         pub(in crate) async fn $name(
-            door: Rc<Door>,
+            server: Rc<EtcdServer>,
             caller: Rc<Caller>,
             $ask: $request,
         ) -> Result<proto::$response, Status> {
-            let header = change(&door, &caller, |$state| $apply).await?;
+            let header = change(&server, &caller, |$state| $apply).await?;
             Ok(proto::$response { header })
         }
     )*};

@@ -213,8 +213,8 @@ impl AuthState {
         let permissions = &mut self.role(name)?.permissions;
         let keys = |one: &Permission| (one.key.clone(), one.range_end.clone());
         match permissions.binary_search_by_key(&keys(permission), keys) {
-            Ok(place) => permissions[place] = permission.clone(),
-            Err(place) => permissions.insert(place, permission.clone()),
+            Ok(index) => permissions[index] = permission.clone(),
+            Err(index) => permissions.insert(index, permission.clone()),
         }
         self.changed();
         Ok(())

@@ -175,7 +175,7 @@ fn who_may_touch_which_keys() {
 }
 
 #[test]
-fn who_may_ask_about_whom() {
+fn user_and_role_queries_are_authorized() {
     let view = View::new(state());
     let denied = Err(errors::PERMISSION_DENIED);
     for (user, who, expected) in [
@@ -224,11 +224,11 @@ fn tokens_are_good_as_long_as_the_user_and_the_password_are() {
 }
 
 #[test]
-fn no_token_is_kept_that_is_too_long_to_be_one() {
+fn oversized_tokens_are_discarded() {
     let token = |value: &str| {
         let mut headers = http::HeaderMap::new();
         headers.insert("token", value.parse().expect("a value"));
-        Caller::new(&headers, Default::default(), false).shown_token().map(str::len)
+        Caller::new(&headers, Default::default(), false).presented_token().map(str::len)
     };
     let most = limits::AUTH_TOKEN_BYTES;
     for (length, expected) in [(0, 0), (1, 1), (most, most), (most + 1, 0), (200 << 10, 0)] {
@@ -236,7 +236,7 @@ fn no_token_is_kept_that_is_too_long_to_be_one() {
     }
     assert_eq!(token("Bearer abc"), Some(3));
     assert!(
-        Caller::new(&http::HeaderMap::new(), Default::default(), false).shown_token().is_none()
+        Caller::new(&http::HeaderMap::new(), Default::default(), false).presented_token().is_none()
     );
 }
 
@@ -259,7 +259,7 @@ fn old_revisions_touch_no_keys() {
 }
 
 #[test]
-fn leases_are_looked_at_unless_root_asks() {
+fn leases_are_checked_except_for_root() {
     let view = View::new(state());
     let one = Need::who(Who::User).lease(Access::Write, 7);
     let all = Need { all_leases: true, ..Need::who(Who::User) };

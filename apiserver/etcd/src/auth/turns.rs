@@ -69,8 +69,8 @@ impl Waiter {
 impl Drop for Waiter {
     fn drop(&mut self) {
         let mut state = self.line.state();
-        if let Ok(place) = state.line.binary_search(&self.number) {
-            state.line.remove(place);
+        if let Ok(index) = state.line.binary_search(&self.number) {
+            state.line.remove(index);
         }
     }
 }

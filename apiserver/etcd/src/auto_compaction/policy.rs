@@ -30,10 +30,10 @@ const REVISION_INTERVAL: Duration = Duration::from_secs(300);
 const LONGEST_INTERVAL: Duration = Duration::from_secs(3600);
 
 /// Revision samples per interval.
-const LOOKS: u32 = 10;
+const SAMPLES: u32 = 10;
 
 /// The minimum time between samples, however short the retention.
-const SHORTEST_LOOK: Duration = Duration::from_millis(100);
+const MIN_SAMPLE_INTERVAL: Duration = Duration::from_millis(100);
 
 impl Retention {
     /// Parses `--auto-compaction-retention` as etcd does: a bare number is hours or revisions, and
@@ -58,7 +58,7 @@ impl Retention {
     pub(super) fn begin(self, now_ms: u64) -> Policy {
         Policy {
             retention: self,
-            seen: VecDeque::new(),
+            revisions: VecDeque::new(),
             last_compacted: 0,
             last_success_ms: now_ms,
             waited: false,
@@ -82,7 +82,7 @@ impl fmt::Display for Retention {
 pub(super) struct Policy {
     retention: Retention,
     /// Recent revision samples; the first is as old as the retention.
-    seen: VecDeque<Revision>,
+    revisions: VecDeque<Revision>,
     last_compacted: Revision,
     last_success_ms: u64,
     /// The first retention period, in which nothing is old enough, has passed.
@@ -93,7 +93,9 @@ impl Policy {
     /// The time between samples.
     pub(super) fn interval(&self) -> Duration {
         match self.retention {
-            Retention::Time(time) => (time.min(LONGEST_INTERVAL) / LOOKS).max(SHORTEST_LOOK),
+            Retention::Time(time) => {
+                (time.min(LONGEST_INTERVAL) / SAMPLES).max(MIN_SAMPLE_INTERVAL)
+            }
             Retention::Revisions(_) => REVISION_INTERVAL,
         }
     }
@@ -101,11 +103,11 @@ impl Policy {
     /// Records the current revision.
     pub(super) fn observe(&mut self, revision: Revision) {
         let Retention::Time(time) = self.retention else { return };
-        let looks = time.as_millis() / self.interval().as_millis().max(1);
-        self.seen.push_back(revision);
+        let samples = time.as_millis() / self.interval().as_millis().max(1);
+        self.revisions.push_back(revision);
         // The flag allows at most a century, which is a few million samples.
-        while self.seen.len() as u128 > looks + 1 {
-            self.seen.pop_front();
+        while self.revisions.len() as u128 > samples + 1 {
+            self.revisions.pop_front();
         }
     }
 
@@ -118,7 +120,7 @@ impl Policy {
                 if u128::from(now_ms - self.last_success_ms) < wait.as_millis() {
                     return None;
                 }
-                *self.seen.front()?
+                *self.revisions.front()?
             }
         };
         if due <= 0 || due == self.last_compacted {
@@ -168,17 +170,17 @@ mod tests {
     }
 
     /// The compactions during `samples` samples of a store that gains ten revisions per sample.
-    fn compactions(retention: Retention, looks: u64) -> Vec<(u64, Revision)> {
+    fn compactions(retention: Retention, samples: u64) -> Vec<(u64, Revision)> {
         let mut policy = retention.begin(0);
         let mut revision = 1;
         let mut done = Vec::new();
-        for look in 1..=looks {
+        for sample in 1..=samples {
             policy.observe(revision);
             revision += 10;
-            let now_ms = look * policy.interval().as_millis() as u64;
+            let now_ms = sample * policy.interval().as_millis() as u64;
             if let Some(due) = policy.due(revision, now_ms) {
                 policy.compacted(due, now_ms);
-                done.push((look, due));
+                done.push((sample, due));
             }
         }
         done
@@ -200,22 +202,22 @@ mod tests {
     fn an_idle_store_is_compacted_once() {
         let mut policy = Retention::Time(Duration::from_secs(10)).begin(0);
         let mut done = Vec::new();
-        for look in 1..=100 {
+        for sample in 1..=100 {
             policy.observe(7);
-            if let Some(due) = policy.due(7, look * 1000) {
-                policy.compacted(due, look * 1000);
-                done.push((look, due));
+            if let Some(due) = policy.due(7, sample * 1000) {
+                policy.compacted(due, sample * 1000);
+                done.push((sample, due));
             }
         }
         assert_eq!(done, [(10, 7)]);
     }
 
     #[test]
-    fn a_failed_compaction_is_tried_again_at_the_next_look() {
+    fn a_failed_compaction_is_retried_at_the_next_sample() {
         let mut policy = Retention::Time(Duration::from_secs(10)).begin(0);
-        for look in 1..=10 {
-            policy.observe(look as Revision);
-            assert_eq!(policy.due(50, look * 1000), (look == 10).then_some(1));
+        for sample in 1..=10 {
+            policy.observe(sample as Revision);
+            assert_eq!(policy.due(50, sample * 1000), (sample == 10).then_some(1));
         }
         policy.observe(11);
         assert_eq!(policy.due(50, 11_000), Some(1));
@@ -238,6 +240,6 @@ mod tests {
     #[test]
     fn short_retentions_do_not_spin() {
         let policy = Retention::Time(Duration::from_nanos(1)).begin(0);
-        assert_eq!(policy.interval(), SHORTEST_LOOK);
+        assert_eq!(policy.interval(), MIN_SAMPLE_INTERVAL);
     }
 }

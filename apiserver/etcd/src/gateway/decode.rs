@@ -42,7 +42,7 @@ fn syntax(message: &str) -> String {
 
 /// The fields and oneofs of a message that are already set.
 #[derive(Default)]
-struct Seen {
+struct PresentFields {
     numbers: BTreeSet<u32>,
     oneofs: BTreeSet<&'static str>,
 }
@@ -52,11 +52,11 @@ fn object(reader: &mut Reader<'_>, shape: &Shape, out: &mut Vec<u8>) -> Result<(
     if open.raw != b"{" {
         return Err(reader.unexpected(open));
     }
-    let mut seen = Seen::default();
+    let mut present = PresentFields::default();
     while !reader.at_end() {
         let name = reader.next();
         match name.string().and_then(|name| shape.named(&name)) {
-            Some(field) => member(reader, name, field, &mut seen, out)?,
+            Some(field) => member(reader, name, field, &mut present, out)?,
             None => reader.skip_value(),
         }
     }
@@ -67,10 +67,10 @@ fn member(
     reader: &mut Reader<'_>,
     name: Token<'_>,
     field: &Field,
-    seen: &mut Seen,
+    present: &mut PresentFields,
     out: &mut Vec<u8>,
 ) -> Result<(), DecodeError> {
-    if !seen.numbers.insert(field.number) {
+    if !present.numbers.insert(field.number) {
         return Err(reader.invalid(name, "duplicate field "));
     }
     if reader.peek().raw == b"null" {
@@ -81,7 +81,7 @@ fn member(
         return list(reader, field, out);
     }
     if let Some(oneof) = field.oneof
-        && !seen.oneofs.insert(oneof)
+        && !present.oneofs.insert(oneof)
     {
         let mut error = reader.invalid(name, "error parsing ");
         error.0 += &format!(", oneof {oneof} is already set");

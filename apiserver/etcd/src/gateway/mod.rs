@@ -32,7 +32,7 @@ use self::requests::Requests;
 use self::routes::Route;
 use self::scan::{Extent, Scanner};
 use self::shape::Shape;
-use super::{Caller, Door, Kind, limits};
+use super::{Caller, EtcdServer, Kind, limits};
 
 /// etcd's error for a client certificate with a common name, which the gateway does not
 /// authenticate.
@@ -46,11 +46,11 @@ pub(super) fn is_path(path: &str) -> bool {
 
 /// Serves a gateway request.
 pub(super) async fn handle(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     caller: Rc<Caller>,
     request: Request<RequestBody>,
 ) -> Response<BoxedBody> {
-    if door.auth.refuses_at_gateway(&caller).await {
+    if server.auth.refuses_at_gateway(&caller).await {
         let mut response = Response::new(BoxedBody::full(COMMON_NAME.to_owned()));
         *response.status_mut() = StatusCode::BAD_REQUEST;
         return response;
@@ -65,7 +65,7 @@ pub(super) async fn handle(
         Ok(timeout) => timeout,
         Err(status) => return refuse(&status),
     };
-    let limit = limits::gateway_bytes(door.options.request_bytes);
+    let limit = limits::gateway_bytes(server.options.request_bytes);
     let body = request.into_body();
     let body = match route.method.kind() {
         Kind::BidiStream => BoxedBody::new(Requests::new(body, route.request)),
@@ -74,7 +74,7 @@ pub(super) async fn handle(
             Err(status) => return refuse(&status),
         },
     };
-    let response = door.call(route.method, caller, timeout, RequestBody::Made(body)).await;
+    let response = server.call(route.method, caller, timeout, RequestBody::Made(body)).await;
     let replies = Replies::new(response);
     match route.method.kind() {
         Kind::Unary => unary(route, replies).await,
@@ -90,7 +90,7 @@ pub fn request_of_json(path: &str, text: &[u8]) -> Option<Result<Vec<u8>, String
 }
 
 /// Converts a protobuf response for `path` to JSON.
-pub fn json_of_answer(path: &str, message: &[u8]) -> Option<Result<String, String>> {
+pub fn json_of_response(path: &str, message: &[u8]) -> Option<Result<String, String>> {
     let route = routes::find(path)?;
     let mut text = String::new();
     let made = encode::message(message, route.response, &mut text);

@@ -17,7 +17,7 @@ pub(super) enum Extent {
 #[derive(Debug, Default)]
 pub(super) struct Scanner {
     /// Bytes scanned so far.
-    place: usize,
+    offset: usize,
     start: Option<usize>,
     depth: usize,
     in_string: bool,
@@ -27,8 +27,8 @@ pub(super) struct Scanner {
 impl Scanner {
     /// Continues with `text`, which must extend the text of the previous call.
     pub(super) fn extent(&mut self, text: &[u8]) -> Extent {
-        while let Some(&byte) = text.get(self.place) {
-            self.place += 1;
+        while let Some(&byte) = text.get(self.offset) {
+            self.offset += 1;
             let Some(start) = self.start else {
                 match byte {
                     b' ' | b'\t' | b'\n' | b'\r' => continue,
@@ -36,12 +36,12 @@ impl Scanner {
                     b'"' => self.in_string = true,
                     // No message starts like this, and the available text suffices for the error.
                     _ => {
-                        let (start, rest) = (self.place - 1, &text[self.place..]);
+                        let (start, rest) = (self.offset - 1, &text[self.offset..]);
                         let length = rest.iter().take_while(|byte| is_scalar(**byte)).count();
-                        return Extent::Whole { start, end: self.place + length };
+                        return Extent::Whole { start, end: self.offset + length };
                     }
                 }
-                self.start = Some(self.place - 1);
+                self.start = Some(self.offset - 1);
                 continue;
             };
             if self.in_string {
@@ -60,7 +60,7 @@ impl Scanner {
                 }
             }
             if self.depth == 0 && !self.in_string {
-                return Extent::Whole { start, end: self.place };
+                return Extent::Whole { start, end: self.offset };
             }
         }
         if self.start.is_some() { Extent::Unfinished } else { Extent::Nothing }

@@ -105,7 +105,7 @@ fn errors_are_those_of_etcds_gateway() {
 }
 
 #[test]
-fn wrong_values_are_shown_in_part_when_they_are_long() {
+fn long_invalid_values_are_truncated_in_errors() {
     let text = format!(r#"{{"key":"{}"}}"#, "!".repeat(100_000));
     let error = decode::message(text.as_bytes(), &kv::PUT_REQUEST).expect_err("no base64");
     assert!(error.to_string().len() < 400 && error.to_string().ends_with("!..."));
@@ -143,7 +143,7 @@ fn grpc_key(number: u32, length: usize) -> Vec<u8> {
 }
 
 #[test]
-fn answers_have_published_names_and_nothing_empty() {
+fn responses_use_proto_names_and_omit_defaults() {
     let header = Some(ResponseHeader { cluster_id: u64::MAX, revision: 7, ..Default::default() });
     let kv = KeyValue { key: "k\u{0}".into(), version: -1, ..KeyValue::default() };
     let range = proto::RangeResponse { header, kvs: vec![kv.clone(), kv], more: true, count: 2 };

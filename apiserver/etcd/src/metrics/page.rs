@@ -125,7 +125,11 @@ fn store(page: &mut Page, status: &StoreStatus, disk_bytes: u64) {
             f64::from(u8::from(status.no_space)),
         ),
         ("mainstay_store_leases", "Leases that exist.", status.leases as f64),
-        ("mainstay_store_watchers", "Watchers of the etcd API and the Kubernetes API.", status.watchers as f64),
+        (
+            "mainstay_store_watchers",
+            "Watchers of the etcd API and the Kubernetes API.",
+            status.watchers as f64,
+        ),
     ] {
         page.single(name, "gauge", help, value);
     }

@@ -5,11 +5,11 @@
 //! checks permissions and [`capacity`] limits the number of watchers. Nothing is queued per
 //! watcher: events are fetched when the client has read the previous ones.
 
+mod capacity;
 mod message;
 mod progress;
 mod recent;
 mod rights;
-mod room;
 mod session;
 mod watchers;
 

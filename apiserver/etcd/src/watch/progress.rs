@@ -49,7 +49,11 @@ impl Progress {
     }
 
     /// Calls `notify` with the watch ID and revision of each notification that can be sent now.
-    pub(super) fn tell(&mut self, watchers: &mut Watchers, mut tell: impl FnMut(i64, Revision)) {
+    pub(super) fn notify(
+        &mut self,
+        watchers: &mut Watchers,
+        mut notify: impl FnMut(i64, Revision),
+    ) {
         if !self.requested && !self.interval {
             return;
         }
@@ -68,12 +72,12 @@ impl Progress {
                 && std::mem::replace(&mut entry.silent, true)
                 && entry.start_revision <= position
             {
-                tell(entry.watch_id, position);
+                notify(entry.watch_id, position);
             }
         });
         match reached.filter(|_| self.requested) {
             Some(reached) if reached < self.latest_event => return self.aim_at(self.latest_event),
-            Some(reached) if latest_start <= reached => tell(NO_WATCHER, reached),
+            Some(reached) if latest_start <= reached => notify(NO_WATCHER, reached),
             // As in etcd, nothing is sent on a stream without watchers, or with one that starts at
             // a future revision.
             _ => {}

@@ -82,7 +82,7 @@ mod tests {
     proptest! {
         #[test]
         fn each_watcher_is_sent_its_own(
-            asked in prop::collection::vec(
+            requests in prop::collection::vec(
                 (127..129_i64, 0..3_i64, prop::collection::vec((0..2_usize, 0..3_usize), 1..3)),
                 0..60,
             )
@@ -92,7 +92,7 @@ mod tests {
                 Event { record: records[now].clone(), previous: records.get(before).cloned() }
             };
             let mut recent = Recent::default();
-            for (revision, watch_id, events) in asked {
+            for (revision, watch_id, events) in requests {
                 let header = ResponseHeader { revision, ..ResponseHeader::default() };
                 let events: Vec<Event> = events.iter().map(event).collect();
                 let expected = message::events(header, watch_id, &events);

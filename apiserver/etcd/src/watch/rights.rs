@@ -8,7 +8,7 @@ use mainstay_net::grpc::{Code, Status};
 use mainstay_proto::watch::WatchCreateRequest;
 
 use crate::auth::{Auth, Guarded, Permit};
-use crate::{Caller, Door, errors};
+use crate::{Caller, EtcdServer, errors};
 
 pub(super) struct Rights {
     auth: Rc<Auth>,
@@ -19,8 +19,8 @@ pub(super) struct Rights {
 }
 
 impl Rights {
-    pub(super) fn new(door: &Door, caller: Rc<Caller>) -> Rights {
-        let (auth, version) = (door.auth.clone(), door.auth.version());
+    pub(super) fn new(server: &EtcdServer, caller: Rc<Caller>) -> Rights {
+        let (auth, version) = (server.auth.clone(), server.auth.version());
         let changed = changed(&auth, version);
         Rights { auth, caller, version, changed }
     }

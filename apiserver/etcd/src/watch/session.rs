@@ -11,66 +11,67 @@ use http::Response;
 use mainstay_engine::request::{KeyRange, WatchBatch};
 use mainstay_engine::runtime::{timer, yield_now};
 use mainstay_engine::{Revision, StoreError, request};
-use mainstay_net::bell::Bell;
 use mainstay_net::grpc::{Messages, Status};
 use mainstay_net::held::Held;
+use mainstay_net::wake_flag::WakeFlag;
 use mainstay_net::{BoxedBody, RequestBody, grpc};
 use mainstay_proto::watch::{FilterType, WatchCreateRequest, WatchRequest, WatchRequestUnion};
 
-use super::message;
+use super::capacity::WatcherCapacity;
 use super::progress::Progress;
 use super::rights::Rights;
-use super::room::{self, Room};
 use super::watchers::{Entry, Slot, Watchers};
+use super::{capacity, message};
 use crate::metrics::{CallGuard, Gauge};
-use crate::{Caller, Door, convert, errors, limits};
+use crate::{Caller, EtcdServer, convert, errors, limits};
 
 /// Watchers rechecked against changed permissions before yielding: about a millisecond.
-const RENEWALS_AT_ONCE: usize = 512;
+const RECHECKS_PER_TURN: usize = 512;
 
 /// Serves a Watch call until the client ends it.
 pub(crate) fn serve(
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     caller: Rc<Caller>,
     body: RequestBody,
     call: CallGuard,
 ) -> Response<BoxedBody> {
-    let mut session = Some(Box::new(Session::new(door.clone(), caller.clone(), body, call)));
+    let mut session = Some(Box::new(Session::new(server.clone(), caller.clone(), body, call)));
     // Owns the session during a step that may block. Delivering events never blocks and needs no
     // future.
-    let mut errand: Option<LocalBoxFuture<'static, Result<Box<Session>, Status>>> = None;
+    let mut async_step: Option<LocalBoxFuture<'static, Result<Box<Session>, Status>>> = None;
     let messages = stream::poll_fn(move |context| {
         loop {
-            if let Some(running) = &mut errand {
+            if let Some(running) = &mut async_step {
                 let done = ready!(running.as_mut().poll(context));
-                errand = None;
+                async_step = None;
                 session = Some(done?);
             }
             let Some(idle) = &mut session else { return Poll::Ready(None) };
             match ready!(idle.poll_next(context)) {
                 Next::Message(bytes) => return Poll::Ready(Some(Ok(bytes))),
-                Next::Errand(happened) => {
-                    errand = session.take().map(|idle| idle.run_errand(happened).boxed_local());
+                Next::AsyncStep(trigger) => {
+                    async_step =
+                        session.take().map(|idle| idle.run_async_step(trigger).boxed_local());
                 }
             }
         }
     });
-    door.stream(&caller, messages)
+    server.stream(&caller, messages)
 }
 
 struct Session {
-    door: Rc<Door>,
+    server: Rc<EtcdServer>,
     rights: Rights,
     call: CallGuard,
     watchers: Watchers,
-    room: Room,
+    room: WatcherCapacity,
     /// The memory of vacant watcher slots.
     spare: Held,
     next_id: i64,
     progress: Progress,
     /// Guards the polling of everything but events.
-    bell: Bell,
-    seldom: Box<Seldom>,
+    wake_flag: WakeFlag,
+    rare: Box<RareEvents>,
     /// The encoded but unsent messages of one step.
     outgoing: VecDeque<Bytes>,
     /// The memory of the events among them.
@@ -79,17 +80,17 @@ struct Session {
 }
 
 /// What a stream waits for, other than events and permission changes.
-struct Seldom {
+struct RareEvents {
     /// `None` once the client has closed its side; the watchers continue.
     requests: Option<Messages<RequestBody>>,
     /// Runs while any watcher wants progress notifications.
     interval: Option<LocalBoxFuture<'static, ()>>,
     /// This stream's offset, in sixteenths of a tenth of the interval.
-    apart: u32,
+    jitter: u32,
     stopping: LocalBoxFuture<'static, ()>,
 }
 
-enum Happened {
+enum Trigger {
     Request(Bytes),
     Batch(Slot, Result<WatchBatch, StoreError>),
     IntervalPassed,
@@ -99,21 +100,21 @@ enum Happened {
 
 enum Next {
     Message(Bytes),
-    Errand(Happened),
+    AsyncStep(Trigger),
 }
 
-impl Seldom {
-    fn poll(&mut self, rights: &mut Rights, context: &mut Context<'_>) -> Poll<Happened> {
+impl RareEvents {
+    fn poll(&mut self, rights: &mut Rights, context: &mut Context<'_>) -> Poll<Trigger> {
         if self.stopping.poll_unpin(context).is_ready() {
-            return Poll::Ready(Happened::End(errors::STOPPED.into()));
+            return Poll::Ready(Trigger::End(errors::STOPPED.into()));
         }
         if rights.poll_changed(context).is_ready() {
-            return Poll::Ready(Happened::RightsChanged);
+            return Poll::Ready(Trigger::RightsChanged);
         }
         if let Some(requests) = &mut self.requests {
             match requests.poll_next(context) {
-                Poll::Ready(Ok(Some(bytes))) => return Poll::Ready(Happened::Request(bytes)),
-                Poll::Ready(Err(status)) => return Poll::Ready(Happened::End(status)),
+                Poll::Ready(Ok(Some(bytes))) => return Poll::Ready(Trigger::Request(bytes)),
+                Poll::Ready(Err(status)) => return Poll::Ready(Trigger::End(status)),
                 Poll::Ready(Ok(None)) => self.requests = None,
                 Poll::Pending => {}
             }
@@ -121,32 +122,37 @@ impl Seldom {
         let Some(interval) = &mut self.interval else { return Poll::Pending };
         ready!(interval.poll_unpin(context));
         self.interval = None;
-        Poll::Ready(Happened::IntervalPassed)
+        Poll::Ready(Trigger::IntervalPassed)
     }
 }
 
 impl Session {
-    fn new(door: Rc<Door>, caller: Rc<Caller>, body: RequestBody, call: CallGuard) -> Session {
-        let shutdown = door.shutdown.clone();
+    fn new(
+        server: Rc<EtcdServer>,
+        caller: Rc<Caller>,
+        body: RequestBody,
+        call: CallGuard,
+    ) -> Session {
+        let shutdown = server.shutdown.clone();
         Session {
-            rights: Rights::new(&door, caller.clone()),
-            room: Room::new(caller),
+            rights: Rights::new(&server, caller.clone()),
+            room: WatcherCapacity::new(caller),
             spare: Held::connection(),
             call,
             watchers: Watchers::new(),
             next_id: 0,
             progress: Progress::default(),
-            bell: Bell::default(),
-            seldom: Box::new(Seldom {
+            wake_flag: WakeFlag::default(),
+            rare: Box::new(RareEvents {
                 requests: Some(Messages::new(body, limits::MESSAGE_BYTES)),
                 interval: None,
-                apart: door.count_stream() % 16,
+                jitter: server.count_stream() % 16,
                 stopping: Box::pin(async move { shutdown.requested().await }),
             }),
             outgoing: VecDeque::new(),
             held: Held::connection(),
-            _counted: Gauge::up(&door.metrics.watch_streams),
-            door,
+            _counted: Gauge::up(&server.metrics.watch_streams),
+            server,
         }
     }
 
@@ -154,8 +160,8 @@ impl Session {
     fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<Next> {
         let mut is_idle = false;
         loop {
-            self.progress.tell(&mut self.watchers, |watch_id, revision| {
-                self.outgoing.push_back(message::progress(self.door.header(revision), watch_id));
+            self.progress.notify(&mut self.watchers, |watch_id, revision| {
+                self.outgoing.push_back(message::progress(self.server.header(revision), watch_id));
             });
             if let Some(bytes) = self.outgoing.pop_front() {
                 self.held.set(self.held.bytes().saturating_sub(bytes.len()));
@@ -165,14 +171,14 @@ impl Session {
             if is_idle {
                 return Poll::Pending;
             }
-            let seldom =
-                self.bell.poll(context, |context| self.seldom.poll(&mut self.rights, context));
-            if seldom.is_ready() {
-                return seldom.map(Next::Errand);
+            let rare =
+                self.wake_flag.poll(context, |context| self.rare.poll(&mut self.rights, context));
+            if rare.is_ready() {
+                return rare.map(Next::AsyncStep);
             }
             match self.watchers.poll_next(context) {
                 Poll::Ready((slot, batch)) if self.rights.have_changed() => {
-                    return Poll::Ready(Next::Errand(Happened::Batch(slot, batch)));
+                    return Poll::Ready(Next::AsyncStep(Trigger::Batch(slot, batch)));
                 }
                 Poll::Ready((slot, batch)) => self.deliver(slot, batch),
                 // A watcher may have advanced without finding events, so check progress once more.
@@ -181,30 +187,30 @@ impl Session {
         }
     }
 
-    async fn run_errand(mut self: Box<Self>, happened: Happened) -> Result<Box<Self>, Status> {
-        if let Err(status) = self.handle(happened).await {
+    async fn run_async_step(mut self: Box<Self>, trigger: Trigger) -> Result<Box<Self>, Status> {
+        if let Err(status) = self.handle(trigger).await {
             self.call.end(status.code);
             return Err(status);
         }
-        self.bell.ask_again();
+        self.wake_flag.force_poll();
         Ok(self)
     }
 
-    async fn handle(&mut self, happened: Happened) -> Result<(), Status> {
-        if self.rights.have_changed() && !matches!(happened, Happened::End(_)) {
+    async fn handle(&mut self, trigger: Trigger) -> Result<(), Status> {
+        if self.rights.have_changed() && !matches!(trigger, Trigger::End(_)) {
             self.renew_permits().await?;
         }
-        match happened {
-            Happened::End(status) => return Err(status),
-            Happened::RightsChanged => {}
-            Happened::Request(bytes) => {
+        match trigger {
+            Trigger::End(status) => return Err(status),
+            Trigger::RightsChanged => {}
+            Trigger::Request(bytes) => {
                 self.call.received(bytes.len());
                 self.request(grpc::decode(bytes)?).await?;
             }
-            Happened::Batch(slot, batch) => self.deliver(slot, batch),
-            Happened::IntervalPassed => {
+            Trigger::Batch(slot, batch) => self.deliver(slot, batch),
+            Trigger::IntervalPassed => {
                 if self.watchers.iter().any(|entry| entry.progress_notify) {
-                    self.progress.interval_passed(self.door.store.published_revision());
+                    self.progress.interval_passed(self.server.store.published_revision());
                     self.start_interval();
                 }
             }
@@ -219,7 +225,7 @@ impl Session {
             Some(WatchRequestUnion::Progress(_)) => {
                 // The revision that this core's watchers can have reached; later commits are still
                 // in transit.
-                self.progress.request(self.door.store.published_revision());
+                self.progress.request(self.server.store.published_revision());
             }
             // etcd ignores unknown requests.
             None => {}
@@ -232,7 +238,7 @@ impl Session {
         self.rights.note_change();
         let mut ended = Vec::new();
         for (number, entry) in self.watchers.iter().enumerate() {
-            if number % RENEWALS_AT_ONCE == RENEWALS_AT_ONCE - 1 {
+            if number % RECHECKS_PER_TURN == RECHECKS_PER_TURN - 1 {
                 yield_now().await;
             }
             if let Some(reason) = self.rights.lost(&entry.permit).await? {
@@ -255,7 +261,7 @@ impl Session {
         let permit = match self.rights.permit(&create).await? {
             Ok(permit) => permit,
             Err(reason) => {
-                let header = self.door.header(self.door.store.revision());
+                let header = self.server.header(self.server.store.revision());
                 self.outgoing.push_back(message::refused(header, &reason));
                 return Ok(());
             }
@@ -263,16 +269,16 @@ impl Session {
         let watch_id = match self.check(&create) {
             Ok(watch_id) => watch_id,
             Err(reason) => {
-                let header = self.door.header(self.door.store.revision());
+                let header = self.server.header(self.server.store.revision());
                 self.outgoing.push_back(message::refused(header, reason));
                 return Ok(());
             }
         };
         let (progress_notify, fragment) = (create.progress_notify, create.fragment);
-        let (start_revision, cost) = (create.start_revision, room::cost(&create));
-        match self.door.store.watch(watch_request(create)).await {
+        let (start_revision, cost) = (create.start_revision, capacity::cost(&create));
+        match self.server.store.watch(watch_request(create)).await {
             Ok(watcher) => {
-                let header = self.door.header(watcher.created_revision());
+                let header = self.server.header(watcher.created_revision());
                 self.outgoing.push_back(message::created(header, watch_id));
                 let entry = Entry {
                     watch_id,
@@ -284,21 +290,21 @@ impl Session {
                     delivered: sent_before(start_revision, watcher.created_revision()),
                     watcher,
                     cost,
-                    _counted: Gauge::up(&self.door.metrics.watchers),
+                    _counted: Gauge::up(&self.server.metrics.watchers),
                 };
                 self.room.add(cost);
                 self.watchers.insert(entry);
                 self.progress.watcher_added(watch_id);
-                if progress_notify && self.seldom.interval.is_none() {
+                if progress_notify && self.rare.interval.is_none() {
                     self.start_interval();
                 }
                 Ok(())
             }
             // As in etcd, the watcher is created and then cancelled.
             Err(StoreError::Compacted { compacted, .. }) => {
-                let header = self.door.header(self.door.store.revision());
+                let header = self.server.header(self.server.store.revision());
                 self.outgoing.push_back(message::created(header, watch_id));
-                let header = self.door.header(0);
+                let header = self.server.header(0);
                 self.outgoing.push_back(message::compacted(header, watch_id, compacted));
                 Ok(())
             }
@@ -314,7 +320,7 @@ impl Session {
         if !matches!(&create.range_end[..], [] | [0]) && create.key >= create.range_end {
             return Err(errors::WATCH_EMPTY_RANGE);
         }
-        if !self.room.has_place(room::cost(create)) {
+        if !self.room.can_add(capacity::cost(create)) {
             return Err(errors::TOO_MANY_REQUESTS.1);
         }
         if create.watch_id != 0 {
@@ -338,7 +344,7 @@ impl Session {
 
     fn end(&mut self, watch_id: i64, reason: String) {
         if self.forget(watch_id) {
-            let header = self.door.header(self.door.store.revision());
+            let header = self.server.header(self.server.store.revision());
             self.outgoing.push_back(message::canceled(header, watch_id, reason));
         }
     }
@@ -363,8 +369,8 @@ impl Session {
         let Some(last) = batch.events.last() else { return };
         self.progress.event_sent(last.record.mod_revision());
         entry.silent = false;
-        self.door.metrics.events_total.add(batch.events.len() as u64);
-        let header = self.door.header(batch.revision);
+        self.server.metrics.events_total.add(batch.events.len() as u64);
+        let header = self.server.header(batch.revision);
         let mut send = |message: Bytes| {
             self.held.set(self.held.bytes() + message.len());
             self.outgoing.push_back(message);
@@ -373,13 +379,13 @@ impl Session {
             let parts = message::fragments(header, watch_id, &batch.events, limits::MESSAGE_BYTES);
             parts.into_iter().for_each(send);
         } else {
-            send(self.door.recent_events.borrow_mut().events(header, watch_id, batch.events));
+            send(self.server.recent_events.borrow_mut().events(header, watch_id, batch.events));
         }
     }
 
     fn fail(&mut self, watch_id: i64, error: &StoreError) {
         self.forget(watch_id);
-        let header = self.door.header(0);
+        let header = self.server.header(0);
         self.outgoing.push_back(match error {
             StoreError::Compacted { compacted, .. } => {
                 message::compacted(header, watch_id, *compacted)
@@ -391,9 +397,9 @@ impl Session {
 
     /// Adds jitter, so that streams opened together do not notify at the same moment.
     fn start_interval(&mut self) {
-        let interval = self.door.options.progress_interval;
-        let sleep = timer::sleep(interval + interval / 160 * self.seldom.apart);
-        self.seldom.interval = Some(Box::pin(sleep));
+        let interval = self.server.options.progress_interval;
+        let sleep = timer::sleep(interval + interval / 160 * self.rare.jitter);
+        self.rare.interval = Some(Box::pin(sleep));
     }
 }
 

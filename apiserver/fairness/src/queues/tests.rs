@@ -46,12 +46,12 @@ fn full_queues_refuse_and_other_disciplines_never_wait() {
         (Discipline::Exempt, ["runs", "runs", "runs", "runs"]),
     ] {
         let mut queues = Queues::new(discipline, 1, 0);
-        let seen = [0; 4].map(|_| match queues.arrive(0, Seats::ONE, 7, ()) {
+        let verdicts = [0; 4].map(|_| match queues.arrive(0, Seats::ONE, 7, ()) {
             Verdict::Runs(_) => "runs",
             Verdict::Waits(_) => "waits",
-            Verdict::Refused(why) => why.text(),
+            Verdict::Refused(reason) => reason.text(),
         });
-        assert_eq!(seen, expected, "{discipline:?}");
+        assert_eq!(verdicts, expected, "{discipline:?}");
     }
 }
 
@@ -66,7 +66,7 @@ fn a_level_without_seats_serves_nobody_until_it_has_some() {
 }
 
 #[test]
-fn what_is_wider_than_the_level_runs_alone() {
+fn oversized_request_runs_exclusively() {
     let mut queues = queues(4);
     let Verdict::Runs(small) = queues.arrive(0, Seats::ONE, 1, 0) else { panic!("there is room") };
     let Verdict::Waits(large) = queues.arrive(0, wide(9), 2, 0) else { panic!("too wide") };
@@ -89,7 +89,7 @@ fn the_last_seats_are_kept_for_a_while() {
 }
 
 #[test]
-fn who_gives_up_leaves_no_trace() {
+fn cancelled_requests_leave_no_state() {
     let mut queues = queues(1);
     let Verdict::Runs(first) = queues.arrive(0, Seats::ONE, 1, 0) else { panic!("there is room") };
     let Verdict::Waits(second) = queues.arrive(0, Seats::ONE, 1, 0) else { panic!("no room") };
@@ -101,7 +101,7 @@ fn who_gives_up_leaves_no_trace() {
 }
 
 /// Runs a level under constant load. Returns the seats served per flow.
-fn contest(limit: u32, wanted: &[(u64, usize, u32)]) -> BTreeMap<u64, u32> {
+fn contest(limit: u32, loads: &[(u64, usize, u32)]) -> BTreeMap<u64, u32> {
     const TOOK_US: u64 = 2_000;
     let mut queues: Queues<u64> = Queues::new(Discipline::Queue(QUEUING), limit, 0);
     let mut served: BTreeMap<u64, u32> = BTreeMap::new();
@@ -117,7 +117,7 @@ fn contest(limit: u32, wanted: &[(u64, usize, u32)]) -> BTreeMap<u64, u32> {
             *outstanding.get_mut(&flow).unwrap() -= 1;
             queues.finish(now_us, id);
         }
-        for (number, at_once, seats) in wanted {
+        for (number, at_once, seats) in loads {
             while *outstanding.entry(*number).or_default() < *at_once {
                 match queues.arrive(now_us, wide(*seats), flow(*number), *number) {
                     Verdict::Refused(_) => break,
@@ -140,12 +140,12 @@ fn contest(limit: u32, wanted: &[(u64, usize, u32)]) -> BTreeMap<u64, u32> {
 }
 
 #[test]
-fn a_storm_leaves_others_their_part() {
+fn heavy_flow_does_not_starve_others() {
     // One flow keeps forty wide requests outstanding, and another two narrow ones.
     let served = contest(8, &[(1, 40, 4), (2, 2, 1)]);
-    let alone = contest(8, &[(2, 2, 1)]);
+    let uncontended = contest(8, &[(2, 2, 1)]);
     // Each of its requests waits for about one other one to end.
-    assert!(served[&2] * 10 >= alone[&2] * 4, "{served:?}, alone {alone:?}");
+    assert!(served[&2] * 10 >= uncontended[&2] * 4, "{served:?}, alone {uncontended:?}");
     assert!(served[&1] > 0);
 }
 
@@ -187,7 +187,7 @@ proptest! {
                     match queues.arrive(now_us, seats, flow(number), 0) {
                         Verdict::Runs(id) => drop(running.insert(id)),
                         Verdict::Waits(id) => drop(waiting.insert(id)),
-                        Verdict::Refused(why) => prop_assert_eq!(why, Refusal::QueueFull),
+                        Verdict::Refused(reason) => prop_assert_eq!(reason, Refusal::QueueFull),
                     }
                 }
                 Step::Finish(nth) => {

@@ -111,7 +111,7 @@ pub fn read(document: &Value, own_issuers: &[String]) -> Result<Configuration, S
     }
     let mut authenticators: Vec<Authenticator> = Vec::new();
     for (at, entry) in document.jwt.into_iter().enumerate() {
-        let mut reader = Reader { problems: &mut problems, place: format!("jwt[{at}]") };
+        let mut reader = Reader { problems: &mut problems, prefix_path: format!("jwt[{at}]") };
         let authenticator = reader.authenticator(entry, own_issuers);
         let same = |known: &Authenticator| known.issuer == authenticator.issuer;
         if authenticators.iter().any(same) {
@@ -126,8 +126,8 @@ pub fn read(document: &Value, own_issuers: &[String]) -> Result<Configuration, S
     }
     let anonymous = document.anonymous.map(|anonymous| {
         if !anonymous.enabled && !anonymous.conditions.is_empty() {
-            let why = "enabled should be set to true when conditions are defined";
-            problems.invalid("anonymous.conditions", "", why);
+            let reason = "enabled should be set to true when conditions are defined";
+            problems.invalid("anonymous.conditions", "", reason);
         }
         (anonymous.enabled, anonymous.conditions.into_iter().map(|one| one.path).collect())
     });
@@ -138,12 +138,12 @@ pub fn read(document: &Value, own_issuers: &[String]) -> Result<Configuration, S
 /// Converts one authenticator and collects its validation errors.
 struct Reader<'a> {
     problems: &'a mut Problems,
-    place: String,
+    prefix_path: String,
 }
 
 impl Reader<'_> {
     fn field(&self, name: &str) -> String {
-        format!("{}.{name}", self.place)
+        format!("{}.{name}", self.prefix_path)
     }
 
     fn authenticator(&mut self, entry: Entry, own_issuers: &[String]) -> Authenticator {
@@ -187,8 +187,8 @@ impl Reader<'_> {
         } else {
             if own_issuers.contains(&issuer.url) {
                 let own = own_issuers.join(" ");
-                let why = format!("URL must not overlap with disallowed issuers: [{own}]");
-                self.problems.invalid(&url, &issuer.url, &why);
+                let reason = format!("URL must not overlap with disallowed issuers: [{own}]");
+                self.problems.invalid(&url, &issuer.url, &reason);
             }
             self.url(&url, &issuer.url);
         }
@@ -201,8 +201,8 @@ impl Reader<'_> {
         self.audiences(issuer);
         if !issuer.egress_selector_type.is_empty() {
             let field = self.field("issuer.egressSelectorType");
-            let why = "this server has no egress selectors";
-            self.problems.invalid(&field, &issuer.egress_selector_type, why);
+            let reason = "this server has no egress selectors";
+            self.problems.invalid(&field, &issuer.egress_selector_type, reason);
         }
     }
 
@@ -213,13 +213,13 @@ impl Reader<'_> {
         }
         let rest = rest.unwrap_or(text);
         let host = rest.split(['/', '?', '#']).next().unwrap_or("");
-        for (is_wrong, why) in [
+        for (is_wrong, reason) in [
             (host.contains('@'), "URL must not contain a username or password"),
             (rest.contains('?'), "URL must not contain a query"),
             (rest.contains('#'), "URL must not contain a fragment"),
         ] {
             if is_wrong {
-                self.problems.invalid(field, text, why);
+                self.problems.invalid(field, text, reason);
             }
         }
     }
@@ -240,47 +240,57 @@ impl Reader<'_> {
             }
         }
         let policy = issuer.audience_match_policy.as_str();
-        let why = match (issuer.audiences.len(), policy) {
+        let reason = match (issuer.audiences.len(), policy) {
             (1, "" | "MatchAny") | (2.., "MatchAny") => return,
             (1, _) => "audienceMatchPolicy must be empty or MatchAny for single audience",
             _ => "audienceMatchPolicy must be MatchAny for multiple audiences",
         };
         let field = self.field("issuer.audienceMatchPolicy");
-        self.problems.invalid(&field, policy, why);
+        self.problems.invalid(&field, policy, reason);
     }
 
     /// Returns the required claims and the CEL rules.
     fn claim_rules(&mut self, rules: Vec<ClaimRule>) -> (Vec<Claim>, Vec<Condition>) {
         let (mut required, mut conditions): (Vec<Claim>, Vec<Condition>) = Default::default();
         for (at, rule) in rules.into_iter().enumerate() {
-            let place = self.field(&format!("claimValidationRules[{at}]"));
+            let prefix_path = self.field(&format!("claimValidationRules[{at}]"));
             match (rule.claim.is_empty(), rule.expression.is_empty()) {
                 (false, false) => {
-                    let why = "claim and expression can't both be set";
-                    self.problems.invalid(&place, &rule.claim, why);
+                    let reason = "claim and expression can't both be set";
+                    self.problems.invalid(&prefix_path, &rule.claim, reason);
                 }
                 (true, true) => {
-                    self.problems.required(&place, "claim or expression is required");
+                    self.problems.required(&prefix_path, "claim or expression is required");
                 }
                 (false, true) => {
                     if !rule.message.is_empty() {
-                        let why = "may not be specified when claim is set";
-                        self.problems.invalid(&format!("{place}.message"), &rule.message, why);
+                        let reason = "may not be specified when claim is set";
+                        self.problems.invalid(
+                            &format!("{prefix_path}.message"),
+                            &rule.message,
+                            reason,
+                        );
                     }
                     if required.iter().any(|known| known.name == rule.claim) {
-                        self.problems.duplicate(&format!("{place}.claim"), &rule.claim);
+                        self.problems.duplicate(&format!("{prefix_path}.claim"), &rule.claim);
                     }
                     required.push(Claim { name: rule.claim, value: rule.required_value });
                 }
                 (true, false) => {
                     if !rule.required_value.is_empty() {
-                        let (field, why) =
+                        let (field, reason) =
                             ("requiredValue", "may not be specified when expression is set");
                         let value = &rule.required_value;
-                        self.problems.invalid(&format!("{place}.{field}"), value, why);
+                        self.problems.invalid(&format!("{prefix_path}.{field}"), value, reason);
                     }
                     let known = &mut conditions;
-                    self.condition(&place, &rule.expression, &rule.message, Subject::Claims, known);
+                    self.condition(
+                        &prefix_path,
+                        &rule.expression,
+                        &rule.message,
+                        Subject::Claims,
+                        known,
+                    );
                 }
             }
         }
@@ -290,59 +300,59 @@ impl Reader<'_> {
     fn user_rules(&mut self, rules: Vec<UserRule>) -> Vec<Condition> {
         let mut conditions = Vec::new();
         for (at, rule) in rules.into_iter().enumerate() {
-            let place = self.field(&format!("userValidationRules[{at}]"));
+            let prefix_path = self.field(&format!("userValidationRules[{at}]"));
             if rule.expression.is_empty() {
-                self.problems.required(&format!("{place}.expression"), "");
+                self.problems.required(&format!("{prefix_path}.expression"), "");
                 continue;
             }
             let known = &mut conditions;
-            self.condition(&place, &rule.expression, &rule.message, Subject::User, known);
+            self.condition(&prefix_path, &rule.expression, &rule.message, Subject::User, known);
         }
         conditions
     }
 
     fn condition(
         &mut self,
-        place: &str,
+        prefix_path: &str,
         source: &str,
         message: &str,
         subject: Subject,
         known: &mut Vec<Condition>,
     ) {
-        let field = format!("{place}.expression");
+        let field = format!("{prefix_path}.expression");
         if known.iter().any(|known| known.source() == source) {
             self.problems.duplicate(&field, source);
             return;
         }
         match Condition::new(source, message, subject) {
             Ok(condition) => known.push(condition),
-            Err(why) => self.problems.invalid(&field, source, &why),
+            Err(reason) => self.problems.invalid(&field, source, &reason),
         }
     }
 
     /// The source of a user attribute, or `None` if the mapping is absent or invalid.
     fn source(&mut self, name: &str, mapping: &Mapping, has_prefix: bool) -> Option<Source> {
-        let place = self.field(name);
+        let prefix_path = self.field(name);
         match (mapping.claim.is_empty(), mapping.expression.is_empty()) {
             (true, true) => None,
             (false, false) => {
-                self.problems.invalid(&place, "", "claim and expression can't both be set");
+                self.problems.invalid(&prefix_path, "", "claim and expression can't both be set");
                 None
             }
             (false, true) => {
                 if has_prefix && mapping.prefix.is_none() {
-                    let why = "prefix is required when claim is set. It can be set to an empty string to disable prefixing";
-                    self.problems.required(&format!("{place}.prefix"), why);
+                    let reason = "prefix is required when claim is set. It can be set to an empty string to disable prefixing";
+                    self.problems.required(&format!("{prefix_path}.prefix"), reason);
                 }
                 let prefix = mapping.prefix.as_deref().unwrap_or("");
                 Some(Source::claim(&mapping.claim, prefix))
             }
             (true, false) => {
                 if let Some(prefix) = &mapping.prefix {
-                    let why = "may not be specified when expression is set";
-                    self.problems.invalid(&format!("{place}.prefix"), prefix, why);
+                    let reason = "may not be specified when expression is set";
+                    self.problems.invalid(&format!("{prefix_path}.prefix"), prefix, reason);
                 }
-                self.expression(&format!("{place}.expression"), &mapping.expression)
+                self.expression(&format!("{prefix_path}.expression"), &mapping.expression)
                     .map(Source::Expression)
             }
         }
@@ -351,8 +361,8 @@ impl Reader<'_> {
     fn expression(&mut self, field: &str, source: &str) -> Option<Expression> {
         match Expression::new(source, Subject::Claims) {
             Ok(expression) => Some(expression),
-            Err(why) => {
-                self.problems.invalid(field, source, &why);
+            Err(reason) => {
+                self.problems.invalid(field, source, &reason);
                 None
             }
         }
@@ -361,27 +371,27 @@ impl Reader<'_> {
     fn extra(&mut self, mappings: Vec<ExtraMapping>) -> Vec<Extra> {
         let mut extra: Vec<Extra> = Vec::new();
         for (at, mapping) in mappings.into_iter().enumerate() {
-            let place = self.field(&format!("claimMappings.extra[{at}]"));
-            let (key, field) = (mapping.key, format!("{place}.key"));
+            let prefix_path = self.field(&format!("claimMappings.extra[{at}]"));
+            let (key, field) = (mapping.key, format!("{prefix_path}.key"));
             let domain = key.split_once('/').map_or("", |(domain, _)| domain);
             let is_below = |own: &str| domain == own || domain.ends_with(&format!(".{own}"));
             if !is_domain_path(&key) {
-                let why = "must be a domain-prefixed path (such as \"acme.io/foo\")";
-                self.problems.invalid(&field, &key, why);
+                let reason = "must be a domain-prefixed path (such as \"acme.io/foo\")";
+                self.problems.invalid(&field, &key, reason);
             }
             if key.to_lowercase() != key {
                 self.problems.invalid(&field, &key, "must be lowercase");
             }
             if is_below("kubernetes.io") || is_below("k8s.io") {
-                let why =
+                let reason =
                     "k8s.io, kubernetes.io and their subdomains are reserved for Kubernetes use";
-                self.problems.invalid(&field, &key, why);
+                self.problems.invalid(&field, &key, reason);
             }
             if extra.iter().any(|known| known.key == key) {
                 self.problems.duplicate(&field, &key);
                 continue;
             }
-            let field = format!("{place}.valueExpression");
+            let field = format!("{prefix_path}.valueExpression");
             if mapping.value_expression.is_empty() {
                 self.problems.required(&field, "");
                 continue;
@@ -402,8 +412,8 @@ impl Reader<'_> {
             || extra.iter().any(|extra| confirmed(&extra.value));
         if user_name.uses_claim("email") && !is_confirmed {
             let field = self.field("claimMappings.username.expression");
-            let why = "claims.email_verified must be used in claimMappings.username.expression or claimMappings.extra[*].valueExpression or claimValidationRules[*].expression when claims.email is used in claimMappings.username.expression";
-            self.problems.invalid(&field, user_name.source(), why);
+            let reason = "claims.email_verified must be used in claimMappings.username.expression or claimMappings.extra[*].valueExpression or claimValidationRules[*].expression when claims.email is used in claimMappings.username.expression";
+            self.problems.invalid(&field, user_name.source(), reason);
         }
     }
 }
@@ -444,7 +454,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_told_with_their_field() {
+    fn errors_name_the_field() {
         for (path, value, expected) in [
             ("/issuer/url", json!(""), "jwt[0].issuer.url: Required value"),
             ("/issuer/url", json!("http://a"), "URL scheme must be https"),

@@ -134,8 +134,8 @@ pub fn read(document: &Value, parse: ParseDuration) -> Result<Vec<Authorizer>, S
                 }
             },
             _ if entry.webhook.is_some() => {
-                let why = "may only be specified when type=Webhook";
-                problems.invalid(&field("webhook"), "non-null", why);
+                let reason = "may only be specified when type=Webhook";
+                problems.invalid(&field("webhook"), "non-null", reason);
                 continue;
             }
             "Node" => Kind::Node,
@@ -177,8 +177,8 @@ fn read_webhook(
             None => default,
             Some(text) => match parse(text) {
                 Ok(duration) => Some(duration).filter(|given| !given.is_zero()).or(default),
-                Err(why) => {
-                    problems.invalid(&field(name), text, &why);
+                Err(reason) => {
+                    problems.invalid(&field(name), text, &reason);
                     return Duration::ZERO;
                 }
             },
@@ -207,22 +207,22 @@ fn read_webhook(
     choice("failurePolicy", &fields.failure_policy, &["NoOpinion", "Deny"]);
     let of_conditions = fields.match_condition_subject_access_review_version.as_str();
     if of_conditions.is_empty() && !fields.match_conditions.is_empty() {
-        let why = "required if match conditions are specified";
-        problems.required(&field("matchConditionSubjectAccessReviewVersion"), why);
+        let reason = "required if match conditions are specified";
+        problems.required(&field("matchConditionSubjectAccessReviewVersion"), reason);
     } else if !["", "v1"].contains(&of_conditions) {
         let name = field("matchConditionSubjectAccessReviewVersion");
         problems.not_supported(&name, of_conditions, &["v1"]);
     }
     let kubeconfig = read_connection(problems, &field("connectionInfo"), fields.connection_info);
     let conditions = read_conditions(problems, &field("matchConditions"), &fields.match_conditions);
-    let kept =
-        |wanted: Option<bool>, time| if wanted == Some(false) { Duration::ZERO } else { time };
+    let cache_ttl =
+        |enabled: Option<bool>, time| if enabled == Some(false) { Duration::ZERO } else { time };
     Kind::Webhook(Box::new(Webhook {
         kubeconfig,
         version: fields.subject_access_review_version,
         timeout,
-        allowed_for: kept(fields.cache_authorized_requests, allowed_for),
-        refused_for: kept(fields.cache_unauthorized_requests, refused_for),
+        allowed_for: cache_ttl(fields.cache_authorized_requests, allowed_for),
+        refused_for: cache_ttl(fields.cache_unauthorized_requests, refused_for),
         refuses_on_failure: fields.failure_policy == "Deny",
         conditions,
     }))
@@ -265,7 +265,7 @@ fn read_conditions(
         } else {
             match Condition::new(expression, "", Subject::Access) {
                 Ok(condition) => known.push(condition),
-                Err(why) => problems.invalid(&field, expression, &why),
+                Err(reason) => problems.invalid(&field, expression, &reason),
             }
         }
     }
@@ -303,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn authorizers_stand_in_their_order() {
+    fn authorizers_keep_their_order() {
         let read = read_all(json!([webhook(), {"type": "RBAC", "name": "rbac"}])).expect("good");
         assert_eq!(read[1].kind, Kind::Rbac);
         let Kind::Webhook(webhook) = &read[0].kind else { panic!("a webhook") };
@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_told_with_their_field() {
+    fn errors_name_the_field() {
         let changed = |path: &str, value: Value| {
             let mut webhook = webhook();
             *webhook.pointer_mut(path).expect(path) = value;

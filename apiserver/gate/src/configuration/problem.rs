@@ -4,17 +4,17 @@
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Problems(Vec<String>);
 
-fn because(what: String, detail: &str) -> String {
+fn with_detail(what: String, detail: &str) -> String {
     if detail.is_empty() { what } else { format!("{what}: {detail}") }
 }
 
 impl Problems {
     pub fn required(&mut self, field: &str, detail: &str) {
-        self.0.push(because(format!("{field}: Required value"), detail));
+        self.0.push(with_detail(format!("{field}: Required value"), detail));
     }
 
     pub fn invalid(&mut self, field: &str, value: &str, detail: &str) {
-        self.0.push(because(format!("{field}: Invalid value: {value:?}"), detail));
+        self.0.push(with_detail(format!("{field}: Invalid value: {value:?}"), detail));
     }
 
     pub fn duplicate(&mut self, field: &str, value: &str) {

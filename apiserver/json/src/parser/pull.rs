@@ -18,7 +18,7 @@ pub struct Skipped<'a> {
 impl<'a> Parser<'a> {
     /// The input consumed so far.
     pub fn behind(&self) -> &'a [u8] {
-        &self.bytes[..self.place]
+        &self.bytes[..self.offset]
     }
 
     pub fn is_at_end(&mut self) -> bool {
@@ -58,12 +58,12 @@ impl<'a> Parser<'a> {
 
     /// Like [`key`](Parser::key), but only compares the name with `name`.
     pub fn key_is(&mut self, name: &str) -> Option<bool> {
-        let rest = self.bytes[self.place..].strip_prefix(b"\"")?;
+        let rest = self.bytes[self.offset..].strip_prefix(b"\"")?;
         let (plain, behind) = rest.split_at(plain_length(rest));
         if !behind.starts_with(b"\":") {
             return Some(self.key()? == name);
         }
-        self.place += plain.len() + 3;
+        self.offset += plain.len() + 3;
         self.skip_space();
         Some(plain == name.as_bytes())
     }
@@ -89,18 +89,18 @@ impl<'a> Parser<'a> {
 
     /// A number that is written without a point or an exponent.
     pub fn whole_number(&mut self) -> Option<i64> {
-        let start = self.place;
+        let start = self.offset;
         let _negative = self.accept(b'-');
         self.digits();
         if matches!(self.peek(), Some(b'.' | b'e' | b'E')) {
             return None;
         }
-        str::from_utf8(&self.bytes[start..self.place]).ok()?.parse().ok()
+        str::from_utf8(&self.bytes[start..self.offset]).ok()?.parse().ok()
     }
 
     /// Skips a value, checking only its brackets and strings.
     pub fn skip(&mut self) -> Option<Skipped<'a>> {
-        let start = self.place;
+        let start = self.offset;
         let (mut depth, mut is_compact) = (0_usize, true);
         loop {
             match self.peek()? {
@@ -112,12 +112,12 @@ impl<'a> Parser<'a> {
                         // Numbers, literals and separators.
                         _ => is_compact &= byte > b' ',
                     }
-                    self.place += 1;
+                    self.offset += 1;
                 }
             }
             let ends = || matches!(self.peek(), None | Some(b',' | b'}' | b']' | b' ' | b'\n'));
             if depth == 0 && ends() {
-                return Some(Skipped { json: &self.bytes[start..self.place], is_compact });
+                return Some(Skipped { json: &self.bytes[start..self.offset], is_compact });
             }
         }
     }
@@ -125,17 +125,17 @@ impl<'a> Parser<'a> {
     /// Skips a string. Returns whether it has no `\u` escapes.
     fn skip_string(&mut self) -> Option<bool> {
         let mut is_compact = true;
-        self.place += 1;
+        self.offset += 1;
         loop {
-            self.place += plain_length(&self.bytes[self.place..]);
+            self.offset += plain_length(&self.bytes[self.offset..]);
             match self.peek()? {
                 b'"' => {
-                    self.place += 1;
+                    self.offset += 1;
                     return Some(is_compact);
                 }
                 b'\\' => {
-                    is_compact &= self.bytes.get(self.place + 1) != Some(&b'u');
-                    self.place = (self.place + 2).min(self.bytes.len());
+                    is_compact &= self.bytes.get(self.offset + 1) != Some(&b'u');
+                    self.offset = (self.offset + 2).min(self.bytes.len());
                 }
                 _ => return None,
             }
@@ -143,8 +143,8 @@ impl<'a> Parser<'a> {
     }
 
     fn accepts_word(&mut self, word: &[u8]) -> bool {
-        let found = self.bytes[self.place..].starts_with(word);
-        self.place += if found { word.len() } else { 0 };
+        let found = self.bytes[self.offset..].starts_with(word);
+        self.offset += if found { word.len() } else { 0 };
         found
     }
 }
@@ -173,7 +173,7 @@ mod tests {
                 let mut parser = parser(document.as_bytes());
                 let skipped = Skipped { json: text.as_bytes(), is_compact: true };
                 assert_eq!(parser.skip(), Some(skipped), "{document}");
-                assert_eq!(parser.place, text.len());
+                assert_eq!(parser.offset, text.len());
             }
         }
         for text in [r#"{"a": 1}"#, "[1,\n2]", r#"["a b","\u0041"]"#] {

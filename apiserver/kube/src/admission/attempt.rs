@@ -11,7 +11,7 @@ use crate::registry::{Registry, Target, storage_error};
 
 /// What a plugin needs besides the new object.
 #[derive(Clone, Copy)]
-pub(super) struct Attempt<'a> {
+pub(super) struct WriteRequest<'a> {
     pub(super) registry: &'a Registry,
     pub(super) target: &'a Target,
     /// The stored object; `None` for a create.
@@ -19,23 +19,23 @@ pub(super) struct Attempt<'a> {
     pub(super) context: &'a WriteContext,
 }
 
-impl Attempt<'_> {
+impl WriteRequest<'_> {
     /// Whether the request targets this resource itself, not one of its subresources.
-    pub(super) fn is_of(&self, group: &str, plural: &str) -> bool {
-        self.is_part_of(group, plural, "")
+    pub(super) fn is_resource(&self, group: &str, plural: &str) -> bool {
+        self.is_subresource(group, plural, "")
     }
 
-    pub(super) fn is_part_of(&self, group: &str, plural: &str, subresource: &str) -> bool {
+    pub(super) fn is_subresource(&self, group: &str, plural: &str, subresource: &str) -> bool {
         let row = &self.target.entry.resource;
         row.group == group && row.plural == plural && self.target.subresource == subresource
     }
 
-    pub(super) fn forbidden(&self, object: &Object, why: &str) -> ApiError {
+    pub(super) fn forbidden(&self, object: &Object, reason: &str) -> ApiError {
         let name = match object::name(object) {
             "" => self.target.name.as_str(),
             name => name,
         };
-        ApiError::forbidden(self.target.resource(), name, why)
+        ApiError::forbidden(self.target.resource(), name, reason)
     }
 
     /// Reads an object of a built-in resource.
@@ -69,6 +69,6 @@ impl Attempt<'_> {
         let directory = directory.as_bytes();
         let storage = &self.registry.storage;
         let page = storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
-        page.items.iter().map(|stored| self.registry.look_at(entry, stored)).collect()
+        page.items.iter().map(|stored| self.registry.decode_cached(entry, stored)).collect()
     }
 }

@@ -10,7 +10,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::pki::signing;
 
-use super::attempt::Attempt;
+use super::attempt::WriteRequest;
 use crate::authn::{MASTERS_GROUP, User};
 use crate::authz::Attributes;
 use crate::authz::authorizers::decide;
@@ -39,32 +39,40 @@ fn signer(object: &Object) -> &str {
 }
 
 /// Whether the user has `verb` on the signer, or on all signers of its domain.
-async fn may(attempt: Attempt<'_>, verb: &str, signer: &str) -> bool {
+async fn is_authorized(attempt: WriteRequest<'_>, verb: &str, signer: &str) -> bool {
     let domain = signer.split('/').next().unwrap_or("");
     for name in [signer, &format!("{domain}/*")] {
-        let asked =
+        let attributes =
             Attributes { verb, group: GROUP, resource: "signers", name, ..Attributes::default() };
-        if decide(attempt.registry, &attempt.context.user, &asked).await.is_allowed() {
+        if decide(attempt.registry, &attempt.context.user, &attributes).await.is_allowed() {
             return true;
         }
     }
     false
 }
 
-pub(super) async fn check_approval(attempt: Attempt<'_>, request: &Object) -> Result<(), ApiError> {
-    let Some(old) = attempt.old.filter(|_| attempt.is_part_of(GROUP, REQUESTS, "approval")) else {
+pub(super) async fn check_approval(
+    attempt: WriteRequest<'_>,
+    request: &Object,
+) -> Result<(), ApiError> {
+    let Some(old) = attempt.old.filter(|_| attempt.is_subresource(GROUP, REQUESTS, "approval"))
+    else {
         return Ok(());
     };
     let signer = signer(old);
-    if may(attempt, "approve", signer).await {
+    if is_authorized(attempt, "approve", signer).await {
         return Ok(());
     }
-    let why = format!("user not permitted to approve requests with signerName \"{signer}\"");
-    Err(attempt.forbidden(request, &why))
+    let reason = format!("user not permitted to approve requests with signerName \"{signer}\"");
+    Err(attempt.forbidden(request, &reason))
 }
 
-pub(super) async fn check_signing(attempt: Attempt<'_>, request: &Object) -> Result<(), ApiError> {
-    let Some(old) = attempt.old.filter(|_| attempt.is_part_of(GROUP, REQUESTS, "status")) else {
+pub(super) async fn check_signing(
+    attempt: WriteRequest<'_>,
+    request: &Object,
+) -> Result<(), ApiError> {
+    let Some(old) = attempt.old.filter(|_| attempt.is_subresource(GROUP, REQUESTS, "status"))
+    else {
         return Ok(());
     };
     let is_same = |field: &str| {
@@ -72,41 +80,49 @@ pub(super) async fn check_signing(attempt: Attempt<'_>, request: &Object) -> Res
         object::same(object::at(request, &path), object::at(old, &path))
     };
     let signer = signer(old);
-    if (is_same("certificate") && is_same("conditions")) || may(attempt, "sign", signer).await {
+    if (is_same("certificate") && is_same("conditions"))
+        || is_authorized(attempt, "sign", signer).await
+    {
         return Ok(());
     }
-    let why = format!("user not permitted to sign requests with signerName \"{signer}\"");
-    Err(attempt.forbidden(request, &why))
+    let reason = format!("user not permitted to sign requests with signerName \"{signer}\"");
+    Err(attempt.forbidden(request, &reason))
 }
 
 /// Rejects client certificate requests for the `system:masters` group.
-pub(super) fn check_subject(attempt: Attempt<'_>, request: &Object) -> Result<(), ApiError> {
-    if !attempt.is_of(GROUP, REQUESTS) || attempt.old.is_some() || signer(request) != CLIENT_SIGNER
+pub(super) fn check_subject(attempt: WriteRequest<'_>, request: &Object) -> Result<(), ApiError> {
+    if !attempt.is_resource(GROUP, REQUESTS)
+        || attempt.old.is_some()
+        || signer(request) != CLIENT_SIGNER
     {
         return Ok(());
     }
     let pem = BASE64.decode(object::text_at(request, &["spec", "request"])).unwrap_or_default();
-    let asked = signing::asked(&pem)
-        .map_err(|why| attempt.forbidden(request, &format!("failed to parse CSR: {why}")))?;
-    match asked.organizations.iter().any(|group| group == MASTERS_GROUP) {
+    let attributes = signing::requested(&pem)
+        .map_err(|reason| attempt.forbidden(request, &format!("failed to parse CSR: {reason}")))?;
+    match attributes.organizations.iter().any(|group| group == MASTERS_GROUP) {
         true => {
-            let why =
+            let reason =
                 format!("use of {CLIENT_SIGNER} signer with {MASTERS_GROUP} group is not allowed");
-            Err(attempt.forbidden(request, &why))
+            Err(attempt.forbidden(request, &reason))
         }
         false => Ok(()),
     }
 }
 
-pub(super) async fn check_bundle(attempt: Attempt<'_>, bundle: &Object) -> Result<(), ApiError> {
+pub(super) async fn check_bundle(
+    attempt: WriteRequest<'_>,
+    bundle: &Object,
+) -> Result<(), ApiError> {
     let signer = signer(bundle);
     let is_same = attempt.old.is_some_and(|old| old.get("spec") == bundle.get("spec"));
-    let concerns = attempt.is_of(GROUP, "clustertrustbundles") && !signer.is_empty() && !is_same;
-    if !concerns || may(attempt, "attest", signer).await {
+    let concerns =
+        attempt.is_resource(GROUP, "clustertrustbundles") && !signer.is_empty() && !is_same;
+    if !concerns || is_authorized(attempt, "attest", signer).await {
         return Ok(());
     }
-    let why = format!("user not permitted to attest for signerName \"{signer}\"");
-    Err(attempt.forbidden(bundle, &why))
+    let reason = format!("user not permitted to attest for signerName \"{signer}\"");
+    Err(attempt.forbidden(bundle, &reason))
 }
 
 #[cfg(test)]
@@ -116,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_asks_in_the_name_of_others() {
+    fn requester_is_set_by_the_server() {
         let mut request = into_object(json!({"spec": {"username": "root", "uid": "1"}}));
         let user = User { name: "alice".to_owned(), ..User::default() };
         create(&mut request, &user);

@@ -8,7 +8,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::attempt::Attempt;
+use super::attempt::WriteRequest;
 
 const STORAGE: [&str; 2] = [
     "storageclass.kubernetes.io/is-default-class",
@@ -19,8 +19,11 @@ const INGRESS: [&str; 1] = ["ingressclass.kubernetes.io/is-default-class"];
 pub(super) const CLAIM_ANNOTATION: &str = "volume.beta.kubernetes.io/storage-class";
 const INGRESS_ANNOTATION: &str = "kubernetes.io/ingress.class";
 
-pub(super) async fn of_claim(attempt: Attempt<'_>, claim: &mut Object) -> Result<(), ApiError> {
-    if attempt.is_of("", "persistentvolumeclaims")
+pub(super) async fn of_claim(
+    attempt: WriteRequest<'_>,
+    claim: &mut Object,
+) -> Result<(), ApiError> {
+    if attempt.is_resource("", "persistentvolumeclaims")
         && !has_class(claim, "storageClassName", CLAIM_ANNOTATION)
     {
         let classes = attempt.list("storage.k8s.io", "storageclasses").await?;
@@ -29,8 +32,11 @@ pub(super) async fn of_claim(attempt: Attempt<'_>, claim: &mut Object) -> Result
     Ok(())
 }
 
-pub(super) async fn of_ingress(attempt: Attempt<'_>, ingress: &mut Object) -> Result<(), ApiError> {
-    if attempt.is_of("networking.k8s.io", "ingresses")
+pub(super) async fn of_ingress(
+    attempt: WriteRequest<'_>,
+    ingress: &mut Object,
+) -> Result<(), ApiError> {
+    if attempt.is_resource("networking.k8s.io", "ingresses")
         && !has_class(ingress, "ingressClassName", INGRESS_ANNOTATION)
     {
         let classes = attempt.list("networking.k8s.io", "ingressclasses").await?;
@@ -75,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_newest_default_counts() {
+    fn newest_default_class_wins() {
         let class = |name: &str, made: &str, is_default: &str| {
             Rc::new(into_object(json!({"metadata": {"name": name, "creationTimestamp": made,
                 "annotations": {STORAGE[0]: is_default}}})))

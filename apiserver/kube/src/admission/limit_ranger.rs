@@ -7,9 +7,9 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::status::ApiError;
-use mainstay_resources::rules::place::Place;
+use mainstay_resources::validation::field_ref::FieldRef;
 
-use super::attempt::Attempt;
+use super::attempt::WriteRequest;
 use super::requests::{Amounts, of_containers, read};
 use crate::registry::{Registry, Target, storage_error};
 
@@ -28,9 +28,9 @@ pub(super) async fn set_pod_defaults(
 }
 
 /// Rejects a pod or claim whose resources are outside a LimitRange.
-pub(super) async fn check(attempt: Attempt<'_>, object: &Object) -> Result<(), ApiError> {
+pub(super) async fn check(attempt: WriteRequest<'_>, object: &Object) -> Result<(), ApiError> {
     let problems_of = match () {
-        () if attempt.is_of("", "persistentvolumeclaims") => problems_of_claim,
+        () if attempt.is_resource("", "persistentvolumeclaims") => problems_of_claim,
         () if is_sized(attempt) => problems_of_pod,
         () => return Ok(()),
     };
@@ -41,27 +41,28 @@ pub(super) async fn check(attempt: Attempt<'_>, object: &Object) -> Result<(), A
 }
 
 /// Whether the request sets container resources: a pod create or a resize.
-pub(super) fn is_sized(attempt: Attempt<'_>) -> bool {
-    (attempt.is_of("", "pods") && attempt.old.is_none()) || attempt.is_part_of("", "pods", "resize")
+pub(super) fn is_sized(attempt: WriteRequest<'_>) -> bool {
+    (attempt.is_resource("", "pods") && attempt.old.is_none())
+        || attempt.is_subresource("", "pods", "resize")
 }
 
 fn problems_of_claim(claim: &Object, range: &Object) -> Vec<String> {
     const KIND: &str = "PersistentVolumeClaim";
-    let requests = Place::of(claim, "spec").below(&["resources", "requests"]);
+    let requests = FieldRef::of(claim, "spec").descend(&["resources", "requests"]);
     let requests = read(requests.value());
     let mut problems = Vec::new();
     for limit in limits(range).iter().filter(|limit| limit.child("type").text() == KIND) {
         let bounds = Bounds { kind: KIND, requests: &requests, limits: &Amounts::new() };
-        let least = read(limit.child("min").value());
-        problems.extend(least.iter().filter_map(|(name, least)| bounds.below(name, least)));
-        let most = read(limit.child("max").value());
-        problems.extend(most.iter().filter_map(|(name, most)| bounds.request_above(name, most)));
+        let min = read(limit.child("min").value());
+        problems.extend(min.iter().filter_map(|(name, min)| bounds.below(name, min)));
+        let max = read(limit.child("max").value());
+        problems.extend(max.iter().filter_map(|(name, max)| bounds.request_above(name, max)));
     }
     problems
 }
 
 fn problems_of_pod(pod: &Object, range: &Object) -> Vec<String> {
-    let spec = Place::of(pod, "spec");
+    let spec = FieldRef::of(pod, "spec");
     let mut problems = Vec::new();
     for limit in limits(range) {
         match limit.child("type").text() {
@@ -86,13 +87,17 @@ fn problems_of_pod(pod: &Object, range: &Object) -> Vec<String> {
     problems
 }
 
-fn refuse(attempt: Attempt<'_>, object: &Object, problems: Vec<String>) -> Result<(), ApiError> {
-    let why = match problems.as_slice() {
+fn refuse(
+    attempt: WriteRequest<'_>,
+    object: &Object,
+    problems: Vec<String>,
+) -> Result<(), ApiError> {
+    let reason = match problems.as_slice() {
         [] => return Ok(()),
         [one] => one.clone(),
         many => format!("[{}]", many.join(", ")),
     };
-    Err(attempt.forbidden(object, &why))
+    Err(attempt.forbidden(object, &reason))
 }
 
 async fn ranges(registry: &Registry, namespace: &str) -> Result<Vec<Rc<Object>>, ApiError> {
@@ -102,11 +107,11 @@ async fn ranges(registry: &Registry, namespace: &str) -> Result<Vec<Rc<Object>>,
     let directory = entry.directory(namespace);
     let directory = directory.as_bytes();
     let page = registry.storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
-    page.items.iter().map(|stored| registry.look_at(entry, stored)).collect()
+    page.items.iter().map(|stored| registry.decode_cached(entry, stored)).collect()
 }
 
-fn limits(range: &Object) -> Vec<Place<'_>> {
-    Place::of(range, "spec").child("limits").items()
+fn limits(range: &Object) -> Vec<FieldRef<'_>> {
+    FieldRef::of(range, "spec").child("limits").items()
 }
 
 /// Adds missing requests and limits to containers, and records that in an annotation.
@@ -136,7 +141,7 @@ fn set_defaults(pod: &mut Object, range: &Object) {
     }
 }
 
-fn add_missing(container: &mut Object, kind: &str, defaults: &Place<'_>) -> Vec<String> {
+fn add_missing(container: &mut Object, kind: &str, defaults: &FieldRef<'_>) -> Vec<String> {
     let mut set = Vec::new();
     if defaults.is_empty() {
         return set;
@@ -165,28 +170,27 @@ struct Bounds<'a> {
 }
 
 impl Bounds<'_> {
-    fn problems(&self, limit: &Place<'_>) -> Vec<String> {
+    fn problems(&self, limit: &FieldRef<'_>) -> Vec<String> {
         let amounts = |name: &str| read(limit.child(name).value());
-        let (least, most, ratio) =
-            (amounts("min"), amounts("max"), amounts("maxLimitRequestRatio"));
-        let least = least.iter().filter_map(|(name, least)| self.below(name, least));
-        let most = most.iter().filter_map(|(name, most)| {
-            let text = format!("maximum {name} usage per {} is {most}", self.kind);
+        let (min, max, ratio) = (amounts("min"), amounts("max"), amounts("maxLimitRequestRatio"));
+        let min = min.iter().filter_map(|(name, min)| self.below(name, min));
+        let max = max.iter().filter_map(|(name, max)| {
+            let text = format!("maximum {name} usage per {} is {max}", self.kind);
             match self.limits.get(name) {
                 None => Some(format!("{text}.  No limit is specified")),
-                Some(own) if own.compare(most).is_gt() => {
+                Some(own) if own.compare(max).is_gt() => {
                     Some(format!("{text}, but limit is {own}"))
                 }
-                Some(_) => self.requests.get(name).and_then(|_| self.request_above(name, most)),
+                Some(_) => self.requests.get(name).and_then(|_| self.request_above(name, max)),
             }
         });
-        let ratio = ratio.iter().filter_map(|(name, ratio)| self.uneven(name, ratio));
-        least.chain(most).chain(ratio).collect()
+        let ratio = ratio.iter().filter_map(|(name, ratio)| self.ratio_above(name, ratio));
+        min.chain(max).chain(ratio).collect()
     }
 
-    fn below(&self, name: &str, least: &Quantity) -> Option<String> {
-        let text = format!("minimum {name} usage per {} is {least}", self.kind);
-        let is_less = |own: &&Quantity| own.compare(least).is_lt();
+    fn below(&self, name: &str, min: &Quantity) -> Option<String> {
+        let text = format!("minimum {name} usage per {} is {min}", self.kind);
+        let is_less = |own: &&Quantity| own.compare(min).is_lt();
         match self.requests.get(name) {
             None => Some(format!("{text}.  No request is specified")),
             Some(own) if is_less(&own) => Some(format!("{text}, but request is {own}")),
@@ -197,18 +201,18 @@ impl Bounds<'_> {
         }
     }
 
-    fn request_above(&self, name: &str, most: &Quantity) -> Option<String> {
-        let text = format!("maximum {name} usage per {} is {most}", self.kind);
+    fn request_above(&self, name: &str, max: &Quantity) -> Option<String> {
+        let text = format!("maximum {name} usage per {} is {max}", self.kind);
         match self.requests.get(name) {
             None => Some(format!("{text}.  No request is specified")),
-            Some(own) if own.compare(most).is_gt() => Some(format!("{text}, but request is {own}")),
+            Some(own) if own.compare(max).is_gt() => Some(format!("{text}, but request is {own}")),
             Some(_) => None,
         }
     }
 
     /// Checks `maxLimitRequestRatio`.
-    fn uneven(&self, name: &str, most: &Quantity) -> Option<String> {
-        let text = format!("{name} max limit to request ratio per {} is {most}", self.kind);
+    fn ratio_above(&self, name: &str, max: &Quantity) -> Option<String> {
+        let text = format!("{name} max limit to request ratio per {} is {max}", self.kind);
         let amount = |of: &Amounts| of.get(name).filter(|own| !own.is_zero()).map(Quantity::to_f64);
         let Some(request) = amount(self.requests) else {
             return Some(format!("{text}, but no request is specified or request is 0"));
@@ -217,7 +221,7 @@ impl Bounds<'_> {
             return Some(format!("{text}, but no limit is specified or limit is 0"));
         };
         let ratio = limit / request;
-        (ratio > most.to_f64()).then(|| format!("{text}, but provided ratio is {ratio:.6}"))
+        (ratio > max.to_f64()).then(|| format!("{text}, but provided ratio is {ratio:.6}"))
     }
 }
 
@@ -248,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn problems_are_told_as_recorded() {
+    fn errors_match_kube_apiserver() {
         let range = range(json!({"type": "Container", "min": {"cpu": "100m"}, "max": {"cpu": "1"},
             "maxLimitRequestRatio": {"memory": "2"}}));
         for (resources, expected) in [

@@ -7,6 +7,7 @@
 mod attempt;
 mod certificates;
 mod classes;
+mod dynamic;
 pub mod extension;
 pub mod flags;
 mod limit_ranger;
@@ -15,7 +16,6 @@ mod node_restriction;
 mod nodes;
 mod optional;
 mod order;
-mod outside;
 pub mod plugins;
 pub mod pod_groups;
 mod pod_security;
@@ -36,9 +36,9 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_resources as resources;
 
-use self::attempt::Attempt;
+use self::attempt::WriteRequest;
+pub use self::dynamic::{Deletion, admit_unstored, check_delete, connect};
 use self::extension::reinvocation::Rounds;
-pub use self::outside::{Deletion, check_delete, connect, pass_by};
 use self::plugins::Plugin;
 use self::quota::charges::Charge;
 pub use self::settings::Settings;
@@ -57,18 +57,18 @@ pub async fn create(
     context: &WriteContext,
 ) -> Result<(), ApiError> {
     let mut rounds = Rounds::default();
-    change_new(registry, target, object, context).await?;
-    outside::change(registry, target, object, None, context, &mut rounds).await?;
+    mutate_create(registry, target, object, context).await?;
+    dynamic::change(registry, target, object, None, context, &mut rounds).await?;
     if rounds.wants_second {
         rounds.is_second = true;
-        change_new(registry, target, object, context).await?;
-        outside::change(registry, target, object, None, context, &mut rounds).await?;
+        mutate_create(registry, target, object, context).await?;
+        dynamic::change(registry, target, object, None, context, &mut rounds).await?;
     }
     Ok(())
 }
 
 /// Runs the built-in mutating plugins for a create.
-async fn change_new(
+async fn mutate_create(
     registry: &Registry,
     target: &Target,
     object: &mut Object,
@@ -78,7 +78,7 @@ async fn change_new(
     if resources::certificates::are_of(&target.entry.resource) {
         certificates::create(object, &context.user);
     }
-    order::change(Attempt { registry, target, old: None, context }, object).await
+    order::change(WriteRequest { registry, target, old: None, context }, object).await
 }
 
 /// The validating phase of a create. The caller holds the returned quota charges until the object
@@ -89,8 +89,8 @@ pub async fn check_create(
     object: &Object,
     context: &WriteContext,
 ) -> Result<Vec<Charge>, ApiError> {
-    order::check(Attempt { registry, target, old: None, context }, object).await?;
-    outside::check(registry, target, object, None, context).await?;
+    order::check(WriteRequest { registry, target, old: None, context }, object).await?;
+    dynamic::check(registry, target, object, None, context).await?;
     // Quota comes last, so that rejected objects are not charged.
     match registry.admission.enabled.has(Plugin::ResourceQuota) {
         true => quota::charge(registry, target, object, None, context).await,
@@ -107,19 +107,19 @@ pub async fn update(
     context: &WriteContext,
 ) -> Result<bool, ApiError> {
     let mut rounds = Rounds::default();
-    change_old(registry, target, new, old, context).await?;
-    outside::change(registry, target, new, Some(old), context, &mut rounds).await?;
+    mutate_update(registry, target, new, old, context).await?;
+    dynamic::change(registry, target, new, Some(old), context, &mut rounds).await?;
     if !rounds.wants_second {
         return Ok(false);
     }
     rounds.is_second = true;
-    change_old(registry, target, new, old, context).await?;
-    outside::change(registry, target, new, Some(old), context, &mut rounds).await?;
+    mutate_update(registry, target, new, old, context).await?;
+    dynamic::change(registry, target, new, Some(old), context, &mut rounds).await?;
     Ok(true)
 }
 
 /// Runs the built-in mutating plugins for an update.
-async fn change_old(
+async fn mutate_update(
     registry: &Registry,
     target: &Target,
     new: &mut Object,
@@ -127,7 +127,7 @@ async fn change_old(
     context: &WriteContext,
 ) -> Result<(), ApiError> {
     escalation::check(registry, target, &context.user, new, Some(old)).await?;
-    order::change(Attempt { registry, target, old: Some(old), context }, new).await
+    order::change(WriteRequest { registry, target, old: Some(old), context }, new).await
 }
 
 /// Like [`check_create`], for an update.
@@ -138,8 +138,8 @@ pub async fn check_update(
     old: &Object,
     context: &WriteContext,
 ) -> Result<Vec<Charge>, ApiError> {
-    order::check(Attempt { registry, target, old: Some(old), context }, new).await?;
-    outside::check(registry, target, new, Some(old), context).await?;
+    order::check(WriteRequest { registry, target, old: Some(old), context }, new).await?;
+    dynamic::check(registry, target, new, Some(old), context).await?;
     // Only these resources can increase their usage in an update.
     let may_grow = is_pod(target) || is_claim(target) || is_service(target);
     match may_grow && registry.admission.enabled.has(Plugin::ResourceQuota) {
@@ -150,11 +150,11 @@ pub async fn check_update(
 
 /// Whether admission can be skipped for an update that changes only heartbeat fields. The default
 /// plugins do not inspect those fields, but NodeRestriction does check the user.
-pub fn ignores_renewals(registry: &Registry, target: &Target, context: &WriteContext) -> bool {
+pub fn ignores_heartbeats(registry: &Registry, target: &Target, context: &WriteContext) -> bool {
     let is_its_own = |node| node == target.name || is_core(target, "events");
     registry.admission.enabled.has_no_more_than_default()
         && node_of(&context.user).is_none_or(is_its_own)
-        && outside::ignores_update(registry, target, context)
+        && dynamic::ignores_update(registry, target, context)
 }
 
 /// Runs the mutating plugins for a pod's binding.
@@ -165,7 +165,9 @@ pub async fn bind(
     context: &WriteContext,
 ) -> Result<(), ApiError> {
     match registry.admission.enabled.has(Plugin::PodTopologyLabels) {
-        true => nodes::label(Attempt { registry, target: pod, old: None, context }, binding).await,
+        true => {
+            nodes::label(WriteRequest { registry, target: pod, old: None, context }, binding).await
+        }
         false => Ok(()),
     }
 }

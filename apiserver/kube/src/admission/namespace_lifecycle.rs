@@ -27,7 +27,7 @@ pub(super) async fn create(
         return Err(ApiError::not_found(NAMESPACES, namespace));
     };
     let Some(entry) = registry.catalog.entry("", "v1", "namespaces") else { return Ok(()) };
-    let found = registry.look_at(entry, &stored)?;
+    let found = registry.decode_cached(entry, &stored)?;
     if object::is_being_deleted(&found)
         || object::text_at(&found, &["status", "phase"]) == "Terminating"
     {
@@ -37,10 +37,10 @@ pub(super) async fn create(
 }
 
 fn terminating(target: &Target, object: &Object, namespace: &str) -> ApiError {
-    let why = format!(
+    let reason = format!(
         "unable to create new content in namespace {namespace} because it is being terminated"
     );
-    let error = ApiError::forbidden(target.resource(), object::name(object), &why);
+    let error = ApiError::forbidden(target.resource(), object::name(object), &reason);
     let mut details = error.status().details.clone().unwrap_or_default();
     details.insert(
         "causes",

@@ -54,7 +54,7 @@ pub(super) fn write(
         _ => None,
     };
     match problem {
-        Some(why) => Err(ApiError::forbidden(target.resource(), name, &why)),
+        Some(reason) => Err(ApiError::forbidden(target.resource(), name, &reason)),
         None => Ok(()),
     }
 }
@@ -162,11 +162,11 @@ pub(super) async fn delete(
     if object::text_at(&pod, &["spec", "nodeName"]) == node {
         return Ok(());
     }
-    let why = match evicts {
+    let reason = match evicts {
         true => format!("node {node} can only evict pods with spec.nodeName set to itself"),
         false => format!("node \"{node}\" can only delete pods with spec.nodeName set to itself"),
     };
-    Err(ApiError::forbidden(target.resource(), &target.name, &why))
+    Err(ApiError::forbidden(target.resource(), &target.name, &reason))
 }
 
 #[cfg(test)]
@@ -198,8 +198,8 @@ mod tests {
         let tainted =
             into_object(json!({"metadata": {"name": "n"}, "spec": {"taints": [{"key": "a"}]}}));
         assert_eq!(own_node("n", "n", &old, Some(&old), ""), None);
-        let why = own_node("n", "n", &tainted, Some(&old), "");
-        assert_eq!(why.as_deref(), Some("node \"n\" is not allowed to modify taints"));
+        let reason = own_node("n", "n", &tainted, Some(&old), "");
+        assert_eq!(reason.as_deref(), Some("node \"n\" is not allowed to modify taints"));
         assert!(own_node("n", "m", &old, Some(&old), "").is_some());
         assert!(mirror_pod("n", &tainted).is_some());
     }

@@ -6,14 +6,14 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::attempt::Attempt;
+use super::attempt::WriteRequest;
 
 const NOT_READY: &str = "node.kubernetes.io/not-ready";
 /// The node labels that are copied to pods.
 const TOPOLOGY: [&str; 2] = ["topology.kubernetes.io/region", "topology.kubernetes.io/zone"];
 
-pub(super) fn taint(attempt: Attempt<'_>, node: &mut Object) {
-    if !attempt.is_of("", "nodes") {
+pub(super) fn taint(attempt: WriteRequest<'_>, node: &mut Object) {
+    if !attempt.is_resource("", "nodes") {
         return;
     }
     let spec = object::map_mut(node, "spec");
@@ -27,10 +27,10 @@ pub(super) fn taint(attempt: Attempt<'_>, node: &mut Object) {
 }
 
 /// Copies the node's topology labels to a binding, or to a new pod with `spec.nodeName`.
-pub(super) async fn label(attempt: Attempt<'_>, object: &mut Object) -> Result<(), ApiError> {
+pub(super) async fn label(attempt: WriteRequest<'_>, object: &mut Object) -> Result<(), ApiError> {
     let path: &[&str] = match () {
-        () if attempt.is_of("", "pods") => &["spec", "nodeName"],
-        () if attempt.is_part_of("", "pods", "binding")
+        () if attempt.is_resource("", "pods") => &["spec", "nodeName"],
+        () if attempt.is_subresource("", "pods", "binding")
             && object::text_at(object, &["target", "kind"]) == "Node" =>
         {
             &["target", "name"]

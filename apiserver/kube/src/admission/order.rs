@@ -6,8 +6,8 @@
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::attempt::Attempt;
-use super::optional::{event_rate, image_policy, node_selector, owners, refusals};
+use super::attempt::WriteRequest;
+use super::optional::{event_rate, image_policy, node_selector, owners, simple};
 use super::plugins::Plugin;
 use super::{
     certificates, classes, limit_ranger, namespace_lifecycle, node_restriction, nodes, optional,
@@ -15,7 +15,7 @@ use super::{
 };
 
 /// Runs the mutating phase.
-pub(super) async fn change(attempt: Attempt<'_>, object: &mut Object) -> Result<(), ApiError> {
+pub(super) async fn change(attempt: WriteRequest<'_>, object: &mut Object) -> Result<(), ApiError> {
     for plugin in attempt.registry.admission.enabled.in_order() {
         change_by(plugin, attempt, object).await?;
     }
@@ -24,14 +24,14 @@ pub(super) async fn change(attempt: Attempt<'_>, object: &mut Object) -> Result<
 
 async fn change_by(
     plugin: Plugin,
-    attempt: Attempt<'_>,
+    attempt: WriteRequest<'_>,
     object: &mut Object,
 ) -> Result<(), ApiError> {
-    let Attempt { registry, target, old, context } = attempt;
-    let is_pod = attempt.is_of("", "pods");
+    let WriteRequest { registry, target, old, context } = attempt;
+    let is_pod = attempt.is_resource("", "pods");
     let (is_new, is_new_pod) = (old.is_none(), old.is_none() && is_pod);
     match plugin {
-        Plugin::NamespaceAutoProvision if is_new => refusals::make_namespace(attempt).await?,
+        Plugin::NamespaceAutoProvision if is_new => simple::make_namespace(attempt).await?,
         Plugin::NamespaceLifecycle if is_new => {
             namespace_lifecycle::create(registry, target, object).await?;
         }
@@ -47,7 +47,7 @@ async fn change_by(
         Plugin::PodNodeSelector => node_selector::select(attempt, object).await?,
         Plugin::Priority if is_pod => priority::of_pod(attempt, object).await?,
         Plugin::DefaultTolerationSeconds if is_pod => {
-            pods::tolerate_for_a_while(object, &registry.admission);
+            pods::add_default_tolerations(object, &registry.admission);
         }
         Plugin::PodTolerationRestriction => {
             optional::pods::restrict_tolerations(attempt, object).await?;
@@ -59,25 +59,29 @@ async fn change_by(
         Plugin::RuntimeClass if is_new => runtime_class::complete(attempt, object).await?,
         Plugin::DefaultIngressClass if is_new => classes::of_ingress(attempt, object).await?,
         Plugin::PodTopologyLabels if is_new => nodes::label(attempt, object).await?,
-        Plugin::AlwaysDeny => refusals::everything(attempt, object)?,
+        Plugin::AlwaysDeny => simple::everything(attempt, object)?,
         _ => {}
     }
     Ok(())
 }
 
 /// Runs the validating phase on the object as it would be stored.
-pub(super) async fn check(attempt: Attempt<'_>, object: &Object) -> Result<(), ApiError> {
+pub(super) async fn check(attempt: WriteRequest<'_>, object: &Object) -> Result<(), ApiError> {
     for plugin in attempt.registry.admission.enabled.in_order() {
         check_by(plugin, attempt, object).await?;
     }
     Ok(())
 }
 
-async fn check_by(plugin: Plugin, attempt: Attempt<'_>, object: &Object) -> Result<(), ApiError> {
-    let Attempt { registry, target, old, context } = attempt;
+async fn check_by(
+    plugin: Plugin,
+    attempt: WriteRequest<'_>,
+    object: &Object,
+) -> Result<(), ApiError> {
+    let WriteRequest { registry, target, old, context } = attempt;
     let is_new = old.is_none();
     match plugin {
-        Plugin::NamespaceExists => refusals::absent_namespace(attempt).await,
+        Plugin::NamespaceExists => simple::absent_namespace(attempt).await,
         Plugin::LimitPodHardAntiAffinityTopology => optional::pods::check_affinity(attempt, object),
         Plugin::Priority => priority::check_class(attempt, object).await,
         Plugin::LimitRanger => limit_ranger::check(attempt, object).await,
@@ -91,7 +95,7 @@ async fn check_by(plugin: Plugin, attempt: Attempt<'_>, object: &Object) -> Resu
         Plugin::CertificateSigning => certificates::check_signing(attempt, object).await,
         Plugin::ClusterTrustBundleAttest => certificates::check_bundle(attempt, object).await,
         Plugin::CertificateSubjectRestriction => certificates::check_subject(attempt, object),
-        Plugin::DenyServiceExternalIPs => refusals::external_addresses(attempt, object),
+        Plugin::DenyServiceExternalIPs => simple::external_addresses(attempt, object),
         Plugin::PodGroupWorkloadExists if is_new => {
             pod_groups::check_workload(attempt, object).await
         }

@@ -65,11 +65,11 @@ const _: () = assert!(ALL.len() <= u64::BITS as usize, "one bit for each plugin"
 pub struct Enabled(u64);
 
 const fn default_bits() -> u64 {
-    let (mut bits, mut place) = (0, 0);
-    while place < ALL.len() {
-        let (plugin, _, is_on) = ALL[place];
+    let (mut bits, mut index) = (0, 0);
+    while index < ALL.len() {
+        let (plugin, _, is_on) = ALL[index];
         bits |= if is_on { bit(plugin) } else { 0 };
-        place += 1;
+        index += 1;
     }
     bits
 }

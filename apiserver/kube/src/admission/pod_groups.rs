@@ -6,25 +6,28 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::attempt::Attempt;
+use super::attempt::WriteRequest;
 use crate::registry::Target;
 
 const GROUP: &str = "scheduling.k8s.io";
 /// kube-controller-manager removes this when the group has no pods.
 const FINALIZER: &str = "scheduling.k8s.io/podgroup-protection";
 
-pub(super) fn protect(attempt: Attempt<'_>, group: &mut Object) {
+pub(super) fn protect(attempt: WriteRequest<'_>, group: &mut Object) {
     let mut finalizers = object::finalizers(group);
-    if attempt.is_of(GROUP, "podgroups") && !finalizers.iter().any(|one| one == FINALIZER) {
+    if attempt.is_resource(GROUP, "podgroups") && !finalizers.iter().any(|one| one == FINALIZER) {
         finalizers.push(FINALIZER.to_owned());
         object::metadata_mut(group).insert("finalizers", json!(finalizers));
     }
 }
 
-pub(super) async fn check_workload(attempt: Attempt<'_>, group: &Object) -> Result<(), ApiError> {
+pub(super) async fn check_workload(
+    attempt: WriteRequest<'_>,
+    group: &Object,
+) -> Result<(), ApiError> {
     let path = ["spec", "podGroupTemplateRef", "workload", "workloadName"];
     let name = object::text_at(group, &path);
-    if name.is_empty() || !attempt.is_of(GROUP, "podgroups") {
+    if name.is_empty() || !attempt.is_resource(GROUP, "podgroups") {
         return Ok(());
     }
     let Target { entry, namespace, .. } = attempt.target;
@@ -44,8 +47,8 @@ pub(super) async fn check_workload(attempt: Attempt<'_>, group: &Object) -> Resu
     match found {
         Some(_) => Ok(()),
         None => {
-            let why = format!("PodGroup rejected: Workload \"{name}\" not found");
-            Err(attempt.forbidden(group, &why))
+            let reason = format!("PodGroup rejected: Workload \"{name}\" not found");
+            Err(attempt.forbidden(group, &reason))
         }
     }
 }

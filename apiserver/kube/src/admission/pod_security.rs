@@ -130,8 +130,9 @@ pub(super) async fn check(
         annotate("enforce-policy", policy.enforce.to_string());
         let found = violations(policy.enforce);
         if !found.is_empty() {
-            let why = format!("violates PodSecurity \"{}\": {}", policy.enforce, detailed(&found));
-            return Err(ApiError::forbidden(target.resource(), object::name(new), &why));
+            let cause =
+                format!("violates PodSecurity \"{}\": {}", policy.enforce, detailed(&found));
+            return Err(ApiError::forbidden(target.resource(), object::name(new), &cause));
         }
     }
     let found = violations(policy.warn);
@@ -185,7 +186,7 @@ async fn policy_of(registry: &Registry, namespace: &str) -> Result<Policy, ApiEr
     else {
         return Err(ApiError::internal(format!("failed to lookup namespace \"{namespace}\"")));
     };
-    let namespace = registry.look_at(entry, &stored)?;
+    let namespace = registry.decode_cached(entry, &stored)?;
     Ok(Policy::of_labels(object::labels(&namespace), defaults).0)
 }
 
@@ -243,7 +244,7 @@ async fn violations_in(
     let directory = entry.directory(namespace);
     let mut start = directory.clone().into_bytes();
     let (mut findings, mut controllers) = (Findings::default(), BTreeSet::new());
-    let (mut alike, mut total) = (Vec::new(), 0);
+    let (mut same_controller, mut total) = (Vec::new(), 0);
     loop {
         let page = registry.storage.range(directory.as_bytes(), &start, CHUNK, 0).await;
         let page = page.map_err(storage_error)?;
@@ -254,8 +255,8 @@ async fn violations_in(
             }
             total += 1;
             if controller(&pod).is_some_and(|uid| !controllers.insert(uid)) {
-                if alike.len() < CHECKED_PODS {
-                    alike.push(pod);
+                if same_controller.len() < CHECKED_PODS {
+                    same_controller.push(pod);
                 }
             } else if findings.checked < CHECKED_PODS {
                 findings.look_at(&pod, policy);
@@ -271,7 +272,7 @@ async fn violations_in(
         start = last.key.to_vec();
         start.push(0);
     }
-    for pod in alike {
+    for pod in same_controller {
         if findings.checked >= CHECKED_PODS || timer::monotonic_ms() > deadline_ms {
             break;
         }
@@ -323,12 +324,12 @@ impl Findings {
                 "existing pods in namespace \"{namespace}\" violate the new PodSecurity enforce level \"{policy}\""
             ));
         }
-        let told = |(reasons, (first, count)): (&String, &(String, usize))| match count {
+        let describe = |(reasons, (first, count)): (&String, &(String, usize))| match count {
             1 => format!("{first}: {reasons}"),
             2 => format!("{first} (and 1 other pod): {reasons}"),
             _ => format!("{first} (and {} other pods): {reasons}", count - 1),
         };
-        let mut of_pods: Vec<String> = self.pods.iter().map(told).collect();
+        let mut of_pods: Vec<String> = self.pods.iter().map(describe).collect();
         of_pods.sort();
         warnings.extend(of_pods);
         warnings
@@ -343,7 +344,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pods_that_are_alike_are_told_of_together() {
+    fn equal_violations_share_a_warning() {
         let mut findings = Findings::default();
         let policy = LevelVersion { level: Level::Baseline, ..LevelVersion::PRIVILEGED };
         for (name, spec) in [

@@ -6,7 +6,7 @@ use mainstay_machinery::object::Object;
 
 use super::Settings;
 
-pub(super) fn tolerate_for_a_while(pod: &mut Object, settings: &Settings) {
+pub(super) fn add_default_tolerations(pod: &mut Object, settings: &Settings) {
     let spec = object::map_mut(pod, "spec");
     let mut tolerations = object::list(spec, "tolerations").to_vec();
     for (key, seconds) in [
@@ -42,7 +42,7 @@ mod tests {
             (json!([{"key": "node.kubernetes.io/not-ready", "effect": "NoSchedule"}]), 3),
         ] {
             let mut pod = into_object(json!({"spec": {"tolerations": own}}));
-            tolerate_for_a_while(&mut pod, &Settings::default());
+            add_default_tolerations(&mut pod, &Settings::default());
             assert_eq!(object::list_at(&pod, &["spec", "tolerations"]).len(), expected);
         }
     }

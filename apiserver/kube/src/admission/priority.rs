@@ -7,26 +7,26 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::attempt::Attempt;
+use super::attempt::WriteRequest;
 use crate::registry::Target;
 
 const GROUP: &str = "scheduling.k8s.io";
 /// The classes that every cluster has.
-const OF_THE_SYSTEM: [(&str, i64); 2] =
+const SYSTEM_CLASSES: [(&str, i64); 2] =
     [("system-cluster-critical", 2_000_000_000), ("system-node-critical", 2_000_001_000)];
 const PREEMPTS: &str = "PreemptLowerPriority";
 /// The pod fields that come from the class.
-const TAKEN: [&str; 2] = ["priority", "preemptionPolicy"];
+const RESOLVED_FIELDS: [&str; 2] = ["priority", "preemptionPolicy"];
 
 /// The values that a class gives its pods.
 #[derive(Debug, PartialEq)]
-struct Given {
+struct Resolved {
     class: String,
     priority: i64,
     policy: String,
 }
 
-impl Given {
+impl Resolved {
     fn by(class: &Object) -> Self {
         let policy = match object::text(class, "preemptionPolicy") {
             "" => PREEMPTS,
@@ -45,40 +45,40 @@ impl Given {
 }
 
 /// Resolves the class of a new pod. An update keeps the existing values.
-pub(super) async fn of_pod(attempt: Attempt<'_>, pod: &mut Object) -> Result<(), ApiError> {
+pub(super) async fn of_pod(attempt: WriteRequest<'_>, pod: &mut Object) -> Result<(), ApiError> {
     if let Some(old) = attempt.old {
         keep(pod, old);
         return Ok(());
     }
     let name = object::text_at(pod, &["spec", "priorityClassName"]).to_owned();
-    let given = match name.as_str() {
+    let resolved = match name.as_str() {
         "" => default_of(&attempt.list(GROUP, "priorityclasses").await?)
-            .map_or_else(Given::by_none, Given::by),
+            .map_or_else(Resolved::by_none, Resolved::by),
         name => match class(attempt, name).await? {
-            Some(given) => given,
+            Some(resolved) => resolved,
             None => {
-                let why = format!("no PriorityClass with name {name} was found");
-                return Err(attempt.forbidden(pod, &why));
+                let reason = format!("no PriorityClass with name {name} was found");
+                return Err(attempt.forbidden(pod, &reason));
             }
         },
     };
-    give(pod, given).map_err(|why| attempt.forbidden(pod, &why))
+    apply(pod, resolved).map_err(|reason| attempt.forbidden(pod, &reason))
 }
 
 fn keep(pod: &mut Object, old: &Object) {
-    for field in TAKEN {
+    for field in RESOLVED_FIELDS {
         if let Some(own) = object::at(old, &["spec", field]).filter(|own| !own.is_null()) {
             object::default(object::map_mut(pod, "spec"), field, own.clone());
         }
     }
 }
 
-async fn class(attempt: Attempt<'_>, name: &str) -> Result<Option<Given>, ApiError> {
+async fn class(attempt: WriteRequest<'_>, name: &str) -> Result<Option<Resolved>, ApiError> {
     if let Some(class) = attempt.find(GROUP, "priorityclasses", "", name).await? {
-        return Ok(Some(Given::by(&class)));
+        return Ok(Some(Resolved::by(&class)));
     }
-    let system = OF_THE_SYSTEM.iter().find(|(own, _)| *own == name);
-    Ok(system.map(|(name, priority)| Given {
+    let system = SYSTEM_CLASSES.iter().find(|(own, _)| *own == name);
+    Ok(system.map(|(name, priority)| Resolved {
         class: (*name).to_owned(),
         priority: *priority,
         policy: PREEMPTS.to_owned(),
@@ -96,12 +96,12 @@ fn default_of(classes: &[Rc<Object>]) -> Option<&Object> {
 }
 
 /// Sets the resolved values. Rejects a pod that specifies different ones.
-fn give(pod: &mut Object, given: Given) -> Result<(), String> {
+fn apply(pod: &mut Object, resolved: Resolved) -> Result<(), String> {
     const COMPUTED: &str =
         "must not be provided in pod spec; priority admission controller computed";
     const BY: &str = "from the given PriorityClass name";
     let spec = object::map_mut(pod, "spec");
-    let Given { class, priority, policy } = given;
+    let Resolved { class, priority, policy } = resolved;
     if let Some(own) = spec.get("priority").and_then(Value::as_i64)
         && own != priority
     {
@@ -123,18 +123,18 @@ fn give(pod: &mut Object, given: Given) -> Result<(), String> {
 }
 
 /// Allows at most one default class.
-pub(super) async fn check_class(attempt: Attempt<'_>, class: &Object) -> Result<(), ApiError> {
+pub(super) async fn check_class(attempt: WriteRequest<'_>, class: &Object) -> Result<(), ApiError> {
     let is_default = class.get("globalDefault") == Some(&Value::Bool(true));
-    if !is_default || !attempt.is_of(GROUP, "priorityclasses") {
+    if !is_default || !attempt.is_resource(GROUP, "priorityclasses") {
         return Ok(());
     }
     let classes = attempt.list(GROUP, "priorityclasses").await?;
     match default_of(&classes).map(object::name) {
         Some(other) if attempt.old.is_none() || other != object::name(class) => {
-            let why = format!(
+            let reason = format!(
                 "PriorityClass {other} is already marked as default. Only one default can exist"
             );
-            Err(attempt.forbidden(class, &why))
+            Err(attempt.forbidden(class, &reason))
         }
         _ => Ok(()),
     }
@@ -144,9 +144,9 @@ pub(super) async fn check_class(attempt: Attempt<'_>, class: &Object) -> Result<
 pub(super) fn delete(target: &Target) -> Result<(), ApiError> {
     let row = &target.entry.resource;
     let is_class = row.group == GROUP && row.plural == "priorityclasses";
-    if is_class && OF_THE_SYSTEM.iter().any(|(name, _)| *name == target.name) {
-        let why = "this is a system priority class and cannot be deleted";
-        return Err(ApiError::forbidden(target.resource(), &target.name, why));
+    if is_class && SYSTEM_CLASSES.iter().any(|(name, _)| *name == target.name) {
+        let reason = "this is a system priority class and cannot be deleted";
+        return Err(ApiError::forbidden(target.resource(), &target.name, reason));
     }
     Ok(())
 }
@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_least_important_default_counts() {
+    fn lowest_default_wins() {
         let class = |name: &str, value: i64, is_default: bool| {
             Rc::new(into_object(json!({"metadata": {"name": name}, "value": value,
                 "globalDefault": is_default})))
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_says_nothing_else_than_its_class() {
+    fn pod_must_agree_with_its_class() {
         for (own, fits) in [
             (json!({}), true),
             (json!({"priority": 7, "preemptionPolicy": "Never"}), true),
@@ -180,7 +180,7 @@ mod tests {
         ] {
             let class = json!({"metadata": {"name": "c"}, "value": 7, "preemptionPolicy": "Never"});
             let mut pod = into_object(json!({"spec": own}));
-            assert_eq!(give(&mut pod, Given::by(&into_object(class))).is_ok(), fits);
+            assert_eq!(apply(&mut pod, Resolved::by(&into_object(class))).is_ok(), fits);
             if fits {
                 let expected = json!({"priorityClassName": "c", "priority": 7,
                     "preemptionPolicy": "Never"});
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_keeps_what_it_was_given() {
+    fn update_keeps_the_priority() {
         let old = into_object(json!({"spec": {"priority": 7, "preemptionPolicy": "Never"}}));
         let mut pod = into_object(json!({"spec": {"priority": 8}}));
         keep(&mut pod, &old);

@@ -7,11 +7,11 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::status::ApiError;
 
-use super::attempt::Attempt;
+use super::attempt::WriteRequest;
 use super::requests::of_pod;
 
 /// The pod's node, if the update changes the pod's spec.
-async fn node_of(attempt: Attempt<'_>, pod: &Object) -> Result<Option<Object>, ApiError> {
+async fn node_of(attempt: WriteRequest<'_>, pod: &Object) -> Result<Option<Object>, ApiError> {
     let name = object::text_at(pod, &["spec", "nodeName"]);
     let generation = |pod: &Object| object::integer_at(pod, &["metadata", "generation"]);
     if name.is_empty() || attempt.old.is_none_or(|old| generation(old) == generation(pod)) {
@@ -23,13 +23,13 @@ async fn node_of(attempt: Attempt<'_>, pod: &Object) -> Result<Option<Object>, A
     }
 }
 
-pub(super) async fn check_room(attempt: Attempt<'_>, pod: &Object) -> Result<(), ApiError> {
-    if !attempt.is_part_of("", "pods", "resize") {
+pub(super) async fn check_room(attempt: WriteRequest<'_>, pod: &Object) -> Result<(), ApiError> {
+    if !attempt.is_subresource("", "pods", "resize") {
         return Ok(());
     }
     let Some(node) = node_of(attempt, pod).await? else { return Ok(()) };
-    let Some((why, cause)) = problem(pod, &node) else { return Ok(()) };
-    let error = attempt.forbidden(pod, &why);
+    let Some((reason, cause)) = problem(pod, &node) else { return Ok(()) };
+    let error = attempt.forbidden(pod, &reason);
     let mut details = error.status().details.clone().unwrap_or_default();
     details.insert("causes", mainstay_json::json!([{"reason": cause}]));
     Err(error.with_details(details))
@@ -40,9 +40,9 @@ fn problem(pod: &Object, node: &Object) -> Option<(String, &'static str)> {
     let system = object::text_at(node, &["metadata", "labels", "kubernetes.io/os"]);
     if !matches!(system, "" | "linux") {
         let name = object::name(node);
-        let why =
+        let reason =
             format!("pod resize is only supported on linux nodes, node \"{name}\" is \"{system}\"");
-        return Some((why, "UnsupportedPlatform"));
+        return Some((reason, "UnsupportedPlatform"));
     }
     let requests = of_pod(pod, "requests");
     let amount = |text: &str| Quantity::parse(text).ok();
@@ -50,20 +50,28 @@ fn problem(pod: &Object, node: &Object) -> Option<(String, &'static str)> {
         .into_iter()
         .filter_map(|(name, unit)| {
             let text = object::text_at(node, &["status", "allocatable", name]);
-            let (wanted, there) = (requests.get(name)?, amount(text).or_else(|| amount("0"))?);
-            let shown = |amount: &Quantity| (amount.to_f64() * unit).ceil();
-            wanted.compare(&there).is_gt().then(|| {
-                format!("{name}, requested: {}, allocatable: {}", shown(wanted), shown(&there))
+            let (requested, allocatable) =
+                (requests.get(name)?, amount(text).or_else(|| amount("0"))?);
+            let scaled = |amount: &Quantity| (amount.to_f64() * unit).ceil();
+            requested.compare(&allocatable).is_gt().then(|| {
+                format!(
+                    "{name}, requested: {}, allocatable: {}",
+                    scaled(requested),
+                    scaled(&allocatable)
+                )
             })
         })
         .collect();
-    let why = format!("node didn't have enough allocatable resources: {}", missing.join("; "));
-    (!missing.is_empty()).then_some((why, "NodeCapacity"))
+    let reason = format!("node didn't have enough allocatable resources: {}", missing.join("; "));
+    (!missing.is_empty()).then_some((reason, "NodeCapacity"))
 }
 
-pub(super) async fn check_features(attempt: Attempt<'_>, pod: &Object) -> Result<(), ApiError> {
+pub(super) async fn check_features(
+    attempt: WriteRequest<'_>,
+    pod: &Object,
+) -> Result<(), ApiError> {
     let Some(old) = attempt.old else { return Ok(()) };
-    if !attempt.is_of("", "pods") && !attempt.is_part_of("", "pods", "resize") {
+    if !attempt.is_resource("", "pods") && !attempt.is_subresource("", "pods", "resize") {
         return Ok(());
     }
     let needed = features(pod, old);
@@ -78,10 +86,10 @@ pub(super) async fn check_features(attempt: Attempt<'_>, pod: &Object) -> Result
         return Ok(());
     }
     let (missing, node) = (missing.join(", "), object::name(&node));
-    let why = format!(
+    let reason = format!(
         "pod update requires features {missing} which are not available on node \"{node}\""
     );
-    Err(attempt.forbidden(pod, &why))
+    Err(attempt.forbidden(pod, &reason))
 }
 
 /// The kubelet features that an update requires.
@@ -110,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nodes_have_only_so_much() {
+    fn resize_must_fit_the_node() {
         let pod = into_object(json!({"spec": {"containers": [
             {"resources": {"requests": {"cpu": "1500m", "memory": "1Ki"}}}]}}));
         let node = |cpu: &str, system: &str| {
@@ -120,12 +128,12 @@ mod tests {
             }))
         };
         assert_eq!(problem(&pod, &node("2", "linux")), None);
-        let why = "node didn't have enough allocatable resources: cpu, requested: 1500, allocatable: 1000";
-        assert_eq!(problem(&pod, &node("1", "linux")), Some((why.to_owned(), "NodeCapacity")));
-        let why = "pod resize is only supported on linux nodes, node \"n\" is \"windows\"";
+        let reason = "node didn't have enough allocatable resources: cpu, requested: 1500, allocatable: 1000";
+        assert_eq!(problem(&pod, &node("1", "linux")), Some((reason.to_owned(), "NodeCapacity")));
+        let reason = "pod resize is only supported on linux nodes, node \"n\" is \"windows\"";
         assert_eq!(
             problem(&pod, &node("2", "windows")),
-            Some((why.to_owned(), "UnsupportedPlatform"))
+            Some((reason.to_owned(), "UnsupportedPlatform"))
         );
     }
 

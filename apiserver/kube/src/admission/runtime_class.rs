@@ -6,13 +6,13 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::status::ApiError;
 
-use super::attempt::Attempt;
+use super::attempt::WriteRequest;
 use super::tolerations;
 
 const DIFFERENT: &str =
     "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead";
 
-async fn class_of(attempt: Attempt<'_>, pod: &Object) -> Result<Option<Object>, ApiError> {
+async fn class_of(attempt: WriteRequest<'_>, pod: &Object) -> Result<Option<Object>, ApiError> {
     let name = object::text_at(pod, &["spec", "runtimeClassName"]);
     if name.is_empty() {
         return Ok(None);
@@ -20,15 +20,15 @@ async fn class_of(attempt: Attempt<'_>, pod: &Object) -> Result<Option<Object>, 
     match attempt.find("node.k8s.io", "runtimeclasses", "", name).await? {
         Some(class) => Ok(Some(class)),
         None => {
-            let why = format!("pod rejected: RuntimeClass \"{name}\" not found");
-            Err(attempt.forbidden(pod, &why))
+            let reason = format!("pod rejected: RuntimeClass \"{name}\" not found");
+            Err(attempt.forbidden(pod, &reason))
         }
     }
 }
 
 /// Applies the runtime class to a new pod.
-pub(super) async fn complete(attempt: Attempt<'_>, pod: &mut Object) -> Result<(), ApiError> {
-    if !attempt.is_of("", "pods") {
+pub(super) async fn complete(attempt: WriteRequest<'_>, pod: &mut Object) -> Result<(), ApiError> {
+    if !attempt.is_resource("", "pods") {
         return Ok(());
     }
     let Some(class) = class_of(attempt, pod).await? else { return Ok(()) };
@@ -40,17 +40,19 @@ pub(super) async fn complete(attempt: Attempt<'_>, pod: &mut Object) -> Result<(
         object::map_mut(pod, "spec").insert("overhead", overhead.clone());
     }
     match object::map(&class, "scheduling") {
-        Some(scheduling) => place(pod, scheduling).map_err(|why| attempt.forbidden(pod, &why)),
+        Some(scheduling) => {
+            apply_scheduling(pod, scheduling).map_err(|reason| attempt.forbidden(pod, &reason))
+        }
         None => Ok(()),
     }
 }
 
 /// Merges the class's node selector and tolerations into the pod.
-fn place(pod: &mut Object, scheduling: &Object) -> Result<(), String> {
+fn apply_scheduling(pod: &mut Object, scheduling: &Object) -> Result<(), String> {
     let spec = object::map_mut(pod, "spec");
-    if let Some(wanted) = object::map(scheduling, "nodeSelector") {
+    if let Some(required) = object::map(scheduling, "nodeSelector") {
         let selector = object::map_mut(spec, "nodeSelector");
-        for (key, value) in wanted {
+        for (key, value) in required {
             if let Some(own) = selector.get(key).filter(|own| *own != value) {
                 let text = |value: &Value| value.as_str().unwrap_or("").to_owned();
                 return Err(format!(
@@ -71,24 +73,24 @@ fn place(pod: &mut Object, scheduling: &Object) -> Result<(), String> {
 }
 
 /// Rejects a pod whose overhead differs from that of its class.
-pub(super) async fn check(attempt: Attempt<'_>, pod: &Object) -> Result<(), ApiError> {
-    if !attempt.is_of("", "pods") {
+pub(super) async fn check(attempt: WriteRequest<'_>, pod: &Object) -> Result<(), ApiError> {
+    if !attempt.is_resource("", "pods") {
         return Ok(());
     }
     let class = class_of(attempt, pod).await?;
     let own = object::at(pod, &["spec", "overhead"]).filter(|own| !own.is_null());
-    let why = match (
+    let reason = match (
         class.as_ref().and_then(|class| object::at(class, &["overhead", "podFixed"])),
         own,
     ) {
-        (Some(wanted), Some(own)) if is_same(own, wanted) => return Ok(()),
+        (Some(required), Some(own)) if is_same(own, required) => return Ok(()),
         (Some(_), _) => DIFFERENT,
         (None, Some(_)) => {
             "pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead"
         }
         (None, None) => return Ok(()),
     };
-    Err(attempt.forbidden(pod, why))
+    Err(attempt.forbidden(pod, reason))
 }
 
 /// Whether two maps hold equal quantities.
@@ -119,12 +121,12 @@ mod tests {
         let scheduling =
             into_object(json!({"nodeSelector": {"r": "x"}, "tolerations": [{"key": "r"}]}));
         let mut pod = into_object(json!({"spec": {"nodeSelector": {"a": "b"}}}));
-        place(&mut pod, &scheduling).expect("no conflict");
+        apply_scheduling(&mut pod, &scheduling).expect("no conflict");
         let expected = json!({"nodeSelector": {"a": "b", "r": "x"}, "tolerations": [{"key": "r"}]});
         assert_eq!(pod["spec"], expected);
         let mut pod = into_object(json!({"spec": {"nodeSelector": {"r": "y"}}}));
         assert_eq!(
-            place(&mut pod, &scheduling).unwrap_err(),
+            apply_scheduling(&mut pod, &scheduling).unwrap_err(),
             "conflict: runtimeClass.scheduling.nodeSelector[r] = x; pod.spec.nodeSelector[r] = y"
         );
     }

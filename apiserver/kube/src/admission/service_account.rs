@@ -28,7 +28,7 @@ pub(super) async fn create(
     // A mirror pod represents a static pod, which its kubelet runs regardless.
     if object::at(pod, &["metadata", "annotations", MIRROR_ANNOTATION]).is_some() {
         return match reference_of_mirror(pod) {
-            Some(why) => Err(ApiError::forbidden(target.resource(), object::name(pod), why)),
+            Some(reason) => Err(ApiError::forbidden(target.resource(), object::name(pod), reason)),
             None => Ok(()),
         };
     }
@@ -39,10 +39,10 @@ pub(super) async fn create(
     let name = if named.is_empty() { DEFAULT_ACCOUNT } else { &named };
     let account = find(registry, &namespace, name).await?;
     if account.is_none() && name != DEFAULT_ACCOUNT {
-        let why = format!(
+        let reason = format!(
             "error looking up service account {namespace}/{name}: serviceaccount \"{name}\" not found"
         );
-        return Err(ApiError::forbidden(target.resource(), &pod_name, &why));
+        return Err(ApiError::forbidden(target.resource(), &pod_name, &reason));
     }
     spec.insert("serviceAccountName", name.into());
     spec.insert("serviceAccount", name.into());
@@ -98,7 +98,7 @@ async fn find(
     let (stored, _) = registry.storage.get(key.as_bytes()).await.map_err(storage_error)?;
     let entry = registry.catalog.entry("", "v1", "serviceaccounts");
     match (stored, entry) {
-        (Some(stored), Some(entry)) => Ok(Some(registry.look_at(entry, &stored)?)),
+        (Some(stored), Some(entry)) => Ok(Some(registry.decode_cached(entry, &stored)?)),
         _ => Ok(None),
     }
 }

@@ -93,11 +93,11 @@ impl Configurations {
     /// Reads an `AdmissionConfiguration` and the files that it names.
     fn read(file: &Path) -> Result<Configurations, String> {
         let document = read_document(file)?;
-        let told = |why: &str| format!("{}: {why}", file.display());
+        let in_file = |reason: &str| format!("{}: {reason}", file.display());
         let kind = (object::text(&document, "apiVersion"), object::text(&document, "kind"));
         let versions = ["apiserver.config.k8s.io/v1", "apiserver.k8s.io/v1alpha1"];
         if !versions.contains(&kind.0) || kind.1 != "AdmissionConfiguration" {
-            return Err(told(
+            return Err(in_file(
                 "must be an AdmissionConfiguration of apiserver.config.k8s.io/v1, with apiVersion and kind",
             ));
         }
@@ -105,7 +105,7 @@ impl Configurations {
         for (index, one) in object::list(&document, "plugins").iter().enumerate() {
             let name = one["name"].as_str().unwrap_or("");
             let plugin = Plugin::named(name).ok_or_else(|| {
-                told(&format!("plugins[{index}].name: there is no admission plugin {name:?}"))
+                in_file(&format!("plugins[{index}].name: there is no admission plugin {name:?}"))
             })?;
             let content = match (&one["configuration"], one["path"].as_str().unwrap_or("")) {
                 (Value::Object(content), _) => content.clone(),
@@ -124,8 +124,9 @@ impl Configurations {
         read: fn(&Object) -> Result<T, String>,
     ) -> Result<T, String> {
         match self.0.iter().find(|(own, _)| *own == plugin) {
-            Some((_, document)) => read(document)
-                .map_err(|why| format!("configuration of admission plugin {plugin:?}: {why}")),
+            Some((_, document)) => read(document).map_err(|reason| {
+                format!("configuration of admission plugin {plugin:?}: {reason}")
+            }),
             None => Ok(T::default()),
         }
     }
@@ -137,11 +138,11 @@ fn beside(file: &Path, path: &str) -> PathBuf {
 }
 
 fn read_document(file: &Path) -> Result<Object, String> {
-    let told = |why: String| format!("{}: {why}", file.display());
-    let bytes = std::fs::read(file).map_err(|error| told(error.to_string()))?;
+    let in_file = |reason: String| format!("{}: {reason}", file.display());
+    let bytes = std::fs::read(file).map_err(|error| in_file(error.to_string()))?;
     let document = encoding::decode_value(&bytes, BodyFormat::Yaml);
-    match document.map_err(|error| told(error.to_string()))? {
+    match document.map_err(|error| in_file(error.to_string()))? {
         Value::Object(document) => Ok(document),
-        _ => Err(told("must be one document with fields".to_owned())),
+        _ => Err(in_file("must be one document with fields".to_owned())),
     }
 }

@@ -6,7 +6,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::status::ApiError;
 
-use super::attempt::Attempt;
+use super::attempt::WriteRequest;
 use super::classes::CLAIM_ANNOTATION;
 
 /// The finalizers added to new objects. Controllers remove them.
@@ -16,8 +16,8 @@ const FINALIZERS: [(&str, &str, &str); 3] = [
     ("storage.k8s.io", "volumeattributesclasses", "kubernetes.io/vac-protection"),
 ];
 
-pub(super) fn protect(attempt: Attempt<'_>, object: &mut Object) {
-    let is_it = |(group, plural, _): &&(&str, &str, &str)| attempt.is_of(group, plural);
+pub(super) fn protect(attempt: WriteRequest<'_>, object: &mut Object) {
+    let is_it = |(group, plural, _): &&(&str, &str, &str)| attempt.is_resource(group, plural);
     let Some((_, _, finalizer)) = FINALIZERS.iter().find(is_it) else { return };
     let mut finalizers = object::finalizers(object);
     if !finalizers.iter().any(|own| own == finalizer) {
@@ -26,16 +26,17 @@ pub(super) fn protect(attempt: Attempt<'_>, object: &mut Object) {
     }
 }
 
-pub(super) async fn check_size(attempt: Attempt<'_>, claim: &Object) -> Result<(), ApiError> {
-    let Some(old) = attempt.old.filter(|_| attempt.is_of("", "persistentvolumeclaims")) else {
+pub(super) async fn check_size(attempt: WriteRequest<'_>, claim: &Object) -> Result<(), ApiError> {
+    let Some(old) = attempt.old.filter(|_| attempt.is_resource("", "persistentvolumeclaims"))
+    else {
         return Ok(());
     };
     if !is_larger(claim, old) {
         return Ok(());
     }
     if object::text_at(old, &["status", "phase"]) != "Bound" {
-        let why = "Only bound persistent volume claims can be expanded";
-        return Err(attempt.forbidden(claim, why));
+        let reason = "Only bound persistent volume claims can be expanded";
+        return Err(attempt.forbidden(claim, reason));
     }
     let class = class_of(claim);
     let can_grow = match class == class_of(old) && !class.is_empty() {

@@ -14,13 +14,13 @@ use super::resolve::{self, port_name};
 use crate::server::Kube;
 
 /// A healthy server responds quickly.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Attempts before a server counts as unavailable, because one of its endpoints may be restarting.
 const TRIES: usize = 3;
 
 /// The user and group that this server identifies as.
-const ASKS_AS: (&str, &str) = ("system:kube-aggregator", "system:masters");
+const IDENTITY: (&str, &str) = ("system:kube-aggregator", "system:masters");
 
 /// The condition of a locally served API.
 pub(super) fn local() -> Condition {
@@ -49,50 +49,52 @@ pub(super) async fn check(kube: &Kube, remote: &Remote) -> Condition {
 
 async fn find_problem(kube: &Kube, remote: &Remote) -> Option<Condition> {
     let (namespace, name) = (&remote.namespace, &remote.service);
-    let place = format!("service/{name} in \"{namespace}\"");
+    let service_text = format!("service/{name} in \"{namespace}\"");
     let service = match resolve::service(&kube.registry, namespace, name).await {
         Ok(Some(service)) => service,
-        Ok(None) => return Some(unavailable("ServiceNotFound", format!("{place} is not present"))),
+        Ok(None) => {
+            return Some(unavailable("ServiceNotFound", format!("{service_text} is not present")));
+        }
         Err(error) => {
-            let message = format!("{place} cannot be checked due to: {error}");
+            let message = format!("{service_text} cannot be checked due to: {error}");
             return Some(unavailable("ServiceAccessError", message));
         }
     };
     if object::text_at(&service, &["spec", "type"]) == "ClusterIP" {
         let Some(port_name) = port_name(&service, remote.port) else {
-            let message = format!("{place} is not listening on port {}", remote.port);
+            let message = format!("{service_text} is not listening on port {}", remote.port);
             return Some(unavailable("ServicePortError", message));
         };
         let slices = match resolve::slices(&kube.registry, namespace, name).await {
             Ok(slices) => slices,
             Err(error) => {
-                let message = format!("{place} cannot be checked due to: {error}");
+                let message = format!("{service_text} cannot be checked due to: {error}");
                 return Some(unavailable("EndpointsAccessError", message));
             }
         };
         if slices.is_empty() {
-            let message = format!("cannot find endpointslices for {place}");
+            let message = format!("cannot find endpointslices for {service_text}");
             return Some(unavailable("EndpointsNotFound", message));
         }
         if resolve::endpoints(&slices, port_name).is_empty() {
             let message = format!(
-                "endpointslices for {place} have no addresses with port name \"{port_name}\""
+                "endpointslices for {service_text} have no addresses with port name \"{port_name}\""
             );
             return Some(unavailable("MissingEndpoints", message));
         }
     }
     let mut problem = None;
     for _ in 0..TRIES {
-        match ask(kube, remote).await {
+        match probe(kube, remote).await {
             Ok(()) => return None,
-            Err(why) => problem = Some(unavailable("FailedDiscoveryCheck", why)),
+            Err(reason) => problem = Some(unavailable("FailedDiscoveryCheck", reason)),
         }
     }
     problem
 }
 
 /// Requests the discovery document that every API server must serve.
-async fn ask(kube: &Kube, remote: &Remote) -> Result<(), String> {
+async fn probe(kube: &Kube, remote: &Remote) -> Result<(), String> {
     let to_endpoints = kube.options.aggregation.to_endpoints;
     let (registry, port) = (&kube.registry, remote.port);
     let address =
@@ -100,15 +102,15 @@ async fn ask(kube: &Kube, remote: &Remote) -> Result<(), String> {
     let url = format!("https://{address}/apis/{}/{}", remote.group, remote.version);
     let request = request(&url)?;
     let route = Route { address: Some(address), tls: remote.tls.clone() };
-    let bounds = Bounds { timeout: PATIENCE, ..Bounds::default() };
-    let answer = registry.client.fetch(request, &route, bounds).await.map_err(|error| {
+    let bounds = Bounds { timeout: TIMEOUT, ..Bounds::default() };
+    let response = registry.client.fetch(request, &route, bounds).await.map_err(|error| {
         let more = match error.failure {
             Failure::Deadline => " (Client.Timeout exceeded while awaiting headers)",
             _ => "",
         };
         format!("failing or missing response from {url}: {error}{more}")
     })?;
-    match answer.status().as_u16() {
+    match response.status().as_u16() {
         200..=299 => Ok(()),
         code => {
             Err(format!("failing or missing response from {url}: bad status from {url}: {code}"))
@@ -119,8 +121,8 @@ async fn ask(kube: &Kube, remote: &Remote) -> Result<(), String> {
 /// A request under this server's own identity.
 pub(super) fn request(url: &str) -> Result<Request<Bytes>, String> {
     Request::get(url)
-        .header("x-remote-user", ASKS_AS.0)
-        .header("x-remote-group", ASKS_AS.1)
+        .header("x-remote-user", IDENTITY.0)
+        .header("x-remote-group", IDENTITY.1)
         .header("accept", "application/json")
         .body(Bytes::new())
         .map_err(|error| format!("{url}: {error}"))

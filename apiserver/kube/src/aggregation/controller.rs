@@ -17,7 +17,7 @@ use mainstay_net::log;
 use mainstay_net::log::LogLevel;
 
 use super::register::{self, Registered, Step};
-use super::{GROUP, PLURAL, availability, follow, objects};
+use super::{GROUP, PLURAL, availability, informer, objects};
 use crate::registry::storage_error;
 use crate::server::Kube;
 
@@ -55,11 +55,11 @@ async fn work(
     let changes = registry.storage.watch(directory.as_bytes(), false, start).await;
     let mut changes = changes.map_err(storage_error)?;
     // When each server last passed its check.
-    let mut answered_ms: HashMap<String, u64> = HashMap::new();
+    let mut checked_ms: HashMap<String, u64> = HashMap::new();
     while !kube.shutdown.is_requested() {
         let generation = registry.catalog.generation();
         let services = objects::all(registry, GROUP, PLURAL, "").await?;
-        let wanted = register::wanted(&registry.catalog);
+        let wanted = register::desired(&registry.catalog);
         for step in registered.steps(&wanted, &services) {
             match step {
                 Step::Create(service) => objects::create(registry, service).await?,
@@ -68,10 +68,10 @@ async fn work(
             }
         }
         let services = objects::all(registry, GROUP, PLURAL, "").await?;
-        check_all(kube, files, &services, &mut answered_ms).await?;
+        check_all(kube, files, &services, &mut checked_ms).await?;
         // Custom resources and Services change without any event on these objects.
-        let asks_others = services.iter().any(follow::is_remote);
-        let is_idle = || !asks_others && registry.catalog.generation() == generation;
+        let has_remotes = services.iter().any(informer::is_remote);
+        let is_idle = || !has_remotes && registry.catalog.generation() == generation;
         let mut stopped = pin!(kube.shutdown.requested());
         loop {
             let woken = select(changes.next(), &mut stopped);
@@ -90,17 +90,17 @@ async fn check_all(
     kube: &Kube,
     files: &TlsFiles,
     services: &[Object],
-    answered_ms: &mut HashMap<String, u64>,
+    checked_ms: &mut HashMap<String, u64>,
 ) -> Result<(), ApiError> {
     let now_ms = timer::monotonic_ms();
-    answered_ms.retain(|_, at_ms| *at_ms + CHECK_INTERVAL_MS > now_ms);
+    checked_ms.retain(|_, at_ms| *at_ms + CHECK_INTERVAL_MS > now_ms);
     let own = files.options();
     let mut remotes = Vec::new();
     for service in services {
-        match follow::remote(service, &own) {
+        match informer::remote(service, &own) {
             None => objects::set_condition(&kube.registry, service, &availability::local()).await?,
             // The key includes the spec, so a changed spec is checked immediately.
-            Some(remote) if remote.is_available && answered_ms.contains_key(&key(service)) => {}
+            Some(remote) if remote.is_available && checked_ms.contains_key(&key(service)) => {}
             Some(remote) => remotes.push((service, remote)),
         }
     }
@@ -110,7 +110,7 @@ async fn check_all(
     let mut checks = futures_util::stream::iter(checks).buffer_unordered(AT_ONCE);
     while let Some((service, condition)) = checks.next().await {
         if condition.is_available {
-            answered_ms.insert(key(service), timer::monotonic_ms());
+            checked_ms.insert(key(service), timer::monotonic_ms());
         }
         objects::set_condition(&kube.registry, service, &condition).await?;
     }

@@ -8,13 +8,13 @@ use mainstay_net::client::{Bounds, Route};
 use super::{Described, Remote, availability, resolve};
 use crate::server::Kube;
 
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The maximum document size; kube-apiserver's largest are 3 MB.
 const DOCUMENT_BYTES: usize = 16 << 20;
 
 /// Fetches the server's resources and, if it has one, its OpenAPI document.
-pub(super) async fn ask(kube: &Kube, remote: &Remote) -> Result<Described, String> {
+pub(super) async fn fetch_description(kube: &Kube, remote: &Remote) -> Result<Described, String> {
     let path = format!("apis/{}/{}", remote.group, remote.version);
     let mut list = get(kube, remote, &format!("/{path}")).await?;
     let resources = match list["resources"].take() {
@@ -44,11 +44,11 @@ async fn get(kube: &Kube, remote: &Remote, path: &str) -> Result<Value, String> 
         resolve::address(registry, &remote.namespace, &remote.service, port, to_endpoints).await?;
     let request = availability::request(&format!("https://{address}{path}"))?;
     let route = Route { address: Some(address), tls: remote.tls.clone() };
-    let bounds = Bounds { timeout: PATIENCE, answer_bytes: DOCUMENT_BYTES, redirects: 0 };
-    let answer = registry.client.fetch(request, &route, bounds).await;
-    let answer = answer.map_err(|error| error.to_string())?;
-    match answer.status().as_u16() {
-        200 => serde_json::from_slice(answer.body()).map_err(|error| format!("{path}: {error}")),
+    let bounds = Bounds { timeout: TIMEOUT, answer_bytes: DOCUMENT_BYTES, redirects: 0 };
+    let response = registry.client.fetch(request, &route, bounds).await;
+    let response = response.map_err(|error| error.to_string())?;
+    match response.status().as_u16() {
+        200 => serde_json::from_slice(response.body()).map_err(|error| format!("{path}: {error}")),
         code => Err(format!("{path}: status {code}")),
     }
 }

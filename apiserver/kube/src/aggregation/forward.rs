@@ -8,16 +8,16 @@ use mainstay_net::client::Route;
 use mainstay_net::{BoxedBody, ConnectionInfo};
 
 use super::{Remote, resolve};
-use crate::answer::Answer;
 use crate::authn::User;
-use crate::chain::Call;
+use crate::chain::RequestContext;
 use crate::proxy::Upstream;
+use crate::response::HttpResponse;
 use crate::server::Kube;
-use crate::{answer, proxy};
+use crate::{proxy, response};
 
 /// Clients fetch discovery from all servers before anything else, so no server may delay them for
 /// long.
-const DISCOVERY_PATIENCE: Duration = Duration::from_secs(5);
+const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// kube-apiserver's response in place of a redirect.
 const REDIRECTED: &str = "the backend attempted to redirect this request, which is not permitted";
@@ -25,13 +25,13 @@ const REDIRECTED: &str = "the backend attempted to redirect this request, which 
 /// Proxies the request and returns the server's response.
 pub async fn serve(
     kube: &Kube,
-    call: &Call,
+    call: &RequestContext,
     connection: &ConnectionInfo,
     user: &User,
     remote: &Remote,
     body: BoxedBody,
-) -> Answer {
-    let unavailable = || answer::text(StatusCode::SERVICE_UNAVAILABLE, "service unavailable\n");
+) -> HttpResponse {
+    let unavailable = || response::text(StatusCode::SERVICE_UNAVAILABLE, "service unavailable\n");
     if !remote.is_available {
         return unavailable();
     }
@@ -48,24 +48,24 @@ pub async fn serve(
         query: call.head.uri.query().map(str::to_owned),
         identity: Some(identity(user)),
         patience: match call.info.verb {
-            "watch" => proxy::PATIENCE,
+            "watch" => proxy::RESPONSE_TIMEOUT,
             _ if call.info.is_resource => kube.options.terms.longest_request,
-            _ => DISCOVERY_PATIENCE,
+            _ => DISCOVERY_TIMEOUT,
         },
         ..Upstream::default()
     };
     match proxy::forward(kube, call, connection, upstream, body).await {
-        Ok(answer) if is_redirect(&answer) && !kube.options.aggregation.tells_redirects => {
-            answer::text(StatusCode::BAD_GATEWAY, REDIRECTED)
+        Ok(response) if is_redirect(&response) && !kube.options.aggregation.tells_redirects => {
+            response::text(StatusCode::BAD_GATEWAY, REDIRECTED)
         }
-        Ok(answer) => answer,
-        Err(error) => answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n")),
+        Ok(response) => response,
+        Err(error) => response::text(StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n")),
     }
 }
 
 /// A client that followed a redirect would send its credentials wherever the server points.
-fn is_redirect(answer: &Answer) -> bool {
-    answer.status().is_redirection() && answer.headers().contains_key(LOCATION)
+fn is_redirect(response: &HttpResponse) -> bool {
+    response.status().is_redirection() && response.headers().contains_key(LOCATION)
 }
 
 /// The request headers that identify the user to a server that trusts the proxy client certificate.
@@ -113,16 +113,16 @@ mod tests {
         for (status, location, expected) in
             [(302, Some("https://x"), true), (304, None, false), (201, Some("/made"), false)]
         {
-            let mut answer = answer::text(StatusCode::from_u16(status).unwrap(), "");
+            let mut response = response::text(StatusCode::from_u16(status).unwrap(), "");
             if let Some(location) = location {
-                answer.headers_mut().insert(LOCATION, HeaderValue::from_static(location));
+                response.headers_mut().insert(LOCATION, HeaderValue::from_static(location));
             }
-            assert_eq!(is_redirect(&answer), expected, "{status}");
+            assert_eq!(is_redirect(&response), expected, "{status}");
         }
     }
 
     #[test]
-    fn other_servers_are_told_who_asks() {
+    fn identity_headers_describe_the_user() {
         let user = User {
             name: "alice".to_owned(),
             uid: "7".to_owned(),

@@ -8,8 +8,8 @@
 mod availability;
 mod controller;
 mod describe;
-mod follow;
 mod forward;
+mod informer;
 mod objects;
 mod priorities;
 mod register;
@@ -19,8 +19,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 pub use controller::run as run_controller;
-pub use follow::run as follow;
 pub use forward::serve;
+pub use informer::run as follow;
 use mainstay_json::Value;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_net::client::{TlsOptions, TlsPaths};
@@ -113,7 +113,7 @@ pub fn find<'a>(remotes: &'a [Arc<Remote>], info: &RequestInfo) -> Option<&'a Ar
 }
 
 /// Renders kube-apiserver's availability metric.
-pub fn measures(remotes: &[Arc<Remote>]) -> String {
+pub fn metrics(remotes: &[Arc<Remote>]) -> String {
     const NAME: &str = "aggregator_unavailable_apiservice";
     if remotes.is_empty() {
         return String::new();
@@ -168,9 +168,9 @@ mod tests {
     }
 
     #[test]
-    fn who_does_not_answer_is_counted() {
+    fn unavailable_services_are_reported() {
         let silent = Remote { is_available: false, ..remote("b.test", "v1") };
-        let page = measures(&[Arc::new(remote("a.test", "v1")), Arc::new(silent)]);
+        let page = metrics(&[Arc::new(remote("a.test", "v1")), Arc::new(silent)]);
         assert!(page.contains("{name=\"v1.a.test\"} 0\n"), "{page}");
         assert!(page.ends_with("{name=\"v1.b.test\"} 1\n"), "{page}");
     }

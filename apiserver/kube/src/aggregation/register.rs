@@ -33,8 +33,8 @@ pub(super) struct Registered {
 }
 
 /// The desired objects, by name.
-pub(super) fn wanted(catalog: &Catalog) -> BTreeMap<String, Object> {
-    let mut wanted = BTreeMap::new();
+pub(super) fn desired(catalog: &Catalog) -> BTreeMap<String, Object> {
+    let mut desired = BTreeMap::new();
     for entry in catalog.all() {
         let row = &entry.resource;
         let is_custom = entry.custom.is_some();
@@ -44,7 +44,7 @@ pub(super) fn wanted(catalog: &Catalog) -> BTreeMap<String, Object> {
         };
         let Some((group, version)) = priorities else { continue };
         let name = format!("{}.{}", row.version, row.group);
-        wanted.entry(name.clone()).or_insert_with(|| {
+        desired.entry(name.clone()).or_insert_with(|| {
             let managed = if is_custom { ALWAYS } else { AT_START };
             let mut spec = json!({
                 "version": row.version, "groupPriorityMinimum": group, "versionPriority": version,
@@ -59,7 +59,7 @@ pub(super) fn wanted(catalog: &Catalog) -> BTreeMap<String, Object> {
             }))
         });
     }
-    wanted
+    desired
 }
 
 fn managed(service: &Object) -> &str {
@@ -70,7 +70,7 @@ impl Registered {
     /// The changes that bring `found` to the desired state.
     pub(super) fn steps(
         &mut self,
-        wanted: &BTreeMap<String, Object>,
+        desired: &BTreeMap<String, Object>,
         found: &[Object],
     ) -> Vec<Step> {
         let names = || found.iter().map(|one| object::name(one).to_owned()).collect();
@@ -78,7 +78,7 @@ impl Registered {
         let by_name: BTreeMap<&str, &Object> =
             found.iter().map(|one| (object::name(one), one)).collect();
         let mut steps = Vec::new();
-        for (name, object) in wanted {
+        for (name, object) in desired {
             // An object that an administrator deleted stays deleted until the next start.
             let is_done = managed(object) == AT_START && self.settled.contains(name);
             self.settled.insert(name.clone());
@@ -103,7 +103,7 @@ impl Registered {
                 AT_START => at_start.contains(name) && !self.settled.contains(name),
                 _ => false,
             };
-            if is_old && !wanted.contains_key(name) {
+            if is_old && !desired.contains_key(name) {
                 steps.push(Step::Delete(object.clone()));
             }
         }
@@ -135,9 +135,9 @@ mod tests {
     }
 
     #[test]
-    fn built_in_objects_are_made_once_and_custom_ones_kept() {
+    fn built_in_objects_are_created_once_and_custom_ones_maintained() {
         let all = [("v1.apps", AT_START), ("v1.a", ALWAYS), ("v2.apps", AT_START)];
-        let wanted: BTreeMap<String, Object> =
+        let desired: BTreeMap<String, Object> =
             all.map(|(name, managed)| (name.to_owned(), service(name, managed, 1))).into();
         let mut registered = Registered::default();
         let found = [
@@ -146,25 +146,29 @@ mod tests {
             service("v1.gone", ALWAYS, 1),
             service("v1.other", "", 1),
         ];
-        let steps = registered.steps(&wanted, &found);
+        let steps = registered.steps(&desired, &found);
         assert_eq!(names(&steps), ["+v1.a", "=v1.apps", "+v2.apps", "-v1.old", "-v1.gone"]);
-        assert_eq!(names(&registered.steps(&wanted, &[])), ["+v1.a"], "the others were there once");
+        assert_eq!(
+            names(&registered.steps(&desired, &[])),
+            ["+v1.a"],
+            "the others were there once"
+        );
         let replaced = [service("v1.a", "", 7)];
-        assert!(registered.steps(&wanted, &replaced).is_empty(), "another server has its place");
+        assert!(registered.steps(&desired, &replaced).is_empty(), "another server has its place");
     }
 
     #[test]
     fn there_is_one_for_each_group_and_version() {
         let catalog = Catalog::new(mainstay_machinery::schema::Schema::builtin());
-        let wanted = wanted(&catalog);
-        let core = &wanted["v1."];
+        let desired = desired(&catalog);
+        let core = &desired["v1."];
         assert_eq!(
             core["spec"],
             json!({
                 "version": "v1", "groupPriorityMinimum": 18000, "versionPriority": 1,
             })
         );
-        assert!(wanted.contains_key("v1.apps") && wanted.contains_key("v2.autoscaling"));
-        assert!(!wanted.contains_key("v1.apiregistration.k8s.io"), "nobody may take its place");
+        assert!(desired.contains_key("v1.apps") && desired.contains_key("v2.autoscaling"));
+        assert!(!desired.contains_key("v1.apiregistration.k8s.io"), "nobody may take its place");
     }
 }

@@ -4,7 +4,7 @@
 //! the store lets only one of two concurrent creators succeed, on any core or server. Addresses
 //! come from the ranges in the flags and from all ready `ServiceCIDR`s.
 
-mod families;
+mod ip_families;
 mod node_ports;
 
 use std::net::IpAddr;
@@ -26,7 +26,7 @@ use crate::storage::{Write, Written, keys};
 /// Random attempts before a range is searched sequentially for a free address.
 const RANDOM_TRIES: u64 = 16;
 /// The most addresses searched in one range: the size of the largest IPv4 range.
-const SEARCHED: u64 = 1 << 24;
+const MAX_SEARCHED: u64 = 1 << 24;
 const NO_RANGE: &str = "the provided network does not match the current range";
 
 /// What was allocated for an object. It must be rolled back if the object is not stored.
@@ -119,18 +119,18 @@ pub async fn prepare(
     if !is_service(entry) {
         return Ok(());
     }
-    let mut errors = families::settle(object, old, &registry.service_addresses.families());
+    let mut errors = ip_families::resolve(object, old, &registry.service_addresses.families());
     let had_address = old.is_some_and(needs_address);
-    let asked = addresses(object);
-    if errors.is_empty() && !had_address && needs_address(object) && !asked.is_empty() {
+    let requested = addresses(object);
+    if errors.is_empty() && !had_address && needs_address(object) && !requested.is_empty() {
         let ranges = ranges(registry).await?;
         let is_outside = |text: &&&str| {
             let address = text.parse().ok();
             !address.is_some_and(|address| ranges.iter().any(|range| range.contains(address)))
         };
-        if let Some(outside) = asked.iter().find(is_outside) {
-            let why = format!("failed to allocate IP {outside}: {NO_RANGE}");
-            errors.push(FieldError::invalid("spec.clusterIPs", json!(asked), why));
+        if let Some(outside) = requested.iter().find(is_outside) {
+            let detail = format!("failed to allocate IP {outside}: {NO_RANGE}");
+            errors.push(FieldError::invalid("spec.clusterIPs", json!(requested), detail));
         }
     }
     if errors.is_empty() {
@@ -151,13 +151,13 @@ pub async fn for_create(
     }
     let dry_run = context.options.dry_run;
     let allocated = match needs_address(object) {
-        true => give_addresses(registry, entry, object, context).await?,
+        true => allocate_addresses(registry, entry, object, context).await?,
         false => Allocated::default(),
     };
-    match node_ports::give(registry, object, None, dry_run).await {
+    match node_ports::allocate(registry, object, None, dry_run).await {
         Ok(node_ports) => Ok(Allocated { node_ports, ..allocated }),
         Err(error) => {
-            give_back(registry, &allocated).await;
+            roll_back(registry, &allocated).await;
             Err(error)
         }
     }
@@ -174,7 +174,8 @@ pub async fn for_update(
     if !is_service(entry) {
         return Ok(Allocated::default());
     }
-    let node_ports = node_ports::give(registry, new, Some(old), context.options.dry_run).await?;
+    let node_ports =
+        node_ports::allocate(registry, new, Some(old), context.options.dry_run).await?;
     if !needs_address(new) {
         let spec = object::map_mut(new, "spec");
         for field in ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"] {
@@ -188,7 +189,7 @@ pub async fn for_update(
     if had_any && !gets_second {
         return Ok(Allocated { node_ports, ..Allocated::default() });
     }
-    match give_addresses(registry, entry, new, context).await {
+    match allocate_addresses(registry, entry, new, context).await {
         Ok(allocated) => Ok(Allocated { node_ports, ..allocated }),
         Err(error) => {
             node_ports::free_ports(registry, &node_ports).await;
@@ -218,7 +219,7 @@ pub async fn after_delete(registry: &Registry, entry: &Entry, object: &Object) {
     }
 }
 
-pub async fn give_back(registry: &Registry, allocated: &Allocated) {
+pub async fn roll_back(registry: &Registry, allocated: &Allocated) {
     for key in &allocated.address_keys {
         delete(registry, key).await;
     }
@@ -239,7 +240,7 @@ fn address_key(address: &str) -> String {
 }
 
 /// Allocates an address for each IP family of the Service that has none yet.
-async fn give_addresses(
+async fn allocate_addresses(
     registry: &Registry,
     entry: &Entry,
     service: &mut Object,
@@ -260,7 +261,7 @@ async fn give_addresses(
         let (keys, result) = taking.await;
         allocated.address_keys = keys;
         if let Err(error) = result {
-            give_back(registry, &allocated).await;
+            roll_back(registry, &allocated).await;
             return Err(error);
         }
     }
@@ -282,7 +283,7 @@ async fn take_all(
     let mut keys = Vec::new();
     for (index, family) in families.iter().enumerate() {
         let taken = match given.get(index) {
-            Some(asked) => take_one(registry, entry, service, asked, context).await,
+            Some(requested) => take_one(registry, entry, service, requested, context).await,
             None => take_any(registry, entry, service, family, context).await.map(|address| {
                 given.push(address.clone());
                 Some(address)
@@ -302,26 +303,26 @@ async fn take_one(
     registry: &Registry,
     entry: &Entry,
     service: &Object,
-    asked: &str,
+    requested: &str,
     context: &WriteContext,
 ) -> Result<Option<String>, ApiError> {
-    let invalid = |why: String| {
-        let errors = [FieldError::invalid("spec.clusterIPs", json!([asked]), why)];
+    let invalid = |detail: String| {
+        let errors = [FieldError::invalid("spec.clusterIPs", json!([requested]), detail)];
         Err(ApiError::invalid(entry.named_kind(), object::name(service), &errors))
     };
-    let Ok(address) = asked.parse::<IpAddr>() else {
-        return invalid(format!("failed to parse service IP {asked:?}"));
+    let Ok(address) = requested.parse::<IpAddr>() else {
+        return invalid(format!("failed to parse service IP {requested:?}"));
     };
     if context.options.dry_run {
         return Ok(None);
     }
     if take(registry, service, address, context).await? {
-        return Ok(Some(asked.to_owned()));
+        return Ok(Some(requested.to_owned()));
     }
-    match is_owner(registry, service, asked).await? {
+    match is_owner(registry, service, requested).await? {
         true => Ok(None),
         false => {
-            invalid(format!("failed to allocate IP {asked}: provided IP is already allocated"))
+            invalid(format!("failed to allocate IP {requested}: provided IP is already allocated"))
         }
     }
 }
@@ -356,12 +357,12 @@ async fn take_any(
         let usable = range.usable();
         let start = registry.random.below(usable);
         let random = (0..RANDOM_TRIES).map(|_| registry.random.below(usable));
-        let search = (0..usable.min(SEARCHED)).map(|step| (start + step) % usable);
+        let search = (0..usable.min(MAX_SEARCHED)).map(|step| (start + step) % usable);
         for index in random.chain(search) {
             let address = range.address(index);
             // The first address is reserved for the `kubernetes` Service.
-            let is_kept = index == 0 && range == registry.service_addresses.first;
-            if is_kept && object::name(service) != "kubernetes" {
+            let is_reserved = index == 0 && range == registry.service_addresses.first;
+            if is_reserved && object::name(service) != "kubernetes" {
                 continue;
             }
             if take(registry, service, address, context).await? {

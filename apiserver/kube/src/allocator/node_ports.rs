@@ -34,13 +34,13 @@ impl PortRange {
         usize::from(self.last - self.first) + 1
     }
 
-    fn place(self, port: i64) -> Option<usize> {
+    fn offset(self, port: i64) -> Option<usize> {
         let range = i64::from(self.first)..=i64::from(self.last);
         range.contains(&port).then(|| (port - i64::from(self.first)) as usize)
     }
 
-    fn port(self, place: usize) -> i64 {
-        i64::from(self.first) + place as i64
+    fn port(self, offset: usize) -> i64 {
+        i64::from(self.first) + offset as i64
     }
 }
 
@@ -92,15 +92,15 @@ impl Bitmap {
             byte.is_some_and(|byte| byte & (1 << (index % 8)) != 0)
         };
         let mut bitmap = Bitmap::new(range);
-        for place in (0..of.len()).filter(|place| bit(*place)) {
-            bitmap.set(of.port(place), true);
+        for offset in (0..of.len()).filter(|offset| bit(*offset)) {
+            bitmap.set(of.port(offset), true);
         }
         bitmap
     }
 
     fn set(&mut self, port: i64, taken: bool) {
-        if let Some(place) = self.range.place(port) {
-            self.taken[place] = taken;
+        if let Some(offset) = self.range.offset(port) {
+            self.taken[offset] = taken;
         }
     }
 
@@ -121,9 +121,10 @@ fn has_node_ports(service: &Object) -> bool {
 }
 
 /// Whether ports without a requested node port get one.
-fn gives_node_ports(service: &Object) -> bool {
-    let wish = object::at(service, &["spec", "allocateLoadBalancerNodePorts"]);
-    object::text_at(service, &["spec", "type"]) == "NodePort" || wish != Some(&Value::Bool(false))
+fn allocates_node_ports(service: &Object) -> bool {
+    let setting = object::at(service, &["spec", "allocateLoadBalancerNodePorts"]);
+    object::text_at(service, &["spec", "type"]) == "NodePort"
+        || setting != Some(&Value::Bool(false))
 }
 
 /// Whether the Service needs a health check node port.
@@ -148,7 +149,7 @@ fn ports_of(service: &Object) -> Vec<i64> {
 /// Allocates the node ports that `service` needs and the stored `old` does not have. Allocates
 /// nothing with `dry_run`. Returns the new ports, which the caller must free if the Service is not
 /// stored.
-pub(super) async fn give(
+pub(super) async fn allocate(
     registry: &Registry,
     service: &mut Object,
     old: Option<&Object>,
@@ -165,7 +166,7 @@ pub(super) async fn give(
         let (mut bitmap, revision) = load(registry).await?;
         let mut attempt = service.clone();
         let start = match dry_run {
-            true => Start::Guess,
+            true => Start::DryRun,
             false => Start::At(registry.random.below(bitmap.taken.len() as u64) as usize),
         };
         let taken = take(&mut bitmap, &mut attempt, &had, old.is_none(), start)?;
@@ -183,50 +184,50 @@ enum Start {
     /// The first free port from this offset on.
     At(usize),
     /// Placeholders beyond every range, because a dry run cannot predict the port.
-    Guess,
+    DryRun,
 }
 
 /// The placeholder ports of a dry run start after this number.
-const GUESSED_AFTER: i64 = 32_768;
+const DRY_RUN_BASE: i64 = 32_768;
 
 impl Bitmap {
     /// Allocates a free port, if there is one.
     fn take_free(&mut self, start: Start, taken: &[i64]) -> Option<i64> {
         let Start::At(start) = start else {
-            return Some(taken.iter().copied().max().unwrap_or(GUESSED_AFTER) + 1);
+            return Some(taken.iter().copied().max().unwrap_or(DRY_RUN_BASE) + 1);
         };
         let count = self.taken.len();
-        let place = (0..count).map(|step| (start + step) % count).find(|at| !self.taken[*at])?;
-        self.taken[place] = true;
-        Some(self.range.port(place))
+        let offset = (0..count).map(|step| (start + step) % count).find(|at| !self.taken[*at])?;
+        self.taken[offset] = true;
+        Some(self.range.port(offset))
     }
 
     /// Allocates this port, or returns the reason why it cannot.
     fn take(&mut self, port: i64) -> Result<(), String> {
-        let Some(place) = self.range.place(port) else {
+        let Some(offset) = self.range.offset(port) else {
             return Err(format!(
                 "provided port is not in the valid range. The range of valid ports is {}",
                 self.range
             ));
         };
-        if self.taken[place] {
+        if self.taken[offset] {
             return Err("provided port is already allocated".to_owned());
         }
-        self.taken[place] = true;
+        self.taken[offset] = true;
         Ok(())
     }
 }
 
 /// The first requested node port for each Service port.
-fn asked_by_port(spec: &Object) -> BTreeMap<i64, i64> {
-    let mut asked = BTreeMap::new();
+fn requested_by_port(spec: &Object) -> BTreeMap<i64, i64> {
+    let mut requested = BTreeMap::new();
     for port in object::list(spec, "ports").iter().filter_map(Value::as_object) {
         let number = object::integer_at(port, &["nodePort"]);
         if number != 0 {
-            asked.entry(object::integer_at(port, &["port"])).or_insert(number);
+            requested.entry(object::integer_at(port, &["port"])).or_insert(number);
         }
     }
-    asked
+    requested
 }
 
 /// Marks the ports in the bitmap and writes them into the Service. Returns the newly allocated
@@ -239,61 +240,63 @@ fn take(
     start: Start,
 ) -> Result<Vec<i64>, ApiError> {
     let name = object::name(service).to_owned();
-    let refused = |field: String, port: i64, why: String| {
+    let refused = |field: String, port: i64, detail: String| {
         let kind = mainstay_machinery::status::Named { group: "", kind: "Service" };
-        ApiError::invalid(kind, &name, &[FieldError::invalid(field, port, why)])
+        ApiError::invalid(kind, &name, &[FieldError::invalid(field, port, detail)])
     };
     let full = || ApiError::internal("failed to allocate a nodePort: range is full");
-    let (wants_ports, gives_ports) = (has_node_ports(service), gives_node_ports(service));
+    let (wants_ports, allocates_ports) = (has_node_ports(service), allocates_node_ports(service));
     let wants_health_port = needs_health_port(service);
     let mut taken = Vec::new();
     let spec = object::map_mut(service, "spec");
-    let asked_for = asked_by_port(spec);
+    let requested_ports = requested_by_port(spec);
     if wants_ports && let Some(Value::Array(ports)) = spec.get_mut("ports") {
         // The protocols of one port share a node port, unless they request different ones.
         let mut by_port: BTreeMap<i64, i64> = BTreeMap::new();
         for (index, port) in ports.iter_mut().filter_map(Value::as_object_mut).enumerate() {
             let own_port = object::integer_at(port, &["port"]);
-            let asked = match object::integer_at(port, &["nodePort"]) {
-                0 if !gives_ports => continue,
+            let requested = match object::integer_at(port, &["nodePort"]) {
+                0 if !allocates_ports => continue,
                 0 if is_new => {
-                    let shared = by_port.get(&own_port).or(asked_for.get(&own_port));
+                    let shared = by_port.get(&own_port).or(requested_ports.get(&own_port));
                     shared.copied().unwrap_or(0)
                 }
-                asked => asked,
+                requested => requested,
             };
-            let number = if asked == 0 {
+            let number = if requested == 0 {
                 let number = bitmap.take_free(start, &taken).ok_or_else(full)?;
                 taken.push(number);
                 number
             } else {
-                if !had.contains(&asked) && !taken.contains(&asked) {
+                if !had.contains(&requested) && !taken.contains(&requested) {
                     let field = format!("spec.ports[{index}].nodePort");
                     // A dry run does not check the range.
-                    if matches!(start, Start::At(_)) || bitmap.range.place(asked).is_some() {
-                        bitmap.take(asked).map_err(|why| refused(field, asked, why))?;
+                    if matches!(start, Start::At(_)) || bitmap.range.offset(requested).is_some() {
+                        bitmap
+                            .take(requested)
+                            .map_err(|detail| refused(field, requested, detail))?;
                     }
-                    taken.push(asked);
+                    taken.push(requested);
                 }
-                asked
+                requested
             };
             port.insert("nodePort", number.into());
             by_port.entry(own_port).or_insert(number);
         }
     }
     if wants_health_port {
-        let asked = object::integer_at(spec, &HEALTH_PORT[1..]);
-        if asked == 0 {
+        let requested = object::integer_at(spec, &HEALTH_PORT[1..]);
+        if requested == 0 {
             let number = bitmap.take_free(start, &taken).ok_or_else(full)?;
             spec.insert(HEALTH_PORT[1].to_owned(), number.into());
             taken.push(number);
-        } else if !had.contains(&asked) {
-            bitmap.take(asked).map_err(|why| {
+        } else if !had.contains(&requested) {
+            bitmap.take(requested).map_err(|detail| {
                 ApiError::internal(format!(
-                    "failed to allocate requested HealthCheck NodePort {asked}: {why}"
+                    "failed to allocate requested HealthCheck NodePort {requested}: {detail}"
                 ))
             })?;
-            taken.push(asked);
+            taken.push(requested);
         }
     }
     Ok(taken)
@@ -314,8 +317,9 @@ fn drop_ports(service: &mut Object) {
 
 /// Frees the ports that `before` has and `after` lacks.
 pub(super) async fn free(registry: &Registry, before: &Object, after: Option<&Object>) {
-    let kept = after.map(ports_of).unwrap_or_default();
-    let gone: Vec<i64> = ports_of(before).into_iter().filter(|port| !kept.contains(port)).collect();
+    let retained = after.map(ports_of).unwrap_or_default();
+    let gone: Vec<i64> =
+        ports_of(before).into_iter().filter(|port| !retained.contains(port)).collect();
     free_ports(registry, &gone).await;
 }
 
@@ -364,7 +368,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bitmaps_come_back() {
+    fn bitmaps_round_trip() {
         let usual = PortRange::USUAL;
         let mut bitmap = Bitmap::new(usual);
         assert_eq!(bitmap.encode(), "");
@@ -382,7 +386,7 @@ mod tests {
     }
 
     #[test]
-    fn ports_are_given() {
+    fn ports_are_allocated() {
         let ports = |service: &Object| ports_of(service);
         for (spec, dry_run, expected) in [
             (
@@ -411,18 +415,18 @@ mod tests {
         ] {
             let mut service = into_object(json!({"spec": spec}));
             let mut bitmap = Bitmap::new(PortRange::USUAL);
-            let start = if dry_run { Start::Guess } else { Start::At(5) };
+            let start = if dry_run { Start::DryRun } else { Start::At(5) };
             let taken = take(&mut bitmap, &mut service, &[], true, start).unwrap();
             assert_eq!((ports(&service), taken), (expected.clone(), expected), "{spec}");
         }
     }
 
     #[test]
-    fn ports_have_places() {
+    fn port_offsets() {
         for (port, expected) in
             [(29_999, None), (30_000, Some(0)), (32_767, Some(2767)), (32_768, None)]
         {
-            assert_eq!(PortRange::USUAL.place(port), expected);
+            assert_eq!(PortRange::USUAL.offset(port), expected);
         }
     }
 

@@ -124,11 +124,11 @@ impl Status {
     }
 
     /// Copies the details of a `Status` response.
-    pub fn of(code: u16, answer: &Value) -> Status {
-        if answer["kind"] != "Status" || answer["apiVersion"] != "v1" {
+    pub fn of(code: u16, response: &Value) -> Status {
+        if response["kind"] != "Status" || response["apiVersion"] != "v1" {
             return Status::code(code);
         }
-        let field = |name: &str| answer.get(name).cloned();
+        let field = |name: &str| response.get(name).cloned();
         Status {
             status: field("status"),
             message: field("message"),

@@ -142,7 +142,7 @@ fn write_all(receiver: &Receiver<Message>, file: &mut LogFile, lost: &AtomicU64)
         }
         complained = result.is_err();
         for written in messages.iter().filter_map(|message| message.written.as_ref()) {
-            written.tell(result.is_ok());
+            written.complete(result.is_ok());
         }
     }
 }
@@ -235,10 +235,10 @@ impl LogFile {
 
     fn remove_old(&self, now: SystemTime) -> io::Result<()> {
         let oldest = now.checked_sub(DAY * self.settings.days as u32);
-        for (place, path) in self.old_files()?.iter().enumerate() {
+        for (index, path) in self.old_files()?.iter().enumerate() {
             let written = fs::metadata(path)?.modified()?;
             let too_old = self.settings.days > 0 && oldest.is_some_and(|oldest| written < oldest);
-            if too_old || (self.settings.backups > 0 && place >= self.settings.backups) {
+            if too_old || (self.settings.backups > 0 && index >= self.settings.backups) {
                 fs::remove_file(path)?;
             }
         }

@@ -1,9 +1,9 @@
 //! Audit logging: records requests and their outcomes according to the audit policy.
 
+pub mod context;
 pub mod event;
 pub mod log;
 pub mod policy;
-pub mod trail;
 pub mod waiting;
 pub mod webhook;
 pub mod written;
@@ -11,8 +11,8 @@ pub mod written;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+pub use context::AuditContext;
 use mainstay_engine::runtime::timer;
-pub use trail::Trail;
 
 use self::event::Event;
 use self::log::Log;

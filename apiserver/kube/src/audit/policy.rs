@@ -98,7 +98,7 @@ impl Policy {
     pub fn read(path: &Path) -> Result<Policy, String> {
         let text = std::fs::read_to_string(path).map_err(|error| error.to_string());
         text.and_then(|text| Policy::parse(&text))
-            .map_err(|why| format!("--audit-policy-file: {}: {why}", path.display()))
+            .map_err(|reason| format!("--audit-policy-file: {}: {reason}", path.display()))
     }
 
     fn parse(text: &str) -> Result<Policy, String> {
@@ -157,9 +157,9 @@ impl Rule {
                 && (self.resources.is_empty()
                     || self.resources.iter().any(|one| one.matches(info)));
         }
-        let is_it = |wanted: &String| match wanted.strip_suffix('*') {
+        let is_it = |pattern: &String| match pattern.strip_suffix('*') {
             Some(start) => info.path.starts_with(start.trim_end_matches('*')),
-            None => info.path == *wanted,
+            None => info.path == *pattern,
         };
         self.paths.is_empty() || (!info.is_resource && self.paths.iter().any(is_it))
     }
@@ -171,12 +171,12 @@ impl Resources {
             return false;
         }
         let (resource, sub) = (info.resource.as_str(), info.subresource.as_str());
-        let is_it = |wanted: &String| match wanted.split_once('/') {
-            _ if wanted == "*" => true,
-            None => sub.is_empty() && wanted == resource,
-            Some(("*", wanted)) => !sub.is_empty() && wanted == sub,
-            Some((wanted, "*")) => wanted == resource,
-            Some(wanted) => wanted == (resource, sub),
+        let is_it = |pattern: &String| match pattern.split_once('/') {
+            _ if pattern == "*" => true,
+            None => sub.is_empty() && pattern == resource,
+            Some(("*", pattern)) => !sub.is_empty() && pattern == sub,
+            Some((pattern, "*")) => pattern == resource,
+            Some(pattern) => pattern == (resource, sub),
         };
         self.resources.is_empty()
             || (fits(&self.resource_names, &info.name) && self.resources.iter().any(is_it))
@@ -247,7 +247,7 @@ rules:
     }
 
     #[test]
-    fn mistakes_are_told() {
+    fn invalid_policies_are_rejected() {
         for (text, expected) in [
             ("{kind: Policy}", "not an"),
             ("{apiVersion: audit.k8s.io/v1, kind: Policy}", "0 rules"),

@@ -162,14 +162,14 @@ mod tests {
     }
 
     #[test]
-    fn there_is_an_end_to_what_waits() {
+    fn buffer_is_bounded() {
         let mut waiting = Waiting::new(settings());
         let pushed = (0..10).filter(|_| waiting.push(event(1), 0)).count();
         assert_eq!(pushed, 5);
     }
 
     #[test]
-    fn who_waits_is_not_kept_waiting() {
+    fn blocking_mode_sends_at_once() {
         let mut waiting = Waiting::new(Settings { mode: Mode::Blocking, ..settings() });
         assert!(waiting.push(event(1), 0));
         assert_eq!(taken(&mut waiting, 0, false), [1]);

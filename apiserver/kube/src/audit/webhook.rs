@@ -19,12 +19,12 @@ use mainstay_net::log::LogLevel;
 use super::waiting::{Settings, Waiter, Waiting};
 use super::written::{Mode, Written};
 use crate::authz::configuration;
-use crate::outside::Reviewer;
+use crate::external::Reviewer;
 
 /// Batches in flight, so that one slow response does not block the others.
 const SENDERS: usize = 4;
 /// How often senders check whether a batch is due.
-const LOOK_INTERVAL: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// Attempts per batch and the backoff factor, as in kube-apiserver.
 const TRIES: u32 = 5;
@@ -54,7 +54,7 @@ impl Webhook {
     /// What is wrong with it.
     pub fn read(path: &Path, first_pause: Duration, settings: Settings) -> Result<Webhook, String> {
         let server = configuration::reviewer(path, TIMEOUT)
-            .map_err(|why| format!("--audit-webhook-config-file: {why}"))?;
+            .map_err(|reason| format!("--audit-webhook-config-file: {reason}"))?;
         let mode = settings.mode;
         let queue = Queue { waiting: Waiting::new(settings), idle: Default::default() };
         Ok(Webhook { server, mode, first_pause, queue: Mutex::new(queue), lost: AtomicU64::new(0) })
@@ -108,11 +108,11 @@ impl Webhook {
 
     async fn send_on(&self, client: &Client, number: usize) {
         loop {
-            let _woken = timer::timeout(LOOK_INTERVAL, self.due(number)).await;
+            let _woken = timer::timeout(POLL_INTERVAL, self.due(number)).await;
             let events = self.queue().waiting.take(timer::monotonic_ms(), false);
             if events.is_empty() {
                 // A rate-limited batch is due but must wait.
-                timer::sleep(LOOK_INTERVAL / 4).await;
+                timer::sleep(POLL_INTERVAL / 4).await;
             } else {
                 self.post(client, events, TRIES).await;
             }
@@ -154,16 +154,16 @@ impl Webhook {
             self.lose(events.len());
         }
         for written in events.iter().filter_map(|event| event.written.as_ref()) {
-            written.tell(is_taken);
+            written.complete(is_taken);
         }
     }
 
     async fn post_often(&self, client: &Client, body: &Bytes, tries: u32) -> bool {
         let mut pause = self.first_pause;
         for attempt in 1..=tries {
-            match self.server.tell(client, body).await {
+            match self.server.send(client, body).await {
                 Ok(()) => return true,
-                Err(why) => log::write(LogLevel::Warn, format_args!("audit events: {why}")),
+                Err(reason) => log::write(LogLevel::Warn, format_args!("audit events: {reason}")),
             }
             if attempt < tries {
                 timer::sleep(pause).await;

@@ -21,7 +21,7 @@ pub enum Mode {
 pub struct Written(Mutex<(Option<bool>, Option<Waker>)>);
 
 impl Written {
-    pub fn tell(&self, success: bool) {
+    pub fn complete(&self, success: bool) {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         state.0 = Some(success);
         if let Some(waker) = state.1.take() {

@@ -11,7 +11,7 @@ use mainstay_json::Value;
 use mainstay_machinery::clock::{Now, parse_time};
 use mainstay_machinery::object;
 
-use super::bearer::{Answer, Known, secret_text};
+use super::bearer::{Authenticated, TokenResult, secret_text};
 use super::{Authentication, User};
 use crate::registry::{Registry, Target};
 
@@ -28,11 +28,11 @@ pub(super) struct Verified {
     /// The user that the token authenticates.
     user: User,
     /// The objects that the token depends on, as last read, by storage key.
-    seen: RefCell<HashMap<String, Seen>>,
+    objects: RefCell<HashMap<String, BoundObject>>,
 }
 
 #[derive(Clone)]
-struct Seen {
+struct BoundObject {
     revision: i64,
     uid: String,
     deleted_at: Option<i64>,
@@ -45,7 +45,7 @@ pub(super) async fn user_of_token(
     token: &str,
     audiences: &[String],
     now: Now,
-) -> Answer {
+) -> TokenResult {
     let known = authentication.verified.borrow_mut().get(token);
     let verified = match known {
         Some(known) => known,
@@ -70,14 +70,14 @@ pub(super) async fn user_of_token(
         true => verified.check_secret(registry, token).await?,
         false => verified.check_bound(registry, now).await?,
     }
-    Ok(Some(Known { user: verified.user.clone(), audiences: fitting }))
+    Ok(Some(Authenticated { user: verified.user.clone(), audiences: fitting }))
 }
 
 impl Verified {
     fn new(claims: Claims) -> Verified {
         let user =
             if claims.is_legacy { legacy_user(&claims) } else { bound_user(&claims.content) };
-        Verified { claims, user, seen: RefCell::default() }
+        Verified { claims, user, objects: RefCell::default() }
     }
 
     fn text(&self, path: &str) -> &str {
@@ -87,8 +87,8 @@ impl Verified {
     /// Checks a bound token: its validity period, its account and its bound object.
     async fn check_bound(&self, registry: &Registry, now: Now) -> Result<(), String> {
         let now = now.unix_seconds();
-        check_times(&self.claims.content, now).map_err(|why| {
-            match why {
+        check_times(&self.claims.content, now).map_err(|reason| {
+            match reason {
                 Untimely::Expired => "service account token has expired",
                 Untimely::NotYet => "service account token is not valid yet",
                 Untimely::FromTheFuture => "service account token is issued in the future",
@@ -98,7 +98,7 @@ impl Verified {
         let namespace = self.text("/kubernetes.io/namespace");
         let name = self.text("/kubernetes.io/serviceaccount/name");
         let uid = self.text("/kubernetes.io/serviceaccount/uid");
-        let account = self.look(registry, "serviceaccounts", namespace, name).await;
+        let account = self.lookup(registry, "serviceaccounts", namespace, name).await;
         let account = account.ok_or_else(|| format!("serviceaccounts {name:?} not found"))?;
         if account.uid != uid {
             return Err(format!(
@@ -107,20 +107,22 @@ impl Verified {
             ));
         }
         // Allows for clock skew.
-        let is_gone = |seen: &Seen| seen.deleted_at.is_some_and(|at| at < now - LEEWAY_SECONDS);
+        let is_gone =
+            |objects: &BoundObject| objects.deleted_at.is_some_and(|at| at < now - LEEWAY_SECONDS);
         if is_gone(&account) {
             return Err(format!("service account {namespace}/{name} has been deleted"));
         }
         for (claim, plural) in KINDS {
             let name = self.text(&format!("/kubernetes.io/{claim}/name"));
             // In a pod's token the node claim is informational; the node may be deleted first.
-            let is_told_along = claim == "node" && !self.text("/kubernetes.io/pod/name").is_empty();
-            if name.is_empty() || is_told_along {
+            let is_informational =
+                claim == "node" && !self.text("/kubernetes.io/pod/name").is_empty();
+            if name.is_empty() || is_informational {
                 continue;
             }
-            let place = if claim == "node" { "" } else { namespace };
+            let scope = if claim == "node" { "" } else { namespace };
             let uid = self.text(&format!("/kubernetes.io/{claim}/uid"));
-            let bound = self.look(registry, plural, place, name).await;
+            let bound = self.lookup(registry, plural, scope, name).await;
             let bound = bound.filter(|bound| !is_gone(bound));
             let bound = bound.ok_or("service account token has been invalidated")?;
             if bound.uid != uid {
@@ -134,29 +136,29 @@ impl Verified {
     }
 
     /// Reads the current state of an object that the token depends on.
-    async fn look(
+    async fn lookup(
         &self,
         registry: &Registry,
         plural: &str,
         namespace: &str,
         name: &str,
-    ) -> Option<Seen> {
+    ) -> Option<BoundObject> {
         let target = target(registry, plural, namespace, name)?;
         let key = target.key();
         let (stored, _) = registry.storage.get(key.as_bytes()).await.ok()?;
         let stored = stored?;
-        let known = self.seen.borrow().get(&key).cloned();
+        let known = self.objects.borrow().get(&key).cloned();
         if let Some(known) = known.filter(|known| known.revision == stored.revision) {
             return Some(known);
         }
         let object = registry.decode(&target.entry, &stored).ok()?;
-        let seen = Seen {
+        let objects = BoundObject {
             revision: stored.revision,
             uid: object::uid(&object).to_owned(),
             deleted_at: parse_time(object::meta_text(&object, "deletionTimestamp")),
         };
-        self.seen.borrow_mut().insert(key, seen.clone());
-        Some(seen)
+        self.objects.borrow_mut().insert(key, objects.clone());
+        Some(objects)
     }
 
     /// Checks a legacy token, which is valid as long as its Secret exists.
@@ -193,7 +195,7 @@ impl Verified {
         if verify_slices_are_equal(copy.as_bytes(), token.as_bytes()).is_err() {
             return Err("Token does not match server's copy".to_owned());
         }
-        let account = self.look(registry, "serviceaccounts", namespace, name).await;
+        let account = self.lookup(registry, "serviceaccounts", namespace, name).await;
         let account = account.ok_or_else(|| format!("serviceaccounts {name:?} not found"))?;
         if account.deleted_at.is_some() {
             return Err(format!("ServiceAccount {namespace}/{name} has been deleted"));

@@ -23,23 +23,23 @@ const PROTOCOL_PREFIX: &str = "base64url.bearer.authorization.k8s.io.";
 
 /// The token's user, and the requested audiences that it is valid for.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Known {
+pub struct Authenticated {
     pub user: User,
     pub audiences: Vec<String>,
 }
 
 /// How long an OIDC result is cached, as in kube-apiserver.
-const PROVIDER_COUNTS_FOR: Duration = Duration::from_secs(10);
+const PROVIDER_CACHE_TTL: Duration = Duration::from_secs(10);
 
 /// A remote authenticator's result and its expiry.
 #[derive(Clone)]
-pub(super) struct Told {
-    known: Option<Known>,
+pub(super) struct CachedResult {
+    known: Option<Authenticated>,
     until_ms: u64,
 }
 
 /// An authenticator's result: a user, `None` for a token of another kind, or an error.
-pub(super) type Answer = Result<Option<Known>, String>;
+pub(super) type TokenResult = Result<Option<Authenticated>, String>;
 
 /// The request's token, if any. An error if it is malformed.
 pub(super) fn token(headers: &HeaderMap) -> Result<Option<String>, ()> {
@@ -82,37 +82,37 @@ impl Authentication {
         token: &str,
         audiences: &[String],
         now: Now,
-    ) -> Result<Known, Vec<String>> {
+    ) -> Result<Authenticated, Vec<String>> {
         let mut reasons = Vec::new();
         if let Some(user) = self.settings.token_file.user(token)
-            && let Some(known) = self.of_anybody(user.clone(), audiences)
+            && let Some(known) = self.with_own_audiences(user.clone(), audiences)
         {
             return Ok(known);
         }
         match accounts::user_of_token(self, registry, token, audiences, now).await {
             Ok(Some(known)) => return Ok(known),
             Ok(None) => {}
-            Err(why) => reasons.push(why),
+            Err(reason) => reasons.push(reason),
         }
         if self.settings.bootstrap_tokens
-            && let Some(user) = bootstrapper(registry, token, now).await
-            && let Some(known) = self.of_anybody(user, audiences)
+            && let Some(user) = bootstrap_user(registry, token, now).await
+            && let Some(known) = self.with_own_audiences(user, audiences)
         {
             return Ok(known);
         }
-        match Box::pin(self.ask_others(&registry.client, token, audiences)).await {
+        match Box::pin(self.authenticate_remotely(&registry.client, token, audiences)).await {
             Ok(Some(known)) => return Ok(known),
             Ok(None) => {}
-            Err(why) => reasons.push(why),
+            Err(reason) => reasons.push(reason),
         }
         Err(reasons)
     }
 
     /// Authenticates a user whose token has no audience, which implies this server's audiences.
-    fn of_anybody(&self, user: User, audiences: &[String]) -> Option<Known> {
+    fn with_own_audiences(&self, user: User, audiences: &[String]) -> Option<Authenticated> {
         let own = self.settings.issuer.audiences().iter();
         let fitting: Vec<String> = own.filter(|own| audiences.contains(own)).cloned().collect();
-        (!fitting.is_empty()).then(|| Known { user: user.known(), audiences: fitting })
+        (!fitting.is_empty()).then(|| Authenticated { user: user.known(), audiences: fitting })
     }
 
     /// Caches a token with a valid signature.
@@ -123,40 +123,45 @@ impl Authentication {
     }
 
     /// Runs the OIDC and webhook authenticators, unless their result is cached.
-    async fn ask_others(&self, client: &Client, token: &str, audiences: &[String]) -> Answer {
+    async fn authenticate_remotely(
+        &self,
+        client: &Client,
+        token: &str,
+        audiences: &[String],
+    ) -> TokenResult {
         let key = format!("{token} {audiences:?}");
         let known = self.reviewed.borrow_mut().get(&key);
-        if let Some(told) = known.filter(|told| timer::monotonic_ms() < told.until_ms) {
-            return Ok(told.known);
+        if let Some(cached) = known.filter(|cached| timer::monotonic_ms() < cached.until_ms) {
+            return Ok(cached.known);
         }
-        let (known, counts_for) = self.ask_others_now(client, token, audiences).await?;
-        let milliseconds = u64::try_from(counts_for.as_millis()).unwrap_or(u64::MAX);
+        let (known, ttl) = self.authenticate_uncached(client, token, audiences).await?;
+        let milliseconds = u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX);
         if milliseconds > 0 {
             let until_ms = timer::monotonic_ms().saturating_add(milliseconds);
-            let told = Told { known: known.clone(), until_ms };
-            self.reviewed.borrow_mut().put(&key, told);
+            let cached = CachedResult { known: known.clone(), until_ms };
+            self.reviewed.borrow_mut().put(&key, cached);
         }
         Ok(known)
     }
 
     /// The result and how long to cache it. Errors are not cached.
-    async fn ask_others_now(
+    async fn authenticate_uncached(
         &self,
         client: &Client,
         token: &str,
         audiences: &[String],
-    ) -> Result<(Option<Known>, Duration), String> {
+    ) -> Result<(Option<Authenticated>, Duration), String> {
         let now = Now::new(timer::wall_clock());
         let mut refused = None;
         let providers = self.providers.borrow().clone();
         for provider in providers.iter() {
             match provider.user(client, token, now).await {
                 Ok(Some(user)) => {
-                    let known = self.of_anybody(user, audiences);
-                    return Ok((known, PROVIDER_COUNTS_FOR));
+                    let known = self.with_own_audiences(user, audiences);
+                    return Ok((known, PROVIDER_CACHE_TTL));
                 }
                 Ok(None) => {}
-                Err(why) => refused = Some(why),
+                Err(reason) => refused = Some(reason),
             }
         }
         let Some(webhook) = &self.settings.webhook else {
@@ -169,7 +174,7 @@ impl Authentication {
 }
 
 /// The user of a bootstrap token.
-async fn bootstrapper(registry: &Registry, token: &str, now: Now) -> Option<User> {
+async fn bootstrap_user(registry: &Registry, token: &str, now: Now) -> Option<User> {
     let (id, secret) = bootstrap_token::parse(token)?;
     let name = format!("{}{id}", bootstrap_token::SECRET_PREFIX);
     let target = accounts::target(registry, "secrets", "kube-system", &name)?;
@@ -235,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn refusals_are_told_once() {
+    fn errors_are_deduplicated() {
         let texts = |texts: &[&str]| texts.iter().map(|&text| text.to_owned()).collect::<Vec<_>>();
         assert_eq!(refusal(&[]), "invalid bearer token");
         assert_eq!(refusal(&texts(&["invalid bearer token"])), "invalid bearer token");

@@ -21,18 +21,18 @@ use super::settings::FrontProxy;
 
 /// A set of certificate authorities.
 #[derive(Debug)]
-pub struct Vouchers(Arc<dyn ClientCertVerifier>);
+pub struct Authorities(Arc<dyn ClientCertVerifier>);
 
-impl Vouchers {
+impl Authorities {
     /// Uses only the client CAs of `material`.
-    pub fn make(material: &Material, rules: &Rules) -> Result<Arc<Vouchers>, TlsError> {
+    pub fn make(material: &Material, rules: &Rules) -> Result<Arc<Authorities>, TlsError> {
         let provider = Arc::new(rules.policy.provider());
         let roots = Arc::new(authorities(material)?);
         let verifier = WebPkiClientVerifier::builder_with_provider(roots, provider).build()?;
-        Ok(Arc::new(Vouchers(verifier)))
+        Ok(Arc::new(Authorities(verifier)))
     }
 
-    fn vouch_for(&self, chain: &[CertificateDer<'static>], now_unix_seconds: u64) -> bool {
+    fn verify(&self, chain: &[CertificateDer<'static>], now_unix_seconds: u64) -> bool {
         let Some((own, others)) = chain.split_first() else { return false };
         let now = UnixTime::since_unix_epoch(std::time::Duration::from_secs(now_unix_seconds));
         self.0.verify_client_cert(own, others, now).is_ok()
@@ -66,9 +66,9 @@ pub(super) fn user(
         return Err(ApiError::unauthorized());
     }
     if let Some(proxy) = proxy.filter(|_| peer.is_proxy) {
-        let told = proxy.headers.user(headers).map_err(|_| ApiError::unauthorized())?;
-        if let Some(told) = told {
-            return Ok(Some(Rc::new(told.known())));
+        let asserted = proxy.headers.user(headers).map_err(|_| ApiError::unauthorized())?;
+        if let Some(asserted) = asserted {
+            return Ok(Some(Rc::new(asserted.known())));
         }
     }
     match (&peer.user, peer.is_user) {
@@ -86,10 +86,10 @@ impl Peer {
         let is_proxy = proxy.is_some_and(|proxy| {
             let name = chain.first().and_then(common_name).unwrap_or_default();
             (proxy.allowed_names.is_empty() || proxy.allowed_names.contains(&name))
-                && proxy.authorities.current().vouch_for(chain, now)
+                && proxy.authorities.current().verify(chain, now)
         });
         let is_user =
-            proxy.is_none_or(|proxy| proxy.client_authorities.current().vouch_for(chain, now));
+            proxy.is_none_or(|proxy| proxy.client_authorities.current().verify(chain, now));
         let user = chain.first().and_then(user_in).map(|user| Rc::new(user.known()));
         Peer { user, ends_at, is_proxy, is_user }
     }
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn garbage_is_nobody() {
+    fn malformed_certificate_is_unauthorized() {
         let connection = connection(CertificateDer::from(vec![1, 2, 3]));
         let error = user(&connection, &HeaderMap::new(), None, 0).unwrap_err();
         assert_eq!(error.code().as_u16(), 401);

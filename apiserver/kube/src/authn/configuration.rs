@@ -7,7 +7,7 @@ use mainstay_gate::configuration::authentication::{self, Configuration};
 use mainstay_machinery::codec::yaml;
 
 use super::Authentication;
-use crate::outside::follow_file;
+use crate::external::file_reload;
 
 /// Reads an `AuthenticationConfiguration`. `issuers` are those of service accounts.
 pub fn read(content: &[u8], issuers: &[String]) -> Result<Configuration, String> {
@@ -19,13 +19,13 @@ pub fn read(content: &[u8], issuers: &[String]) -> Result<Configuration, String>
 }
 
 /// Reloads the JWT authenticators when the file changes. Anonymous access is fixed at startup.
-pub async fn follow(authentication: &Authentication, shutdown: &Shutdown, tells: bool) {
+pub async fn reload(authentication: &Authentication, shutdown: &Shutdown, logs_changes: bool) {
     let settings = &authentication.settings;
     let Some(path) = &settings.configuration else { return };
-    follow_file::run(path, shutdown, tells, |content| {
+    file_reload::run(path, shutdown, logs_changes, |content| {
         let read = read(content, settings.issuer.names())?;
         let providers: Vec<_> = read.authenticators.into_iter().map(Arc::new).collect();
-        authentication.believe(&providers);
+        authentication.set_providers(&providers);
         Ok(())
     })
     .await;

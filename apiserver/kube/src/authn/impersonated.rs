@@ -15,7 +15,7 @@ pub fn impersonated(headers: &HeaderMap) -> Result<Option<User>, ApiError> {
     if !headers.keys().any(|name| name.as_str().starts_with("impersonate-")) {
         return Ok(None);
     }
-    let mut wish = Wish::default();
+    let mut requested = Requested::default();
     for (name, value) in headers {
         let known = ["impersonate-user", "impersonate-group", "impersonate-uid"];
         let extra = name.as_str().strip_prefix("impersonate-extra-");
@@ -25,21 +25,21 @@ pub fn impersonated(headers: &HeaderMap) -> Result<Option<User>, ApiError> {
         let Ok(text) = std::str::from_utf8(value.as_bytes()) else {
             return Err(ApiError::bad_request(format!("the header {name} is not UTF-8 text")));
         };
-        wish.add(name.as_str(), extra, text);
+        requested.add(name.as_str(), extra, text);
     }
-    wish.user()
+    requested.user()
 }
 
 /// The values of the impersonation headers.
 #[derive(Default)]
-struct Wish<'a> {
+struct Requested<'a> {
     name: Option<&'a str>,
     uid: Option<&'a str>,
     groups: Vec<&'a str>,
     extra: BTreeMap<&'a str, Vec<&'a str>>,
 }
 
-impl<'a> Wish<'a> {
+impl<'a> Requested<'a> {
     fn add(&mut self, header: &str, extra: Option<&'a str>, text: &'a str) {
         match (header, extra) {
             (_, Some(key)) => self.extra.entry(key).or_default().push(text),
@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wish_that_is_incomplete_or_unreadable_is_refused() {
+    fn incomplete_or_malformed_headers_are_rejected() {
         let nameless = |fields: &str| {
             format!(
                 "requested &user.DefaultInfo{{Name:\"\", {fields}}} without impersonating a user name"

@@ -26,10 +26,10 @@ use mainstay_machinery::limits::{REVIEWED_TOKENS, VERIFIED_TOKENS};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::ConnectionInfo;
 
-pub use self::certificate::Vouchers;
+pub use self::certificate::Authorities;
 pub use self::impersonated::impersonated;
 pub use self::settings::Settings;
-use crate::outside::Remembered;
+use crate::external::ReviewCache;
 use crate::registry::Registry;
 
 /// One core's authenticators.
@@ -37,28 +37,28 @@ pub struct Authentication {
     pub settings: Arc<Settings>,
     /// Service account tokens with verified signatures. Verification is expensive and its result
     /// never changes; everything else is checked for each request.
-    verified: RefCell<Remembered<Rc<accounts::Verified>>>,
+    verified: RefCell<ReviewCache<Rc<accounts::Verified>>>,
     /// The results of the OIDC and webhook authenticators.
-    reviewed: RefCell<Remembered<bearer::Told>>,
+    reviewed: RefCell<ReviewCache<bearer::CachedResult>>,
     providers: RefCell<Rc<[oidc::Provider]>>,
 }
 
 impl Authentication {
     pub fn new(settings: Arc<Settings>) -> Authentication {
         let authentication = Authentication {
-            verified: RefCell::new(Remembered::new(VERIFIED_TOKENS)),
-            reviewed: RefCell::new(Remembered::new(REVIEWED_TOKENS)),
+            verified: RefCell::new(ReviewCache::new(VERIFIED_TOKENS)),
+            reviewed: RefCell::new(ReviewCache::new(REVIEWED_TOKENS)),
             providers: RefCell::new(Rc::from([])),
             settings,
         };
-        authentication.believe(&authentication.settings.providers);
+        authentication.set_providers(&authentication.settings.providers);
         authentication
     }
 
     /// Replaces the OIDC providers.
-    pub fn believe(&self, providers: &[Arc<Authenticator>]) {
+    pub fn set_providers(&self, providers: &[Arc<Authenticator>]) {
         self.providers.replace(providers.iter().map(oidc::Provider::new).collect());
-        self.reviewed.replace(Remembered::new(REVIEWED_TOKENS));
+        self.reviewed.replace(ReviewCache::new(REVIEWED_TOKENS));
     }
 
     /// Authenticates a request.

@@ -13,7 +13,7 @@ use http::Request;
 use http::header::{ACCEPT, AUTHORIZATION};
 use mainstay_engine::runtime::timer;
 use mainstay_gate::User;
-use mainstay_gate::distributed::{self, Place};
+use mainstay_gate::distributed::{self, ClaimSource};
 use mainstay_gate::jwt::Unverified;
 use mainstay_gate::key::{PublicKey, from_jwks};
 use mainstay_gate::oidc::Authenticator;
@@ -68,11 +68,11 @@ impl Provider {
         }
         let mut claims = self.claims(client, &token, now).await?;
         if let Some(name) = self.authenticator.groups_claim()
-            && let Some(place) = distributed::place(&claims, name)?
+            && let Some(source) = distributed::claim_source(&claims, name)?
         {
-            let found = Box::pin(self.find_claim(client, name, &place, now)).await;
-            claims[name] =
-                found.map_err(|why| format!("oidc: could not expand distributed claims: {why}"))?;
+            let found = Box::pin(self.find_claim(client, name, &source, now)).await;
+            claims[name] = found
+                .map_err(|reason| format!("oidc: could not expand distributed claims: {reason}"))?;
         }
         self.authenticator.user(&claims).map(Some)
     }
@@ -93,15 +93,15 @@ impl Provider {
         &self,
         client: &Client,
         name: &str,
-        place: &Place,
+        source: &ClaimSource,
         now: Now,
     ) -> Result<Value, String> {
-        let answer = self.get(client, &place.url, &place.access_token).await;
-        let answer =
-            answer.map_err(|why| format!("while getting distributed claim {name:?}: {why}"))?;
-        let text = std::str::from_utf8(&answer).unwrap_or("").trim();
-        let token = Unverified::read(text)
-            .ok_or_else(|| format!("{} did not return a JWT", place.url))?;
+        let response = self.get(client, &source.url, &source.access_token).await;
+        let response = response
+            .map_err(|reason| format!("while getting distributed claim {name:?}: {reason}"))?;
+        let text = std::str::from_utf8(&response).unwrap_or("").trim();
+        let token =
+            Unverified::read(text).ok_or_else(|| format!("{} did not return a JWT", source.url))?;
         let claims = match self.authenticator.is_for(&token) {
             true => self.claims(client, &token, now).await?,
             false => self.other(token.claimed_issuer()).claims(client, &token, now).await?,
@@ -109,7 +109,7 @@ impl Provider {
         claims.get(name).cloned().ok_or_else(|| {
             format!(
                 "jwt returned by distributed claim endpoint {:?} did not contain claim: {name}",
-                place.url
+                source.url
             )
         })
     }
@@ -148,10 +148,10 @@ impl Provider {
     async fn fetch(&self, client: &Client) -> Result<Vec<PublicKey>, String> {
         let issuer = &self.authenticator.issuer;
         let configuration = self.read(client, &self.authenticator.configuration_url()).await?;
-        let told = configuration["issuer"].as_str().unwrap_or("");
-        if told != issuer {
+        let discovered = configuration["issuer"].as_str().unwrap_or("");
+        if discovered != issuer {
             return Err(format!(
-                "oidc: issuer did not match the issuer returned by provider, expected {issuer:?} got {told:?}"
+                "oidc: issuer did not match the issuer returned by provider, expected {issuer:?} got {discovered:?}"
             ));
         }
         let url = configuration["jwks_uri"].as_str().unwrap_or("");
@@ -164,7 +164,7 @@ impl Provider {
 
     /// Fetches a JSON document from the provider.
     async fn read(&self, client: &Client, url: &str) -> Result<Value, String> {
-        let refuse = |why: String| format!("oidc: authenticator not initialized: {why}");
+        let refuse = |reason: String| format!("oidc: authenticator not initialized: {reason}");
         let document = self.get(client, url, "").await.map_err(refuse)?;
         serde_json::from_slice(&document).map_err(|error| refuse(format!("{url}: {error}")))
     }
@@ -179,11 +179,11 @@ impl Provider {
         }
         let request = request.body(Bytes::new()).map_err(|error| error.to_string())?;
         let bounds = Bounds { timeout: FETCH_TIMEOUT, answer_bytes: DOCUMENT_BYTES, redirects: 5 };
-        let answer = client.fetch(request, &self.route, bounds).await;
-        let answer = answer.map_err(|error| error.to_string())?;
-        match answer.status().is_success() {
-            true => Ok(answer.into_body()),
-            false => Err(format!("{url} returned {}", answer.status())),
+        let response = client.fetch(request, &self.route, bounds).await;
+        let response = response.map_err(|error| error.to_string())?;
+        match response.status().is_success() {
+            true => Ok(response.into_body()),
+            false => Err(format!("{url} returned {}", response.status())),
         }
     }
 }

@@ -10,7 +10,7 @@ use mainstay_gate::oidc::Authenticator;
 use mainstay_gate::token_file::TokenFile;
 use mainstay_net::tls::Reloading;
 
-use super::certificate::Vouchers;
+use super::certificate::Authorities;
 use super::webhook::TokenWebhook;
 
 /// The authentication configuration.
@@ -43,10 +43,10 @@ pub struct FrontProxy {
     /// The allowed common names of its certificate; empty allows any.
     pub allowed_names: Vec<String>,
     /// The front proxy CAs.
-    pub authorities: Arc<Reloading<Vouchers>>,
+    pub authorities: Arc<Reloading<Authorities>>,
     /// The client CAs. The handshake accepts both sets, so the certificate is verified against
     /// each.
-    pub client_authorities: Arc<Reloading<Vouchers>>,
+    pub client_authorities: Arc<Reloading<Authorities>>,
 }
 
 /// Anonymous access.
@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_in_particular_has_few_paths() {
+    fn anonymous_access_is_limited_to_its_paths() {
         let paths = |paths: &[&str]| paths.iter().map(|&path| path.to_owned()).collect();
         for (enabled, known, path, expected) in [
             (true, &[][..], "/api", true),

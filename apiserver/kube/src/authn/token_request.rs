@@ -58,8 +58,8 @@ pub async fn request_token(
     if let (Some(node), Some((_, pod))) = (node_of(&context.user), bound.first())
         && object::text_at(pod, &["spec", "nodeName"]) != node
     {
-        let why = "node requested token bound to a pod scheduled on a different node";
-        return Err(ApiError::forbidden(account.resource(), &account.name, why));
+        let reason = "node requested token bound to a pod scheduled on a different node";
+        return Err(ApiError::forbidden(account.resource(), &account.name, reason));
     }
     let is_for_us = object::list_at(&request, &["spec", "audiences"])
         .iter()
@@ -114,24 +114,24 @@ fn check_names(account: &Target, request: &Object, owner: &Object) -> Result<(),
     ];
     let errors: Vec<FieldError> = own
         .into_iter()
-        .filter(|(field, wanted, _)| {
+        .filter(|(field, expected, _)| {
             let given = object::meta_text(request, field);
-            !given.is_empty() && given != *wanted
+            !given.is_empty() && given != *expected
         })
-        .map(|(field, _, why)| {
+        .map(|(field, _, reason)| {
             let given = object::meta_text(request, field);
-            FieldError::invalid(format!("metadata.{field}"), given, why)
+            FieldError::invalid(format!("metadata.{field}"), given, reason)
         })
         .collect();
     if !errors.is_empty() {
         return Err(ApiError::invalid(REQUEST, &account.name, &errors));
     }
-    let (wanted, own) = (object::uid(request), object::uid(owner));
-    if !wanted.is_empty() && wanted != own {
-        let why = format!(
-            "the UID in the token request ({wanted}) does not match the UID of the service account ({own})"
+    let (expected, own) = (object::uid(request), object::uid(owner));
+    if !expected.is_empty() && expected != own {
+        let reason = format!(
+            "the UID in the token request ({expected}) does not match the UID of the service account ({own})"
         );
-        return Err(ApiError::conflict(REQUEST, &account.name, &why));
+        return Err(ApiError::conflict(REQUEST, &account.name, &reason));
     }
     Ok(())
 }
@@ -139,7 +139,7 @@ fn check_names(account: &Target, request: &Object, owner: &Object) -> Result<(),
 /// A kubelet may only request tokens bound to a pod.
 fn check_node(account: &Target, request: &Object, user: &User) -> Result<(), ApiError> {
     let text = |name: &str| object::text_at(request, &["spec", "boundObjectRef", name]);
-    let why = match node_of(user) {
+    let reason = match node_of(user) {
         None => return Ok(()),
         Some(_) if text("kind") != "Pod" => "node requested token not bound to a pod",
         Some(_) if text("uid").is_empty() => {
@@ -147,7 +147,7 @@ fn check_node(account: &Target, request: &Object, user: &User) -> Result<(), Api
         }
         Some(_) => return Ok(()),
     };
-    Err(ApiError::forbidden(account.resource(), &account.name, why))
+    Err(ApiError::forbidden(account.resource(), &account.name, reason))
 }
 
 /// Defaults and validates the lifetime.
@@ -157,14 +157,14 @@ fn complete(request: &mut Object) -> Result<(), ApiError> {
         spec.insert("expirationSeconds", EXPIRATION_SECONDS.into());
     }
     let seconds = object::integer_at(spec, &["expirationSeconds"]);
-    let why = match seconds {
+    let reason = match seconds {
         ..EXPIRATION_MIN_SECONDS => "may not specify a duration less than 10 minutes",
         seconds if seconds > EXPIRATION_MAX_SECONDS => {
             "may not specify a duration larger than 2^32 seconds"
         }
         _ => return Ok(()),
     };
-    let errors = [FieldError::invalid("spec.expirationSeconds", seconds, why)];
+    let errors = [FieldError::invalid("spec.expirationSeconds", seconds, reason)];
     Err(ApiError::invalid(REQUEST, "", &errors))
 }
 
@@ -184,8 +184,8 @@ async fn bound_object(
         ("Secret", "v1") => "secret",
         ("Node", "v1") => "node",
         _ => {
-            let why = format!("cannot bind token to object of type {version}, Kind={kind}");
-            return Err(ApiError::bad_request(why));
+            let reason = format!("cannot bind token to object of type {version}, Kind={kind}");
+            return Err(ApiError::bad_request(reason));
         }
     };
     let plural = KINDS.iter().find(|(own, _)| *own == claim).map_or("", |(_, plural)| plural);
@@ -201,10 +201,10 @@ async fn bound_object(
     }
     let uid = text("uid");
     if !uid.is_empty() && uid != object::uid(&found) {
-        let why = format!(
+        let reason = format!(
             "the UID in the bound object reference ({uid}) does not match the UID in record. The object might have been deleted and then recreated"
         );
-        return Err(ApiError::conflict(target.resource(), &target.name, &why));
+        return Err(ApiError::conflict(target.resource(), &target.name, &reason));
     }
     let node = object::text_at(&found, &["spec", "nodeName"]).to_owned();
     let mut bound = vec![(claim, found)];

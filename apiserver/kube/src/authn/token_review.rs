@@ -20,16 +20,17 @@ pub async fn review_token(
     crate::registry::new_object::wipe_new(&mut review);
     let token = object::text_at(&review, &["spec", "token"]).to_owned();
     if token.is_empty() {
-        let why = "token is required for TokenReview in authentication";
-        return Err(ApiError::bad_request(why));
+        let reason = "token is required for TokenReview in authentication";
+        return Err(ApiError::bad_request(reason));
     }
-    let wanted = object::list_at(&review, &["spec", "audiences"]).iter();
-    let mut audiences: Vec<String> = wanted.filter_map(Value::as_str).map(str::to_owned).collect();
+    let requested = object::list_at(&review, &["spec", "audiences"]).iter();
+    let mut audiences: Vec<String> =
+        requested.filter_map(Value::as_str).map(str::to_owned).collect();
     if audiences.is_empty() {
         audiences = authentication.settings.issuer.audiences().to_vec();
     }
-    let answer = authentication.user_of_token(registry, &token, &audiences, context.now).await;
-    let status = match answer {
+    let result = authentication.user_of_token(registry, &token, &audiences, context.now).await;
+    let status = match result {
         Ok(known) => json!({
             "authenticated": true, "audiences": known.audiences, "user": user_info(&known.user),
         }),

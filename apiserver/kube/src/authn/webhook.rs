@@ -7,8 +7,8 @@ use mainstay_json::{Value, json};
 use mainstay_net::client::Client;
 
 use super::User;
-use super::bearer::{Answer, Known};
-use crate::outside::Reviewer;
+use super::bearer::{Authenticated, TokenResult};
+use crate::external::Reviewer;
 
 /// The webhook and the time for which its responses are cached.
 #[derive(Debug)]
@@ -27,13 +27,13 @@ impl TokenWebhook {
         token: &str,
         audiences: &[String],
         own: &[String],
-    ) -> Answer {
+    ) -> TokenResult {
         let review = json!({
             "apiVersion": format!("authentication.k8s.io/{}", self.version), "kind": "TokenReview",
             "metadata": {}, "spec": {"token": token, "audiences": audiences},
         });
-        let answer = self.reviewer.ask(client, &review).await?;
-        read(&answer["status"], audiences, own)
+        let response = self.reviewer.review(client, &review).await?;
+        read(&response["status"], audiences, own)
     }
 }
 
@@ -42,7 +42,7 @@ fn texts(value: &Value) -> Vec<String> {
     list.filter_map(Value::as_str).map(str::to_owned).collect()
 }
 
-fn read(status: &Value, audiences: &[String], own: &[String]) -> Answer {
+fn read(status: &Value, audiences: &[String], own: &[String]) -> TokenResult {
     if status["authenticated"] != true {
         return match status["error"].as_str().unwrap_or("") {
             "" => Ok(None),
@@ -64,7 +64,7 @@ fn read(status: &Value, audiences: &[String], own: &[String]) -> Answer {
         .collect();
     let groups = texts(&status["user"]["groups"]);
     let user = User { name: text("username"), uid: text("uid"), groups, extra };
-    Ok(Some(Known { user: user.known(), audiences: given }))
+    Ok(Some(Authenticated { user: user.known(), audiences: given }))
 }
 
 #[cfg(test)]
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_answers_mean() {
+    fn responses_are_interpreted() {
         let (own, other) = (["a".to_owned()], ["b".to_owned()]);
         let alice = json!({"username": "alice", "groups": ["dev"], "extra": {"x": ["y"]}});
         let status = json!({"authenticated": true, "user": alice});

@@ -5,17 +5,17 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use mainstay_gate::abac::{Asked, Policies};
-use mainstay_machinery::limits::{RELATED_OBJECTS, WEBHOOK_ANSWERS};
+use mainstay_gate::abac::{Attributes as Asked, Policies};
+use mainstay_machinery::limits::{RELATED_OBJECTS, WEBHOOK_DECISIONS};
 use mainstay_net::ConnectionInfo;
 
+use super::connection_cache::ConnectionCache;
 use super::node::Related;
-use super::precedent::Precedent;
 use super::rule::Rule;
-use super::webhook::{Answers, Webhook};
+use super::webhook::{DecisionCache, Webhook};
 use super::{Attributes, node};
 use crate::authn::{MASTERS_GROUP, User};
-use crate::outside::Remembered;
+use crate::external::ReviewCache;
 use crate::registry::Registry;
 
 /// An authorizer.
@@ -37,9 +37,9 @@ pub enum Authorizer {
 pub struct Authorizers {
     authorizers: RefCell<Rc<[Authorizer]>>,
     /// The cached webhook decisions.
-    pub(super) answers: RefCell<Answers>,
+    pub(super) webhook_cache: RefCell<DecisionCache>,
     /// Objects that a node may read, each with the pod that justifies it.
-    pub(super) related: RefCell<Remembered<Related>>,
+    pub(super) related: RefCell<ReviewCache<Related>>,
 }
 
 impl Default for Authorizers {
@@ -52,15 +52,15 @@ impl Authorizers {
     pub fn new(authorizers: Vec<Authorizer>) -> Authorizers {
         Authorizers {
             authorizers: RefCell::new(authorizers.into()),
-            answers: RefCell::new(Answers::new(WEBHOOK_ANSWERS)),
-            related: RefCell::new(Remembered::new(RELATED_OBJECTS)),
+            webhook_cache: RefCell::new(DecisionCache::new(WEBHOOK_DECISIONS)),
+            related: RefCell::new(ReviewCache::new(RELATED_OBJECTS)),
         }
     }
 
     pub fn replace(&self, authorizers: Vec<Authorizer>) {
         self.authorizers.replace(authorizers.into());
         // A webhook of the same name may now be a different server.
-        self.answers.replace(Answers::new(WEBHOOK_ANSWERS));
+        self.webhook_cache.replace(DecisionCache::new(WEBHOOK_DECISIONS));
     }
 
     fn current(&self) -> Rc<[Authorizer]> {
@@ -107,7 +107,7 @@ impl Decision {
     }
 
     /// The error and the reason as one message.
-    pub fn why(&self) -> String {
+    pub fn reason(&self) -> String {
         match (self.error.as_str(), self.reason.as_str()) {
             (error, "") => error.to_owned(),
             ("", reason) => reason.to_owned(),
@@ -117,8 +117,8 @@ impl Decision {
 }
 
 /// Runs the chain.
-pub async fn decide(registry: &Registry, user: &User, asked: &Attributes<'_>) -> Decision {
-    decide_on(None, registry, user, asked).await
+pub async fn decide(registry: &Registry, user: &User, attributes: &Attributes<'_>) -> Decision {
+    decide_on(None, registry, user, attributes).await
 }
 
 /// Like [`decide`], using the connection's RBAC cache.
@@ -126,7 +126,7 @@ pub async fn decide_on(
     connection: Option<&ConnectionInfo>,
     registry: &Registry,
     user: &User,
-    asked: &Attributes<'_>,
+    attributes: &Attributes<'_>,
 ) -> Decision {
     if user.is_in(MASTERS_GROUP) {
         return Decision::allow("");
@@ -136,17 +136,19 @@ pub async fn decide_on(
         let decision = match authorizer {
             Authorizer::Node => match node::node_of(user) {
                 None => continue,
-                Some(name) => match Box::pin(node::authorize(registry, name, asked)).await {
+                Some(name) => match Box::pin(node::authorize(registry, name, attributes)).await {
                     Ok(()) => Decision::allow(""),
-                    Err(why) => Decision::no_opinion(why),
+                    Err(reason) => Decision::no_opinion(reason),
                 },
             },
-            Authorizer::Webhook(webhook) => Box::pin(webhook.decide(registry, user, asked)).await,
-            Authorizer::Rbac if let Some(connection) = connection => {
-                let precedent = connection.remembered(Precedent::default);
-                Decision::of_roles(precedent.allows(&registry.policy, user, asked))
+            Authorizer::Webhook(webhook) => {
+                Box::pin(webhook.decide(registry, user, attributes)).await
             }
-            other => other.decide(registry, user, asked),
+            Authorizer::Rbac if let Some(connection) = connection => {
+                let precedent = connection.remembered(ConnectionCache::default);
+                Decision::of_roles(precedent.allows(&registry.policy, user, attributes))
+            }
+            other => other.decide(registry, user, attributes),
         };
         if decision.verdict != Verdict::NoOpinion {
             return decision;
@@ -161,7 +163,7 @@ pub async fn decide_on(
 pub fn decide_at_once(
     registry: &Registry,
     user: &User,
-    asked: &Attributes<'_>,
+    attributes: &Attributes<'_>,
 ) -> Option<Decision> {
     if user.is_in(MASTERS_GROUP) {
         return Some(Decision::allow(""));
@@ -171,7 +173,7 @@ pub fn decide_at_once(
         let decision = match authorizer {
             Authorizer::Node if node::node_of(user).is_none() => continue,
             Authorizer::Node | Authorizer::Webhook(_) => return None,
-            other => other.decide(registry, user, asked),
+            other => other.decide(registry, user, attributes),
         };
         if decision.verdict != Verdict::NoOpinion {
             return Some(decision);
@@ -213,22 +215,24 @@ pub fn all_of(errors: &[String]) -> String {
 
 impl Authorizer {
     /// The decision of a synchronous authorizer.
-    fn decide(&self, registry: &Registry, user: &User, asked: &Attributes<'_>) -> Decision {
+    fn decide(&self, registry: &Registry, user: &User, attributes: &Attributes<'_>) -> Decision {
         match self {
             Authorizer::Node | Authorizer::Webhook(_) => Decision::no_opinion(""),
-            Authorizer::Rbac => Decision::of_roles(registry.policy.allows(user, asked)),
-            Authorizer::Abac(policies) => match policies.allow(user, &asked_of_file(asked)) {
-                true => Decision::allow(""),
-                false => Decision::no_opinion("No policy matched."),
-            },
+            Authorizer::Rbac => Decision::of_roles(registry.policy.allows(user, attributes)),
+            Authorizer::Abac(policies) => {
+                match policies.allow(user, &abac_attributes(attributes)) {
+                    true => Decision::allow(""),
+                    false => Decision::no_opinion("No policy matched."),
+                }
+            }
             Authorizer::AlwaysAllow => Decision::allow(""),
             Authorizer::AlwaysDeny => Decision::no_opinion("Everything is forbidden."),
         }
     }
 }
 
-fn asked_of_file<'a>(asked: &Attributes<'a>) -> Asked<'a> {
-    let Attributes { verb, group, resource, namespace, path, .. } = *asked;
+fn abac_attributes<'a>(attributes: &Attributes<'a>) -> Asked<'a> {
+    let Attributes { verb, group, resource, namespace, path, .. } = *attributes;
     Asked { verb, api_group: group, resource, namespace, path }
 }
 
@@ -248,13 +252,13 @@ pub fn list(registry: &Registry, user: &User, namespace: &str) -> Listing {
         match authorizer {
             Authorizer::Node if node::node_of(user).is_some() => {
                 listing.incomplete = true;
-                let why = "node authorizer does not support user rule resolution";
-                listing.errors.push(why.to_owned());
+                let reason = "node authorizer does not support user rule resolution";
+                listing.errors.push(reason.to_owned());
             }
             Authorizer::Webhook(_) => {
                 listing.incomplete = true;
-                let why = "webhook authorizer does not support user rule resolution";
-                listing.errors.push(why.to_owned());
+                let reason = "webhook authorizer does not support user rule resolution";
+                listing.errors.push(reason.to_owned());
             }
             Authorizer::Node | Authorizer::AlwaysDeny => {}
             Authorizer::Rbac => {

@@ -2,8 +2,8 @@
 
 use mainstay_json::{Value, json};
 
-use super::follow::GROUP;
 use super::rule::Rule;
+use super::sync::GROUP;
 
 const ROLES: &str = include_str!("roles.txt");
 
@@ -31,8 +31,8 @@ pub fn objects() -> Vec<Value> {
 }
 
 /// `qualified_name` is `name` or `namespace/name`.
-fn metadata(place: &str) -> Value {
-    let (namespace, name) = place.split_once('/').unwrap_or(("", place));
+fn metadata(qualified_name: &str) -> Value {
+    let (namespace, name) = qualified_name.split_once('/').unwrap_or(("", qualified_name));
     let mut metadata = json!({
         "name": name,
         "annotations": {"rbac.authorization.kubernetes.io/autoupdate": "true"},
@@ -46,10 +46,10 @@ fn metadata(place: &str) -> Value {
 
 fn read_role(line: &str) -> Value {
     let mut words = line.split(' ');
-    let place = words.next().unwrap_or("");
-    let kind = if place.contains('/') { "Role" } else { "ClusterRole" };
+    let qualified_name = words.next().unwrap_or("");
+    let kind = if qualified_name.contains('/') { "Role" } else { "ClusterRole" };
     let mut role = json!({"apiVersion": format!("{GROUP}/v1"), "kind": kind, "rules": []});
-    role["metadata"] = metadata(place);
+    role["metadata"] = metadata(qualified_name);
     let label = |name: &str| format!("{GROUP}/aggregate-to-{name}");
     for word in words {
         match word.split_once('=') {

@@ -14,7 +14,7 @@ use mainstay_machinery::codec::yaml;
 use super::Settings;
 use super::authorizers::{Authorizer, Verdict};
 use super::webhook::Webhook;
-use crate::outside::{Reviewer, follow_file};
+use crate::external::{Reviewer, file_reload};
 use crate::registry::Registry;
 
 /// Reads an `AuthorizationConfiguration`. `policies` is the ABAC policy file, if there is one.
@@ -51,9 +51,14 @@ pub fn read(content: &[u8], policies: Option<&Arc<Policies>>) -> Result<Vec<Auth
 }
 
 /// Reloads the authorizers when the file changes.
-pub async fn follow(settings: &Settings, registry: &Registry, shutdown: &Shutdown, tells: bool) {
+pub async fn reload(
+    settings: &Settings,
+    registry: &Registry,
+    shutdown: &Shutdown,
+    logs_changes: bool,
+) {
     let Some(path) = &settings.file else { return };
-    follow_file::run(path, shutdown, tells, |content| {
+    file_reload::run(path, shutdown, logs_changes, |content| {
         let authorizers = read(content, settings.policies.as_ref())?;
         registry.authorizers.replace(authorizers);
         Ok(())
@@ -66,7 +71,7 @@ pub fn reviewer(path: &Path, timeout: Duration) -> Result<Reviewer, String> {
     let read = |path: &Path| {
         std::fs::read(path).map_err(|error| format!("{path}: {error}", path = path.display()))
     };
-    let at = |why: String| format!("{path}: {why}", path = path.display());
+    let at = |reason: String| format!("{path}: {reason}", path = path.display());
     let document = yaml::parse(&read(path)?).map_err(|error| at(error.to_string()))?;
     let directory = path.parent().unwrap_or(Path::new(""));
     let beside = |name: &str| read(&directory.join(name));

@@ -5,8 +5,8 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::follow::GROUP;
 use super::rule::Rule;
+use super::sync::GROUP;
 use super::{Attributes, decide};
 use crate::authn::{MASTERS_GROUP, User};
 use crate::registry::{Registry, Target};
@@ -42,10 +42,15 @@ fn without_owners(object: &Object) -> Object {
     object
 }
 
-async fn may(registry: &Registry, user: &User, target: &Target, what: (&str, &str, &str)) -> bool {
+async fn is_authorized(
+    registry: &Registry,
+    user: &User,
+    target: &Target,
+    what: (&str, &str, &str),
+) -> bool {
     let (verb, resource, name) = what;
     let namespace = target.namespace.as_str();
-    let asked = Attributes {
+    let attributes = Attributes {
         verb,
         group: GROUP,
         version: "*",
@@ -54,7 +59,7 @@ async fn may(registry: &Registry, user: &User, target: &Target, what: (&str, &st
         namespace,
         ..Attributes::default()
     };
-    decide(registry, user, &asked).await.is_allowed()
+    decide(registry, user, &attributes).await.is_allowed()
 }
 
 async fn check_role(
@@ -65,11 +70,11 @@ async fn check_role(
     old: Option<&Object>,
 ) -> Result<(), ApiError> {
     let plural = target.entry.resource.plural.as_str();
-    if may(registry, user, target, ("escalate", plural, &target.name)).await {
+    if is_authorized(registry, user, target, ("escalate", plural, &target.name)).await {
         return Ok(());
     }
-    let given = Rule::read_all(object::list(new, "rules"));
-    confirm(registry, target, user, object::name(new), &given)?;
+    let granted = Rule::read_all(object::list(new, "rules"));
+    confirm(registry, target, user, object::name(new), &granted)?;
     let selects = |role: &Object| {
         !object::list_at(role, &["aggregationRule", "clusterRoleSelectors"]).is_empty()
     };
@@ -77,8 +82,8 @@ async fn check_role(
     if (selects(new) || old.is_some_and(selects))
         && !missing(registry, target, user, &Rule::everything()).is_empty()
     {
-        let why = "must have cluster-admin privileges to use the aggregationRule";
-        return Err(ApiError::forbidden(target.resource(), object::name(new), why));
+        let reason = "must have cluster-admin privileges to use the aggregationRule";
+        return Err(ApiError::forbidden(target.resource(), object::name(new), reason));
     }
     Ok(())
 }
@@ -92,14 +97,15 @@ async fn check_binding(
     let reference = |field: &str| object::text_at(new, &["roleRef", field]);
     let (kind, role) = (reference("kind"), reference("name"));
     let plural = if kind == "ClusterRole" { "clusterroles" } else { "roles" };
-    if may(registry, user, target, ("bind", plural, role)).await {
+    if is_authorized(registry, user, target, ("bind", plural, role)).await {
         return Ok(());
     }
-    let given = registry.policy.rules_of_role(kind, &target.namespace, role).ok_or_else(|| {
-        let resource = mainstay_machinery::status::Named { group: GROUP, kind: plural };
-        ApiError::not_found(resource, role)
-    })?;
-    confirm(registry, target, user, object::name(new), &given)
+    let granted =
+        registry.policy.rules_of_role(kind, &target.namespace, role).ok_or_else(|| {
+            let resource = mainstay_machinery::status::Named { group: GROUP, kind: plural };
+            ApiError::not_found(resource, role)
+        })?;
+    confirm(registry, target, user, object::name(new), &granted)
 }
 
 /// Rejects rules that the user does not hold in the target's scope.
@@ -108,23 +114,23 @@ fn confirm(
     target: &Target,
     user: &User,
     name: &str,
-    given: &[Rule],
+    granted: &[Rule],
 ) -> Result<(), ApiError> {
-    let missing = missing(registry, target, user, given);
+    let missing = missing(registry, target, user, granted);
     match missing.is_empty() {
         true => Ok(()),
         false => Err(ApiError::forbidden(target.resource(), name, &refusal(user, missing))),
     }
 }
 
-fn missing(registry: &Registry, target: &Target, user: &User, given: &[Rule]) -> Vec<Rule> {
+fn missing(registry: &Registry, target: &Target, user: &User, granted: &[Rule]) -> Vec<Rule> {
     let own = registry.policy.rules_of(user, &target.namespace);
-    let parts = given.iter().flat_map(Rule::parts);
+    let parts = granted.iter().flat_map(Rule::parts);
     parts.filter(|part| !own.iter().any(|rule| rule.covers(part))).collect()
 }
 
 fn refusal(user: &User, missing: Vec<Rule>) -> String {
-    let mut texts: Vec<String> = compact(missing).iter().map(Rule::shown).collect();
+    let mut texts: Vec<String> = compact(missing).iter().map(Rule::describe).collect();
     texts.sort();
     texts.dedup();
     let groups: Vec<String> = user.groups.iter().map(|group| format!("{group:?}")).collect();
@@ -161,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn refusals_tell_what_is_missing() {
+    fn error_lists_the_missing_rules() {
         let rules = Rule::read_all(&[
             json!({"verbs": ["get", "list"], "apiGroups": [""], "resources": ["pods"]}),
         ]);

@@ -20,15 +20,15 @@ const NODE_NAME: &str = "authentication.kubernetes.io/node-name";
 const MANY: usize = 4;
 
 /// The impersonation modes, in order.
-const WAYS: [Way; 5] = [
-    Way { verb: "impersonate:associated-node", on: "impersonate-on:associated-node" },
-    Way { verb: "impersonate:arbitrary-node", on: "impersonate-on:arbitrary-node" },
-    Way { verb: "impersonate:serviceaccount", on: "impersonate-on:serviceaccount" },
-    Way { verb: "impersonate:user-info", on: "impersonate-on:user-info" },
-    Way { verb: "impersonate", on: "" },
+const MODES: [Mode; 5] = [
+    Mode { verb: "impersonate:associated-node", on: "impersonate-on:associated-node" },
+    Mode { verb: "impersonate:arbitrary-node", on: "impersonate-on:arbitrary-node" },
+    Mode { verb: "impersonate:serviceaccount", on: "impersonate-on:serviceaccount" },
+    Mode { verb: "impersonate:user-info", on: "impersonate-on:user-info" },
+    Mode { verb: "impersonate", on: "" },
 ];
 
-struct Way {
+struct Mode {
     /// The verb that authorizes the identity.
     verb: &'static str,
     /// The prefix of the verb that authorizes the action; empty for the legacy mode.
@@ -36,12 +36,12 @@ struct Way {
 }
 
 /// The impersonation of one request.
-struct Attempt<'a> {
+struct Impersonation<'a> {
     registry: &'a Registry,
     user: &'a User,
     /// The user in the headers.
-    wanted: &'a User,
-    asked: &'a Attributes<'a>,
+    requested: &'a User,
+    attributes: &'a Attributes<'a>,
 }
 
 /// Authorizes an impersonation. Returns the resulting user with its implicit groups, and the
@@ -49,143 +49,147 @@ struct Attempt<'a> {
 pub async fn become_user(
     registry: &Registry,
     user: &User,
-    wanted: &User,
-    asked: &Attributes<'_>,
+    requested: &User,
+    attributes: &Attributes<'_>,
 ) -> Result<(User, &'static str), ApiError> {
-    let attempt = Attempt { registry, user, wanted, asked };
+    let attempt = Impersonation { registry, user, requested, attributes };
     let mut refused = None;
-    for way in WAYS.iter().filter(|way| way.leads_to(user, wanted)) {
-        match attempt.go(way).await {
-            Ok(user) => return Ok((user, if way.is_constrained() { way.verb } else { "" })),
+    for mode in MODES.iter().filter(|mode| mode.applies_to(user, requested)) {
+        match attempt.authorize(mode).await {
+            Ok(user) => return Ok((user, if mode.is_constrained() { mode.verb } else { "" })),
             Err(error) => refused = refused.or(Some(error)),
         }
     }
-    Err(refused.unwrap_or_else(|| refusal(user, asked, "")))
+    Err(refused.unwrap_or_else(|| refusal(user, attributes, "")))
 }
 
-impl Way {
+impl Mode {
     fn is_constrained(&self) -> bool {
         !self.on.is_empty()
     }
 
     /// Whether this mode can impersonate the requested user.
-    fn leads_to(&self, user: &User, wanted: &User) -> bool {
-        let (node, account) = (node_named(&wanted.name), account_of(&wanted.name));
-        let by_name_alone =
-            wanted.uid.is_empty() && wanted.groups.is_empty() && wanted.extra.is_empty();
+    fn applies_to(&self, user: &User, requested: &User) -> bool {
+        let (node, account) = (node_named(&requested.name), account_of(&requested.name));
+        let is_name_only =
+            requested.uid.is_empty() && requested.groups.is_empty() && requested.extra.is_empty();
         match self.verb {
             "impersonate:associated-node" => {
                 let own = user.extra.get(NODE_NAME).map(Vec::as_slice);
                 let is_own = |node| own.is_some_and(|own| own == [node]);
-                by_name_alone && account_of(&user.name).is_some() && node.is_some_and(is_own)
+                is_name_only && account_of(&user.name).is_some() && node.is_some_and(is_own)
             }
-            "impersonate:arbitrary-node" => by_name_alone && node.is_some(),
-            "impersonate:serviceaccount" => by_name_alone && account.is_some(),
+            "impersonate:arbitrary-node" => is_name_only && node.is_some(),
+            "impersonate:serviceaccount" => is_name_only && account.is_some(),
             "impersonate:user-info" => node.is_none() && account.is_none(),
             _ => true,
         }
     }
 }
 
-impl Attempt<'_> {
-    async fn go(&self, way: &Way) -> Result<User, ApiError> {
-        if way.is_constrained() {
-            let verb = format!("{}:{}", way.on, self.asked.verb);
-            self.need(&Attributes { verb: &verb, ..*self.asked }).await?;
+impl Impersonation<'_> {
+    async fn authorize(&self, mode: &Mode) -> Result<User, ApiError> {
+        if mode.is_constrained() {
+            let verb = format!("{}:{}", mode.on, self.attributes.verb);
+            self.require(&Attributes { verb: &verb, ..*self.attributes }).await?;
         }
-        let groups = self.check_name(way).await?;
-        if !self.wanted.uid.is_empty() {
-            let uid = self.wanted.uid.as_str();
-            self.need(&of_user(way, AUTHENTICATION, "uids", uid)).await?;
+        let groups = self.check_name(mode).await?;
+        if !self.requested.uid.is_empty() {
+            let uid = self.requested.uid.as_str();
+            self.require(&of_user(mode, AUTHENTICATION, "uids", uid)).await?;
         }
-        self.check_groups(way).await?;
-        self.check_extra(way).await?;
-        Ok(complete(User { groups, ..self.wanted.clone() }))
+        self.check_groups(mode).await?;
+        self.check_extra(mode).await?;
+        Ok(complete(User { groups, ..self.requested.clone() }))
     }
 
-    async fn need(&self, asked: &Attributes<'_>) -> Result<(), ApiError> {
-        let decision = decide(self.registry, self.user, asked).await;
+    async fn require(&self, attributes: &Attributes<'_>) -> Result<(), ApiError> {
+        let decision = decide(self.registry, self.user, attributes).await;
         match decision.is_allowed() {
             true => Ok(()),
-            false => Err(refusal(self.user, asked, &decision.why())),
+            false => Err(refusal(self.user, attributes, &decision.reason())),
         }
     }
 
     /// Authorizes the user name. Returns the user's explicit groups.
-    async fn check_name(&self, way: &Way) -> Result<Vec<String>, ApiError> {
-        let name = self.wanted.name.as_str();
-        let mut asked = of_user(way, way.group(), "users", name);
-        let mut groups = self.wanted.groups.clone();
-        if let Some(node) = node_named(name).filter(|_| way.is_constrained()) {
-            let any = way.verb == "impersonate:associated-node";
-            asked = Attributes { resource: "nodes", name: if any { "*" } else { node }, ..asked };
+    async fn check_name(&self, mode: &Mode) -> Result<Vec<String>, ApiError> {
+        let name = self.requested.name.as_str();
+        let mut attributes = of_user(mode, mode.group(), "users", name);
+        let mut groups = self.requested.groups.clone();
+        if let Some(node) = node_named(name).filter(|_| mode.is_constrained()) {
+            let any = mode.verb == "impersonate:associated-node";
+            attributes =
+                Attributes { resource: "nodes", name: if any { "*" } else { node }, ..attributes };
             groups = vec![NODES_GROUP.to_owned()];
         } else if let Some((namespace, name)) = account_of(name) {
-            asked = Attributes { resource: "serviceaccounts", namespace, name, ..asked };
+            attributes = Attributes { resource: "serviceaccounts", namespace, name, ..attributes };
             if groups.is_empty() {
                 groups = User::account_groups(namespace);
             }
         }
-        self.need(&asked).await?;
+        self.require(&attributes).await?;
         Ok(groups)
     }
 
-    async fn check_groups(&self, way: &Way) -> Result<(), ApiError> {
-        let groups = &self.wanted.groups;
-        let asked = of_user(way, way.group(), "groups", "");
-        if way.is_constrained() {
-            let why = if groups.iter().any(String::is_empty) {
+    async fn check_groups(&self, mode: &Mode) -> Result<(), ApiError> {
+        let groups = &self.requested.groups;
+        let attributes = of_user(mode, mode.group(), "groups", "");
+        if mode.is_constrained() {
+            let reason = if groups.iter().any(String::is_empty) {
                 "impersonating the empty string group is not allowed"
             } else if groups.iter().any(|group| group == MASTERS_GROUP) {
                 "impersonating the system:masters group is not allowed"
             } else {
                 ""
             };
-            if !why.is_empty() {
-                return Err(refusal(self.user, &asked, why));
+            if !reason.is_empty() {
+                return Err(refusal(self.user, &attributes, reason));
             }
-            if groups.len() >= MANY && self.need(&Attributes { name: "*", ..asked }).await.is_ok() {
+            if groups.len() >= MANY
+                && self.require(&Attributes { name: "*", ..attributes }).await.is_ok()
+            {
                 return Ok(());
             }
         }
         for name in groups {
-            self.need(&Attributes { name, ..asked }).await?;
+            self.require(&Attributes { name, ..attributes }).await?;
         }
         Ok(())
     }
 
-    async fn check_extra(&self, way: &Way) -> Result<(), ApiError> {
-        let extra = &self.wanted.extra;
-        let asked = of_user(way, AUTHENTICATION, "userextras", "");
-        if way.is_constrained() {
-            if let Some(why) = bad_extra(extra) {
-                return Err(refusal(self.user, &asked, &why));
+    async fn check_extra(&self, mode: &Mode) -> Result<(), ApiError> {
+        let extra = &self.requested.extra;
+        let attributes = of_user(mode, AUTHENTICATION, "userextras", "");
+        if mode.is_constrained() {
+            if let Some(reason) = bad_extra(extra) {
+                return Err(refusal(self.user, &attributes, &reason));
             }
-            let any = Attributes { subresource: "*", name: "*", ..asked };
-            if extra.values().map(Vec::len).sum::<usize>() >= MANY && self.need(&any).await.is_ok()
+            let any = Attributes { subresource: "*", name: "*", ..attributes };
+            if extra.values().map(Vec::len).sum::<usize>() >= MANY
+                && self.require(&any).await.is_ok()
             {
                 return Ok(());
             }
         }
         for (subresource, values) in extra {
             for name in values {
-                self.need(&Attributes { subresource, name, ..asked }).await?;
+                self.require(&Attributes { subresource, name, ..attributes }).await?;
             }
         }
         Ok(())
     }
 }
 
-impl Way {
+impl Mode {
     /// The API group of users, groups and service accounts.
     fn group(&self) -> &'static str {
         if self.is_constrained() { AUTHENTICATION } else { "" }
     }
 }
 
-fn of_user<'a>(way: &Way, group: &'a str, resource: &'a str, name: &'a str) -> Attributes<'a> {
+fn of_user<'a>(mode: &Mode, group: &'a str, resource: &'a str, name: &'a str) -> Attributes<'a> {
     let version = "v1";
-    Attributes { verb: way.verb, group, version, resource, name, ..Attributes::default() }
+    Attributes { verb: mode.verb, group, version, resource, name, ..Attributes::default() }
 }
 
 /// Why the extra fields are invalid, if they are.
@@ -228,19 +232,23 @@ mod tests {
     }
 
     #[test]
-    fn ways_to_users() {
+    fn modes_that_apply() {
         let mut agent = user("system:serviceaccount:a:agent", &[]);
         agent.extra.insert(NODE_NAME.to_owned(), vec!["n".to_owned()]);
-        let ways = |wanted: &User| -> Vec<&str> {
-            WAYS.iter().filter(|way| way.leads_to(&agent, wanted)).map(|way| way.verb).collect()
+        let modes = |requested: &User| -> Vec<&str> {
+            MODES
+                .iter()
+                .filter(|mode| mode.applies_to(&agent, requested))
+                .map(|mode| mode.verb)
+                .collect()
         };
         let (own, any) = ("impersonate:associated-node", "impersonate:arbitrary-node");
-        assert_eq!(ways(&user("system:node:n", &[])), [own, any, "impersonate"]);
-        assert_eq!(ways(&user("system:node:m", &[])), [any, "impersonate"]);
-        assert_eq!(ways(&user("system:node:n", &["g"])), ["impersonate"]);
-        let account = ways(&user("system:serviceaccount:a:b", &[]));
+        assert_eq!(modes(&user("system:node:n", &[])), [own, any, "impersonate"]);
+        assert_eq!(modes(&user("system:node:m", &[])), [any, "impersonate"]);
+        assert_eq!(modes(&user("system:node:n", &["g"])), ["impersonate"]);
+        let account = modes(&user("system:serviceaccount:a:b", &[]));
         assert_eq!(account, ["impersonate:serviceaccount", "impersonate"]);
-        assert_eq!(ways(&user("bob", &["g"])), ["impersonate:user-info", "impersonate"]);
+        assert_eq!(modes(&user("bob", &["g"])), ["impersonate:user-info", "impersonate"]);
     }
 
     #[test]

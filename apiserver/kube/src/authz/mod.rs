@@ -4,16 +4,16 @@
 pub mod authorizers;
 mod bootstrap;
 pub mod configuration;
+mod connection_cache;
 pub mod escalation;
-pub mod follow;
 pub mod impersonation;
 pub mod node;
-mod precedent;
 pub mod rbac;
 pub mod reconcile;
 mod review_rules;
 pub mod reviews;
 mod rule;
+pub mod sync;
 pub mod webhook;
 
 use std::path::PathBuf;
@@ -83,48 +83,56 @@ impl<'a> Attributes<'a> {
 pub async fn authorize(
     registry: &Registry,
     user: &User,
-    asked: &Attributes<'_>,
+    attributes: &Attributes<'_>,
 ) -> Result<(), ApiError> {
-    judge(user, asked, &decide(registry, user, asked).await)
+    judge(user, attributes, &decide(registry, user, attributes).await)
 }
 
 /// Converts a decision to the request's result.
-pub fn judge(user: &User, asked: &Attributes<'_>, decision: &Decision) -> Result<(), ApiError> {
+pub fn judge(
+    user: &User,
+    attributes: &Attributes<'_>,
+    decision: &Decision,
+) -> Result<(), ApiError> {
     if decision.is_allowed() {
         return Ok(());
     }
     if !decision.error.is_empty() {
         return Err(ApiError::internal(decision.error.clone()));
     }
-    Err(refusal(user, asked, &decision.reason))
+    Err(refusal(user, attributes, &decision.reason))
 }
 
-fn refusal(user: &User, asked: &Attributes<'_>, reason: &str) -> ApiError {
+fn refusal(user: &User, attributes: &Attributes<'_>, reason: &str) -> ApiError {
     let reason = if reason.is_empty() { String::new() } else { format!(": {reason}") };
-    let Attributes { verb, group, resource, .. } = *asked;
+    let Attributes { verb, group, resource, .. } = *attributes;
     let user = quoted(&user.name);
-    if !asked.path.is_empty() {
-        let path = quoted(asked.path);
-        let what = harmless(&format!("User {user} cannot {verb} path {path}"));
+    if !attributes.path.is_empty() {
+        let path = quoted(attributes.path);
+        let what = escape_html(&format!("User {user} cannot {verb} path {path}"));
         return ApiError::forbidden_path(format!("forbidden: {what}{reason}"));
     }
-    let whole = match asked.subresource {
+    let whole = match attributes.subresource {
         "" => resource.to_owned(),
         subresource => format!("{resource}/{subresource}"),
     };
-    let place = match asked.namespace {
+    let scope = match attributes.namespace {
         "" => "at the cluster scope".to_owned(),
         namespace => format!("in the namespace {}", quoted(namespace)),
     };
-    let (whole, group_shown) = (quoted(&whole), quoted(group));
-    let what = harmless(&format!(
-        "User {user} cannot {verb} resource {whole} in API group {group_shown} {place}"
+    let (whole, quoted_group) = (quoted(&whole), quoted(group));
+    let what = escape_html(&format!(
+        "User {user} cannot {verb} resource {whole} in API group {quoted_group} {scope}"
     ));
-    ApiError::forbidden(Named { group, kind: resource }, asked.name, &format!("{what}{reason}"))
+    ApiError::forbidden(
+        Named { group, kind: resource },
+        attributes.name,
+        &format!("{what}{reason}"),
+    )
 }
 
 /// Escapes client-supplied text that a browser might render.
-fn harmless(text: &str) -> String {
+fn escape_html(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
 
@@ -149,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn who_may_what() {
+    fn default_policy_is_enforced() {
         let admin = user("admin", "system:masters");
         let alice = user("alice", "system:authenticated");
         let nobody = User::anonymous();

@@ -71,7 +71,7 @@ struct Subject {
     /// The user or group name.
     name: String,
     /// The form used in messages: `User "alice"`.
-    shown: String,
+    display: String,
 }
 
 /// A rule that applies to a user, with the binding that grants it.
@@ -87,7 +87,7 @@ impl Grant<'_> {
     /// The reason reported by an access review.
     pub fn reason(&self) -> String {
         let Binding { kind, name, role_kind, role_name, .. } = self.binding;
-        let subject = &self.subject.shown;
+        let subject = &self.subject.display;
         format!("RBAC: allowed by {kind} \"{name}\" of {role_kind} \"{role_name}\" to {subject}")
     }
 }
@@ -153,12 +153,12 @@ impl Policy {
         &self,
         user: &User,
         namespace: &str,
-        see: &mut dyn FnMut(Grant<'_>) -> bool,
+        visitor: &mut dyn FnMut(Grant<'_>) -> bool,
     ) -> Vec<String> {
         let state = self.0.borrow();
         let mut missing = Vec::new();
-        let places = std::iter::once("").chain(Some(namespace).filter(|place| !place.is_empty()));
-        for grants in places.filter_map(|place| state.grants.get(place)) {
+        let scopes = std::iter::once("").chain(Some(namespace).filter(|scope| !scope.is_empty()));
+        for grants in scopes.filter_map(|scope| state.grants.get(scope)) {
             let of_groups = user.groups.iter().map(|group| (true, group, grants.groups.get(group)));
             let of_user = (false, &user.name, grants.users.get(&user.name));
             for (is_group, name, bound) in std::iter::once(of_user).chain(of_groups) {
@@ -169,7 +169,7 @@ impl Policy {
                         missing.push(binding.missing_role());
                         continue;
                     };
-                    if rules.iter().any(|rule| see(Grant { rule, rules, binding, subject })) {
+                    if rules.iter().any(|rule| visitor(Grant { rule, rules, binding, subject })) {
                         return missing;
                     }
                 }
@@ -179,19 +179,19 @@ impl Policy {
     }
 
     /// The reason why a request is allowed, or else the errors about missing roles.
-    pub fn allows(&self, user: &User, asked: &Attributes<'_>) -> Result<String, Vec<String>> {
-        self.allowance(user, asked).map(|allowance| allowance.reason)
+    pub fn allows(&self, user: &User, attributes: &Attributes<'_>) -> Result<String, Vec<String>> {
+        self.allowance(user, attributes).map(|allowance| allowance.reason)
     }
 
     /// Like [`Policy::allows`], with all rules of the allowing binding.
     pub(super) fn allowance(
         &self,
         user: &User,
-        asked: &Attributes<'_>,
+        attributes: &Attributes<'_>,
     ) -> Result<Allowance, Vec<String>> {
         let (generation, mut found) = (self.0.borrow().generation, None);
-        let missing = self.visit(user, asked.namespace, &mut |grant| {
-            if grant.rule.allows(asked) {
+        let missing = self.visit(user, attributes.namespace, &mut |grant| {
+            if grant.rule.allows(attributes) {
                 let (namespace, rules) = (grant.binding.namespace.clone(), grant.rules.clone());
                 found = Some(Allowance { generation, namespace, rules, reason: grant.reason() });
             }
@@ -201,10 +201,10 @@ impl Policy {
     }
 
     /// Whether an allowance is still valid and covers another request of its user.
-    pub(super) fn allows_by(&self, allowance: &Allowance, asked: &Attributes<'_>) -> bool {
+    pub(super) fn allows_by(&self, allowance: &Allowance, attributes: &Attributes<'_>) -> bool {
         allowance.generation == self.0.borrow().generation
-            && (allowance.namespace.is_empty() || allowance.namespace == asked.namespace)
-            && allowance.rules.iter().any(|rule| rule.allows(asked))
+            && (allowance.namespace.is_empty() || allowance.namespace == attributes.namespace)
+            && allowance.rules.iter().any(|rule| rule.allows(attributes))
     }
 
     /// The rules of a user in a namespace.
@@ -296,14 +296,14 @@ impl State {
         let own_key = key(kind, namespace, name);
         self.unbind(&own_key);
         let subjects = object::list(object, "subjects").iter();
-        let shown =
+        let display =
             if namespace.is_empty() { name.to_owned() } else { format!("{name}/{namespace}") };
         let role = |field: &str| object::text_at(object, &["roleRef", field]).to_owned();
         let (role_kind, role_name) = (role("kind"), role("name"));
         let role_namespace = if role_kind == "ClusterRole" { "" } else { namespace };
         let binding = Rc::new(Binding {
             kind,
-            name: shown,
+            name: display,
             namespace: namespace.to_owned(),
             role_key: key(&role_kind, role_namespace, &role_name),
             role_kind,
@@ -345,8 +345,8 @@ impl State {
         }
         Some(role.effective.get_or_init(|| {
             let mut rules = role.rules.to_vec();
-            let mut seen = BTreeSet::from([key.to_owned()]);
-            self.add_selected(&role.aggregates, &mut seen, &mut rules);
+            let mut visited = BTreeSet::from([key.to_owned()]);
+            self.add_selected(&role.aggregates, &mut visited, &mut rules);
             rules.into()
         }))
     }
@@ -356,7 +356,7 @@ impl State {
     fn add_selected(
         &self,
         selectors: &[Object],
-        seen: &mut BTreeSet<String>,
+        visited: &mut BTreeSet<String>,
         rules: &mut Vec<Rule>,
     ) {
         let is_selected =
@@ -366,13 +366,13 @@ impl State {
             .collect();
         parts.sort_by_key(|(key, _)| *key);
         for (key, part) in parts {
-            if seen.insert(key.clone()) {
+            if visited.insert(key.clone()) {
                 for rule in part.rules.iter() {
                     if !rules.contains(rule) {
                         rules.push(rule.clone());
                     }
                 }
-                self.add_selected(&part.aggregates, seen, rules);
+                self.add_selected(&part.aggregates, visited, rules);
             }
         }
     }
@@ -383,14 +383,14 @@ impl Subject {
         let text = |name: &str| subject.get(name).and_then(Value::as_str).unwrap_or("");
         let (kind, name) = (text("kind"), text("name"));
         if kind != "ServiceAccount" {
-            let shown = format!("{kind} \"{name}\"");
-            return Subject { is_group: kind == "Group", name: name.to_owned(), shown };
+            let display = format!("{kind} \"{name}\"");
+            return Subject { is_group: kind == "Group", name: name.to_owned(), display };
         }
         let namespace = if text("namespace").is_empty() { namespace } else { text("namespace") };
         Subject {
             is_group: false,
             name: format!("{SERVICE_ACCOUNT_PREFIX}{namespace}:{name}"),
-            shown: format!("ServiceAccount \"{name}/{namespace}\""),
+            display: format!("ServiceAccount \"{name}/{namespace}\""),
         }
     }
 }
@@ -445,7 +445,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_gone_grants_nothing() {
+    fn removed_bindings_grant_nothing() {
         let policy = policy();
         policy.remove("RoleBinding", "n", "b");
         assert!(policy.allows(&user("alice"), &get_pods("n")).is_err());
@@ -454,7 +454,7 @@ mod tests {
     }
 
     #[test]
-    fn aggregated_roles_follow_their_parts() {
+    fn aggregated_roles_track_their_parts() {
         let policy = policy();
         let (alice, pods) = (user("alice"), get_pods("n"));
         assert!(policy.allows(&alice, &pods).is_ok());

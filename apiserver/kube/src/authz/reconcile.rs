@@ -33,7 +33,7 @@ pub fn step(existing: &Object, expected: &Object) -> Step {
         add_entries(object::metadata_mut(&mut new), object::metadata(expected), field);
     }
     if expected.contains_key("roleRef") {
-        add_missing(&mut new, expected, "subjects", |own, wanted| own.contains(wanted));
+        add_missing(&mut new, expected, "subjects", |own, required| own.contains(required));
     } else {
         add_rules(&mut new, expected);
         add_selectors(&mut new, expected);
@@ -58,8 +58,11 @@ fn add_missing(
     has: impl Fn(&[Value], &Value) -> bool,
 ) {
     let own = object::list(object, field);
-    let missing: Vec<Value> =
-        object::list(expected, field).iter().filter(|wanted| !has(own, wanted)).cloned().collect();
+    let missing: Vec<Value> = object::list(expected, field)
+        .iter()
+        .filter(|required| !has(own, required))
+        .cloned()
+        .collect();
     if !missing.is_empty() {
         let all: Vec<Value> = own.iter().cloned().chain(missing).collect();
         object.insert(field, all.into());
@@ -69,8 +72,8 @@ fn add_missing(
 /// Adds the rules that the role does not cover yet.
 fn add_rules(role: &mut Object, expected: &Object) {
     let own = Rule::read_all(object::list(role, "rules"));
-    let wanted = Rule::read_all(object::list(expected, "rules"));
-    let missing: Vec<Value> = wanted
+    let required = Rule::read_all(object::list(expected, "rules"));
+    let missing: Vec<Value> = required
         .iter()
         .flat_map(Rule::parts)
         .filter(|part| !own.iter().any(|rule| rule.covers(part)))
@@ -84,12 +87,12 @@ fn add_rules(role: &mut Object, expected: &Object) {
 
 /// Adds the expected aggregation selectors, or removes an unexpected aggregation rule.
 fn add_selectors(role: &mut Object, expected: &Object) {
-    let Some(wanted) = object::map(expected, "aggregationRule") else {
+    let Some(required) = object::map(expected, "aggregationRule") else {
         role.remove("aggregationRule");
         return;
     };
     let own = object::map_mut(role, "aggregationRule");
-    add_missing(own, wanted, "clusterRoleSelectors", |own, wanted| own.contains(wanted));
+    add_missing(own, required, "clusterRoleSelectors", |own, required| own.contains(required));
 }
 
 #[cfg(test)]
@@ -139,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn aggregation_follows_what_is_expected() {
+    fn aggregation_rule_is_reconciled() {
         let plain = role("true", json!(["get"]));
         let mut aggregated = plain.clone();
         let rule = json!({"clusterRoleSelectors": [{"matchLabels": {"x": "y"}}]});

@@ -3,8 +3,8 @@
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError, Named};
-use mainstay_resources::rules::place::{Errors, Place};
-use mainstay_resources::rules::selectors::requirement_of_any_operator;
+use mainstay_resources::validation::field_ref::{Errors, FieldRef};
+use mainstay_resources::validation::selectors::requirement_of_any_operator;
 
 use crate::registry::Target;
 
@@ -14,32 +14,32 @@ const HAS_VALUES: &str = "may not be specified when `operator` is 'Exists' or 'D
 /// Validates a review of the given kind.
 pub(super) fn check(kind: &str, target: &Target, review: &Object) -> Result<(), ApiError> {
     let mut errors = Errors::new();
-    let spec = Place::of(review, "spec");
-    let (asked, other) = (spec.child("resourceAttributes"), spec.child("nonResourceAttributes"));
-    let refuse_other = |why: &str, errors: &mut Errors| {
+    let spec = FieldRef::of(review, "spec");
+    let (resource, other) = (spec.child("resourceAttributes"), spec.child("nonResourceAttributes"));
+    let refuse_other = |reason: &str, errors: &mut Errors| {
         let text = |name: &str| Value::from(other.child(name).text());
-        let shown = format!("{{\"Path\":{},\"Verb\":{}}}", text("path"), text("verb"));
-        errors.push(FieldError::invalid_raw(other.path(), &shown, why));
+        let formatted = format!("{{\"Path\":{},\"Verb\":{}}}", text("path"), text("verb"));
+        errors.push(FieldError::invalid_raw(other.path(), &formatted, reason));
     };
-    if asked.is_set() && other.is_set() {
+    if resource.is_set() && other.is_set() {
         refuse_other("cannot be specified in combination with resourceAttributes", &mut errors);
     }
-    if !asked.is_set() && !other.is_set() {
-        let why = "exactly one of nonResourceAttributes or resourceAttributes must be specified";
-        errors.push(asked.invalid(why));
+    if !resource.is_set() && !other.is_set() {
+        let reason = "exactly one of nonResourceAttributes or resourceAttributes must be specified";
+        errors.push(resource.invalid(reason));
     }
     let user = spec.child("user");
     let is_nobody = user.is_empty() && spec.child("groups").is_empty();
     if kind != "SelfSubjectAccessReview" && is_nobody {
         errors.push(user.invalid_text("at least one of user or group must be specified"));
     }
-    field_selector(&asked.child("fieldSelector"), &mut errors);
-    label_selector(&asked.child("labelSelector"), &mut errors);
+    field_selector(&resource.child("fieldSelector"), &mut errors);
+    label_selector(&resource.child("labelSelector"), &mut errors);
     let is_local = kind == "LocalSubjectAccessReview";
-    metadata(&Place::of(review, "metadata"), is_local, &mut errors);
+    metadata(&FieldRef::of(review, "metadata"), is_local, &mut errors);
     if is_local {
-        let namespace = asked.child("namespace");
-        if asked.is_set() && namespace.text() != target.namespace {
+        let namespace = resource.child("namespace");
+        if resource.is_set() && namespace.text() != target.namespace {
             errors.push(namespace.invalid_text("must match metadata.namespace"));
         }
         if other.is_set() {
@@ -54,33 +54,33 @@ pub(super) fn check(kind: &str, target: &Target, review: &Object) -> Result<(), 
 }
 
 /// A review's metadata must be empty.
-fn metadata(place: &Place<'_>, is_local: bool, errors: &mut Errors) {
+fn metadata(field: &FieldRef<'_>, is_local: bool, errors: &mut Errors) {
     let may_be = |name: &str| name == "managedFields" || is_local && name == "namespace";
-    if place.map().is_some_and(|own| own.keys().any(|name| !may_be(name))) {
+    if field.map().is_some_and(|own| own.keys().any(|name| !may_be(name))) {
         let except = if is_local { " except for namespace" } else { "" };
-        errors.push(place.invalid(format!("must be empty{except}")));
+        errors.push(field.invalid(format!("must be empty{except}")));
     }
 }
 
 /// A selector must have either a raw selector or requirements.
-fn one_form(place: &Place<'_>, errors: &mut Errors) {
-    let (raw, requirements) = (place.child("rawSelector"), place.child("requirements"));
+fn one_form(field: &FieldRef<'_>, errors: &mut Errors) {
+    let (raw, requirements) = (field.child("rawSelector"), field.child("requirements"));
     if !raw.is_empty() && !requirements.is_empty() {
         errors.push(raw.invalid_text("may not specified at the same time as requirements"));
     }
     if raw.is_empty() && requirements.is_empty() {
-        let path = place.path();
-        let why = format!("when {path} is specified, requirements or rawSelector is required");
-        errors.push(requirements.required(&why));
+        let path = field.path();
+        let reason = format!("when {path} is specified, requirements or rawSelector is required");
+        errors.push(requirements.required(&reason));
     }
 }
 
-fn field_selector(place: &Place<'_>, errors: &mut Errors) {
-    if !place.is_set() {
+fn field_selector(field: &FieldRef<'_>, errors: &mut Errors) {
+    if !field.is_set() {
         return;
     }
-    one_form(place, errors);
-    for requirement in place.child("requirements").items() {
+    one_form(field, errors);
+    for requirement in field.child("requirements").items() {
         let (key, values) = (requirement.child("key"), requirement.child("values"));
         if key.is_empty() {
             errors.push(key.required("must be specified"));
@@ -95,12 +95,12 @@ fn field_selector(place: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-fn label_selector(place: &Place<'_>, errors: &mut Errors) {
-    if !place.is_set() {
+fn label_selector(field: &FieldRef<'_>, errors: &mut Errors) {
+    if !field.is_set() {
         return;
     }
-    one_form(place, errors);
-    for requirement in place.child("requirements").items() {
+    one_form(field, errors);
+    for requirement in field.child("requirements").items() {
         requirement_of_any_operator(&requirement, errors);
     }
 }

@@ -44,15 +44,15 @@ pub async fn review(
     }
     managed::track_update(target.entry.schema(), target, None, &mut review, context);
     review_rules::check(kind, target, &review)?;
-    let asked_of = match kind {
+    let subject = match kind {
         "SelfSubjectAccessReview" => user.clone(),
         _ => user_of(&review),
     };
     let spec = object::map(&review, "spec").cloned().unwrap_or_default();
     let fields = Selector::read(&spec, "fieldSelector", field_requirement);
     let labels = Selector::read(&spec, "labelSelector", label_requirement);
-    let asked = Attributes { fields: &fields.text, labels: &labels.text, ..attributes(&spec) };
-    let decision = decide(registry, &asked_of, &asked).await;
+    let request = Attributes { fields: &fields.text, labels: &labels.text, ..attributes(&spec) };
+    let decision = decide(registry, &subject, &request).await;
     let mut status = json!({"allowed": decision.is_allowed()});
     if decision.verdict == Verdict::Deny {
         status["denied"] = true.into();
@@ -109,7 +109,7 @@ struct Selector {
 }
 
 impl Selector {
-    fn read(spec: &Object, name: &str, understand: fn(&Object) -> Option<String>) -> Selector {
+    fn read(spec: &Object, name: &str, convert: fn(&Object) -> Option<String>) -> Selector {
         let Some(selector) = object::at(spec, &["resourceAttributes", name]) else {
             return Selector::default();
         };
@@ -126,14 +126,14 @@ impl Selector {
             };
         }
         let all = object::list(&selector, "requirements");
-        let understood: Vec<String> =
-            all.iter().filter_map(Value::as_object).filter_map(understand).collect();
-        let problem = match understood.len() {
+        let converted: Vec<String> =
+            all.iter().filter_map(Value::as_object).filter_map(convert).collect();
+        let problem = match converted.len() {
             count if count == all.len() => None,
             0 => Some("ignored"),
             _ => Some("partially ignored"),
         };
-        Selector { text: understood.join(","), problem }
+        Selector { text: converted.join(","), problem }
     }
 
     fn error(&self, name: &str) -> Option<String> {
@@ -167,8 +167,8 @@ fn label_requirement(one: &Object) -> Option<String> {
 }
 
 fn attributes(spec: &Object) -> Attributes<'_> {
-    if let Some(asked) = object::map(spec, "nonResourceAttributes") {
-        let (verb, path) = (object::text(asked, "verb"), object::text(asked, "path"));
+    if let Some(request) = object::map(spec, "nonResourceAttributes") {
+        let (verb, path) = (object::text(request, "verb"), object::text(request, "path"));
         return Attributes { verb, path, ..Attributes::default() };
     }
     let text = |name: &str| object::text_at(spec, &["resourceAttributes", name]);

@@ -16,8 +16,8 @@ pub struct Rule {
 
 const ALL: &str = "*";
 
-fn has(list: &[String], wanted: &str) -> bool {
-    list.iter().any(|own| own == ALL || own == wanted)
+fn has(list: &[String], value: &str) -> bool {
+    list.iter().any(|own| own == ALL || own == value)
 }
 
 impl Rule {
@@ -64,16 +64,16 @@ impl Rule {
     }
 
     /// Whether the rule allows a request.
-    pub fn allows(&self, asked: &Attributes<'_>) -> bool {
-        if !has(&self.verbs, asked.verb) {
+    pub fn allows(&self, attributes: &Attributes<'_>) -> bool {
+        if !has(&self.verbs, attributes.verb) {
             return false;
         }
-        if !asked.path.is_empty() {
-            return self.urls.iter().any(|url| url_matches(url, asked.path));
+        if !attributes.path.is_empty() {
+            return self.urls.iter().any(|url| url_matches(url, attributes.path));
         }
-        has(&self.groups, asked.group)
-            && self.has_resource(asked.resource, asked.subresource)
-            && (self.names.is_empty() || self.names.iter().any(|name| name == asked.name))
+        has(&self.groups, attributes.group)
+            && self.has_resource(attributes.resource, attributes.subresource)
+            && (self.names.is_empty() || self.names.iter().any(|name| name == attributes.name))
     }
 
     fn has_resource(&self, resource: &str, subresource: &str) -> bool {
@@ -114,10 +114,10 @@ impl Rule {
 
     /// Whether this rule allows everything that `part` allows.
     pub fn covers(&self, part: &Rule) -> bool {
-        let all_of = |own: &[String], wanted: &[String]| wanted.iter().all(|one| has(own, one));
-        let resources = part.resources.iter().all(|wanted| {
-            let (resource, subresource) = wanted.split_once('/').unwrap_or((wanted, ""));
-            has(&self.resources, wanted) || self.has_resource(resource, subresource)
+        let all_of = |own: &[String], value: &[String]| value.iter().all(|one| has(own, one));
+        let resources = part.resources.iter().all(|value| {
+            let (resource, subresource) = value.split_once('/').unwrap_or((value, ""));
+            has(&self.resources, value) || self.has_resource(resource, subresource)
         });
         let names = self.names.is_empty()
             || (!part.names.is_empty() && part.names.iter().all(|name| self.names.contains(name)));
@@ -132,7 +132,7 @@ impl Rule {
     }
 
     /// The rule as formatted in errors.
-    pub fn shown(&self) -> String {
+    pub fn describe(&self) -> String {
         let mut parts = Vec::new();
         for (name, list) in [
             ("APIGroups", &self.groups),
@@ -172,7 +172,7 @@ mod tests {
         let named = json!({"verbs": ["get"], "apiGroups": [""], "resources": ["pods"], "resourceNames": ["a"]});
         let paths = json!({"verbs": ["get"], "nonResourceURLs": ["/apis/*"]});
         let base = Attributes { verb: "get", resource: "pods", ..Attributes::default() };
-        for (value, asked, expected) in [
+        for (value, attributes, expected) in [
             (&pods, base, true),
             (&pods, Attributes { verb: "watch", ..base }, false),
             (&pods, Attributes { subresource: "scale", ..base }, false),
@@ -184,7 +184,7 @@ mod tests {
             (&paths, Attributes { path: "/apis/x", resource: "", ..base }, true),
             (&paths, Attributes { path: "/api", resource: "", ..base }, false),
         ] {
-            assert_eq!(rule(value.clone()).allows(&asked), expected, "{value} {asked:?}");
+            assert_eq!(rule(value.clone()).allows(&attributes), expected, "{value} {attributes:?}");
         }
     }
 
@@ -203,9 +203,9 @@ mod tests {
         ] {
             assert_eq!(rule(own.clone()).covers(&rule(part.clone())), expected, "{part}");
         }
-        let shown =
+        let describe =
             "{APIGroups:[\"\"], Resources:[\"pods\" \"*/status\"], Verbs:[\"get\" \"list\"]}";
-        assert_eq!(rule(own.clone()).shown(), shown);
+        assert_eq!(rule(own.clone()).describe(), describe);
         assert_eq!(rule(own).parts().len(), 4);
     }
 }

@@ -11,11 +11,11 @@ use mainstay_machinery::request::label_selector::LabelSelector;
 use super::authorizers::{Decision, Verdict};
 use super::{Attributes, reviews};
 use crate::authn::User;
-use crate::outside::{Remembered, Reviewer};
+use crate::external::{ReviewCache, Reviewer};
 use crate::registry::Registry;
 
 /// Larger reviews are not cached, so that clients cannot fill memory with them.
-const REMEMBERED_BYTES: usize = 10_000;
+const MAX_CACHE_KEY_BYTES: usize = 10_000;
 
 /// An authorization webhook.
 #[derive(Debug)]
@@ -35,48 +35,48 @@ pub struct Webhook {
 
 /// A decision and its expiry.
 #[derive(Debug, Clone)]
-pub(super) struct Told {
+pub(super) struct CachedDecision {
     decision: Decision,
     until_ms: u64,
 }
 
-pub(super) type Answers = Remembered<Told>;
+pub(super) type DecisionCache = ReviewCache<CachedDecision>;
 
 impl Webhook {
     pub(super) async fn decide(
         &self,
         registry: &Registry,
         user: &User,
-        asked: &Attributes<'_>,
+        request: &Attributes<'_>,
     ) -> Decision {
         let failed =
             |error: String| Decision { verdict: self.on_failure, reason: String::new(), error };
-        let spec = spec(user, asked);
+        let spec = spec(user, request);
         match all_hold(&self.conditions, &spec) {
             Ok(true) => {}
             Ok(false) => return Decision::no_opinion(""),
             Err(error) => return failed(error),
         }
         let key = format!("{} {spec}", self.name);
-        let answers = &registry.authorizers.answers;
-        let known = answers.borrow_mut().get(&key);
-        if let Some(told) = known.filter(|told| timer::monotonic_ms() < told.until_ms) {
-            return told.decision;
+        let cache = &registry.authorizers.webhook_cache;
+        let known = cache.borrow_mut().get(&key);
+        if let Some(cached) = known.filter(|cached| timer::monotonic_ms() < cached.until_ms) {
+            return cached.decision;
         }
         let review = json!({
             "apiVersion": format!("authorization.k8s.io/{}", self.version),
             "kind": "SubjectAccessReview", "metadata": {}, "spec": in_version(spec, &self.version),
         });
-        let answer = match self.reviewer.ask(&registry.client, &review).await {
-            Ok(answer) => answer,
+        let response = match self.reviewer.review(&registry.client, &review).await {
+            Ok(response) => response,
             Err(error) => return failed(error),
         };
-        let decision = read(&answer["status"]);
-        let counts_for = if decision.is_allowed() { self.allowed_for } else { self.refused_for };
-        if !counts_for.is_zero() && key.len() < REMEMBERED_BYTES {
-            let milliseconds = u64::try_from(counts_for.as_millis()).unwrap_or(u64::MAX);
+        let decision = read(&response["status"]);
+        let ttl = if decision.is_allowed() { self.allowed_for } else { self.refused_for };
+        if !ttl.is_zero() && key.len() < MAX_CACHE_KEY_BYTES {
+            let milliseconds = u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX);
             let until_ms = timer::monotonic_ms().saturating_add(milliseconds);
-            answers.borrow_mut().put(&key, Told { decision: decision.clone(), until_ms });
+            cache.borrow_mut().put(&key, CachedDecision { decision: decision.clone(), until_ms });
         }
         decision
     }
@@ -96,33 +96,34 @@ fn read(status: &Value) -> Decision {
 }
 
 /// The review's spec in version `v1`.
-fn spec(user: &User, asked: &Attributes<'_>) -> Value {
+fn spec(user: &User, request: &Attributes<'_>) -> Value {
     let mut spec = reviews::user_info(user);
     let name = spec["username"].take();
     if let Some(fields) = spec.as_object_mut() {
         fields.remove("username");
     }
     spec["user"] = name;
-    if !asked.path.is_empty() {
-        spec["nonResourceAttributes"] = json!({"path": asked.path, "verb": asked.verb});
+    if !request.path.is_empty() {
+        spec["nonResourceAttributes"] = json!({"path": request.path, "verb": request.verb});
         return spec;
     }
-    let labels = LabelSelector::parse(asked.labels).unwrap_or_default().to_requirements();
+    let labels = LabelSelector::parse(request.labels).unwrap_or_default().to_requirements();
     let mut attributes = json!({});
     for (name, value) in [
-        ("namespace", asked.namespace),
-        ("verb", asked.verb),
-        ("group", asked.group),
-        ("version", asked.version),
-        ("resource", asked.resource),
-        ("subresource", asked.subresource),
-        ("name", asked.name),
+        ("namespace", request.namespace),
+        ("verb", request.verb),
+        ("group", request.group),
+        ("version", request.version),
+        ("resource", request.resource),
+        ("subresource", request.subresource),
+        ("name", request.name),
     ] {
         if !value.is_empty() {
             attributes[name] = value.into();
         }
     }
-    for (name, requirements) in [("fieldSelector", fields(asked.fields)), ("labelSelector", labels)]
+    for (name, requirements) in
+        [("fieldSelector", fields(request.fields)), ("labelSelector", labels)]
     {
         if !requirements.is_empty() {
             attributes[name] = json!({"requirements": requirements});
@@ -159,10 +160,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_asked() {
+    fn review_spec_has_the_attributes() {
         let user =
             User { name: "alice".to_owned(), groups: vec!["dev".to_owned()], ..User::default() };
-        let asked = Attributes {
+        let request = Attributes {
             verb: "list",
             version: "v1",
             resource: "pods",
@@ -177,7 +178,7 @@ mod tests {
                     {"key": "spec.nodeName", "operator": "In", "values": ["a"]}]},
             },
         });
-        let made = spec(&user, &asked);
+        let made = spec(&user, &request);
         assert_eq!(made, expected);
         assert_eq!(in_version(made, "v1beta1")["group"], json!(["dev"]));
         let path = Attributes { verb: "get", path: "/logs", ..Attributes::default() };
@@ -185,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn what_answers_mean() {
+    fn responses_are_interpreted() {
         for (status, expected) in [
             (json!({"allowed": true}), Verdict::Allow),
             (json!({"allowed": false}), Verdict::NoOpinion),

@@ -1,6 +1,6 @@
 //! The client for admission and conversion webhooks, with kube-apiserver's error texts.
 
-mod answer;
+mod response;
 mod service;
 
 use std::sync::Arc;
@@ -12,12 +12,12 @@ use bytes::Bytes;
 use http::Request;
 use http::header::{ACCEPT, CONTENT_TYPE, USER_AGENT};
 use mainstay_json::Value;
-use mainstay_machinery::limits::{WEBHOOK_ANSWER_BYTES, WEBHOOK_REDIRECTS};
+use mainstay_machinery::limits::{WEBHOOK_REDIRECTS, WEBHOOK_RESPONSE_BYTES};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_net::client::{Bounds, Route, TlsOptions};
 
-pub use self::service::{Place, resolve};
+pub use self::service::{ServiceAddress, resolve};
 use super::registry::Registry;
 
 const AGENT: &str = concat!("mainstay/", env!("CARGO_PKG_VERSION"));
@@ -25,12 +25,12 @@ const AGENT: &str = concat!("mainstay/", env!("CARGO_PKG_VERSION"));
 /// A webhook's `clientConfig`: its location and CA bundle.
 #[derive(Debug, Clone)]
 pub struct Callee {
-    place: CalleePlace,
+    location: CalleeLocation,
     tls: Arc<TlsOptions>,
 }
 
 #[derive(Debug, Clone)]
-enum CalleePlace {
+enum CalleeLocation {
     /// `host` is the URL without its path.
     Url {
         host: String,
@@ -50,30 +50,30 @@ impl Callee {
         let is_blank = bundle.iter().all(u8::is_ascii_whitespace);
         let mut tls =
             TlsOptions { authorities: (!is_blank).then_some(bundle), ..TlsOptions::default() };
-        let place = match object::map(config, "service") {
+        let location = match object::map(config, "service") {
             Some(service) => {
                 let text = |field: &str| object::text(service, field).to_owned();
                 let port = service.get("port").and_then(Value::as_u64).unwrap_or(443);
                 let (namespace, name) = (text("namespace"), text("name"));
                 tls.server_name = Some(format!("{name}.{namespace}.svc"));
                 let port = u16::try_from(port).unwrap_or(443);
-                CalleePlace::Service { namespace, name, port, path: clean_path(&text("path")) }
+                CalleeLocation::Service { namespace, name, port, path: clean_path(&text("path")) }
             }
             None => {
                 let url = object::text(config, "url");
                 let start = url.find("://").map_or(0, |at| at + 3);
                 let end = url[start..].find('/').map_or(url.len(), |at| start + at);
-                CalleePlace::Url { host: url[..end].to_owned(), path: clean_path(&url[end..]) }
+                CalleeLocation::Url { host: url[..end].to_owned(), path: clean_path(&url[end..]) }
             }
         };
-        Callee { place, tls: Arc::new(tls) }
+        Callee { location, tls: Arc::new(tls) }
     }
 
     /// The URL as it appears in errors.
     fn url(&self, query: &str) -> String {
-        match &self.place {
-            CalleePlace::Url { host, path } => format!("{host}{path}{query}"),
-            CalleePlace::Service { namespace, name, port, path } => {
+        match &self.location {
+            CalleeLocation::Url { host, path } => format!("{host}{path}{query}"),
+            CalleeLocation::Service { namespace, name, port, path } => {
                 format!("https://{name}.{namespace}.svc:{port}{path}{query}")
             }
         }
@@ -84,25 +84,28 @@ impl Callee {
     ///
     /// # Errors
     /// There is no response, or it is not JSON.
-    pub async fn ask(
+    pub async fn call(
         &self,
         registry: &Registry,
         review: &Value,
         timeout: Duration,
-        tells_timeout: bool,
+        sends_timeout: bool,
     ) -> Result<Value, String> {
-        let query = match tells_timeout {
+        let query = match sends_timeout {
             true => format!("?timeout={}s", timeout.as_secs()),
             false => String::new(),
         };
-        let shown = self.url(&query);
-        let failed = |why: &str| format!("Post \"{shown}\": {why}");
-        let (url, address) = match &self.place {
-            CalleePlace::Url { .. } => (shown.clone(), None),
-            CalleePlace::Service { namespace, name, port, path } => {
-                match resolve(registry, namespace, name, *port).await.map_err(|why| failed(&why))? {
-                    Place::Address(address) => (shown.clone(), Some(address)),
-                    Place::Host(host) => (format!("https://{host}{path}{query}"), None),
+        let display_url = self.url(&query);
+        let failed = |reason: &str| format!("Post \"{display_url}\": {reason}");
+        let (url, address) = match &self.location {
+            CalleeLocation::Url { .. } => (display_url.clone(), None),
+            CalleeLocation::Service { namespace, name, port, path } => {
+                match resolve(registry, namespace, name, *port)
+                    .await
+                    .map_err(|reason| failed(&reason))?
+                {
+                    ServiceAddress::Address(address) => (display_url.clone(), Some(address)),
+                    ServiceAddress::Host(host) => (format!("https://{host}{path}{query}"), None),
                 }
             }
         };
@@ -115,10 +118,10 @@ impl Callee {
             .map_err(|error| failed(&error.to_string()))?;
         let route = Route { address, tls: self.tls.clone() };
         let bounds =
-            Bounds { timeout, answer_bytes: WEBHOOK_ANSWER_BYTES, redirects: WEBHOOK_REDIRECTS };
-        let answer = registry.client.fetch(request, &route, bounds).await;
-        let answer = answer.map_err(|error| failed(&error.failure.to_string()))?;
-        answer::read(&answer)
+            Bounds { timeout, answer_bytes: WEBHOOK_RESPONSE_BYTES, redirects: WEBHOOK_REDIRECTS };
+        let response = registry.client.fetch(request, &route, bounds).await;
+        let response = response.map_err(|error| failed(&error.failure.to_string()))?;
+        response::read(&response)
     }
 }
 
@@ -137,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn urls_are_told_as_kube_apiserver_does() {
+    fn urls_match_kube_apiserver() {
         for (config, expected) in [
             (json!({"url": "https://127.0.0.1:9/x"}), "https://127.0.0.1:9/x?timeout=2s"),
             (json!({"url": "https://a.test/x//y/"}), "https://a.test/x/y?timeout=2s"),

@@ -9,7 +9,7 @@ use crate::registry::{Registry, Target};
 
 /// Where a Service is reached.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Place {
+pub enum ServiceAddress {
     /// Its cluster IP.
     Address(SocketAddr),
     /// An external name and port, to be resolved.
@@ -25,7 +25,7 @@ pub async fn resolve(
     namespace: &str,
     name: &str,
     port: u16,
-) -> Result<Place, String> {
+) -> Result<ServiceAddress, String> {
     let Some(entry) = registry.catalog.entry("", "v1", "services") else {
         return Err("there are no services".to_owned());
     };
@@ -41,7 +41,7 @@ pub async fn resolve(
     };
     let spec = |field: &str| object::text_at(&service, &["spec", field]);
     if spec("type") == "ExternalName" {
-        return Ok(Place::Host(format!("{}:{port}", spec("externalName"))));
+        return Ok(ServiceAddress::Host(format!("{}:{port}", spec("externalName"))));
     }
     if spec("clusterIP") == "None" {
         return Err("cannot route to service with ClusterIP \"None\"".to_owned());
@@ -51,7 +51,7 @@ pub async fn resolve(
         return Err(format!("no service port {port} found for service \"{name}\""));
     }
     match spec("clusterIP").parse::<IpAddr>() {
-        Ok(address) => Ok(Place::Address(SocketAddr::new(address, port))),
+        Ok(address) => Ok(ServiceAddress::Address(SocketAddr::new(address, port))),
         Err(_) => Err(format!("service \"{name}\" has no address yet")),
     }
 }

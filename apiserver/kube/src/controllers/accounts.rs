@@ -4,10 +4,10 @@ use mainstay_json::json;
 use mainstay_machinery::object;
 use mainstay_machinery::status::ApiError;
 
-use super::desk::{Desk, Next};
+use super::event::WatchEvent;
+use super::manager::{ControllerManager, Next};
 use super::names::Controller;
 use super::queue::Task;
-use super::seen::Seen;
 use super::write;
 use crate::registry::{Registry, Target};
 
@@ -15,20 +15,25 @@ const ACCOUNT: &str = "default";
 const CERTIFICATE: &str = "kube-root-ca.crt";
 const DESCRIPTION: &str = "Contains a CA bundle that can be used to verify the kube-apiserver when using internal endpoints such as the internal service IP or kubernetes.default.svc. No other usage is guaranteed across distributions of Kubernetes clusters.";
 
-pub(super) fn notice_account(seen: &Seen<'_>) -> Option<Task> {
-    notice(seen, Controller::ServiceAccount, "serviceaccounts", ACCOUNT)
+pub(super) fn notice_account(event: &WatchEvent<'_>) -> Option<Task> {
+    notice(event, Controller::ServiceAccount, "serviceaccounts", ACCOUNT)
 }
 
-pub(super) fn notice_certificate(seen: &Seen<'_>) -> Option<Task> {
-    notice(seen, Controller::RootCertificate, "configmaps", CERTIFICATE)
+pub(super) fn notice_certificate(event: &WatchEvent<'_>) -> Option<Task> {
+    notice(event, Controller::RootCertificate, "configmaps", CERTIFICATE)
 }
 
 /// Queues a namespace that is new or whose object of this name has changed.
-fn notice(seen: &Seen<'_>, controller: Controller, resource: &str, name: &str) -> Option<Task> {
-    let namespace = match seen.resource {
-        "namespaces" if !seen.is_gone() && seen.old.is_none() => seen.about,
+fn notice(
+    event: &WatchEvent<'_>,
+    controller: Controller,
+    resource: &str,
+    name: &str,
+) -> Option<Task> {
+    let namespace = match event.resource {
+        "namespaces" if !event.is_gone() && event.old.is_none() => event.about,
         own if own == resource => {
-            seen.about.split_once('/').filter(|(_, own)| *own == name && seen.old.is_some())?.0
+            event.about.split_once('/').filter(|(_, own)| *own == name && event.old.is_some())?.0
         }
         _ => return None,
     };
@@ -36,7 +41,7 @@ fn notice(seen: &Seen<'_>, controller: Controller, resource: &str, name: &str) -
 }
 
 /// The target of this name, or `None` if the namespace is absent or terminating.
-async fn place(
+async fn target_in_active_namespace(
     registry: &Registry,
     plural: &str,
     namespace: &str,
@@ -49,9 +54,13 @@ async fn place(
     }
 }
 
-pub(super) async fn make_account(desk: &Desk, namespace: &str) -> Result<Next, ApiError> {
-    let registry = &desk.registry;
-    if let Some(target) = place(registry, "serviceaccounts", namespace, ACCOUNT).await?
+pub(super) async fn make_account(
+    manager: &ControllerManager,
+    namespace: &str,
+) -> Result<Next, ApiError> {
+    let registry = &manager.registry;
+    if let Some(target) =
+        target_in_active_namespace(registry, "serviceaccounts", namespace, ACCOUNT).await?
         && registry.find(&target).await?.is_none()
     {
         let account =
@@ -61,12 +70,17 @@ pub(super) async fn make_account(desk: &Desk, namespace: &str) -> Result<Next, A
     Ok(Next::Done)
 }
 
-pub(super) async fn publish_certificate(desk: &Desk, namespace: &str) -> Result<Next, ApiError> {
-    let registry = &desk.registry;
-    let Some(target) = place(registry, "configmaps", namespace, CERTIFICATE).await? else {
+pub(super) async fn publish_certificate(
+    manager: &ControllerManager,
+    namespace: &str,
+) -> Result<Next, ApiError> {
+    let registry = &manager.registry;
+    let Some(target) =
+        target_in_active_namespace(registry, "configmaps", namespace, CERTIFICATE).await?
+    else {
         return Ok(Next::Done);
     };
-    let data = json!({"ca.crt": &*desk.options.root_certificate});
+    let data = json!({"ca.crt": &*manager.options.root_certificate});
     match registry.find(&target).await? {
         None => {
             let map = json!({

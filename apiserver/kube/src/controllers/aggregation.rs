@@ -9,10 +9,10 @@ use mainstay_machinery::request::options::{ListOptions, WriteOptions};
 use mainstay_machinery::status::ApiError;
 use mainstay_resources::selector_matches;
 
-use super::desk::{Desk, Next};
+use super::event::WatchEvent;
+use super::manager::{ControllerManager, Next};
 use super::names::Controller;
 use super::queue::Task;
-use super::seen::Seen;
 use super::write;
 use crate::registry::list::ListReader;
 use crate::registry::{Registry, Target};
@@ -21,13 +21,13 @@ const GROUP: &str = "rbac.authorization.k8s.io";
 const MANAGER: &str = "clusterrole-aggregation-controller";
 
 /// There are few roles, so any change reconciles all of them.
-pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
-    let is_role = seen.resource == "clusterroles";
+pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
+    let is_role = event.resource == "clusterroles";
     is_role.then(|| Task::new(Controller::RoleAggregation, ""))
 }
 
-pub(super) async fn work(desk: &Desk) -> Result<Next, ApiError> {
-    let registry = &desk.registry;
+pub(super) async fn work(manager: &ControllerManager) -> Result<Next, ApiError> {
+    let registry = &manager.registry;
     let all = write::target(registry, GROUP, "clusterroles", "")?;
     let roles = read_all(registry, &all).await?;
     for role in roles.iter().filter(|role| object::map(role, "aggregationRule").is_some()) {

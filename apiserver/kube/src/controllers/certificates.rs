@@ -11,14 +11,14 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::pki::signing::Asked;
+use mainstay_net::pki::signing::RequestedIdentity;
 use mainstay_net::pki::{PROXY_CLIENT, signing};
 use time::OffsetDateTime;
 
-use super::desk::{Desk, Next};
+use super::event::WatchEvent;
+use super::manager::{ControllerManager, Next};
 use super::names::Controller;
 use super::queue::Task;
-use super::seen::Seen;
 use super::write;
 use crate::authn::User;
 use crate::authz::Attributes;
@@ -38,15 +38,15 @@ const LIFE_MIN_SECONDS: u64 = 600;
 const SETTLED_SECONDS: i64 = 3600;
 const OPEN_SECONDS: i64 = 24 * 3600;
 
-pub(super) fn notice(seen: &Seen<'_>) -> Vec<Task> {
+pub(super) fn notice(event: &WatchEvent<'_>) -> Vec<Task> {
     let controllers = [
         Controller::CertificateApproval,
         Controller::CertificateSigning,
         Controller::CertificateCleaning,
     ];
-    let is_request = seen.resource == "certificatesigningrequests" && !seen.is_gone();
+    let is_request = event.resource == "certificatesigningrequests" && !event.is_gone();
     let concerned = controllers.into_iter().filter(|_| is_request);
-    concerned.map(|controller| Task::new(controller, seen.about)).collect()
+    concerned.map(|controller| Task::new(controller, event.about)).collect()
 }
 
 async fn find(registry: &Registry, name: &str) -> Result<Option<(Target, Object)>, ApiError> {
@@ -92,30 +92,30 @@ async fn add_condition(
 }
 
 /// Approves an authorized kubelet's client certificate request.
-pub(super) async fn approve(desk: &Desk, name: &str) -> Result<Next, ApiError> {
-    let registry = &desk.registry;
+pub(super) async fn approve(manager: &ControllerManager, name: &str) -> Result<Next, ApiError> {
+    let registry = &manager.registry;
     let Some((target, request)) = find(registry, name).await? else { return Ok(Next::Done) };
     let is_settled =
         has_certificate(&request) || is(&request, "Approved") || is(&request, "Denied");
     if is_settled || object::text_at(&request, &["spec", "signerName"]) != KUBELET_CLIENT {
         return Ok(Next::Done);
     }
-    let Ok(asked) = signing::asked(&content(&request)) else { return Ok(Next::Done) };
-    if refusal(KUBELET_CLIENT, &asked, &usages(&request)).is_some() {
+    let Ok(requested) = signing::requested(&content(&request)) else { return Ok(Next::Done) };
+    if refusal(KUBELET_CLIENT, &requested, &usages(&request)).is_some() {
         return Ok(Next::Done);
     }
     let user = user_of(&request);
     let may = async |subresource: &str| {
-        let asked = Attributes {
+        let requested = Attributes {
             verb: "create",
             group: GROUP,
             resource: "certificatesigningrequests",
             subresource,
             ..Attributes::default()
         };
-        decide(registry, &user, &asked).await.is_allowed()
+        decide(registry, &user, &requested).await.is_allowed()
     };
-    let message = if user.name == asked.common_name && may("selfnodeclient").await {
+    let message = if user.name == requested.common_name && may("selfnodeclient").await {
         "Auto approving self kubelet client certificate after SubjectAccessReview."
     } else if may("nodeclient").await {
         "Auto approving kubelet client certificate after SubjectAccessReview."
@@ -141,9 +141,9 @@ fn user_of(request: &Object) -> User {
 }
 
 /// Why a signer rejects a request, if it does.
-fn refusal(signer: &str, asked: &Asked, usages: &[&str]) -> Option<String> {
+fn refusal(signer: &str, requested: &RequestedIdentity, usages: &[&str]) -> Option<String> {
     // Aggregated API servers trust the user headers of any client with this name.
-    if asked.common_name == PROXY_CLIENT {
+    if requested.common_name == PROXY_CLIENT {
         return Some(format!("subject common name {PROXY_CLIENT} is this server's own"));
     }
     let purpose = match signer {
@@ -154,15 +154,17 @@ fn refusal(signer: &str, asked: &Asked, usages: &[&str]) -> Option<String> {
     };
     let is_client = signer == KUBELET_CLIENT;
     let text = match () {
-        () if asked.organizations != ["system:nodes"] => "subject organization is not system:nodes",
-        () if is_client && asked.has_dns_names => "DNS subjectAltNames are not allowed",
-        () if !is_client && !asked.has_dns_names && !asked.has_addresses => {
+        () if requested.organizations != ["system:nodes"] => {
+            "subject organization is not system:nodes"
+        }
+        () if is_client && requested.has_dns_names => "DNS subjectAltNames are not allowed",
+        () if !is_client && !requested.has_dns_names && !requested.has_addresses => {
             "DNS or IP subjectAltName is required"
         }
-        () if asked.has_emails => "Email subjectAltNames are not allowed",
-        () if is_client && asked.has_addresses => "IP subjectAltNames are not allowed",
-        () if asked.has_uris => "URI subjectAltNames are not allowed",
-        () if !asked.common_name.starts_with("system:node:") => {
+        () if requested.has_emails => "Email subjectAltNames are not allowed",
+        () if is_client && requested.has_addresses => "IP subjectAltNames are not allowed",
+        () if requested.has_uris => "URI subjectAltNames are not allowed",
+        () if !requested.common_name.starts_with("system:node:") => {
             "subject common name does not begin with system:node:"
         }
         () => {
@@ -191,9 +193,9 @@ fn client_refusal(usages: &[&str]) -> Option<String> {
 }
 
 /// Signs approved requests for the built-in signers.
-pub(super) async fn sign(desk: &Desk, name: &str) -> Result<Next, ApiError> {
-    let registry = &desk.registry;
-    let Some(signer) = &desk.options.signer else { return Ok(Next::Done) };
+pub(super) async fn sign(manager: &ControllerManager, name: &str) -> Result<Next, ApiError> {
+    let registry = &manager.registry;
+    let Some(signer) = &manager.options.signer else { return Ok(Next::Done) };
     let Some((target, mut request)) = find(registry, name).await? else { return Ok(Next::Done) };
     let signer_name = object::text_at(&request, &["spec", "signerName"]).to_owned();
     let is_ours = [KUBELET_CLIENT, KUBELET_SERVER, CLIENT, ANY].contains(&signer_name.as_str());
@@ -206,12 +208,14 @@ pub(super) async fn sign(desk: &Desk, name: &str) -> Result<Next, ApiError> {
     let pem = content(&request);
     let life = Duration::from_secs(life_seconds(&request));
     let now = OffsetDateTime::from(mainstay_engine::runtime::timer::wall_clock());
-    let signed = match signing::asked(&pem) {
-        Ok(asked) => match refusal(&signer_name, &asked, &usages(&request)) {
-            Some(why) => Err(why),
-            None => signer.sign(&pem, &usages(&request), life, now).map_err(|why| why.to_string()),
+    let signed = match signing::requested(&pem) {
+        Ok(requested) => match refusal(&signer_name, &requested, &usages(&request)) {
+            Some(reason) => Err(reason),
+            None => {
+                signer.sign(&pem, &usages(&request), life, now).map_err(|reason| reason.to_string())
+            }
         },
-        Err(why) => Err(why.to_string()),
+        Err(reason) => Err(reason.to_string()),
     };
     match signed {
         Ok(certificate) => {
@@ -221,10 +225,10 @@ pub(super) async fn sign(desk: &Desk, name: &str) -> Result<Next, ApiError> {
             write::update(registry, &target, request).await?;
             Ok(Next::Done)
         }
-        Err(why) => {
+        Err(reason) => {
             let condition = json!({
                 "type": "Failed", "status": "True", "reason": "SignerValidationFailure",
-                "message": why,
+                "message": reason,
             });
             add_condition(registry, &target, request, "status", condition).await
         }
@@ -232,20 +236,22 @@ pub(super) async fn sign(desk: &Desk, name: &str) -> Result<Next, ApiError> {
 }
 
 fn life_seconds(request: &Object) -> u64 {
-    let wanted = object::at(request, &["spec", "expirationSeconds"]).and_then(Value::as_u64);
-    wanted.map_or(LIFE_SECONDS, |seconds| seconds.clamp(LIFE_MIN_SECONDS, LIFE_SECONDS))
+    let requested = object::at(request, &["spec", "expirationSeconds"]).and_then(Value::as_u64);
+    requested.map_or(LIFE_SECONDS, |seconds| seconds.clamp(LIFE_MIN_SECONDS, LIFE_SECONDS))
 }
 
 /// Deletes a request an hour after it is finished, or after a day pending.
-pub(super) async fn clean(desk: &Desk, name: &str) -> Result<Next, ApiError> {
-    let Some((target, request)) = find(&desk.registry, name).await? else { return Ok(Next::Done) };
+pub(super) async fn clean(manager: &ControllerManager, name: &str) -> Result<Next, ApiError> {
+    let Some((target, request)) = find(&manager.registry, name).await? else {
+        return Ok(Next::Done);
+    };
     let left = end_of(&request).unwrap_or(i64::MAX).saturating_sub(write::now().unix_seconds());
     if let left @ 1.. = left {
         return Ok(Next::Again { after_ms: left.unsigned_abs().saturating_mul(1000) });
     }
     let options =
         DeleteOptions { uid: Some(object::uid(&request).to_owned()), ..DeleteOptions::default() };
-    write::delete(&desk.registry, &target, &options).await?;
+    write::delete(&manager.registry, &target, &options).await?;
     Ok(Next::Done)
 }
 
@@ -272,18 +278,18 @@ mod tests {
 
     #[test]
     fn signers_refuse_what_is_not_theirs() {
-        let kubelet = Asked {
+        let kubelet = RequestedIdentity {
             common_name: "system:node:a".to_owned(),
             organizations: vec!["system:nodes".to_owned()],
-            ..Asked::default()
+            ..RequestedIdentity::default()
         };
-        let named = Asked { has_dns_names: true, ..kubelet.clone() };
-        let other = Asked { common_name: "a".to_owned(), ..kubelet.clone() };
-        let proxy = Asked { common_name: PROXY_CLIENT.to_owned(), ..kubelet.clone() };
+        let named = RequestedIdentity { has_dns_names: true, ..kubelet.clone() };
+        let other = RequestedIdentity { common_name: "a".to_owned(), ..kubelet.clone() };
+        let proxy = RequestedIdentity { common_name: PROXY_CLIENT.to_owned(), ..kubelet.clone() };
         let own = "subject common name front-proxy-client is this server's own";
         let (client, server) =
             (["digital signature", "client auth"], ["digital signature", "server auth"]);
-        for (signer, asked, usages, expected) in [
+        for (signer, requested, usages, expected) in [
             (KUBELET_CLIENT, &kubelet, &client, None),
             (KUBELET_CLIENT, &named, &client, Some("DNS subjectAltNames are not allowed")),
             (
@@ -306,8 +312,8 @@ mod tests {
             (ANY, &proxy, &server, Some(own)),
             (CLIENT, &proxy, &client, Some(own)),
         ] {
-            let found = refusal(signer, asked, usages);
-            assert_eq!(found.as_deref(), expected, "{signer} {asked:?}");
+            let found = refusal(signer, requested, usages);
+            assert_eq!(found.as_deref(), expected, "{signer} {requested:?}");
         }
     }
 

@@ -7,20 +7,20 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::{DeleteOptions, Propagation};
 use mainstay_machinery::status::ApiError;
 
-use super::desk::{Desk, Next};
+use super::event::{WatchEvent, may_have};
+use super::manager::{ControllerManager, Next};
 use super::names::Controller;
 use super::queue::Task;
-use super::seen::{Seen, may_have};
 use super::write;
 
-pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
-    let matters = seen.resource == "jobs"
-        && seen.new.is_some_and(|bytes| may_have(bytes, "ttlSecondsAfterFinished"));
-    matters.then(|| Task::new(Controller::FinishedJob, seen.about))
+pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
+    let matters = event.resource == "jobs"
+        && event.new.is_some_and(|bytes| may_have(bytes, "ttlSecondsAfterFinished"));
+    matters.then(|| Task::new(Controller::FinishedJob, event.about))
 }
 
-pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
-    let registry = &desk.registry;
+pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
+    let registry = &manager.registry;
     let target = write::target(registry, "batch", "jobs", about)?;
     let Some((job, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
     let Some(end) = end_of(&job).filter(|_| !object::is_being_deleted(&job)) else {

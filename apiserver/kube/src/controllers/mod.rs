@@ -7,11 +7,12 @@
 pub mod accounts;
 pub mod aggregation;
 pub mod certificates;
-pub mod desk;
-pub mod elsewhere;
+pub mod event;
+pub mod external_manager;
 pub mod finished;
 pub mod garbage;
-pub mod lead;
+pub mod leader_election;
+pub mod manager;
 pub mod names;
 pub mod namespace;
 pub mod pods;
@@ -20,7 +21,6 @@ pub mod protection;
 pub mod queue;
 pub mod quotas;
 mod ranges;
-pub mod seen;
 pub mod tokens;
 pub mod write;
 
@@ -38,7 +38,7 @@ use self::names::Selected;
 use crate::authn;
 
 /// How often leadership is checked.
-const LOOK_INTERVAL: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The controllers' settings.
 #[derive(Debug, Clone, Default)]
@@ -72,6 +72,6 @@ pub async fn while_leading<F: Future<Output = ()>>(
 }
 
 /// Waits for a condition or for shutdown.
-async fn until(shutdown: &Shutdown, is_so: impl Fn() -> bool) {
-    while !is_so() && timer::timeout(LOOK_INTERVAL, shutdown.requested()).await.is_none() {}
+async fn until(shutdown: &Shutdown, condition: impl Fn() -> bool) {
+    while !condition() && timer::timeout(POLL_INTERVAL, shutdown.requested()).await.is_none() {}
 }

@@ -49,7 +49,7 @@ controllers! {
 }
 
 /// Controllers that kube-controller-manager has and this server does not.
-const ELSEWHERE: [(&str, &str); 35] = [
+const UNAVAILABLE: [(&str, &str); 35] = [
     ("endpoints-controller", "endpoint"),
     ("endpointslice-controller", "endpointslice"),
     ("endpointslice-mirroring-controller", "endpointslicemirroring"),
@@ -97,7 +97,7 @@ impl Selected {
     pub fn read(words: &[String]) -> Result<Selected, String> {
         for word in words.iter().filter(|word| !matches!(word.as_str(), "*" | "-*" | "")) {
             let name = word.strip_prefix('-').unwrap_or(word);
-            if named(name).is_none() && !is_elsewhere(name) {
+            if named(name).is_none() && !is_unavailable(name) {
                 return Err(format!("{name:?} is not in the list of known controllers"));
             }
         }
@@ -124,8 +124,8 @@ impl Selected {
 }
 
 /// The requested controllers that this server does not implement.
-pub fn asked_in_vain(words: &[String]) -> Vec<&str> {
-    words.iter().map(String::as_str).filter(|word| is_elsewhere(word)).collect()
+pub fn unavailable(words: &[String]) -> Vec<&str> {
+    words.iter().map(String::as_str).filter(|word| is_unavailable(word)).collect()
 }
 
 fn bit(controller: Controller) -> u32 {
@@ -137,8 +137,8 @@ fn named(name: &str) -> Option<Controller> {
     ALL.iter().find(is_it).map(|one| one.0)
 }
 
-fn is_elsewhere(name: &str) -> bool {
-    !name.is_empty() && ELSEWHERE.iter().any(|(own, alias)| *own == name || *alias == name)
+fn is_unavailable(name: &str) -> bool {
+    !name.is_empty() && UNAVAILABLE.iter().any(|(own, alias)| *own == name || *alias == name)
 }
 
 #[cfg(test)]
@@ -164,6 +164,6 @@ mod tests {
             assert_eq!(selected, expected.map_err(str::to_owned), "{words}");
         }
         let list = ["*".to_owned(), "deployment".to_owned(), "-job".to_owned()];
-        assert_eq!(asked_in_vain(&list), ["deployment"]);
+        assert_eq!(unavailable(&list), ["deployment"]);
     }
 }

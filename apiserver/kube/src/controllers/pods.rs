@@ -5,22 +5,22 @@ use mainstay_machinery::object;
 use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::ApiError;
 
-use super::desk::{Desk, Next};
+use super::event::WatchEvent;
+use super::manager::{ControllerManager, Next};
 use super::names::Controller;
 use super::queue::Task;
-use super::seen::Seen;
 use super::write;
 
 /// The recheck interval while the node exists, as it may be deleted before the pod.
 const RETRY_MS: u64 = 20_000;
 
-pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
-    let is_leaving = seen.resource == "pods" && seen.may_be_leaving();
-    is_leaving.then(|| Task::new(Controller::PodGarbage, seen.about))
+pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
+    let is_leaving = event.resource == "pods" && event.may_be_terminating();
+    is_leaving.then(|| Task::new(Controller::PodGarbage, event.about))
 }
 
-pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
-    let registry = &desk.registry;
+pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
+    let registry = &manager.registry;
     let target = write::target(registry, "", "pods", about)?;
     let Some((pod, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
     let Some(end) = parse_time(object::meta_text(&pod, "deletionTimestamp")) else {

@@ -4,23 +4,23 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::status::ApiError;
 
-use super::desk::{Desk, Next};
+use super::event::WatchEvent;
+use super::manager::{ControllerManager, Next};
 use super::names::Controller;
 use super::queue::Task;
-use super::seen::Seen;
 use super::write;
 use crate::admission::extension::GROUP;
 use crate::admission::policy::type_check;
 
 const PLURAL: &str = "validatingadmissionpolicies";
 
-pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
-    let matters = seen.resource == PLURAL && !seen.is_gone();
-    matters.then(|| Task::new(Controller::PolicyStatus, seen.about))
+pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
+    let matters = event.resource == PLURAL && !event.is_gone();
+    matters.then(|| Task::new(Controller::PolicyStatus, event.about))
 }
 
-pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
-    let registry = &desk.registry;
+pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
+    let registry = &manager.registry;
     let mut target = write::target(registry, GROUP, PLURAL, about)?;
     let Some((mut policy, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
     let generation = object::integer_at(&policy, &["metadata", "generation"]);

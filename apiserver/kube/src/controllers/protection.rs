@@ -9,10 +9,10 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::ApiError;
 
-use super::desk::{Desk, Next};
+use super::event::WatchEvent;
+use super::manager::{ControllerManager, Next};
 use super::names::Controller;
 use super::queue::Task;
-use super::seen::Seen;
 use super::write;
 use crate::registry::list::ListReader;
 use crate::registry::{Registry, Target};
@@ -23,23 +23,27 @@ const VOLUME: &str = "kubernetes.io/pv-protection";
 const RETRY_MS: u64 = 30_000;
 
 /// Claims that are being deleted, and those of pods that are gone.
-pub(super) fn notice_claims(seen: &Seen<'_>) -> Vec<Task> {
+pub(super) fn notice_claims(event: &WatchEvent<'_>) -> Vec<Task> {
     let task = |about: String| Task::new(Controller::ClaimProtection, about);
-    match seen.resource {
-        "persistentvolumeclaims" if seen.may_be_leaving() => vec![task(seen.about.to_owned())],
-        "pods" if seen.is_gone() && seen.may_have_had(&["persistentVolumeClaim", "ephemeral"]) => {
-            let pod = seen.old_object().unwrap_or_default();
+    match event.resource {
+        "persistentvolumeclaims" if event.may_be_terminating() => {
+            vec![task(event.about.to_owned())]
+        }
+        "pods"
+            if event.is_gone() && event.may_have_had(&["persistentVolumeClaim", "ephemeral"]) =>
+        {
+            let pod = event.old_object().unwrap_or_default();
             let claims = claims_of(&pod).into_iter();
-            claims.map(|name| task(format!("{}/{name}", seen.namespace()))).collect()
+            claims.map(|name| task(format!("{}/{name}", event.namespace()))).collect()
         }
         _ => Vec::new(),
     }
 }
 
 /// Volumes that are being deleted, or whose claim has gone.
-pub(super) fn notice_volumes(seen: &Seen<'_>) -> Option<Task> {
-    let is_leaving = seen.resource == "persistentvolumes" && seen.may_be_leaving();
-    is_leaving.then(|| Task::new(Controller::VolumeProtection, seen.about))
+pub(super) fn notice_volumes(event: &WatchEvent<'_>) -> Option<Task> {
+    let is_leaving = event.resource == "persistentvolumes" && event.may_be_terminating();
+    is_leaving.then(|| Task::new(Controller::VolumeProtection, event.about))
 }
 
 /// The names of the claims that a pod uses, those that were made for it included.
@@ -54,23 +58,31 @@ fn claims_of(pod: &Object) -> Vec<String> {
     object::list_at(pod, &["spec", "volumes"]).iter().filter_map(claim).collect()
 }
 
-pub(super) async fn release_claim(desk: &Desk, about: &str) -> Result<Next, ApiError> {
-    let target = write::target(&desk.registry, "", "persistentvolumeclaims", about)?;
-    let Some(claim) = held(&desk.registry, &target, CLAIM).await? else { return Ok(Next::Done) };
-    if is_used(&desk.registry, &target).await? {
+pub(super) async fn release_claim(
+    manager: &ControllerManager,
+    about: &str,
+) -> Result<Next, ApiError> {
+    let target = write::target(&manager.registry, "", "persistentvolumeclaims", about)?;
+    let Some(claim) = held(&manager.registry, &target, CLAIM).await? else { return Ok(Next::Done) };
+    if is_used(&manager.registry, &target).await? {
         return Ok(Next::Again { after_ms: RETRY_MS });
     }
-    release(&desk.registry, &target, claim, CLAIM).await
+    release(&manager.registry, &target, claim, CLAIM).await
 }
 
-pub(super) async fn release_volume(desk: &Desk, about: &str) -> Result<Next, ApiError> {
-    let target = write::target(&desk.registry, "", "persistentvolumes", about)?;
-    let Some(volume) = held(&desk.registry, &target, VOLUME).await? else { return Ok(Next::Done) };
+pub(super) async fn release_volume(
+    manager: &ControllerManager,
+    about: &str,
+) -> Result<Next, ApiError> {
+    let target = write::target(&manager.registry, "", "persistentvolumes", about)?;
+    let Some(volume) = held(&manager.registry, &target, VOLUME).await? else {
+        return Ok(Next::Done);
+    };
     if object::text_at(&volume, &["status", "phase"]) == "Bound" {
         // A phase change will queue it again.
         return Ok(Next::Done);
     }
-    release(&desk.registry, &target, volume, VOLUME).await
+    release(&manager.registry, &target, volume, VOLUME).await
 }
 
 /// The object, if it is being deleted and this finalizer holds it.

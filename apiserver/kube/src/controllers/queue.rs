@@ -22,7 +22,7 @@ impl Task {
 #[derive(Debug, Default)]
 pub struct Queue {
     due: BTreeMap<(u64, u64), Task>,
-    places: HashMap<Task, (u64, u64)>,
+    positions: HashMap<Task, (u64, u64)>,
     /// Consecutive failures by task.
     tries: HashMap<Task, u32>,
     next_number: u64,
@@ -44,27 +44,27 @@ impl Queue {
     /// Adds a task or moves it earlier. If the queue is full the task is dropped, which
     /// [`take_overflow`](Self::take_overflow) reports.
     pub fn add(&mut self, task: Task, at_ms: u64) {
-        match self.places.get(&task) {
-            Some(place) if place.0 <= at_ms => return,
-            Some(place) => drop(self.due.remove(place)),
+        match self.positions.get(&task) {
+            Some(position) if position.0 <= at_ms => return,
+            Some(position) => drop(self.due.remove(position)),
             None if self.due.len() >= self.limit => {
                 self.overflowed = true;
                 return;
             }
             None => {}
         }
-        let place = (at_ms, self.next_number);
+        let position = (at_ms, self.next_number);
         self.next_number += 1;
-        self.places.insert(task.clone(), place);
-        self.due.insert(place, task);
+        self.positions.insert(task.clone(), position);
+        self.due.insert(position, task);
     }
 
     /// A task that is due.
     pub fn take(&mut self, now_ms: u64) -> Option<Task> {
-        let place = self.next_due_ms().filter(|at_ms| *at_ms <= now_ms);
-        place?;
+        let position = self.next_due_ms().filter(|at_ms| *at_ms <= now_ms);
+        position?;
         let (_, task) = self.due.pop_first()?;
-        self.places.remove(&task);
+        self.positions.remove(&task);
         Some(task)
     }
 
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_known_is_there_once() {
+    fn tasks_are_deduplicated() {
         let mut queue = Queue::new(10);
         queue.add(task("a"), 50);
         queue.add(task("b"), 20);
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn what_finds_no_room_is_told_of() {
+    fn overflow_is_reported() {
         let mut queue = Queue::new(1);
         queue.add(task("a"), 0);
         queue.add(task("a"), 0);

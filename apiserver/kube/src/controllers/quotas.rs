@@ -4,53 +4,54 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::desk::{Desk, Next};
+use super::event::WatchEvent;
+use super::manager::{ControllerManager, Next};
 use super::names::Controller;
 use super::queue::Task;
-use super::seen::Seen;
 use super::write;
 use crate::admission::quota;
 
 /// The delay before recalculating, since deletions come in bursts.
 pub(super) const DELAY_MS: u64 = 500;
 
-pub(super) fn notice(desk: &Desk, seen: &Seen<'_>) -> Vec<Task> {
-    let mut quotas = desk.quotas.borrow_mut();
+pub(super) fn notice(manager: &ControllerManager, event: &WatchEvent<'_>) -> Vec<Task> {
+    let mut quotas = manager.quotas.borrow_mut();
     let task = |about: &str| Task::new(Controller::ResourceQuota, about);
-    if seen.resource == "resourcequotas" {
-        if seen.is_gone() {
-            quotas.remove(seen.about);
+    if event.resource == "resourcequotas" {
+        if event.is_gone() {
+            quotas.remove(event.about);
             return Vec::new();
         }
-        quotas.insert(seen.about.to_owned());
-        let wanted = |quota: Option<Object>| quota.and_then(|quota| quota.get("spec").cloned());
+        quotas.insert(event.about.to_owned());
+        let spec_of = |quota: Option<Object>| quota.and_then(|quota| quota.get("spec").cloned());
         // A new status is the result of a count, or of a write that was counted.
-        let is_new = seen.old.is_none() || wanted(seen.new_object()) != wanted(seen.old_object());
-        return if is_new { vec![task(seen.about)] } else { Vec::new() };
+        let is_new =
+            event.old.is_none() || spec_of(event.new_object()) != spec_of(event.old_object());
+        return if is_new { vec![task(event.about)] } else { Vec::new() };
     }
-    if quotas.is_empty() || !(seen.is_gone() || has_ended(seen)) {
+    if quotas.is_empty() || !(event.is_gone() || has_ended(event)) {
         return Vec::new();
     }
-    let directory = format!("{}/", seen.namespace());
+    let directory = format!("{}/", event.namespace());
     let concerned = quotas.range(directory.clone()..).take_while(|one| one.starts_with(&directory));
     concerned.map(|about| task(about)).collect()
 }
 
 /// A pod that has ended uses nothing any more.
-fn has_ended(seen: &Seen<'_>) -> bool {
+fn has_ended(event: &WatchEvent<'_>) -> bool {
     let phase = |pod: Option<Object>| {
         let phase = pod.map(|pod| object::text_at(&pod, &["status", "phase"]).to_owned());
         phase.is_some_and(|phase| matches!(phase.as_str(), "Succeeded" | "Failed"))
     };
-    seen.resource == "pods"
-        && seen.old.is_some()
-        && phase(seen.new_object())
-        && !phase(seen.old_object())
+    event.resource == "pods"
+        && event.old.is_some()
+        && phase(event.new_object())
+        && !phase(event.old_object())
 }
 
-pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
-    let target = write::target(&desk.registry, "", "resourcequotas", about)?;
-    match quota::recount(&desk.registry, &target).await? {
+pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
+    let target = write::target(&manager.registry, "", "resourcequotas", about)?;
+    match quota::recount(&manager.registry, &target).await? {
         true => Ok(Next::Done),
         false => Ok(Next::Again { after_ms: DELAY_MS }),
     }

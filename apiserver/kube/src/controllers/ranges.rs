@@ -8,10 +8,10 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_resources::address_range::AddressRange;
 
-use super::desk::{Desk, Next};
+use super::event::WatchEvent;
+use super::manager::{ControllerManager, Next};
 use super::names::Controller;
 use super::queue::Task;
-use super::seen::Seen;
 use super::write;
 use crate::allocator;
 use crate::registry::Registry;
@@ -25,13 +25,13 @@ const GRACE_SECONDS: i64 = 10;
 /// The recheck interval of a range in use, since released addresses queue nothing.
 const RETRY_MS: u64 = 30_000;
 
-pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
-    let matters = seen.resource == PLURAL && !seen.is_gone();
-    matters.then(|| Task::new(Controller::ServiceRange, seen.about))
+pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
+    let matters = event.resource == PLURAL && !event.is_gone();
+    matters.then(|| Task::new(Controller::ServiceRange, event.about))
 }
 
-pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
-    let registry = &desk.registry;
+pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
+    let registry = &manager.registry;
     let target = write::target(registry, GROUP, PLURAL, about)?;
     let Some((mut range, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
     let mut finalizers = object::finalizers(&range);
@@ -44,15 +44,23 @@ pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
             write::update(registry, &target, range).await?;
             return Ok(Next::Done);
         }
-        tell(registry, about, &range, "True", "", "Kubernetes Service CIDR is ready").await?;
+        set_ready_condition(
+            registry,
+            about,
+            &range,
+            "True",
+            "",
+            "Kubernetes Service CIDR is ready",
+        )
+        .await?;
         return Ok(Next::Done);
     }
     if !is_held {
         return Ok(Next::Done);
     }
     if is_needed(registry, &range).await? {
-        let why = "There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new ServiceCIDR";
-        tell(registry, about, &range, "False", "Terminating", why).await?;
+        let explanation = "There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new ServiceCIDR";
+        set_ready_condition(registry, about, &range, "False", "Terminating", explanation).await?;
         return Ok(Next::Again { after_ms: RETRY_MS });
     }
     let since = parse_time(object::meta_text(&range, "deletionTimestamp")).unwrap_or(0);
@@ -67,7 +75,7 @@ pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
 }
 
 /// Sets the `Ready` condition unless it is current.
-async fn tell(
+async fn set_ready_condition(
     registry: &Registry,
     about: &str,
     range: &Object,
@@ -76,14 +84,14 @@ async fn tell(
     message: &str,
 ) -> Result<(), ApiError> {
     let conditions = object::list_at(range, &["status", "conditions"]);
-    let is_told = conditions.iter().any(|one| {
+    let is_current = conditions.iter().any(|one| {
         one["type"] == "Ready"
             && one["status"] == status
             && one["reason"].as_str().unwrap_or("") == reason
             // The default range has its own ready message.
             && (status == "True" || one["message"] == message)
     });
-    if is_told {
+    if is_current {
         return Ok(());
     }
     let mut target = write::target(registry, GROUP, PLURAL, about)?;

@@ -10,10 +10,10 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::ApiError;
 
-use super::desk::{Desk, Next};
+use super::event::{WatchEvent, may_have};
+use super::manager::{ControllerManager, Next};
 use super::names::Controller;
 use super::queue::Task;
-use super::seen::{Seen, may_have};
 use super::write;
 use crate::authn::SERVICE_ACCOUNT_PREFIX;
 use crate::registry::{Registry, Target, storage_error};
@@ -23,18 +23,18 @@ const BOOTSTRAP_TYPE: &str = "bootstrap.kubernetes.io/token";
 const ACCOUNT_NAME: &str = "kubernetes.io/service-account.name";
 const ACCOUNT_UID: &str = "kubernetes.io/service-account.uid";
 
-pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
-    let has_type = |kind: &str| seen.new.is_some_and(|bytes| may_have(bytes, kind));
-    match seen.resource {
+pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
+    let has_type = |kind: &str| event.new.is_some_and(|bytes| may_have(bytes, kind));
+    match event.resource {
         "secrets" if has_type(ACCOUNT_TYPE) => {
-            Some(Task::new(Controller::AccountToken, seen.about))
+            Some(Task::new(Controller::AccountToken, event.about))
         }
         "secrets" if has_type(BOOTSTRAP_TYPE) => {
-            Some(Task::new(Controller::BootstrapToken, seen.about))
+            Some(Task::new(Controller::BootstrapToken, event.about))
         }
         // Its Secrets are found by their namespace.
-        "serviceaccounts" if seen.is_gone() => {
-            Some(Task::new(Controller::AccountToken, format!("{}/", seen.namespace())))
+        "serviceaccounts" if event.is_gone() => {
+            Some(Task::new(Controller::AccountToken, format!("{}/", event.namespace())))
         }
         _ => None,
     }
@@ -48,8 +48,8 @@ async fn delete(registry: &Registry, target: &Target, secret: &Object) -> Result
 }
 
 /// Deletes a bootstrap token when it has expired.
-pub(super) async fn expire(desk: &Desk, about: &str) -> Result<Next, ApiError> {
-    let registry = &desk.registry;
+pub(super) async fn expire(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
+    let registry = &manager.registry;
     let target = write::target(registry, "", "secrets", about)?;
     let Some((secret, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
     let end = BASE64.decode(object::text_at(&secret, &["data", "expiration"])).unwrap_or_default();
@@ -65,11 +65,11 @@ pub(super) async fn expire(desk: &Desk, about: &str) -> Result<Next, ApiError> {
 }
 
 /// Fills in the Secret of an account, or deletes it when there is no such account.
-pub(super) async fn fill(desk: &Desk, about: &str) -> Result<Next, ApiError> {
-    let registry = &desk.registry;
+pub(super) async fn fill(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
+    let registry = &manager.registry;
     let target = write::target(registry, "", "secrets", about)?;
     if target.name.is_empty() {
-        return look_at_all(desk, &target).await;
+        return queue_namespace(manager, &target).await;
     }
     let Some((mut secret, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
     if object::text(&secret, "type") != ACCOUNT_TYPE || object::is_being_deleted(&secret) {
@@ -78,8 +78,8 @@ pub(super) async fn fill(desk: &Desk, about: &str) -> Result<Next, ApiError> {
     let annotation = |name: &str| object::text_at(&secret, &["metadata", "annotations", name]);
     let account = format!("{}/{}", target.namespace, annotation(ACCOUNT_NAME));
     let account = registry.find(&write::target(registry, "", "serviceaccounts", &account)?).await?;
-    let wanted = annotation(ACCOUNT_UID);
-    let is_it = |account: &Object| wanted.is_empty() || wanted == object::uid(account);
+    let expected_uid = annotation(ACCOUNT_UID);
+    let is_it = |account: &Object| expected_uid.is_empty() || expected_uid == object::uid(account);
     let Some((account, _)) = account.filter(|(account, _)| is_it(account)) else {
         return delete(registry, &target, &secret).await;
     };
@@ -89,11 +89,11 @@ pub(super) async fn fill(desk: &Desk, about: &str) -> Result<Next, ApiError> {
     annotations.insert(ACCOUNT_UID, uid.into());
     let data = object::map_mut(&mut secret, "data");
     if object::text(data, "token").is_empty() {
-        let token = token(desk, &target, &account)?;
+        let token = token(manager, &target, &account)?;
         data.insert("token", BASE64.encode(token).into());
     }
     object::default_text(data, "namespace", &BASE64.encode(&target.namespace));
-    let certificate = BASE64.encode(desk.options.root_certificate.as_bytes());
+    let certificate = BASE64.encode(manager.options.root_certificate.as_bytes());
     data.insert("ca.crt", certificate.into());
     if secret != before {
         write::update(registry, &target, secret).await?;
@@ -102,7 +102,11 @@ pub(super) async fn fill(desk: &Desk, about: &str) -> Result<Next, ApiError> {
 }
 
 /// A legacy token that is valid while its Secret exists.
-fn token(desk: &Desk, target: &Target, account: &Object) -> Result<String, ApiError> {
+fn token(
+    manager: &ControllerManager,
+    target: &Target,
+    account: &Object,
+) -> Result<String, ApiError> {
     let (namespace, name) = (&target.namespace, object::name(account));
     let claims = json!({
         "iss": "kubernetes/serviceaccount",
@@ -112,15 +116,15 @@ fn token(desk: &Desk, target: &Target, account: &Object) -> Result<String, ApiEr
         "kubernetes.io/serviceaccount/service-account.name": name,
         "kubernetes.io/serviceaccount/service-account.uid": object::uid(account),
     });
-    let settings = desk.options.authentication.as_ref();
+    let settings = manager.options.authentication.as_ref();
     let signed = settings.and_then(|settings| settings.issuer.sign(&claims));
     signed.ok_or_else(|| ApiError::internal("tokens can't be signed"))
 }
 
 /// Queues all service account token Secrets of a namespace.
-async fn look_at_all(desk: &Desk, target: &Target) -> Result<Next, ApiError> {
+async fn queue_namespace(manager: &ControllerManager, target: &Target) -> Result<Next, ApiError> {
     let directory = target.entry.directory(&target.namespace);
-    let storage = &desk.registry.storage;
+    let storage = &manager.registry.storage;
     let page = storage.range(directory.as_bytes(), directory.as_bytes(), 0, 0).await;
     let page = page.map_err(storage_error)?;
     let concerned = page.items.iter().filter(|stored| may_have(&stored.value, ACCOUNT_TYPE));
@@ -128,6 +132,6 @@ async fn look_at_all(desk: &Desk, target: &Target) -> Result<Next, ApiError> {
         let name = key.strip_prefix(&directory)?;
         Some(Task::new(Controller::AccountToken, format!("{}/{name}", target.namespace)))
     };
-    desk.add(concerned.filter_map(|stored| task(std::str::from_utf8(&stored.key).ok()?)));
+    manager.add(concerned.filter_map(|stored| task(std::str::from_utf8(&stored.key).ok()?)));
     Ok(Next::Done)
 }

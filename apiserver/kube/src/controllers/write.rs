@@ -100,7 +100,7 @@ pub async fn delete(
     let (user, notes) = (User::server(), Warnings::default());
     admission::delete(registry, target, &user).await?;
     let deletion = Deletion { user: &user, notes: &notes, of_collection: false };
-    match registry.delete_asking(target, options, now(), Some(deletion)).await {
+    match registry.delete_with_admission(target, options, now(), Some(deletion)).await {
         Err(error) if error.code() == StatusCode::NOT_FOUND => Ok(()),
         result => result.map(drop),
     }

@@ -6,7 +6,7 @@ use mainstay_machinery::object::Object;
 use mainstay_resources::table::age_of_time;
 
 use super::json_path::JsonPath;
-use super::word;
+use super::str_field;
 
 /// One of `additionalPrinterColumns`.
 #[derive(Debug, Clone)]
@@ -22,15 +22,15 @@ pub struct Column {
 
 impl Column {
     pub(super) fn read(column: &Value) -> Column {
-        let path = word(column, "jsonPath");
-        let description = match word(column, "description") {
+        let path = str_field(column, "jsonPath");
+        let description = match str_field(column, "description") {
             "" => format!("Custom resource definition column (in JSONPath format): {path}"),
             text => text.to_owned(),
         };
         Column {
-            name: word(column, "name").to_owned(),
-            kind: word(column, "type").to_owned(),
-            format: word(column, "format").to_owned(),
+            name: str_field(column, "name").to_owned(),
+            kind: str_field(column, "type").to_owned(),
+            format: str_field(column, "format").to_owned(),
             description,
             priority: column.get("priority").and_then(Value::as_i64).unwrap_or(0),
             path: JsonPath::parse(path),

@@ -48,9 +48,9 @@ impl Conversion {
         api_version: &str,
     ) -> Result<Vec<Object>, ApiError> {
         let Some(first) = objects.first() else { return Ok(objects) };
-        let failed = |why: &str| {
-            let kind = shown_kind(first);
-            ApiError::internal(format!("conversion webhook for {kind} {why}"))
+        let failed = |detail: &str| {
+            let kind = group_version_kind(first);
+            ApiError::internal(format!("conversion webhook for {kind} {detail}"))
         };
         let Some(version) = self.review else {
             return Err(ApiError::internal("no supported conversion review versions"));
@@ -60,10 +60,10 @@ impl Conversion {
             "kind": "ConversionReview", "apiVersion": version,
             "request": {"uid": uid, "desiredAPIVersion": api_version, "objects": objects},
         });
-        let answer = self.callee.ask(registry, &review, TIMEOUT, false).await;
-        let answer = answer.map_err(|why| failed(&format!("failed: {why}")))?;
-        let converted = converted_objects(version, &uid, answer)
-            .map_err(|why| failed(&format!("failed: {why}")))?;
+        let reply = self.callee.call(registry, &review, TIMEOUT, false).await;
+        let reply = reply.map_err(|detail| failed(&format!("failed: {detail}")))?;
+        let converted = converted_objects(version, &uid, reply)
+            .map_err(|detail| failed(&format!("failed: {detail}")))?;
         if converted.len() != objects.len() {
             let (found, expected) = (converted.len(), objects.len());
             return Err(failed(&format!("returned {found} objects, expected {expected}")));
@@ -80,31 +80,37 @@ impl Conversion {
 
 /// Why a converted object is rejected.
 #[derive(Debug, PartialEq, Eq)]
-enum Wrong {
+enum InvalidConversion {
     Version(String),
     Identity(String),
     Metadata(String),
 }
 
-impl Wrong {
+impl InvalidConversion {
     /// Upstream words the error differently for a single object and for a list.
     fn text(&self, index: usize, count: usize) -> String {
         match (self, count) {
-            (Wrong::Version(why), 1) => format!("returned invalid object at index 0: {why}"),
-            (Wrong::Identity(why), 1) => format!("returned invalid object: {why}"),
-            (Wrong::Metadata(why), 1) => format!("returned invalid metadata: {why}"),
-            (Wrong::Metadata(why), _) => {
-                format!("returned invalid metadata in object at index {index}: {why}")
+            (InvalidConversion::Version(detail), 1) => {
+                format!("returned invalid object at index 0: {detail}")
             }
-            (Wrong::Version(why) | Wrong::Identity(why), _) => {
-                format!("returned invalid converted object at index {index}: {why}")
+            (InvalidConversion::Identity(detail), 1) => {
+                format!("returned invalid object: {detail}")
+            }
+            (InvalidConversion::Metadata(detail), 1) => {
+                format!("returned invalid metadata: {detail}")
+            }
+            (InvalidConversion::Metadata(detail), _) => {
+                format!("returned invalid metadata in object at index {index}: {detail}")
+            }
+            (InvalidConversion::Version(detail) | InvalidConversion::Identity(detail), _) => {
+                format!("returned invalid converted object at index {index}: {detail}")
             }
         }
     }
 }
 
 /// `example.com/v1, Kind=Thing`
-fn shown_kind(object: &Object) -> String {
+fn group_version_kind(object: &Object) -> String {
     format!("{}, Kind={}", object::text(object, "apiVersion"), object::text(object, "kind"))
 }
 
@@ -139,36 +145,43 @@ fn converted_objects(version: &str, uid: &str, review: Value) -> Result<Vec<Valu
 
 /// Checks that a converted object keeps its identity, and restores all metadata except labels and
 /// annotations.
-fn checked(original: &Object, converted: Value, api_version: &str) -> Result<Object, Wrong> {
+fn checked(
+    original: &Object,
+    converted: Value,
+    api_version: &str,
+) -> Result<Object, InvalidConversion> {
     let Value::Object(mut converted) = converted else {
-        return Err(Wrong::Identity("it is no object".to_owned()));
+        return Err(InvalidConversion::Identity("it is no object".to_owned()));
     };
-    let (wanted, found) = (object::text(original, "kind"), object::text(&converted, "kind"));
+    let (expected_text, found) = (object::text(original, "kind"), object::text(&converted, "kind"));
     let version = object::text(&converted, "apiVersion");
     if version != api_version {
-        let why = format!("invalid groupVersion (expected {api_version}, received {version})");
-        return Err(Wrong::Version(why));
+        let detail = format!("invalid groupVersion (expected {api_version}, received {version})");
+        return Err(InvalidConversion::Version(detail));
     }
-    if wanted != found {
-        return Err(Wrong::Version(format!("invalid kind (expected {wanted}, received {found})")));
+    if expected_text != found {
+        return Err(InvalidConversion::Version(format!(
+            "invalid kind (expected {expected_text}, received {found})"
+        )));
     }
     let empty = Object::new();
     let metadata = object::metadata(&converted).unwrap_or(&empty);
-    for (shown, field) in [("name", "name"), ("namespace", "namespace"), ("UID", "uid")] {
-        let (wanted, found) = (object::meta_text(original, field), object::text(metadata, field));
-        if wanted != found {
-            let why = format!("must have the same {shown}: {wanted} != {found}");
-            return Err(Wrong::Identity(why));
+    for (label, field) in [("name", "name"), ("namespace", "namespace"), ("UID", "uid")] {
+        let (expected_text, found) =
+            (object::meta_text(original, field), object::text(metadata, field));
+        if expected_text != found {
+            let detail = format!("must have the same {label}: {expected_text} != {found}");
+            return Err(InvalidConversion::Identity(detail));
         }
     }
     let mut restored = object::metadata(original).cloned().unwrap_or_default();
     for field in ["labels", "annotations"] {
-        let given = texts(metadata, field).map_err(Wrong::Metadata)?;
+        let given = texts(metadata, field).map_err(InvalidConversion::Metadata)?;
         match given {
             None => drop(restored.remove(field)),
             Some(given) => {
                 if restored.get(field).and_then(Value::as_object) != Some(given) {
-                    check_texts(field, given).map_err(Wrong::Metadata)?;
+                    check_texts(field, given).map_err(InvalidConversion::Metadata)?;
                 }
                 restored.insert(field, Value::Object(given.clone()));
             }
@@ -230,26 +243,32 @@ mod tests {
             checked(&original, converted(json!({"labels": {"b": "2"}, "generation": 9})), "a/v2");
         let expected = json!({"name": "n", "uid": "u", "generation": 2, "labels": {"b": "2"}});
         assert_eq!(kept.unwrap()["metadata"], expected);
-        for (more, why) in [
-            (json!({"name": "x"}), Wrong::Identity("must have the same name: n != x".to_owned())),
-            (json!({"uid": "x"}), Wrong::Identity("must have the same UID: u != x".to_owned())),
+        for (more, detail) in [
+            (
+                json!({"name": "x"}),
+                InvalidConversion::Identity("must have the same name: n != x".to_owned()),
+            ),
+            (
+                json!({"uid": "x"}),
+                InvalidConversion::Identity("must have the same UID: u != x".to_owned()),
+            ),
             (
                 json!({"labels": {"a": 1}}),
-                Wrong::Metadata(
+                InvalidConversion::Metadata(
                     "metadata.labels[a] must be a string in converted object".to_owned(),
                 ),
             ),
         ] {
-            assert_eq!(checked(&original, converted(more), "a/v2").unwrap_err(), why);
+            assert_eq!(checked(&original, converted(more), "a/v2").unwrap_err(), detail);
         }
         let wrong = checked(&original, converted(json!({})), "a/v3").unwrap_err();
-        let why = "invalid groupVersion (expected a/v3, received a/v2)";
-        assert_eq!(wrong, Wrong::Version(why.to_owned()));
-        assert_eq!(wrong.text(0, 1), format!("returned invalid object at index 0: {why}"));
+        let detail = "invalid groupVersion (expected a/v3, received a/v2)";
+        assert_eq!(wrong, InvalidConversion::Version(detail.to_owned()));
+        assert_eq!(wrong.text(0, 1), format!("returned invalid object at index 0: {detail}"));
     }
 
     #[test]
-    fn an_answer_says_that_all_went_well() {
+    fn response_must_report_success() {
         let review = |response: Value| {
             json!({
                 "kind": "ConversionReview", "apiVersion": "apiextensions.k8s.io/v1",
@@ -257,13 +276,13 @@ mod tests {
             })
         };
         let read = |response| converted_objects("apiextensions.k8s.io/v1", "u", review(response));
-        for (response, why) in [
+        for (response, detail) in [
             (json!(null), "no response provided"),
             (json!({"uid": "x"}), "expected response.uid=\"u\", got \"x\""),
             (json!({"uid": "u"}), "response.result.status was '', not 'Success'"),
             (json!({"uid": "u", "result": {"status": "Failure", "message": "no"}}), "no"),
         ] {
-            assert_eq!(read(response).unwrap_err(), why);
+            assert_eq!(read(response).unwrap_err(), detail);
         }
         let good = json!({"uid": "u", "result": {"status": "Success"}, "convertedObjects": [1]});
         assert_eq!(read(good).unwrap(), [json!(1)]);

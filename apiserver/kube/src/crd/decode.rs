@@ -30,10 +30,10 @@ pub fn decode(
         return Err(cannot("the document is no object".to_owned()));
     };
     let text = |name: &str| members.get(name).and_then(Value::as_str).unwrap_or("");
-    for (name, shown) in [("kind", "Kind"), ("apiVersion", "apiVersion")] {
+    for (name, label) in [("kind", "Kind"), ("apiVersion", "apiVersion")] {
         if text(name).is_empty() {
             let body = String::from_utf8_lossy(body);
-            return Err(ApiError::bad_request(format!("Object '{shown}' is missing in '{body}'")));
+            return Err(ApiError::bad_request(format!("Object '{label}' is missing in '{body}'")));
         }
     }
     let version = codec::api_version(expected);

@@ -11,7 +11,7 @@ use super::columns::Column;
 use super::conversion::Conversion;
 use super::json_path::JsonPath;
 use super::schema::CustomSchema;
-use super::{CLEANUP_FINALIZER, CustomType, Row, ScalePaths, defaults, flag, types, word};
+use super::{CLEANUP_FINALIZER, CustomType, Row, ScalePaths, defaults, flag, str_field, types};
 
 /// In the order of upstream's discovery documents.
 const VERBS: [&str; 8] =
@@ -64,7 +64,10 @@ fn complete(definition: &mut Object) {
 
 fn storage_version(definition: &Object) -> Option<&str> {
     let versions = object::list_at(definition, &["spec", "versions"]);
-    versions.iter().find(|version| flag(version, "storage")).map(|version| word(version, "name"))
+    versions
+        .iter()
+        .find(|version| flag(version, "storage"))
+        .map(|version| str_field(version, "name"))
 }
 
 /// Whether a condition of a definition is true.
@@ -103,16 +106,17 @@ pub fn rows(definition: &Object) -> Vec<Row> {
     let mut versions: Vec<&Value> =
         object::list_at(definition, &["spec", "versions"]).iter().collect();
     versions.retain(|version| flag(version, "served"));
-    versions.sort_by(|left, right| by_preference(word(left, "name"), word(right, "name")));
+    versions
+        .sort_by(|left, right| by_preference(str_field(left, "name"), str_field(right, "name")));
     versions.iter().map(|version| row(definition, version)).collect()
 }
 
 fn row(definition: &Object, version: &Value) -> Row {
     let group = object::text_at(definition, &["spec", "group"]).to_owned();
     let names = object::at(definition, &["status", "acceptedNames"]).unwrap_or(&Value::Null);
-    let name = word(version, "name").to_owned();
-    let kind = word(names, "kind").to_owned();
-    let plural = word(names, "plural").to_owned();
+    let name = str_field(version, "name").to_owned();
+    let kind = str_field(names, "kind").to_owned();
+    let plural = str_field(names, "plural").to_owned();
     let schema = &version["schema"]["openAPIV3Schema"];
     let types_name = format!("{group}/{name}.{kind}");
     let texts = |field: &str| -> Vec<String> {
@@ -125,7 +129,7 @@ fn row(definition: &Object, version: &Value) -> Row {
         kind: kind.clone(),
     };
     let resource = Resource {
-        singular: word(names, "singular").to_owned(),
+        singular: str_field(names, "singular").to_owned(),
         namespaced: object::text_at(definition, &["spec", "scope"]) == "Namespaced",
         short_names: texts("shortNames"),
         categories: texts("categories"),
@@ -193,16 +197,16 @@ fn subresources(version: &Value, kind: &GroupVersionKind) -> Vec<Subresource> {
 
 fn selectable(version: &Value) -> Vec<String> {
     let fields = version.get("selectableFields").and_then(Value::as_array);
-    let paths = fields.into_iter().flatten().map(|field| word(field, "jsonPath"));
+    let paths = fields.into_iter().flatten().map(|field| str_field(field, "jsonPath"));
     paths.map(|path| path.trim_start_matches('.').to_owned()).collect()
 }
 
 fn scale_paths(version: &Value) -> Option<ScalePaths> {
     let scale = version["subresources"].get("scale")?;
     Some(ScalePaths {
-        replicas: JsonPath::parse(word(scale, "specReplicasPath"))?,
-        status_replicas: JsonPath::parse(word(scale, "statusReplicasPath"))?,
-        selector: JsonPath::parse(word(scale, "labelSelectorPath")),
+        replicas: JsonPath::parse(str_field(scale, "specReplicasPath"))?,
+        status_replicas: JsonPath::parse(str_field(scale, "statusReplicasPath"))?,
+        selector: JsonPath::parse(str_field(scale, "labelSelectorPath")),
     })
 }
 
@@ -220,7 +224,7 @@ fn deprecation(definition: &Object, version: &Value, resource: &Resource) -> Opt
     let mut better: Vec<&str> = versions
         .iter()
         .filter(|version| flag(version, "served") && !flag(version, "deprecated"))
-        .map(|version| word(version, "name"))
+        .map(|version| str_field(version, "name"))
         .filter(|name| by_preference(name, own).is_lt())
         .collect();
     better.sort_by(|left, right| by_preference(left, right));

@@ -6,7 +6,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
 /// String formats, with dashes removed.
-const OF_TEXTS: [&str; 26] = [
+const STRING_FORMATS: [&str; 26] = [
     "bsonobjectid",
     "uri",
     "email",
@@ -37,7 +37,7 @@ const OF_TEXTS: [&str; 26] = [
 
 fn is_known(kind: &str, format: &str) -> bool {
     match kind {
-        "" | "string" => OF_TEXTS.contains(&format.replace('-', "").as_str()),
+        "" | "string" => STRING_FORMATS.contains(&format.replace('-', "").as_str()),
         "integer" => matches!(format, "int32" | "int64"),
         "number" => matches!(format, "float" | "double"),
         _ => false,
@@ -45,7 +45,7 @@ fn is_known(kind: &str, format: &str) -> bool {
 }
 
 /// Keywords that hold a schema, a list of schemas or a map of schemas.
-const BELOW: [&str; 12] = [
+const SUBSCHEMA_KEYWORDS: [&str; 12] = [
     "items",
     "allOf",
     "anyOf",
@@ -66,7 +66,7 @@ fn unknown<'a>(schema: &'a Value, depth: usize, found: &mut Vec<&'a str>) {
     if !format.is_empty() && !is_known(kind, format) && !found.contains(&format) {
         found.push(format);
     }
-    for keyword in BELOW {
+    for keyword in SUBSCHEMA_KEYWORDS {
         match members.get(keyword) {
             Some(Value::Array(schemas)) => {
                 schemas.iter().for_each(|one| unknown(one, depth + 1, found));
@@ -106,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn new_formats_that_mean_nothing_are_told() {
+    fn warns_about_newly_added_unknown_formats() {
         let definition = |formats: &[(&str, &str)]| {
             let properties: Object = formats
                 .iter()
@@ -123,8 +123,9 @@ mod tests {
         let good = [("string", "date-time"), ("integer", "int64"), ("", "k8s-short-name")];
         assert_eq!(warnings(&definition(&good), None), [""; 0]);
         let bad = definition(&[("string", "colour"), ("integer", "uint8"), ("object", "date")]);
-        let told = ["colour", "uint8", "date"].map(|name| format!("unrecognized format {name:?}"));
-        assert_eq!(warnings(&bad, None), told);
+        let expected =
+            ["colour", "uint8", "date"].map(|name| format!("unrecognized format {name:?}"));
+        assert_eq!(warnings(&bad, None), expected);
         assert_eq!(warnings(&bad, Some(&bad)), [""; 0]);
     }
 }

@@ -69,27 +69,31 @@ impl Step {
         let list = value.as_array().map_or(&[][..], Vec::as_slice);
         match self {
             Step::Field(name) => value.get(name).into_iter().collect(),
-            Step::Element(place) => {
-                let place = if *place < 0 { place + list.len() as i64 } else { *place };
-                usize::try_from(place).ok().and_then(|place| list.get(place)).into_iter().collect()
+            Step::Element(position) => {
+                let position = if *position < 0 { position + list.len() as i64 } else { *position };
+                usize::try_from(position)
+                    .ok()
+                    .and_then(|position| list.get(position))
+                    .into_iter()
+                    .collect()
             }
             Step::All => match value {
                 Value::Object(members) => members.values().collect(),
                 _ => list.iter().collect(),
             },
-            Step::Where(path, wanted) => list
-                .iter()
-                .filter(|element| {
-                    let found = path.iter().try_fold(*element, |value, name| value.get(name));
-                    match found {
-                        Some(Value::String(text)) => text == wanted,
-                        Some(other) => {
-                            serde_json::from_str::<Value>(wanted).is_ok_and(|one| one == *other)
+            Step::Where(path, operand) => {
+                list.iter()
+                    .filter(|element| {
+                        let found = path.iter().try_fold(*element, |value, name| value.get(name));
+                        match found {
+                            Some(Value::String(text)) => text == operand,
+                            Some(other) => serde_json::from_str::<Value>(operand)
+                                .is_ok_and(|one| one == *other),
+                            None => false,
                         }
-                        None => false,
-                    }
-                })
-                .collect(),
+                    })
+                    .collect()
+            }
         }
     }
 }
@@ -97,9 +101,9 @@ impl Step {
 fn field(rest: &str) -> Option<(Step, &str)> {
     let mut name = String::new();
     let mut characters = rest.char_indices();
-    while let Some((place, character)) = characters.next() {
+    while let Some((position, character)) = characters.next() {
         match character {
-            '.' | '[' => return (!name.is_empty()).then(|| (Step::Field(name), &rest[place..])),
+            '.' | '[' => return (!name.is_empty()).then(|| (Step::Field(name), &rest[position..])),
             '\\' => name.push(characters.next()?.1),
             other => name.push(other),
         }
@@ -110,10 +114,10 @@ fn field(rest: &str) -> Option<(Step, &str)> {
 fn bracket(inner: &str) -> Option<(Step, &str)> {
     if let Some(filter) = inner.strip_prefix("?(@.") {
         let (condition, after) = filter.split_once(")]")?;
-        let (path, wanted) = condition.split_once("==")?;
-        let wanted = wanted.trim().trim_matches(['"', '\'']).to_owned();
+        let (path, operand) = condition.split_once("==")?;
+        let operand = operand.trim().trim_matches(['"', '\'']).to_owned();
         let path = path.trim().split('.').map(str::to_owned).collect();
-        return Some((Step::Where(path, wanted), after));
+        return Some((Step::Where(path, operand), after));
     }
     let (content, after) = inner.split_once(']')?;
     let step = match content {

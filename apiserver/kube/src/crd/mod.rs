@@ -4,19 +4,19 @@
 
 pub mod cel;
 pub mod columns;
+mod controller;
 pub mod conversion;
 mod decode;
 pub mod defaults;
 pub mod definition;
-pub mod follow;
 pub mod formats;
+pub mod informer;
 pub mod json_path;
 pub mod names;
 pub mod prune;
 pub mod rules;
 pub mod schema;
 mod schema_rules;
-mod settle;
 mod types;
 pub mod validate;
 
@@ -84,8 +84,8 @@ impl CustomType {
     pub fn validate(&self, object: &Object, old: Option<&Object>) -> Vec<FieldError> {
         let kind = mainstay_machinery::object::text(object, "kind");
         if kind != self.kind {
-            let why = format!("must be {}", self.kind);
-            return vec![FieldError::invalid("kind", kind, why)];
+            let detail = format!("must be {}", self.kind);
+            return vec![FieldError::invalid("kind", kind, detail)];
         }
         let value = Value::Object(object.clone());
         let old = old.cloned().map(Value::Object);
@@ -131,9 +131,9 @@ impl CustomType {
         warnings: &Warnings,
     ) {
         let Some(rules) = self.schema.rules() else { return };
-        if errors.iter().any(FieldError::is_of_form) {
-            let why = "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation";
-            errors.push(FieldError::invalid("<nil>", Value::Null, why));
+        if errors.iter().any(FieldError::is_structural) {
+            let detail = "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation";
+            errors.push(FieldError::invalid("<nil>", Value::Null, detail));
             return;
         }
         let new = Value::Object(object.clone());
@@ -150,14 +150,14 @@ fn scale_number(object: &Value, path: &JsonPath) -> Option<FieldError> {
         Value::Null => None,
         Value::Number(number) if number.is_i64() => {
             let replicas = number.as_i64().unwrap_or(0);
-            let why = match replicas {
+            let detail = match replicas {
                 ..0 => "should be a non-negative integer",
                 number if number > i64::from(i32::MAX) => {
                     "should be less than or equal to 2147483647"
                 }
                 _ => return None,
             };
-            Some(FieldError::invalid(path.text(), replicas, why))
+            Some(FieldError::invalid(path.text(), replicas, detail))
         }
         other => {
             let kind = match other {
@@ -167,12 +167,12 @@ fn scale_number(object: &Value, path: &JsonPath) -> Option<FieldError> {
                 Value::Object(_) => "map[string]interface {}",
                 _ => "float64",
             };
-            let shown = mainstay_machinery::patch::go_value(other);
-            let why = format!(
-                "{} accessor error: {shown} is of the type {kind}, expected int64",
+            let formatted = mainstay_machinery::patch::go_value(other);
+            let detail = format!(
+                "{} accessor error: {formatted} is of the type {kind}, expected int64",
                 path.text()
             );
-            Some(FieldError::invalid(path.text(), 0, why))
+            Some(FieldError::invalid(path.text(), 0, detail))
         }
     }
 }
@@ -183,7 +183,7 @@ fn flag(schema: &Value, name: &str) -> bool {
 }
 
 /// The value of a string keyword, or the empty string.
-fn word<'a>(schema: &'a Value, name: &str) -> &'a str {
+fn str_field<'a>(schema: &'a Value, name: &str) -> &'a str {
     schema.get(name).and_then(Value::as_str).unwrap_or("")
 }
 

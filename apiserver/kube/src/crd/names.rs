@@ -6,7 +6,7 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
 
-use super::word;
+use super::str_field;
 
 /// Computes a CRD's accepted names and conditions, given the other CRDs of its group.
 pub fn status(definition: &Object, others: &[&Object], now: &str) -> Object {
@@ -47,15 +47,15 @@ fn condition(kind: &str, holds: bool, reason: &str, message: &str) -> Value {
 
 /// Sets a condition, keeping its transition time if its status is unchanged.
 fn set_condition(conditions: &mut Vec<Value>, mut new: Value, now: &str) {
-    let place = conditions.iter().position(|old| old["type"] == new["type"]);
-    let old = place.map(|place| &conditions[place]);
+    let position = conditions.iter().position(|old| old["type"] == new["type"]);
+    let old = position.map(|position| &conditions[position]);
     let unchanged = old.is_some_and(|old| old["status"] == new["status"]);
     new["lastTransitionTime"] = match old {
         Some(old) if unchanged => old["lastTransitionTime"].clone(),
         _ => now.into(),
     };
-    match place {
-        Some(place) => conditions[place] = new,
+    match position {
+        Some(position) => conditions[position] = new,
         None => conditions.push(new),
     }
 }
@@ -67,37 +67,37 @@ fn accepted_names(definition: &Object, others: &[&Object]) -> (Object, Option<Co
     let (mut resources, mut kinds) = (BTreeSet::new(), BTreeSet::new());
     for other in others {
         let names = object::at(other, &["status", "acceptedNames"]).unwrap_or(&Value::Null);
-        resources.extend([word(names, "plural"), word(names, "singular")]);
+        resources.extend([str_field(names, "plural"), str_field(names, "singular")]);
         resources.extend(texts(names, "shortNames"));
-        kinds.extend([word(names, "kind"), word(names, "listKind")]);
+        kinds.extend([str_field(names, "kind"), str_field(names, "listKind")]);
     }
     let empty = json!({});
-    let wanted = object::at(definition, &["spec", "names"]).unwrap_or(&empty);
+    let requested = object::at(definition, &["spec", "names"]).unwrap_or(&empty);
     let own = object::at(definition, &["status", "acceptedNames"]).unwrap_or(&empty);
     let mut accepted = into_object(own.clone());
     let mut conflict = None;
-    let mut settle = |field: &str, used: &BTreeSet<&str>, reason: &'static str| {
-        let name = word(wanted, field);
-        if name != word(own, field) && used.contains(name) {
+    let mut accept = |field: &str, used: &BTreeSet<&str>, reason: &'static str| {
+        let name = str_field(requested, field);
+        if name != str_field(own, field) && used.contains(name) {
             conflict = Some((reason, format!("\"{name}\" is already in use")));
         } else if !name.is_empty() {
             accepted.insert(field, name.into());
         }
     };
-    settle("plural", &resources, "PluralConflict");
-    settle("singular", &resources, "SingularConflict");
-    settle("kind", &kinds, "KindConflict");
-    settle("listKind", &kinds, "ListKindConflict");
-    let taken: Vec<String> = texts(wanted, "shortNames")
+    accept("plural", &resources, "PluralConflict");
+    accept("singular", &resources, "SingularConflict");
+    accept("kind", &kinds, "KindConflict");
+    accept("listKind", &kinds, "ListKindConflict");
+    let taken: Vec<String> = texts(requested, "shortNames")
         .filter(|name| resources.contains(name) && !texts(own, "shortNames").any(|o| o == *name))
         .map(|name| format!("\"{name}\" is already in use"))
         .collect();
     if taken.is_empty() {
-        copy_list(wanted, &mut accepted, "shortNames");
+        copy_list(requested, &mut accepted, "shortNames");
     } else if conflict.is_none() {
         conflict = Some(("ShortNamesConflict", taken.join(", ")));
     }
-    copy_list(wanted, &mut accepted, "categories");
+    copy_list(requested, &mut accepted, "categories");
     (accepted, conflict)
 }
 

@@ -5,7 +5,7 @@ use mainstay_json::{Map, Value};
 use mainstay_machinery::codec;
 use mainstay_machinery::schema::Schema;
 
-use super::{flag, word};
+use super::{flag, str_field};
 
 const OBJECT_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 /// Fields that every resource has, whatever its schema says.
@@ -44,22 +44,22 @@ fn prune_members(
     let additional = schema.get("additionalProperties");
     let keeps = flag(schema, "x-kubernetes-preserve-unknown-fields")
         || additional == Some(&Value::Bool(true))
-        || (word(schema, "type").is_empty() && properties.is_none() && additional.is_none());
+        || (str_field(schema, "type").is_empty() && properties.is_none() && additional.is_none());
     members.retain(|key, value| {
-        let place = if path.is_empty() { key.to_string() } else { format!("{path}.{key}") };
+        let field_path = if path.is_empty() { key.to_string() } else { format!("{path}.{key}") };
         if is_object && IMPLICIT.contains(&key.as_str()) {
             if key == "metadata" {
-                prune_metadata(value, &place, unknown);
+                prune_metadata(value, &field_path, unknown);
             }
             return true;
         }
         let below = properties.and_then(|own| own.get(key));
         let below = below.or(additional.filter(|schema| schema.is_object()));
         match below {
-            Some(schema) => prune(value, schema, &place, false, unknown),
+            Some(schema) => prune(value, schema, &field_path, false, unknown),
             None if keeps => {}
             None => {
-                unknown.push(format!("unknown field \"{place}\""));
+                unknown.push(format!("unknown field \"{field_path}\""));
                 return false;
             }
         }
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_not_known_goes() {
+    fn prunes_unknown_fields() {
         let schema = json!({"type": "object", "properties": {"spec": {"type": "object", "properties": {
             "a": {"type": "string"},
             "raw": {"type": "object", "x-kubernetes-preserve-unknown-fields": true},

@@ -4,10 +4,10 @@ use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{names, object};
-use mainstay_resources::rules::common;
-use mainstay_resources::rules::place::{Errors, Place};
+use mainstay_resources::validation::common;
+use mainstay_resources::validation::field_ref::{Errors, FieldRef};
 
-use super::{flag, is_same_everywhere, schema_rules, word};
+use super::{flag, is_same_everywhere, schema_rules, str_field};
 
 const SCOPES: [&str; 2] = ["Cluster", "Namespaced"];
 const SELECTABLE_FIELDS: usize = 8;
@@ -15,13 +15,13 @@ const SELECTABLE_FIELDS: usize = 8;
 /// Validates a CRD on create and update.
 pub fn definition(definition: &Object) -> Errors {
     let mut errors = Errors::new();
-    let spec = Place::of(definition, "spec");
+    let spec = FieldRef::of(definition, "spec");
     let name = object::name(definition);
-    let wanted =
-        format!("{}.{}", spec.below(&["names", "plural"]).text(), spec.child("group").text());
-    if !name.is_empty() && name != wanted {
-        let why = "must be spec.names.plural+\".\"+spec.group";
-        errors.push(FieldError::invalid("metadata.name", name, why));
+    let expected =
+        format!("{}.{}", spec.descend(&["names", "plural"]).text(), spec.child("group").text());
+    if !name.is_empty() && name != expected {
+        let detail = "must be spec.names.plural+\".\"+spec.group";
+        errors.push(FieldError::invalid("metadata.name", name, detail));
     }
     group(&spec.child("group"), &mut errors);
     common::one_of(&spec.child("scope"), &SCOPES, &mut errors);
@@ -31,8 +31,8 @@ pub fn definition(definition: &Object) -> Errors {
     conversion(&spec.child("conversion"), &mut errors);
     stored_versions(definition, &mut errors);
     if spec.child("preserveUnknownFields").is_true() {
-        let why = "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead";
-        errors.push(spec.child("preserveUnknownFields").invalid(why));
+        let detail = "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead";
+        errors.push(spec.child("preserveUnknownFields").invalid(detail));
     }
     errors
 }
@@ -40,26 +40,26 @@ pub fn definition(definition: &Object) -> Errors {
 /// Checks the immutable fields of a CRD.
 pub fn change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
-    let (now, before) = (Place::of(new, "spec"), Place::of(old, "spec"));
+    let (now, before) = (FieldRef::of(new, "spec"), FieldRef::of(old, "spec"));
     for path in [&["group"][..], &["names", "plural"]] {
-        common::immutable(&now.below(path), &before.below(path), &mut errors);
+        common::immutable(&now.descend(path), &before.descend(path), &mut errors);
     }
     if super::definition::is_true(old, "Established") {
         for path in [&["scope"][..], &["names", "kind"]] {
-            common::immutable(&now.below(path), &before.below(path), &mut errors);
+            common::immutable(&now.descend(path), &before.descend(path), &mut errors);
         }
     }
     errors
 }
 
-fn group(group: &Place<'_>, errors: &mut Errors) {
+fn group(group: &FieldRef<'_>, errors: &mut Errors) {
     if group.is_empty() {
         errors.push(group.required(""));
         return;
     }
-    let why = names::dns_subdomain(group.text());
-    if !why.is_empty() {
-        errors.push(group.invalid_text(why.join(",")));
+    let detail = names::dns_subdomain(group.text());
+    if !detail.is_empty() {
+        errors.push(group.invalid_text(detail.join(",")));
     } else if !group.text().contains('.') {
         errors.push(group.invalid_text("should be a domain with at least one dot"));
     }
@@ -74,11 +74,11 @@ const PARTS: [(&str, &str); 4] = [
     ("selectableFields", "selectableFields"),
 ];
 
-fn versions(spec: &Place<'_>, errors: &mut Errors) {
+fn versions(spec: &FieldRef<'_>, errors: &mut Errors) {
     let list = spec.child("versions");
     let versions = list.items();
     for version in &versions {
-        let schema = version.below(&["schema", "openAPIV3Schema"]);
+        let schema = version.descend(&["schema", "openAPIV3Schema"]);
         if !schema.is_set() {
             errors.push(schema.required(""));
         }
@@ -95,23 +95,27 @@ fn versions(spec: &Place<'_>, errors: &mut Errors) {
     let count = versions.iter().map(|version| version.child("name").text());
     let unique: std::collections::BTreeSet<&str> = count.collect();
     if unique.len() < versions.len() {
-        errors.push(told(&list, "must contain unique version names"));
+        errors.push(invalid_versions(&list, "must contain unique version names"));
     }
     if stored != 1 {
-        errors.push(told(&list, "must have exactly one version marked as storage version"));
+        errors.push(invalid_versions(
+            &list,
+            "must have exactly one version marked as storage version",
+        ));
     }
-    let first = versions.first().map(|first| first.child("name").called("spec.version"));
+    let first = versions.first().map(|first| first.child("name").with_path("spec.version"));
     if let Some(name) = first.filter(|name| !name.is_empty()) {
         version_name(&name, errors);
     }
 }
 
-fn version_name(name: &Place<'_>, errors: &mut Errors) {
-    errors.extend(names::dns_1035_label(name.text()).iter().map(|why| name.invalid_text(why)));
+fn version_name(name: &FieldRef<'_>, errors: &mut Errors) {
+    errors
+        .extend(names::dns_1035_label(name.text()).iter().map(|detail| name.invalid_text(detail)));
 }
 
 /// Validates the fields that all versions share.
-fn common_parts(spec: &Place<'_>, errors: &mut Errors) {
+fn common_parts(spec: &FieldRef<'_>, errors: &mut Errors) {
     let list = spec.child("versions");
     let Some(first) = list.items().into_iter().next() else { return };
     for (field, common) in PARTS.iter().filter(|(field, _)| is_same_everywhere(list.value(), field))
@@ -120,12 +124,12 @@ fn common_parts(spec: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-fn part(version: &Place<'_>, field: &str, path: &str, errors: &mut Errors) {
+fn part(version: &FieldRef<'_>, field: &str, path: &str, errors: &mut Errors) {
     match field {
         "schema" => {
-            let schema = version.below(&["schema", "openAPIV3Schema"]);
+            let schema = version.descend(&["schema", "openAPIV3Schema"]);
             if schema.is_set() {
-                schema_rules::schema(&schema.called(format!("{path}.openAPIV3Schema")), errors);
+                schema_rules::schema(&schema.with_path(format!("{path}.openAPIV3Schema")), errors);
             }
         }
         "subresources" => subresources(version, path, errors),
@@ -135,38 +139,38 @@ fn part(version: &Place<'_>, field: &str, path: &str, errors: &mut Errors) {
 }
 
 /// An error that shows the versions with Go's field names, as upstream does.
-fn told(list: &Place<'_>, why: &str) -> FieldError {
+fn invalid_versions(list: &FieldRef<'_>, detail: &str) -> FieldError {
     let versions: Vec<String> = list
         .items()
         .iter()
         .map(|version| {
             let value = version.value();
-            let shown = |name: &str| {
+            let field_json = |name: &str| {
                 let is_lifted = is_same_everywhere(list.value(), name);
                 value.get(name).filter(|_| !is_lifted).map_or("null".to_owned(), Value::to_string)
             };
             format!(
                 "{{\"Name\":{},\"Served\":{},\"Storage\":{},\"Deprecated\":{},\"DeprecationWarning\":{},\"Schema\":{},\"Subresources\":{},\"AdditionalPrinterColumns\":{},\"SelectableFields\":{}}}",
-                Value::from(word(value, "name")),
+                Value::from(str_field(value, "name")),
                 flag(value, "served"),
                 flag(value, "storage"),
                 flag(value, "deprecated"),
-                shown("deprecationWarning"),
-                shown("schema"),
-                shown("subresources"),
-                shown("additionalPrinterColumns"),
-                shown("selectableFields"),
+                field_json("deprecationWarning"),
+                field_json("schema"),
+                field_json("subresources"),
+                field_json("additionalPrinterColumns"),
+                field_json("selectableFields"),
             )
         })
         .collect();
-    FieldError::invalid_raw(list.path(), &format!("[{}]", versions.join(",")), why)
+    FieldError::invalid_raw(list.path(), &format!("[{}]", versions.join(",")), detail)
 }
 
-fn columns(version: &Place<'_>, path: &str, errors: &mut Errors) {
+fn columns(version: &FieldRef<'_>, path: &str, errors: &mut Errors) {
     const TYPES: [&str; 5] = ["boolean", "date", "integer", "number", "string"];
     const FORMATS: [&str; 9] =
         ["binary", "byte", "date", "date-time", "double", "float", "int32", "int64", "password"];
-    for column in version.child("additionalPrinterColumns").called(path).items() {
+    for column in version.child("additionalPrinterColumns").with_path(path).items() {
         common::required(&column.child("name"), errors);
         match column.child("type") {
             kind if kind.is_empty() => {
@@ -182,17 +186,17 @@ fn columns(version: &Place<'_>, path: &str, errors: &mut Errors) {
         if !format.is_empty() && !FORMATS.contains(&format.text()) {
             errors.push(format.invalid_text(format!("must be one of {}", FORMATS.join(","))));
         }
-        let json_path = column.child("jsonPath").called(format!("{}.JSONPath", column.path()));
+        let json_path = column.child("jsonPath").with_path(format!("{}.JSONPath", column.path()));
         if json_path.is_empty() {
             errors.push(json_path.required(""));
         } else {
-            begins_with_a_point(&json_path, errors);
+            starts_with_dot(&json_path, errors);
         }
     }
 }
 
 /// Validates `deprecationWarning`.
-fn deprecation(version: &Place<'_>, errors: &mut Errors) {
+fn deprecation(version: &FieldRef<'_>, errors: &mut Errors) {
     let warning = version.child("deprecationWarning");
     if !warning.is_set() {
         return;
@@ -214,12 +218,12 @@ fn deprecation(version: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-fn selectable_fields(version: &Place<'_>, path: &str, errors: &mut Errors) {
-    let fields = version.child("selectableFields").called(path);
+fn selectable_fields(version: &FieldRef<'_>, path: &str, errors: &mut Errors) {
+    let fields = version.child("selectableFields").with_path(path);
     if fields.len() > SELECTABLE_FIELDS {
         errors.push(FieldError::too_many(path, fields.len(), SELECTABLE_FIELDS));
     }
-    let schema = version.below(&["schema", "openAPIV3Schema"]);
+    let schema = version.descend(&["schema", "openAPIV3Schema"]);
     let mut seen = Vec::new();
     for field in fields.items() {
         let json_path = field.child("jsonPath");
@@ -234,13 +238,13 @@ fn selectable_fields(version: &Place<'_>, path: &str, errors: &mut Errors) {
         seen.push(text);
         match schema_rules::selected(schema.value(), text) {
             Ok(()) => {}
-            Err(why) => errors.push(json_path.invalid_text(why)),
+            Err(detail) => errors.push(json_path.invalid_text(detail)),
         }
     }
 }
 
-fn subresources(version: &Place<'_>, path: &str, errors: &mut Errors) {
-    let scale = version.below(&["subresources", "scale"]).called(format!("{path}.scale"));
+fn subresources(version: &FieldRef<'_>, path: &str, errors: &mut Errors) {
+    let scale = version.descend(&["subresources", "scale"]).with_path(format!("{path}.scale"));
     if !scale.is_set() {
         return;
     }
@@ -249,14 +253,14 @@ fn subresources(version: &Place<'_>, path: &str, errors: &mut Errors) {
         let is_below = field.text().strip_prefix(root).is_some_and(|rest| rest.starts_with('.'));
         if field.is_empty() {
             errors.push(field.required(""));
-        } else if begins_with_a_point(&field, errors) && !is_below {
+        } else if starts_with_dot(&field, errors) && !is_below {
             errors.push(field.invalid_text(format!("should be a json path under {root}")));
         }
     }
     let selector = scale.child("labelSelectorPath");
     let text = selector.text();
     if !text.is_empty()
-        && begins_with_a_point(&selector, errors)
+        && starts_with_dot(&selector, errors)
         && !text.starts_with(".spec.")
         && !text.starts_with(".status.")
     {
@@ -264,7 +268,7 @@ fn subresources(version: &Place<'_>, path: &str, errors: &mut Errors) {
     }
 }
 
-fn begins_with_a_point(path: &Place<'_>, errors: &mut Errors) -> bool {
+fn starts_with_dot(path: &FieldRef<'_>, errors: &mut Errors) -> bool {
     let does = path.text().starts_with('.');
     if !does {
         errors.push(path.invalid_text("must be a simple json path starting with ."));
@@ -272,7 +276,7 @@ fn begins_with_a_point(path: &Place<'_>, errors: &mut Errors) -> bool {
     does
 }
 
-fn kind_names(kinds: &Place<'_>, errors: &mut Errors) {
+fn kind_names(kinds: &FieldRef<'_>, errors: &mut Errors) {
     let required = |name: &str, errors: &mut Errors| common::required(&kinds.child(name), errors);
     required("plural", errors);
     required("singular", errors);
@@ -281,27 +285,29 @@ fn kind_names(kinds: &Place<'_>, errors: &mut Errors) {
     for name in ["plural", "singular"] {
         let field = kinds.child(name);
         if !field.is_empty() {
-            let why = names::dns_1035_label(field.text());
-            if !why.is_empty() {
-                errors.push(field.invalid_text(why.join(",")));
+            let detail = names::dns_1035_label(field.text());
+            if !detail.is_empty() {
+                errors.push(field.invalid_text(detail.join(",")));
             }
         }
     }
     for name in ["kind", "listKind"] {
         let field = kinds.child(name);
         if !field.is_empty() {
-            let why = names::dns_1035_label(&field.text().to_lowercase());
-            if !why.is_empty() {
-                let why =
-                    format!("may have mixed case, but should otherwise match: {}", why.join(","));
-                errors.push(field.invalid_text(why));
+            let detail = names::dns_1035_label(&field.text().to_lowercase());
+            if !detail.is_empty() {
+                let detail = format!(
+                    "may have mixed case, but should otherwise match: {}",
+                    detail.join(",")
+                );
+                errors.push(field.invalid_text(detail));
             }
         }
     }
     for short in kinds.child("shortNames").items() {
-        let why = names::dns_1035_label(short.text());
-        if !why.is_empty() {
-            errors.push(short.invalid_text(why.join(",")));
+        let detail = names::dns_1035_label(short.text());
+        if !detail.is_empty() {
+            errors.push(short.invalid_text(detail.join(",")));
         }
     }
     let (kind, list) = (kinds.child("kind"), kinds.child("listKind"));
@@ -309,33 +315,34 @@ fn kind_names(kinds: &Place<'_>, errors: &mut Errors) {
         errors.push(list.invalid_text("kind and listKind may not be the same"));
     }
     for category in kinds.child("categories").items() {
-        let why = names::dns_1035_label(category.text());
-        if !why.is_empty() {
-            errors.push(category.invalid_text(why.join(",")));
+        let detail = names::dns_1035_label(category.text());
+        if !detail.is_empty() {
+            errors.push(category.invalid_text(detail.join(",")));
         }
     }
 }
 
-fn conversion(conversion: &Place<'_>, errors: &mut Errors) {
+fn conversion(conversion: &FieldRef<'_>, errors: &mut Errors) {
     common::one_of(&conversion.child("strategy"), &["None", "Webhook"], errors);
     let webhook = conversion.child("webhook");
     if conversion.child("strategy").text() == "Webhook" {
-        let client = webhook.child("clientConfig").called("spec.conversion.webhookClientConfig");
+        let client = webhook.child("clientConfig").with_path("spec.conversion.webhookClientConfig");
         if !client.is_set() {
             errors.push(client.required("required when strategy is set to Webhook"));
         }
         let versions = webhook.child("conversionReviewVersions");
         if versions.is_empty() {
-            errors.push(versions.called("spec.conversion.conversionReviewVersions").required(""));
+            errors
+                .push(versions.with_path("spec.conversion.conversionReviewVersions").required(""));
         }
     } else if webhook.is_set() {
-        let client = webhook.called("spec.conversion.webhookClientConfig");
+        let client = webhook.with_path("spec.conversion.webhookClientConfig");
         errors.push(client.forbidden("should not be set when strategy is not set to Webhook"));
     }
 }
 
 fn stored_versions(definition: &Object, errors: &mut Errors) {
-    let stored = Place::of(definition, "status").child("storedVersions");
+    let stored = FieldRef::of(definition, "status").child("storedVersions");
     let versions = object::list_at(definition, &["spec", "versions"]);
     if stored.is_empty() {
         errors.push(FieldError::invalid_raw(
@@ -346,15 +353,15 @@ fn stored_versions(definition: &Object, errors: &mut Errors) {
         return;
     }
     let storage = versions.iter().find(|version| flag(version, "storage"));
-    let storage = storage.map_or("", |version| word(version, "name"));
-    let known = |name: &str| versions.iter().any(|version| word(version, "name") == name);
+    let storage = storage.map_or("", |version| str_field(version, "name"));
+    let known = |name: &str| versions.iter().any(|version| str_field(version, "name") == name);
     for version in stored.items() {
         if !known(version.text()) {
             errors.push(version.invalid_text("must appear in spec.versions"));
         }
     }
     if !storage.is_empty() && !stored.texts().contains(&storage) {
-        let why = format!("must have the storage version {storage}");
-        errors.push(stored.invalid(why));
+        let detail = format!("must have the storage version {storage}");
+        errors.push(stored.invalid(detail));
     }
 }

@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_schema_comes_out_as_it_went_in() {
+    fn schema_survives_compression() {
         let fields = (0..200).map(|number| {
             let field = json!({"type": "string", "pattern": "^[a-z]+$", "description": "A name."});
             (format!("field{number}"), field)

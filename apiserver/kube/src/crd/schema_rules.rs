@@ -4,10 +4,10 @@ use std::collections::HashMap;
 
 use mainstay_json::Value;
 use mainstay_machinery::status::FieldError;
-use mainstay_resources::rules::place::{Errors, Place};
+use mainstay_resources::validation::field_ref::{Errors, FieldRef};
 
 use super::json_path::JsonPath;
-use super::{cel, flag, validate, word};
+use super::{cel, flag, str_field, validate};
 
 /// Unsupported JSON Schema keywords and their error texts.
 const FORBIDDEN: [(&str, &str); 6] = [
@@ -21,7 +21,7 @@ const FORBIDDEN: [(&str, &str); 6] = [
 const TYPES: [&str; 6] = ["array", "boolean", "integer", "number", "object", "string"];
 
 /// Validates a root schema.
-pub(super) fn schema(schema: &Place<'_>, errors: &mut Errors) {
+pub(super) fn schema(schema: &FieldRef<'_>, errors: &mut Errors) {
     let before = errors.len();
     let mut patterns = validate::Patterns::new();
     keywords(schema, &mut patterns, errors);
@@ -36,25 +36,25 @@ pub(super) fn schema(schema: &Place<'_>, errors: &mut Errors) {
     }
 }
 
-fn keywords(schema: &Place<'_>, patterns: &mut validate::Patterns, errors: &mut Errors) {
-    for (keyword, why) in FORBIDDEN {
-        let place = schema.child(keyword);
-        if !place.is_empty() {
-            errors.push(place.forbidden(why));
+fn keywords(schema: &FieldRef<'_>, patterns: &mut validate::Patterns, errors: &mut Errors) {
+    for (keyword, detail) in FORBIDDEN {
+        let field_at = schema.child(keyword);
+        if !field_at.is_empty() {
+            errors.push(field_at.forbidden(detail));
         }
     }
     if flag(schema.value(), "uniqueItems") {
-        let why =
+        let detail =
             "uniqueItems cannot be set to true since the runtime complexity becomes quadratic";
-        errors.push(schema.child("uniqueItems").forbidden(why));
+        errors.push(schema.child("uniqueItems").forbidden(detail));
     }
     let pattern = schema.child("pattern");
     if !pattern.is_empty() {
         match mainstay_cel::pattern::compile(pattern.text()) {
             Ok(compiled) => drop(patterns.insert(pattern.text().to_owned(), compiled)),
-            Err(why) => {
-                let why = format!("must be a valid regular expression, but isn't: {why}");
-                errors.push(pattern.invalid_text(why));
+            Err(detail) => {
+                let detail = format!("must be a valid regular expression, but isn't: {detail}");
+                errors.push(pattern.invalid_text(detail));
             }
         }
     }
@@ -77,11 +77,15 @@ fn keywords(schema: &Place<'_>, patterns: &mut validate::Patterns, errors: &mut 
 }
 
 /// Validates `x-kubernetes-map-type`.
-fn map_type(schema: &Place<'_>, errors: &mut Errors) {
-    let (kind, place) = (schema.child("x-kubernetes-map-type"), schema.child("type"));
-    if kind.is_set() && place.text() != "object" {
-        let why = "must be object if x-kubernetes-map-type is specified";
-        errors.push(if place.is_empty() { place.required(why) } else { place.invalid(why) });
+fn map_type(schema: &FieldRef<'_>, errors: &mut Errors) {
+    let (kind, field_at) = (schema.child("x-kubernetes-map-type"), schema.child("type"));
+    if kind.is_set() && field_at.text() != "object" {
+        let detail = "must be object if x-kubernetes-map-type is specified";
+        errors.push(if field_at.is_empty() {
+            field_at.required(detail)
+        } else {
+            field_at.invalid(detail)
+        });
     }
     if kind.is_set() && !["atomic", "granular"].contains(&kind.text()) {
         errors.push(kind.unsupported(&["atomic", "granular"]));
@@ -89,7 +93,7 @@ fn map_type(schema: &Place<'_>, errors: &mut Errors) {
 }
 
 /// Validates `x-kubernetes-list-type` and `x-kubernetes-list-map-keys`.
-fn list_keys(schema: &Place<'_>, errors: &mut Errors) {
+fn list_keys(schema: &FieldRef<'_>, errors: &mut Errors) {
     map_type(schema, errors);
     let kind = schema.child("x-kubernetes-list-type");
     let keys = schema.child("x-kubernetes-list-map-keys");
@@ -97,30 +101,30 @@ fn list_keys(schema: &Place<'_>, errors: &mut Errors) {
     if kind.is_set() && !["atomic", "set", "map"].contains(&kind.text()) {
         errors.push(kind.unsupported(&["atomic", "set", "map"]));
     }
-    if kind.is_set() && word(schema.value(), "type") != "array" {
-        let place = schema.child("type");
-        errors.push(place.invalid_text("must be array if x-kubernetes-list-type is specified"));
+    if kind.is_set() && str_field(schema.value(), "type") != "array" {
+        let field_at = schema.child("type");
+        errors.push(field_at.invalid_text("must be array if x-kubernetes-list-type is specified"));
     }
     if kind.text() != "map" {
         if !keys.is_empty() {
-            let why = "must be map if x-kubernetes-list-map-keys is non-empty";
+            let detail = "must be map if x-kubernetes-list-map-keys is non-empty";
             errors.push(match kind.is_set() {
-                true => kind.invalid_text(why),
-                false => kind.required(why),
+                true => kind.invalid_text(detail),
+                false => kind.required(detail),
             });
         }
-        let element = word(items.value(), "type");
-        let is_atomic = word(items.value(), "x-kubernetes-map-type") == "atomic";
+        let element = str_field(items.value(), "type");
+        let is_atomic = str_field(items.value(), "x-kubernetes-map-type") == "atomic";
         if kind.text() == "set" && element == "object" && !is_atomic {
-            let place = items.child("x-kubernetes-map-type");
-            let why = "must be atomic as item of a list with x-kubernetes-list-type=set";
-            errors.push(place.invalid(why));
+            let field_at = items.child("x-kubernetes-map-type");
+            let detail = "must be atomic as item of a list with x-kubernetes-list-type=set";
+            errors.push(field_at.invalid(detail));
         }
         if kind.text() == "set" && element == "array" {
-            let place = items.child("x-kubernetes-list-type");
-            if place.text() != "atomic" {
-                let why = "must be atomic as item of a list with x-kubernetes-list-type=set";
-                errors.push(place.invalid(why));
+            let field_at = items.child("x-kubernetes-list-type");
+            if field_at.text() != "atomic" {
+                let detail = "must be atomic as item of a list with x-kubernetes-list-type=set";
+                errors.push(field_at.invalid(detail));
             }
         }
         return;
@@ -132,9 +136,9 @@ fn list_keys(schema: &Place<'_>, errors: &mut Errors) {
         errors.push(items.required("must have a schema if x-kubernetes-list-type is map"));
         return;
     }
-    if word(items.value(), "type") != "object" {
-        let why = "must be object if parent array's x-kubernetes-list-type is map";
-        errors.push(items.child("type").invalid_text(why));
+    if str_field(items.value(), "type") != "object" {
+        let detail = "must be object if parent array's x-kubernetes-list-type is map";
+        errors.push(items.child("type").invalid_text(detail));
         return;
     }
     let properties = items.child("properties");
@@ -146,9 +150,10 @@ fn list_keys(schema: &Place<'_>, errors: &mut Errors) {
     for (index, key) in names.iter().enumerate() {
         match property(key) {
             None => errors.push(keys.invalid("entries must all be names of item properties")),
-            Some((path, value)) if ["array", "object"].contains(&word(value, "type")) => {
-                let why = "must be a scalar type if parent array's x-kubernetes-list-type is map";
-                errors.push(FieldError::invalid(format!("{path}.type"), "object", why));
+            Some((path, value)) if ["array", "object"].contains(&str_field(value, "type")) => {
+                let detail =
+                    "must be a scalar type if parent array's x-kubernetes-list-type is map";
+                errors.push(FieldError::invalid(format!("{path}.type"), "object", detail));
             }
             Some(_) => {}
         }
@@ -159,45 +164,45 @@ fn list_keys(schema: &Place<'_>, errors: &mut Errors) {
     let required = items.child("required").texts();
     for (key, (path, value)) in names.iter().filter_map(|key| Some((key, property(key)?))) {
         if value.get("default").is_none() && !required.contains(key) {
-            let why = "this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property";
-            errors.push(FieldError::required(format!("{path}.default"), why));
+            let detail = "this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property";
+            errors.push(FieldError::required(format!("{path}.default"), detail));
         }
         if flag(value, "nullable") {
-            let why = "this property is in x-kubernetes-list-map-keys, so it cannot be nullable";
-            errors.push(FieldError::forbidden(format!("{path}.nullable"), why));
+            let detail = "this property is in x-kubernetes-list-map-keys, so it cannot be nullable";
+            errors.push(FieldError::forbidden(format!("{path}.nullable"), detail));
         }
     }
 }
 
 /// The schemas of a node's properties, map values and items.
-fn children<'a>(schema: &Place<'a>) -> Vec<Place<'a>> {
+fn children<'a>(schema: &FieldRef<'a>) -> Vec<FieldRef<'a>> {
     let mut below = Vec::new();
     for (_, property) in schema.child("properties").entries() {
         below.push(property);
     }
     for keyword in ["additionalProperties", "items"] {
-        let place = schema.child(keyword);
-        if place.map().is_some() {
-            below.push(place);
+        let field_at = schema.child(keyword);
+        if field_at.map().is_some() {
+            below.push(field_at);
         }
     }
     below
 }
 
 /// Checks that every field has a type and is specified once.
-fn structure(schema: &Place<'_>, is_root: bool, errors: &mut Errors) {
+fn structure(schema: &FieldRef<'_>, is_root: bool, errors: &mut Errors) {
     for below in children(schema) {
         structure(&below, false, errors);
     }
     let value = schema.value();
     let kind = schema.child("type");
     let is_open = flag(value, "x-kubernetes-preserve-unknown-fields");
-    let is_either = flag(value, "x-kubernetes-int-or-string");
+    let is_int_or_string = flag(value, "x-kubernetes-int-or-string");
     let is_object = flag(value, "x-kubernetes-embedded-resource");
     if kind.is_empty() {
         if is_root {
             errors.push(kind.required("must not be empty at the root"));
-        } else if !is_either && !is_open {
+        } else if !is_int_or_string && !is_open {
             errors.push(kind.required("must not be empty for specified object fields"));
         }
     } else if !TYPES.contains(&kind.text()) {
@@ -207,13 +212,13 @@ fn structure(schema: &Place<'_>, is_root: bool, errors: &mut Errors) {
     }
     if is_object {
         if kind.text() != "object" {
-            let why = "must be object if x-kubernetes-embedded-resource is true";
-            errors.push(kind.invalid_text(why));
+            let detail = "must be object if x-kubernetes-embedded-resource is true";
+            errors.push(kind.invalid_text(detail));
         }
         let properties = schema.child("properties");
         if properties.is_empty() && !is_open {
-            let why = "must not be empty if x-kubernetes-embedded-resource is true without x-kubernetes-preserve-unknown-fields";
-            errors.push(properties.required(why));
+            let detail = "must not be empty if x-kubernetes-embedded-resource is true without x-kubernetes-preserve-unknown-fields";
+            errors.push(properties.required(detail));
         }
     }
     let additional = schema.child("additionalProperties");
@@ -223,17 +228,17 @@ fn structure(schema: &Place<'_>, is_root: bool, errors: &mut Errors) {
     }
     for keyword in ["allOf", "anyOf", "oneOf"] {
         for part in schema.child(keyword).items() {
-            value_rules(&part, is_either, errors);
+            value_rules(&part, is_int_or_string, errors);
         }
     }
     let not = schema.child("not");
     if not.map().is_some() {
-        value_rules(&not, is_either, errors);
+        value_rules(&not, is_int_or_string, errors);
     }
 }
 
 /// Subschemas of `allOf`, `anyOf`, `oneOf` and `not` may constrain values but not define fields.
-fn value_rules(schema: &Place<'_>, is_either: bool, errors: &mut Errors) {
+fn value_rules(schema: &FieldRef<'_>, is_int_or_string: bool, errors: &mut Errors) {
     const NOT_HERE: [&str; 9] = [
         "additionalProperties",
         "default",
@@ -246,24 +251,24 @@ fn value_rules(schema: &Place<'_>, is_either: bool, errors: &mut Errors) {
         "x-kubernetes-validations",
     ];
     for keyword in NOT_HERE {
-        let place = schema.child(keyword);
-        if place.is_empty() || (keyword == "type" && is_either) {
+        let field_at = schema.child(keyword);
+        if field_at.is_empty() || (keyword == "type" && is_int_or_string) {
             continue;
         }
-        let shown = if keyword == "type" || keyword == "x-kubernetes-validations" {
+        let message = if keyword == "type" || keyword == "x-kubernetes-validations" {
             "must be empty to be structural"
         } else {
             "must be undefined to be structural"
         };
-        errors.push(place.forbidden(shown));
+        errors.push(field_at.forbidden(message));
     }
     for below in children(schema) {
-        value_rules(&below, is_either, errors);
+        value_rules(&below, is_int_or_string, errors);
     }
 }
 
 /// Of the metadata, a schema may only constrain `name` and `generateName`.
-fn metadata(schema: &Place<'_>, errors: &mut Errors) {
+fn metadata(schema: &FieldRef<'_>, errors: &mut Errors) {
     let Some((_, metadata)) =
         schema.child("properties").entries().into_iter().find(|(key, _)| *key == "metadata")
     else {
@@ -272,8 +277,8 @@ fn metadata(schema: &Place<'_>, errors: &mut Errors) {
     let properties = metadata.child("properties").entries();
     let is_known = |key: &str| ["name", "generateName"].contains(&key);
     if properties.iter().any(|(key, _)| !is_known(key)) {
-        let why = "must not specify anything other than name and generateName, but metadata is implicitly specified";
-        errors.push(metadata.forbidden(why));
+        let detail = "must not specify anything other than name and generateName, but metadata is implicitly specified";
+        errors.push(metadata.forbidden(detail));
     }
 }
 
@@ -291,7 +296,7 @@ pub(super) fn selected(schema: &Value, path: &str) -> Result<(), &'static str> {
     for field in fields {
         at = at.get("properties").and_then(|own| own.get(field)).ok_or(NO_PATH)?;
     }
-    match word(at, "type") {
+    match str_field(at, "type") {
         "string" | "boolean" | "integer" => Ok(()),
         _ => Err(
             "must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.",
@@ -307,7 +312,7 @@ mod tests {
 
     fn messages(value: Value) -> Vec<String> {
         let mut errors = Errors::new();
-        schema(&Place::at("s", &value), &mut errors);
+        schema(&FieldRef::at("s", &value), &mut errors);
         errors.iter().map(|error| format!("{}: {}", error.field, error.message())).collect()
     }
 

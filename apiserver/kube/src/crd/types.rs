@@ -5,7 +5,7 @@ use std::sync::{Arc, LazyLock};
 use mainstay_json::Value;
 use mainstay_machinery::schema::{Field, FieldKind, ListKind, Names, Schema, TypeDef, TypeId};
 
-use super::{flag, word};
+use super::{flag, str_field};
 
 /// The metadata types that all objects share.
 const METADATA: [&str; 3] = ["ObjectMeta", "ManagedFieldsEntry", "OwnerReference"];
@@ -37,7 +37,7 @@ fn metadata_type(short: &str) -> TypeDef {
     let fields = of
         .fields
         .iter()
-        .map(|field| Field { protobuf: 0, ..copy_of(field, moved(&field.kind)) })
+        .map(|field| Field { protobuf: 0, ..copy_of(field, remap_kind(&field.kind)) })
         .collect();
     TypeDef {
         name: of.name.clone(),
@@ -60,16 +60,18 @@ fn copy_of(field: &Field, kind: FieldKind) -> Field {
 }
 
 /// Maps the built-in type IDs in a kind to those of this table.
-fn moved(kind: &FieldKind) -> FieldKind {
+fn remap_kind(kind: &FieldKind) -> FieldKind {
     match kind {
         FieldKind::Struct(id) => {
             let name = &Schema::builtin().type_def(*id).name;
-            let place = METADATA.iter().position(|short| name.ends_with(&format!(".{short}")));
-            place.map_or(FieldKind::Any, |place| FieldKind::Struct(TypeId(place as u32)))
+            let position = METADATA.iter().position(|short| name.ends_with(&format!(".{short}")));
+            position.map_or(FieldKind::Any, |position| FieldKind::Struct(TypeId(position as u32)))
         }
-        FieldKind::List(list, element) => FieldKind::List(list.clone(), Box::new(moved(element))),
+        FieldKind::List(list, element) => {
+            FieldKind::List(list.clone(), Box::new(remap_kind(element)))
+        }
         FieldKind::Map { atomic, value } => {
-            FieldKind::Map { atomic: *atomic, value: Box::new(moved(value)) }
+            FieldKind::Map { atomic: *atomic, value: Box::new(remap_kind(value)) }
         }
         other => other.clone(),
     }
@@ -84,7 +86,7 @@ impl Builder {
         if flag(schema, "x-kubernetes-int-or-string") {
             return FieldKind::IntOrString;
         }
-        match word(schema, "type") {
+        match str_field(schema, "type") {
             "object" => self.object(schema, name),
             "array" => {
                 let element = match schema.get("items") {
@@ -102,7 +104,7 @@ impl Builder {
     }
 
     fn object(&mut self, schema: &Value, name: &str) -> FieldKind {
-        let atomic = word(schema, "x-kubernetes-map-type") == "atomic";
+        let atomic = str_field(schema, "x-kubernetes-map-type") == "atomic";
         let is_object = flag(schema, "x-kubernetes-embedded-resource");
         let properties = schema.get("properties").and_then(Value::as_object);
         if let Some(value) = schema.get("additionalProperties").filter(|one| one.is_object()) {
@@ -137,7 +139,7 @@ impl Builder {
             name: name.to_owned(),
             fields,
             gvk: None,
-            atomic: word(schema, "x-kubernetes-map-type") == "atomic",
+            atomic: str_field(schema, "x-kubernetes-map-type") == "atomic",
             open: flag(schema, "x-kubernetes-preserve-unknown-fields"),
             names: Names::default(),
         };
@@ -148,7 +150,7 @@ impl Builder {
 
 fn list_kind(schema: &Value) -> ListKind {
     let keys = schema.get("x-kubernetes-list-map-keys").and_then(Value::as_array);
-    match word(schema, "x-kubernetes-list-type") {
+    match str_field(schema, "x-kubernetes-list-type") {
         "set" => ListKind::Set,
         "map" => {
             let keys = keys.into_iter().flatten().filter_map(Value::as_str);

@@ -8,7 +8,7 @@ use mainstay_machinery::status::FieldError;
 use regex::Regex;
 
 use super::cel::correlation::{OldElements, Pair};
-use super::{flag, word};
+use super::{flag, str_field};
 
 /// Compiled patterns, by their text.
 pub type Patterns = HashMap<String, Regex>;
@@ -47,9 +47,12 @@ impl<'a> Check<'a> {
     }
 
     /// Records an error for the field at `path`.
-    fn invalid(&mut self, path: &str, value: &Value, why: &str) {
-        let error =
-            FieldError::invalid(self.field(path), value.clone(), format!("{path} in body {why}"));
+    fn invalid(&mut self, path: &str, value: &Value, detail: &str) {
+        let error = FieldError::invalid(
+            self.field(path),
+            value.clone(),
+            format!("{path} in body {detail}"),
+        );
         self.errors.push(error);
     }
 
@@ -86,12 +89,12 @@ impl<'a> Check<'a> {
     }
 
     fn fits_type(&mut self, value: &Value, schema: &Value, path: &str) -> bool {
-        let wanted = word(schema, "type");
+        let expected_type = str_field(schema, "type");
         if value.is_null() && flag(schema, "nullable") {
             return false;
         }
         let found = type_of(value);
-        let wanted = match wanted {
+        let expected_type = match expected_type {
             "" if flag(schema, "x-kubernetes-int-or-string") => {
                 if found == "integer" || found == "string" {
                     return true;
@@ -99,12 +102,12 @@ impl<'a> Check<'a> {
                 "integer,string"
             }
             "" => return true,
-            wanted => wanted,
+            expected_type => expected_type,
         };
-        if found == wanted || (wanted == "number" && found == "integer") {
+        if found == expected_type || (expected_type == "number" && found == "integer") {
             return true;
         }
-        let detail = format!("{path} in body must be of type {wanted}: \"{found}\"");
+        let detail = format!("{path} in body must be of type {expected_type}: \"{found}\"");
         self.errors.push(FieldError::type_invalid(self.field(path), found, detail));
         false
     }
@@ -120,7 +123,8 @@ impl<'a> Check<'a> {
         };
         let mut errors = Vec::new();
         let field = self.field("");
-        let mut refuse = |why: String| errors.push(FieldError::invalid(field.clone(), "", why));
+        let mut refuse =
+            |detail: String| errors.push(FieldError::invalid(field.clone(), "", detail));
         let mut details = Vec::new();
         if let Some(schemas) = list("anyOf")
             && schemas.iter().all(|schema| !broken(schema).is_empty())
@@ -173,11 +177,11 @@ impl<'a> Check<'a> {
         {
             self.invalid(path, value, &format!("should be at least {bound} chars long"));
         }
-        let pattern = word(schema, "pattern");
+        let pattern = str_field(schema, "pattern");
         if self.patterns.get(pattern).is_some_and(|compiled| !compiled.is_match(text)) {
             self.invalid(path, value, &format!("should match '{pattern}'"));
         }
-        let format = word(schema, "format");
+        let format = str_field(schema, "format");
         if !has_format(text, format) {
             let detail = format!("{path} in body must be of type {format}: \"{text}\"");
             self.errors.push(FieldError::type_invalid(self.field(path), text, detail));
@@ -192,32 +196,36 @@ impl<'a> Check<'a> {
         if let Some((factor, name)) = bound("multipleOf")
             && (own / factor).fract() != 0.0
         {
-            let shown = shown_number(&schema[name]);
-            self.invalid(path, value, &format!("should be a multiple of {shown}"));
+            let formatted = go_number(&schema[name]);
+            self.invalid(path, value, &format!("should be a multiple of {formatted}"));
         }
         if let Some((bound, name)) = bound("maximum") {
-            let shown = shown_number(&schema[name]);
+            let formatted = go_number(&schema[name]);
             if flag(schema, "exclusiveMaximum") && own >= bound {
-                self.invalid(path, value, &format!("should be less than {shown}"));
+                self.invalid(path, value, &format!("should be less than {formatted}"));
             } else if own > bound {
-                self.invalid(path, value, &format!("should be less than or equal to {shown}"));
+                self.invalid(path, value, &format!("should be less than or equal to {formatted}"));
             }
         }
         if let Some((bound, name)) = bound("minimum") {
-            let shown = shown_number(&schema[name]);
+            let formatted = go_number(&schema[name]);
             if flag(schema, "exclusiveMinimum") && own <= bound {
-                self.invalid(path, value, &format!("should be greater than {shown}"));
+                self.invalid(path, value, &format!("should be greater than {formatted}"));
             } else if own < bound {
-                self.invalid(path, value, &format!("should be greater than or equal to {shown}"));
+                self.invalid(
+                    path,
+                    value,
+                    &format!("should be greater than or equal to {formatted}"),
+                );
             }
         }
-        let fits = match word(schema, "format") {
+        let fits = match str_field(schema, "format") {
             "int32" => wide.is_some_and(|number| i32::try_from(number).is_ok()),
             _ => true,
         };
         if !fits {
-            let why = "Checked value must be of type integer with format int32 in body";
-            let message = format!("{why}: {number}");
+            let detail = "Checked value must be of type integer with format int32 in body";
+            let message = format!("{detail}: {number}");
             self.errors.push(FieldError::invalid(self.field(path), value.clone(), message));
         }
     }
@@ -256,12 +264,12 @@ impl<'a> Check<'a> {
         if allowed.iter().any(|one| same_value(one, value)) {
             return;
         }
-        let shown: Vec<String> = allowed
+        let formatted: Vec<String> = allowed
             .iter()
             .map(|one| one.as_str().map_or_else(|| one.to_string(), str::to_owned))
             .collect();
-        let shown: Vec<&str> = shown.iter().map(String::as_str).collect();
-        self.errors.push(FieldError::not_supported(self.field(path), value.clone(), &shown));
+        let formatted: Vec<&str> = formatted.iter().map(String::as_str).collect();
+        self.errors.push(FieldError::not_supported(self.field(path), value.clone(), &formatted));
     }
 
     fn members(&mut self, members: &mainstay_json::Map, value: &Value, schema: &Value, path: &str) {
@@ -321,7 +329,7 @@ fn same_value(left: &Value, right: &Value) -> bool {
 }
 
 /// A bound as Go prints a float64.
-fn shown_number(value: &Value) -> String {
+fn go_number(value: &Value) -> String {
     mainstay_machinery::patch::go_value(value)
 }
 
@@ -373,19 +381,19 @@ fn repeated(value: &Value, schema: &Value, path: &str, errors: &mut Vec<FieldErr
             let additional = schema.get("additionalProperties").filter(|one| one.is_object());
             for (key, value) in members {
                 let own = properties.and_then(|own| own.get(key));
-                let place = match (own, path) {
+                let field_path = match (own, path) {
                     (None, path) => format!("{path}[{key}]"),
                     (_, "") => key.clone().into(),
                     (_, path) => format!("{path}.{key}"),
                 };
                 if let Some(schema) = own.or(additional) {
-                    repeated(value, schema, &place, errors);
+                    repeated(value, schema, &field_path, errors);
                 }
             }
         }
         Value::Array(list) => {
             let keys = schema.get("x-kubernetes-list-map-keys").and_then(Value::as_array);
-            let identity = |value: &Value| match word(schema, "x-kubernetes-list-type") {
+            let identity = |value: &Value| match str_field(schema, "x-kubernetes-list-type") {
                 "set" => Some(value.clone()),
                 "map" => Some(key_of(value, keys.map_or(&[][..], Vec::as_slice))),
                 _ => None,
@@ -420,7 +428,7 @@ mod tests {
     use super::*;
 
     fn messages(value: Value, schema: Value) -> Vec<String> {
-        let pattern = word(&schema["properties"]["a"], "pattern").to_owned();
+        let pattern = str_field(&schema["properties"]["a"], "pattern").to_owned();
         let patterns = HashMap::from([(pattern.clone(), Regex::new(&pattern).unwrap())]);
         let mut errors = validate(&value, None, &schema, &patterns, "");
         errors.extend(lists(&value, &schema));

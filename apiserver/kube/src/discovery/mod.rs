@@ -146,7 +146,7 @@ fn groups<'a>(resources: &[&'a Resource]) -> Vec<Group<'a>> {
     let mut groups: Vec<Group<'a>> = Vec::new();
     for resource in resources {
         let group = match groups.iter_mut().position(|group| group.name == resource.group) {
-            Some(place) => &mut groups[place],
+            Some(position) => &mut groups[position],
             None => {
                 groups.push(Group { name: &resource.group, versions: Vec::new() });
                 groups.last_mut().expect("one was just added")

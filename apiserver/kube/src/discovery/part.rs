@@ -24,14 +24,14 @@ pub(super) struct Part {
 impl Part {
     /// The groups of these resources, reusing unchanged ones from `before`.
     pub(super) fn all(resources: &[Arc<Resource>], before: &[Rc<Part>]) -> Vec<Rc<Part>> {
-        let mut places: HashMap<&str, usize> = HashMap::new();
+        let mut positions: HashMap<&str, usize> = HashMap::new();
         let mut all: Vec<Vec<Arc<Resource>>> = Vec::new();
         for row in resources.iter().filter(|row| row.served) {
-            let place = *places.entry(&row.group).or_insert(all.len());
-            if place == all.len() {
+            let position = *positions.entry(&row.group).or_insert(all.len());
+            if position == all.len() {
                 all.push(Vec::new());
             }
-            all[place].push(row.clone());
+            all[position].push(row.clone());
         }
         let known: HashMap<&str, &Rc<Part>> =
             before.iter().map(|part| (part.name.as_str(), part)).collect();
@@ -71,7 +71,7 @@ impl Part {
     /// Its document at a path such as `/apis/apps/v1`.
     pub(super) fn document(&self, path: &str) -> Option<Rc<Document>> {
         let make = || {
-            let place = match self.name.as_str() {
+            let position = match self.name.as_str() {
                 "" => "/api".to_owned(),
                 name => format!("/apis/{name}"),
             };
@@ -82,10 +82,10 @@ impl Part {
             };
             for version in &group.versions {
                 let list = legacy::api_resource_list(&group, version);
-                add(format!("{place}/{}", version.name), list);
+                add(format!("{position}/{}", version.name), list);
             }
             if !group.name.is_empty() {
-                add(place, legacy::api_group_document(&group));
+                add(position, legacy::api_group_document(&group));
             }
             documents
         };
@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_as_before_is_taken_over() {
+    fn unchanged_groups_are_reused() {
         let mut rows = Schema::builtin().resources().to_vec();
         let before = Part::all(&rows, &[]);
         let changed = rows.iter().position(|row| row.group == "apps" && row.served).expect("a row");

@@ -99,12 +99,12 @@ fn inserted(
                 }
             });
         } else {
-            let is_behind = |known: &Value| {
+            let sorts_after = |known: &Value| {
                 let known = name_of(known);
                 (Reverse(group_priority(&known)), known.as_str()) > (Reverse(priority), name)
             };
-            let place = groups.iter().position(is_behind).unwrap_or(groups.len());
-            groups.insert(place, group);
+            let position = groups.iter().position(sorts_after).unwrap_or(groups.len());
+            groups.insert(position, group);
         }
     }
     Document::json(&whole)
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn groups_of_others_stand_where_their_priority_puts_them() {
+    fn aggregated_groups_are_ordered_by_priority() {
         let remotes = [
             remote("a.test", "v1beta1", 100),
             remote("a.test", "v1", 100),

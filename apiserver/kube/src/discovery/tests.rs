@@ -46,7 +46,7 @@ fn documents_are_found_with_and_without_a_slash() {
 }
 
 #[test]
-fn only_served_resources_are_told() {
+fn only_served_resources_are_listed() {
     let document = json(&discovery().document("/api/v1").unwrap());
     let names: BTreeSet<&str> = document["resources"]
         .as_array()
@@ -109,5 +109,5 @@ fn recorded_documents() {
         matches(&exchange.expect["body"], &json(&document), &exchange.path);
         compared += 1;
     }
-    recordings::say("recorded discovery documents", compared, 30);
+    recordings::report("recorded discovery documents", compared, 30);
 }

@@ -20,10 +20,10 @@ use mainstay_net::log::LogLevel;
 use mainstay_resources::flow_control_defaults::{Named, is_mandatory, levels, schemas};
 
 use super::Configured;
-use super::follow::{GROUP, LEVELS, SCHEMAS};
+use super::controller::{GROUP, LEVELS, SCHEMAS};
 use super::level::Level;
 use crate::authn::User;
-use crate::follow;
+use crate::informer;
 use crate::registry::context::WriteContext;
 use crate::registry::{Registry, Target};
 
@@ -80,11 +80,11 @@ pub async fn ensure(registry: &Registry) -> Result<(), ApiError> {
 /// Maintains the default objects until shutdown.
 pub async fn keep(registry: &Registry, shutdown: &Shutdown) {
     while timer::timeout(INTERVAL, shutdown.requested()).await.is_none() {
-        let kept = match ensure(registry).await {
+        let result = match ensure(registry).await {
             Ok(()) => remove_outdated(registry).await,
             failed => failed,
         };
-        if let Err(error) = kept {
+        if let Err(error) = result {
             log::write(
                 LogLevel::Warn,
                 format_args!("cannot maintain the default flow control objects: {error}"),
@@ -148,12 +148,12 @@ fn auto_update(object: &Object) -> Option<bool> {
 /// The corrected object, or `None` if it is current. A suggested object that an operator changed is
 /// kept and annotated accordingly.
 fn revise(current: &Object, spec: &Value, mandatory: bool) -> Option<Object> {
-    let said = auto_update(current);
+    let annotated = auto_update(current);
     let untouched =
         || object::metadata(current).is_some_and(|one| one.get("generation") == Some(&1.into()));
-    let updates = mandatory || said.unwrap_or_else(untouched);
+    let updates = mandatory || annotated.unwrap_or_else(untouched);
     let differs = updates && !covers(current.get("spec").unwrap_or(&Value::Null), spec);
-    if said == Some(updates) && !differs {
+    if annotated == Some(updates) && !differs {
         return None;
     }
     let mut revised = current.clone();
@@ -166,12 +166,12 @@ fn revise(current: &Object, spec: &Value, mandatory: bool) -> Option<Object> {
 }
 
 /// Compares two specs, treating absent and zero as equal.
-fn covers(current: &Value, wanted: &Value) -> bool {
-    match (current, wanted) {
-        (Value::Object(current), Value::Object(wanted)) => {
-            let names = current.keys().chain(wanted.keys());
+fn covers(current: &Value, expected: &Value) -> bool {
+    match (current, expected) {
+        (Value::Object(current), Value::Object(expected)) => {
+            let names = current.keys().chain(expected.keys());
             let of = |object: &Object, name: &str| object.get(name).cloned().unwrap_or_default();
-            names.into_iter().all(|name| covers(&of(current, name), &of(wanted, name)))
+            names.into_iter().all(|name| covers(&of(current, name), &of(expected, name)))
         }
         (Value::Null, other) | (other, Value::Null) => match other {
             Value::Null => true,
@@ -181,17 +181,17 @@ fn covers(current: &Value, wanted: &Value) -> bool {
             Value::Array(list) => list.is_empty(),
             Value::Object(_) => false,
         },
-        (current, wanted) => current == wanted,
+        (current, expected) => current == expected,
     }
 }
 
 /// Deletes what an earlier version of this server suggested and kept up to date.
 async fn remove_outdated(registry: &Registry) -> Result<(), ApiError> {
-    for (plural, wanted) in [(SCHEMAS, schemas()), (LEVELS, levels())] {
+    for (plural, expected) in [(SCHEMAS, schemas()), (LEVELS, levels())] {
         let entry = target(registry, plural, "")?.entry;
-        for object in follow::read_all(registry, &entry).await? {
+        for object in informer::read_all(registry, &entry).await? {
             let name = object::name(&object);
-            if wanted.iter().any(|(own, _)| *own == name) || auto_update(&object) != Some(true) {
+            if expected.iter().any(|(own, _)| *own == name) || auto_update(&object) != Some(true) {
                 continue;
             }
             let (target, now) = (target(registry, plural, name)?, Now::new(timer::wall_clock()));
@@ -237,11 +237,11 @@ mod tests {
             (object(Value::Null, 2, 2), false, Some((2, "false"))),
         ] {
             let revised = revise(&current, &wanted, mandatory);
-            let seen = revised.as_ref().map(|revised| {
-                let said = object::text_at(revised, &["metadata", "annotations", AUTO_UPDATE]);
-                (revised["spec"]["a"].as_i64().unwrap(), said)
+            let outcome = revised.as_ref().map(|revised| {
+                let annotated = object::text_at(revised, &["metadata", "annotations", AUTO_UPDATE]);
+                (revised["spec"]["a"].as_i64().unwrap(), annotated)
             });
-            assert_eq!(seen, expected, "{current:?}");
+            assert_eq!(outcome, expected, "{current:?}");
         }
     }
 }

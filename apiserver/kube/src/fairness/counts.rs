@@ -73,9 +73,9 @@ impl Default for FlowCounts {
 }
 
 impl FlowCounts {
-    pub fn refuse(&mut self, why: Refusal) {
-        let place = Refusal::ALL.iter().position(|one| *one == why);
-        self.refused[place.expect("all are listed")] += 1;
+    pub fn refuse(&mut self, reason: Refusal) {
+        let index = Refusal::ALL.iter().position(|one| *one == reason);
+        self.refused[index.expect("all are listed")] += 1;
     }
 
     pub fn all_refused(&self) -> u64 {

@@ -59,10 +59,10 @@ fn level_report(level: &Level, schemas: &[Rc<Schema>], clock: Clock) -> LevelRep
             }
         }
     }
-    let places: BTreeMap<Id, usize> = queues
+    let positions: BTreeMap<Id, usize> = queues
         .queues()
         .iter()
-        .flat_map(|queue| queue.waiting().enumerate().map(|(place, id)| (id, place)))
+        .flat_map(|queue| queue.waiting().enumerate().map(|(position, id)| (id, position)))
         .collect();
     let requests = queues.requests().filter(|(_, request)| !request.lingers).take(ROWS);
     LevelReport {
@@ -77,7 +77,7 @@ fn level_report(level: &Level, schemas: &[Rc<Schema>], clock: Clock) -> LevelRep
         loan: level.shared.loan(),
         queues: queues.queues().iter().take(ROWS).map(queue_report).collect(),
         requests: requests
-            .map(|(id, request)| request_report(request, places.get(&id).copied(), clock))
+            .map(|(id, request)| request_report(request, positions.get(&id).copied(), clock))
             .collect(),
         flows,
     }
@@ -110,8 +110,8 @@ fn request_report(request: &Request<Detail>, place: Option<usize>, clock: Clock)
     if let Some(call) = detail.call.upgrade() {
         let info = &call.info;
         let user = crate::authn::User { name: detail.user.clone(), ..Default::default() };
-        let asked = super::asked(info, &user);
-        report.distinguisher = asked.distinguisher(&detail.schema.spec).to_owned();
+        let requested = super::asked(info, &user);
+        report.distinguisher = requested.distinguisher(&detail.schema.spec).to_owned();
         report.details = [
             detail.user.clone(),
             info.verb.to_owned(),
@@ -166,7 +166,7 @@ fn levels_page(reports: &[Report]) -> String {
         let cancelled: u64 = parts
             .iter()
             .flat_map(|part| part.flows.values())
-            .map(|flow| timed_out.map_or(0, |place| flow.refused[place]))
+            .map(|flow| timed_out.map_or(0, |position| flow.refused[position]))
             .sum();
         rows.push(vec![
             name.to_owned(),
@@ -258,7 +258,7 @@ fn requests_page(reports: &[Report], with_details: bool) -> String {
                 level.name.clone(),
                 request.schema.clone(),
                 or_none(request.queue.map(i64::from)),
-                or_none(request.place.map(|place| place as i64)),
+                or_none(request.place.map(|position| position as i64)),
                 request.distinguisher.clone(),
                 request.arrived.clone(),
                 request.first_seats.to_string(),
@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn work_is_told_in_seat_seconds() {
+    fn work_is_formatted_in_seat_seconds() {
         assert_eq!(seat_seconds(3_000_000), "0.00300000ss");
         assert_eq!(seat_seconds(12_000_000_010), "12.00000001ss");
     }

@@ -12,7 +12,7 @@ use mainstay_machinery::request::path::RequestInfo;
 
 use super::counts::{FlowCounts, WATCHERS};
 use super::shared::{Shared, Watched};
-use crate::chain::Call;
+use crate::chain::RequestContext;
 use crate::registry::Registry;
 
 /// How often what is stored is counted.
@@ -36,7 +36,7 @@ pub fn watched(info: &RequestInfo) -> Watched<'_> {
 pub fn seats(
     shared: &Shared,
     registry: &Registry,
-    call: &Call,
+    call: &RequestContext,
     widest: u32,
     counts: &RefCell<FlowCounts>,
 ) -> Seats {
@@ -56,12 +56,12 @@ pub fn seats(
 }
 
 /// Whether a watch starts with initial events.
-fn begins_with_state(call: &Call) -> bool {
+fn begins_with_state(call: &RequestContext) -> bool {
     matches!(call.query.text("resourceVersion"), "" | "0")
         || call.query.boolean("sendInitialEvents") == Some(true)
 }
 
-fn list(shared: &Shared, registry: &Registry, call: &Call, widest: u32) -> Seats {
+fn list(shared: &Shared, registry: &Registry, call: &RequestContext, widest: u32) -> Seats {
     let info = &call.info;
     let entry = registry.catalog.find(&info.group, &info.version, &info.resource);
     let stored = entry.and_then(|entry| shared.size(folder(&entry.directory(""))));
@@ -78,7 +78,7 @@ fn list(shared: &Shared, registry: &Registry, call: &Call, widest: u32) -> Seats
 
 /// The first levels of a folder.
 fn folder(directory: &str) -> &str {
-    let mut ends = directory.match_indices('/').map(|(place, _)| place + 1);
+    let mut ends = directory.match_indices('/').map(|(offset, _)| offset + 1);
     // The first slash is in front.
     ends.nth(FOLDER_DEPTH).map_or(directory, |end| &directory[..end])
 }

@@ -17,7 +17,7 @@ use mainstay_fairness::retry::RetryAfter;
 
 use super::counts::{FlowCounts, LENGTHS, SEATS, SECONDS};
 use super::shared::{CorePart, Shared, SharedLevel};
-use crate::chain::Call;
+use crate::chain::RequestContext;
 
 /// A flow schema and its level.
 pub struct Schema {
@@ -33,7 +33,7 @@ pub struct Detail {
     pub schema: Rc<Schema>,
     pub user: String,
     /// Weak, because the request owns its seats.
-    pub call: Weak<Call>,
+    pub call: Weak<RequestContext>,
     waker: Option<Waker>,
 }
 
@@ -78,16 +78,16 @@ impl Level {
     }
 
     /// Recomputes this core's limit and dispatches the requests that fit.
-    pub fn look(&self, cores: usize, now_us: u64) {
+    pub fn refresh_limit(&self, cores: usize, now_us: u64) {
         let mut queues = self.queues.borrow_mut();
         self.even_part.set(self.shared.limit() / cores as u32);
         let limit = self.shared.part_of(&self.part, queues.part());
         queues.set_limit(now_us, limit);
-        self.tell(&mut queues);
+        self.publish_and_wake(&mut queues);
     }
 
     /// Publishes this core's demand and wakes the dispatched requests.
-    fn tell(&self, queues: &mut Queues<Detail>) {
+    fn publish_and_wake(&self, queues: &mut Queues<Detail>) {
         self.part.publish(queues.part());
         for id in queues.take_begun() {
             let request = queues.request_mut(id);
@@ -104,8 +104,8 @@ impl Level {
 
     fn arrive(&self, seats: Seats, hash: u64, detail: Detail, now_us: u64) -> Verdict {
         let mut queues = self.queues.borrow_mut();
-        let wanted = queues.seats_in_use() + seats.most();
-        let is_much = wanted > self.even_part.get() && !self.spec.borrow().is_exempt();
+        let needed = queues.seats_in_use() + seats.most();
+        let is_much = needed > self.even_part.get() && !self.spec.borrow().is_exempt();
         if is_much || !queues.has_room(seats.most()) {
             let mut part = queues.part();
             part.seats += seats.most();
@@ -114,7 +114,7 @@ impl Level {
             queues.set_limit(now_us, limit);
         }
         let verdict = queues.arrive(now_us, seats, hash, detail);
-        self.tell(&mut queues);
+        self.publish_and_wake(&mut queues);
         verdict
     }
 }
@@ -129,10 +129,10 @@ pub struct Pass {
 
 impl Pass {
     /// Requests seats. The pass may have to [`wait`](Self::wait).
-    pub fn ask(
+    pub fn acquire(
         schema: &Rc<Schema>,
         user: &str,
-        call: &Rc<Call>,
+        call: &Rc<RequestContext>,
         seats: Seats,
         hash: u64,
     ) -> Result<Pass, Refusal> {
@@ -149,9 +149,9 @@ impl Pass {
         let (id, begun_us) = match verdict {
             Verdict::Runs(id) => (id, Some(now_us)),
             Verdict::Waits(id) => (id, None),
-            Verdict::Refused(why) => {
-                counts.refuse(why);
-                return Err(why);
+            Verdict::Refused(reason) => {
+                counts.refuse(reason);
+                return Err(reason);
             }
         };
         match begun_us {
@@ -210,6 +210,6 @@ impl Drop for Pass {
         if !queues.give_up(now_us, self.id) {
             queues.finish(now_us, self.id);
         }
-        level.tell(&mut queues);
+        level.publish_and_wake(&mut queues);
     }
 }

@@ -4,13 +4,13 @@
 //! configuration objects and the state that cores share ([`shared`]).
 
 pub mod bootstrap;
+pub mod controller;
 pub mod counts;
 pub mod dump;
 pub mod estimate;
-pub mod follow;
 pub mod in_flight;
 pub mod level;
-pub mod measures;
+pub mod metrics;
 pub mod report;
 pub mod shared;
 
@@ -24,7 +24,7 @@ use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer};
-use mainstay_fairness::classify::{About, Asked, flow_hash};
+use mainstay_fairness::classify::{RequestAttributes, RequestTarget, flow_hash};
 use mainstay_fairness::config::{CATCH_ALL, EXEMPT, FlowSchemaSpec, LevelSpec};
 use mainstay_fairness::levels::bounds;
 use mainstay_fairness::limits::BORROWING_PERIOD_US;
@@ -34,16 +34,17 @@ use self::in_flight::InFlight;
 use self::level::{Level, Pass, Schema};
 use self::report::Report;
 use self::shared::{Counted, Shared, Watchers};
-use super::answer::{self, Answer};
 use super::authn::User;
-use super::chain::Call;
+use super::chain::RequestContext;
 use super::registry::Registry;
+use super::response;
+use super::response::HttpResponse;
 
 const SCHEMA_UID: HeaderName = HeaderName::from_static("x-kubernetes-pf-flowschema-uid");
 const LEVEL_UID: HeaderName = HeaderName::from_static("x-kubernetes-pf-prioritylevel-uid");
 
 /// How often a core with waiting requests checks for seats that other cores have released.
-const LOOK_INTERVAL: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// The maximum queue wait. The usual limit is a quarter of the request's timeout.
 const LONGEST_WAIT: Duration = Duration::from_secs(60);
@@ -61,7 +62,7 @@ pub struct Fairness {
     core: usize,
     plan: RefCell<Rc<Plan>>,
     /// Whether the polling task is running.
-    looking: Cell<bool>,
+    polling: Cell<bool>,
 }
 
 /// The current configuration.
@@ -115,12 +116,12 @@ pub fn is_long_running(info: &RequestInfo) -> bool {
     info.verb == "watch" || (info.is_resource && CONNECTIONS.contains(&info.subresource.as_str()))
 }
 
-fn refusal(retry_after_seconds: u64) -> Answer {
+fn rejection(retry_after_seconds: u64) -> HttpResponse {
     let text = "Too many requests, please try again later.\n";
-    let mut answer = answer::text(StatusCode::TOO_MANY_REQUESTS, text);
+    let mut response = response::text(StatusCode::TOO_MANY_REQUESTS, text);
     let seconds = HeaderValue::from(retry_after_seconds);
-    answer.headers_mut().insert(http::header::RETRY_AFTER, seconds);
-    answer
+    response.headers_mut().insert(http::header::RETRY_AFTER, seconds);
+    response
 }
 
 fn header(uid: &str) -> HeaderValue {
@@ -131,7 +132,7 @@ impl Fairness {
     pub fn new(shared: Arc<Shared>) -> Rc<Fairness> {
         let core = shared.join();
         let fairness =
-            Fairness { shared, core, plan: RefCell::default(), looking: Cell::new(false) };
+            Fairness { shared, core, plan: RefCell::default(), polling: Cell::new(false) };
         // The mandatory objects apply until the configuration is read.
         fairness.configure(Vec::new(), Vec::new());
         Rc::new(fairness)
@@ -141,16 +142,16 @@ impl Fairness {
     pub async fn admit(
         self: &Rc<Self>,
         registry: &Registry,
-        call: &Rc<Call>,
+        call: &Rc<RequestContext>,
         user: &User,
         deadline: Duration,
-    ) -> Result<(), Answer> {
+    ) -> Result<(), HttpResponse> {
         let info = &call.info;
         if is_long_running(info) && info.verb != "watch" {
             return Ok(());
         }
         if !self.shared.settings.priorities {
-            return if self.count(call, user) { Ok(()) } else { Err(refusal(1)) };
+            return if self.count(call, user) { Ok(()) } else { Err(rejection(1)) };
         }
         let asked = asked(info, user);
         let schema = self.classify(&asked);
@@ -159,12 +160,12 @@ impl Fairness {
         let widest = level.bounds.get().widest;
         let seats = estimate::seats(&self.shared, registry, call, widest, &schema.counts);
         let hash = flow_hash(&schema.name, asked.distinguisher(&schema.spec));
-        let pass = match Pass::ask(&schema, &user.name, call, seats, hash) {
+        let pass = match Pass::acquire(&schema, &user.name, call, seats, hash) {
             Ok(pass) => pass,
             Err(_) => return Err(self.refuse(level)),
         };
         if pass.waits() {
-            self.look_for_room();
+            self.start_polling();
             let limit = (deadline / 4).min(LONGEST_WAIT);
             if pass.wait(limit).await.is_err() {
                 return Err(self.refuse(level));
@@ -178,7 +179,7 @@ impl Fairness {
     }
 
     /// Applies the max-in-flight limits. Returns false if the request exceeds them.
-    fn count(&self, call: &Call, user: &User) -> bool {
+    fn count(&self, call: &RequestContext, user: &User) -> bool {
         if call.info.verb == "watch" {
             return true;
         }
@@ -188,29 +189,29 @@ impl Fairness {
         true
     }
 
-    fn refuse(&self, level: &Level) -> Answer {
+    fn refuse(&self, level: &Level) -> HttpResponse {
         let now_seconds = timer::monotonic_ms() / 1000;
-        refusal(level.retry.borrow_mut().refused(now_seconds))
+        rejection(level.retry.borrow_mut().refused(now_seconds))
     }
 
-    fn classify(&self, asked: &Asked<'_>) -> Rc<Schema> {
+    fn classify(&self, requested: &RequestAttributes<'_>) -> Rc<Schema> {
         let plan = self.plan.borrow();
-        let matching = plan.schemas.iter().find(|schema| asked.matches(&schema.spec));
+        let matching = plan.schemas.iter().find(|schema| requested.matches(&schema.spec));
         let fallback = || plan.schemas.iter().rfind(|schema| schema.name == CATCH_ALL);
         matching.or_else(fallback).expect("there is always a schema for the rest").clone()
     }
 
     /// Polls for free seats while requests are waiting.
-    fn look_for_room(self: &Rc<Self>) {
-        if self.looking.replace(true) {
+    fn start_polling(self: &Rc<Self>) {
+        if self.polling.replace(true) {
             return;
         }
         let fairness = self.clone();
         spawn_local(async move {
             loop {
-                timer::sleep(LOOK_INTERVAL).await;
+                timer::sleep(POLL_INTERVAL).await;
                 if !fairness.look() {
-                    fairness.looking.set(false);
+                    fairness.polling.set(false);
                     return;
                 }
             }
@@ -223,7 +224,7 @@ impl Fairness {
         let mut waiting = false;
         for level in plan.levels.values() {
             if level.queues.borrow().has_waiting() {
-                level.look(self.shared.cores(), now_us);
+                level.refresh_limit(self.shared.cores(), now_us);
                 waiting |= level.queues.borrow().has_waiting();
             }
         }
@@ -284,7 +285,7 @@ impl Fairness {
         if self.core == 0 {
             self.lend(plan);
         }
-        plan.levels.values().for_each(|level| level.look(self.shared.cores(), now_us));
+        plan.levels.values().for_each(|level| level.refresh_limit(self.shared.cores(), now_us));
     }
 
     fn lend(&self, plan: &Plan) {
@@ -297,7 +298,7 @@ impl Fairness {
     }
 
     /// Periodically rebalances seats between levels until shutdown.
-    pub async fn keep_up(&self, shutdown: &Shutdown) {
+    pub async fn run_borrowing(&self, shutdown: &Shutdown) {
         let period = Duration::from_micros(BORROWING_PERIOD_US);
         while timer::timeout(period, shutdown.requested()).await.is_none() {
             let (plan, now_us) = (self.plan.borrow().clone(), timer::monotonic_us());
@@ -305,7 +306,7 @@ impl Fairness {
             if self.core == 0 {
                 self.lend(&plan);
             }
-            plan.levels.values().for_each(|level| level.look(self.shared.cores(), now_us));
+            plan.levels.values().for_each(|level| level.refresh_limit(self.shared.cores(), now_us));
             let is_over =
                 |level: &Rc<Level>| level.quiescing.get() && level.queues.borrow().is_idle();
             if plan.levels.values().any(is_over) {
@@ -328,24 +329,24 @@ impl Fairness {
     }
 
     /// Publishes this core's report on request.
-    pub async fn answer_questions(&self) {
+    pub async fn serve_reports(&self) {
         loop {
-            let question = self.shared.reports.asked(self.core).await;
+            let sequence = self.shared.reports.requested(self.core).await;
             let report = dump::report(&self.plan.borrow().levels, &self.plan.borrow().schemas);
-            self.shared.reports.answer(self.core, question, report);
+            self.shared.reports.publish(self.core, sequence, report);
         }
     }
 }
 
-fn asked<'a>(info: &'a RequestInfo, user: &'a User) -> Asked<'a> {
+fn asked<'a>(info: &'a RequestInfo, user: &'a User) -> RequestAttributes<'a> {
     let about = match info.is_resource {
-        true => About::Resource {
+        true => RequestTarget::Resource {
             group: &info.group,
             resource: &info.resource,
             subresource: &info.subresource,
             namespace: &info.namespace,
         },
-        false => About::Path(&info.path),
+        false => RequestTarget::Path(&info.path),
     };
-    Asked { user: &user.name, groups: &user.groups, verb: info.verb, about }
+    RequestAttributes { user: &user.name, groups: &user.groups, verb: info.verb, about }
 }

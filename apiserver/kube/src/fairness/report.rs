@@ -13,8 +13,8 @@ use super::counts::FlowCounts;
 use super::shared::{Loan, locked};
 
 /// How often, and how many times, to check whether all cores have reported.
-const LOOK_INTERVAL: Duration = Duration::from_millis(1);
-const LOOKS: usize = 500;
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
+const POLLS: usize = 500;
 
 /// One core's priority levels.
 #[derive(Debug, Clone, Default)]
@@ -70,42 +70,42 @@ pub struct Reports(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
-    question: u64,
+    sequence: u64,
     /// By core: the sequence number of its latest report, and the report.
-    answers: BTreeMap<usize, (u64, Report)>,
+    reports: BTreeMap<usize, (u64, Report)>,
     waiting: BTreeMap<usize, Waker>,
 }
 
 impl Reports {
     /// Requests a report from every core. A core that is too busy contributes its previous one.
     pub async fn gather(&self, cores: usize) -> Vec<Report> {
-        let (question, wakers) = {
+        let (sequence, wakers) = {
             let mut state = locked(&self.0);
-            state.question += 1;
-            (state.question, std::mem::take(&mut state.waiting))
+            state.sequence += 1;
+            (state.sequence, std::mem::take(&mut state.waiting))
         };
         wakers.into_values().for_each(Waker::wake);
-        for _ in 0..LOOKS {
-            if self.answered(question) >= cores {
+        for _ in 0..POLLS {
+            if self.published(sequence) >= cores {
                 break;
             }
-            timer::sleep(LOOK_INTERVAL).await;
+            timer::sleep(POLL_INTERVAL).await;
         }
-        locked(&self.0).answers.values().map(|(_, report)| report.clone()).collect()
+        locked(&self.0).reports.values().map(|(_, report)| report.clone()).collect()
     }
 
-    fn answered(&self, question: u64) -> usize {
+    fn published(&self, sequence: u64) -> usize {
         let state = locked(&self.0);
-        state.answers.values().filter(|(answered, _)| *answered >= question).count()
+        state.reports.values().filter(|(published, _)| *published >= sequence).count()
     }
 
     /// Waits for a report request that this core has not served.
-    pub async fn asked(&self, core: usize) -> u64 {
+    pub async fn requested(&self, core: usize) -> u64 {
         poll_fn(|context| {
             let mut state = locked(&self.0);
-            let answered = state.answers.get(&core).map_or(0, |(question, _)| *question);
-            if state.question > answered {
-                return Poll::Ready(state.question);
+            let published = state.reports.get(&core).map_or(0, |(sequence, _)| *sequence);
+            if state.sequence > published {
+                return Poll::Ready(state.sequence);
             }
             state.waiting.insert(core, context.waker().clone());
             Poll::Pending
@@ -113,7 +113,7 @@ impl Reports {
         .await
     }
 
-    pub fn answer(&self, core: usize, question: u64, report: Report) {
-        locked(&self.0).answers.insert(core, (question, report));
+    pub fn publish(&self, core: usize, sequence: u64, report: Report) {
+        locked(&self.0).reports.insert(core, (sequence, report));
     }
 }

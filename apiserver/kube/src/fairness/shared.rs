@@ -135,18 +135,18 @@ pub struct Loan {
 #[repr(align(128))]
 pub struct CorePart {
     /// Seats in the upper half, flows in the lower.
-    asked: AtomicU64,
+    requested: AtomicU64,
     observed: Mutex<Observed>,
 }
 
 impl CorePart {
     pub fn publish(&self, part: Part) {
         let packed = u64::from(part.seats) << 32 | u64::from(part.flows);
-        self.asked.store(packed, Ordering::Relaxed);
+        self.requested.store(packed, Ordering::Relaxed);
     }
 
     fn read(&self) -> Part {
-        let packed = self.asked.load(Ordering::Relaxed);
+        let packed = self.requested.load(Ordering::Relaxed);
         Part { seats: (packed >> 32) as u32, flows: packed as u32 }
     }
 
@@ -178,12 +178,12 @@ impl SharedLevel {
     }
 
     /// How many seats one core may use now.
-    pub fn part_of(&self, own: &Arc<CorePart>, asked: Part) -> u32 {
+    pub fn part_of(&self, own: &Arc<CorePart>, requested: Part) -> u32 {
         let parts = locked(&self.parts);
         let others = parts.iter().filter_map(Weak::upgrade).filter(|part| !Arc::ptr_eq(part, own));
         let others: Vec<Part> = others.map(|part| part.read()).collect();
         drop(parts);
-        part_of_core(self.limit(), asked, &others)
+        part_of_core(self.limit(), requested, &others)
     }
 
     fn take_demand(&self) -> Demand {
@@ -222,17 +222,17 @@ pub struct Watched<'a> {
 #[derive(Debug)]
 pub struct Counted {
     shared: Arc<Shared>,
-    place: usize,
+    index: usize,
 }
 
 impl Drop for Counted {
     fn drop(&mut self) {
-        self.shared.watchers.0[self.place].fetch_sub(1, Ordering::Relaxed);
+        self.shared.watchers.0[self.index].fetch_sub(1, Ordering::Relaxed);
     }
 }
 
 /// The counters for watches of the whole resource, of the namespace and of the name.
-fn places(watched: &Watched<'_>) -> [usize; 3] {
+fn counter_indexes(watched: &Watched<'_>) -> [usize; 3] {
     let Watched { group, resource, namespace, name } = watched;
     let narrower = |number, part: &str| match part {
         "" => number,
@@ -247,14 +247,14 @@ fn places(watched: &Watched<'_>) -> [usize; 3] {
 
 impl Watchers {
     pub fn count(shared: &Arc<Shared>, watched: &Watched<'_>) -> Counted {
-        let [.., place] = places(watched);
-        shared.watchers.0[place].fetch_add(1, Ordering::Relaxed);
-        Counted { shared: shared.clone(), place }
+        let [.., index] = counter_indexes(watched);
+        shared.watchers.0[index].fetch_add(1, Ordering::Relaxed);
+        Counted { shared: shared.clone(), index }
     }
 
     /// The number of watches that see a change of one object.
     pub fn interested(&self, changed: &Watched<'_>) -> u32 {
-        let [all, in_namespace, named] = places(changed);
+        let [all, in_namespace, named] = counter_indexes(changed);
         let mut count = self.read(all);
         if !changed.namespace.is_empty() {
             count += self.read(in_namespace);
@@ -265,8 +265,8 @@ impl Watchers {
         count
     }
 
-    fn read(&self, place: usize) -> u32 {
-        self.0[place].load(Ordering::Relaxed).max(0) as u32
+    fn read(&self, index: usize) -> u32 {
+        self.0[index].load(Ordering::Relaxed).max(0) as u32
     }
 }
 

@@ -16,7 +16,7 @@ use crate::encoding;
 use crate::encoding::{encode_value, stored_metadata_message};
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
-use crate::registry::seen::Seen;
+use crate::registry::selectable::SelectableFields;
 use crate::shape::{IncludeObject, ShapeContext, shape_item, shape_list};
 use crate::storage::Stored;
 
@@ -160,7 +160,7 @@ impl Items {
 
     fn tree(&self, stored: &Stored) -> Result<Value, ApiError> {
         let shape = self.style.representation.shape;
-        let object = Seen::of(stored).for_shape(&self.registry, &self.entry, shape)?;
+        let object = SelectableFields::of(stored).for_shape(&self.registry, &self.entry, shape)?;
         Ok(shape_item(&self.context(), object, shape))
     }
 
@@ -185,8 +185,8 @@ impl Items {
             list[name] = json!([digit]);
             encode_value(&list, encoding, pretty)
         });
-        let place = one.iter().zip(&other).take_while(|(one, other)| one == other).count();
-        [one.slice(..place), one.slice(place + 1..)]
+        let offset = one.iter().zip(&other).take_while(|(one, other)| one == other).count();
+        [one.slice(..offset), one.slice(offset + 1..)]
     }
 }
 

@@ -62,18 +62,18 @@ fn style((encoding, shape, pretty): (Encoding, Shape, bool)) -> Style {
     Style { representation, include: IncludeObject::default(), gzip: false, now: later(0) }
 }
 
-fn asked(world: &World, query: &str) -> (Target, ListOptions) {
+fn request(world: &World, query: &str) -> (Target, ListOptions) {
     (world.target("", "configmaps", ""), ListOptions::read(&Query::parse(query), false).unwrap())
 }
 
-fn begin(world: &World, query: &str, style: Style) -> Result<Answer, ApiError> {
-    let (target, options) = asked(world, query);
+fn begin(world: &World, query: &str, style: Style) -> Result<HttpResponse, ApiError> {
+    let (target, options) = request(world, query);
     done(list(world.0.clone(), target, options, style))
 }
 
 /// `None` if the body is aborted.
-fn body(answer: Answer) -> Option<Bytes> {
-    Some(done(answer.into_body().collect()).ok()?.to_bytes())
+fn body(response: HttpResponse) -> Option<Bytes> {
+    Some(done(response.into_body().collect()).ok()?.to_bytes())
 }
 
 fn parsed(json: &[u8]) -> Value {
@@ -85,21 +85,21 @@ fn lists_are_those_of_trees_whatever_is_written_meanwhile() {
     let world = filled();
     for query in ["", "limit=1", "limit=1000", "labelSelector=odd%3D1", "labelSelector=none"] {
         for (turn, form) in FORMS.into_iter().enumerate() {
-            let (target, options) = asked(&world, query);
+            let (target, options) = request(&world, query);
             let mut reader =
                 done(ListReader::open(world.0.clone(), target.clone(), options)).unwrap();
             let metadata = list_metadata(&done(reader.head()).unwrap());
-            let wanted =
+            let expected =
                 done(from_trees(&world.0, &target.entry, metadata, reader, style(form))).unwrap();
 
-            let answer = begin(&world, query, style(form)).unwrap();
+            let response = begin(&world, query, style(form)).unwrap();
             store(&world, OBJECTS - 1, Some(map(OBJECTS - 1, 20_000 * turn)));
             store(&world, OBJECTS - 2, (turn % 2 == 1).then(|| map(OBJECTS - 2, 1)));
-            let got = body(answer).unwrap();
+            let got = body(response).unwrap();
             let is_same = match form {
                 // Members are in another order.
-                (Encoding::Json, _, false) => parsed(&got) == parsed(&wanted),
-                _ => got == wanted,
+                (Encoding::Json, _, false) => parsed(&got) == parsed(&expected),
+                _ => got == expected,
             };
             assert!(is_same, "{query} {form:?}");
         }
@@ -124,8 +124,8 @@ fn rows_carry_managed_fields_only_where_the_object_does() {
         (IncludeObject::Nothing, &Value::Null),
     ] {
         let (target, style) = (world.target("", "pods", ""), Style { include, ..style(FORMS[5]) });
-        let answer = done(list(world.0.clone(), target, asked(&world, "").1, style)).unwrap();
-        let row = &parsed(&body(answer).unwrap())["rows"][0];
+        let response = done(list(world.0.clone(), target, request(&world, "").1, style)).unwrap();
+        let row = &parsed(&body(response).unwrap())["rows"][0];
         assert_eq!(row["conditions"][0]["type"], "Completed");
         assert_eq!(&row["object"]["metadata"]["managedFields"], expected, "{include:?}");
     }
@@ -140,12 +140,12 @@ fn pages_of_any_size_have_each_object_once() {
             (0..OBJECTS).step_by(step).map(|number| format!("m{number:04}")).collect();
         for limit in [499, 500, 501, 502, 1000, OBJECTS, OBJECTS + 1] {
             let mut token = String::new();
-            for wanted in all.chunks(limit) {
+            for expected in all.chunks(limit) {
                 let query = format!("labelSelector={selector}&limit={limit}&continue={token}");
                 let page = parsed(&body(begin(&world, &query, style(FORMS[2])).unwrap()).unwrap());
                 let items = page["items"].as_array().unwrap().iter();
                 assert!(
-                    items.map(|item| item["metadata"]["name"].as_str().unwrap()).eq(wanted),
+                    items.map(|item| item["metadata"]["name"].as_str().unwrap()).eq(expected),
                     "{query}"
                 );
                 token = page["metadata"]["continue"].as_str().unwrap_or("").to_owned();
@@ -156,16 +156,16 @@ fn pages_of_any_size_have_each_object_once() {
 }
 
 #[test]
-fn what_is_no_object_is_told_or_breaks_the_list_off() {
+fn undecodable_value_fails_or_aborts_the_list() {
     let world = filled();
     for number in [OBJECTS - 1, LIST_CHUNK_RECORDS - 1] {
         store(&world, number, Some("no object".into()));
         for form in FORMS {
-            let answer = begin(&world, "", style(form));
+            let response = begin(&world, "", style(form));
             if form.0 == Encoding::Protobuf || number < LIST_CHUNK_RECORDS {
-                assert!(answer.unwrap_err().to_string().contains(&target(&world, number).key()));
+                assert!(response.unwrap_err().to_string().contains(&target(&world, number).key()));
             } else {
-                assert!(body(answer.unwrap()).is_none(), "{form:?}");
+                assert!(body(response.unwrap()).is_none(), "{form:?}");
             }
         }
     }
@@ -174,10 +174,10 @@ fn what_is_no_object_is_told_or_breaks_the_list_off() {
 #[test]
 fn a_compaction_breaks_off_what_is_not_read_yet() {
     let world = filled();
-    let answer = begin(&world, "", style(FORMS[0])).unwrap();
+    let response = begin(&world, "", style(FORMS[0])).unwrap();
     store(&world, 0, None);
     done(world.0.storage.compact(world.0.storage.revision(b""))).unwrap();
-    assert!(body(answer).is_none());
+    assert!(body(response).is_none());
 }
 
 #[test]

@@ -21,10 +21,10 @@ use mainstay_net::{BoxError, BoxedBody};
 
 use super::Style;
 use super::items::Items;
-use crate::answer;
-use crate::answer::{Answer, GzipStream};
 use crate::registry::Registry;
 use crate::registry::list::ListReader;
+use crate::response;
+use crate::response::{GzipStream, HttpResponse};
 use crate::storage::Stored;
 
 /// A typical item's overhead beyond its stored bytes.
@@ -45,7 +45,7 @@ impl ListWriter {
     }
 
     /// The list with this `metadata`.
-    pub(super) async fn answer(mut self, metadata: Value) -> Result<Answer, ApiError> {
+    pub(super) async fn response(mut self, metadata: Value) -> Result<HttpResponse, ApiError> {
         let style = self.items.style;
         let mut ahead = self.beginning().await?;
         let length = match self.items.has_length() {
@@ -71,7 +71,7 @@ impl ListWriter {
     /// Encodes the beginning: all items, if they are shorter than [`GZIP_MIN_BYTES`].
     async fn beginning(&mut self) -> Result<VecDeque<Bytes>, ApiError> {
         self.has_more().await?;
-        let wanted_bytes = if self.items.has_length() && !self.items.are_repeatable() {
+        let target_bytes = if self.items.has_length() && !self.items.are_repeatable() {
             usize::MAX
         } else if self.rest.as_slice().iter().all(|stored| self.items.is_copied(stored)) {
             GZIP_MIN_BYTES
@@ -79,7 +79,7 @@ impl ListWriter {
             LIST_AHEAD_BYTES
         };
         let mut parts = VecDeque::new();
-        while self.written_bytes < wanted_bytes && self.has_more().await? {
+        while self.written_bytes < target_bytes && self.has_more().await? {
             parts.push_back(self.next_part().await?);
         }
         Ok(parts)
@@ -110,8 +110,8 @@ impl ListWriter {
     /// At least one item, of those that were read.
     async fn next_part(&mut self) -> Result<Bytes, ApiError> {
         let room = |stored: &Stored| stored.value.len() + ITEM_BYTES;
-        let wanted: usize = self.rest.as_slice().iter().map(room).sum();
-        let mut out = BytesMut::with_capacity(wanted.min(LIST_CHUNK_BYTES));
+        let needed: usize = self.rest.as_slice().iter().map(room).sum();
+        let mut out = BytesMut::with_capacity(needed.min(LIST_CHUNK_BYTES));
         // Stay within the capacity: growing would copy the buffer and fault in new pages.
         let is_full = |out: &BytesMut, rest: &[Stored]| {
             rest.first().is_none_or(|next| out.len() + room(next) > LIST_CHUNK_BYTES)
@@ -180,7 +180,7 @@ impl Sending {
 }
 
 /// Responds with a fully encoded list.
-pub(super) async fn whole(registry: &Registry, list: Bytes, style: Style) -> Answer {
+pub(super) async fn whole(registry: &Registry, list: Bytes, style: Style) -> HttpResponse {
     if !style.gzip || list.len() < GZIP_MIN_BYTES {
         return with_body(BoxedBody::full(list), Style { gzip: false, ..style });
     }
@@ -193,11 +193,11 @@ pub(super) async fn whole(registry: &Registry, list: Bytes, style: Style) -> Ans
     with_body(BoxedBody::full(parts.concat()), style)
 }
 
-fn with_body(body: BoxedBody, style: Style) -> Answer {
-    let mut answer = answer::streamed(style.representation.encoding.content_type(), body);
+fn with_body(body: BoxedBody, style: Style) -> HttpResponse {
+    let mut response = response::streamed(style.representation.encoding.content_type(), body);
     if style.gzip {
-        answer.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
-        answer.headers_mut().insert(VARY, HeaderValue::from_static("Accept-Encoding"));
+        response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+        response.headers_mut().insert(VARY, HeaderValue::from_static("Accept-Encoding"));
     }
-    answer
+    response
 }

@@ -5,19 +5,19 @@ use std::time::Duration;
 
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, Uri, header};
 use mainstay_machinery::status::ApiError;
-use mainstay_net::client::{AnswerBody, ClientError, Route, Upgrade};
+use mainstay_net::client::{ClientError, ResponseBody, Route, Upgrade};
 use mainstay_net::{BoxedBody, ConnectionInfo, raw};
 
-use super::headers::{add_forwarded_for, remove_credentials, remove_of_connection, wants_upgrade};
+use super::headers::{add_forwarded_for, remove_credentials, remove_hop_by_hop, wants_upgrade};
 use super::rewrite::Links;
 use super::unavailable;
-use crate::answer::{Answer, not_to_be_kept};
-use crate::chain::Call;
+use crate::chain::RequestContext;
+use crate::response::{HttpResponse, add_no_cache};
 use crate::server::Kube;
 
 /// The timeout for response headers. A followed log sends none before its first line, and the
 /// kubelet closes streams that are idle for this long.
-pub const PATIENCE: Duration = Duration::from_secs(4 * 3600);
+pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(4 * 3600);
 
 /// The backend of a request.
 #[derive(Debug, Clone)]
@@ -50,7 +50,7 @@ impl Default for Upstream {
             prefix: None,
             must_upgrade: false,
             identity: None,
-            patience: PATIENCE,
+            patience: RESPONSE_TIMEOUT,
         }
     }
 }
@@ -67,11 +67,11 @@ impl Upstream {
 /// Forwards a request, without the client's credentials.
 pub async fn forward(
     kube: &Kube,
-    call: &Call,
+    call: &RequestContext,
     connection: &ConnectionInfo,
     upstream: Upstream,
     body: BoxedBody,
-) -> Result<Answer, ApiError> {
+) -> Result<HttpResponse, ApiError> {
     let mut request = Request::new(body);
     *request.method_mut() = call.head.method.clone();
     *request.uri_mut() = upstream.url()?;
@@ -90,54 +90,54 @@ pub async fn forward(
     }
     let reads = [Method::GET, Method::HEAD].contains(request.method());
     if upstream.path.is_empty() && reads {
-        return Ok(to_the_root(&call.head.uri));
+        return Ok(redirect_to_root(&call.head.uri));
     }
-    remove_of_connection(request.headers_mut());
+    remove_hop_by_hop(request.headers_mut());
     request.headers_mut().remove(header::EXPECT);
     let links = upstream.prefix.as_deref().map(|prefix| {
         let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
         Links::new(prefix, &upstream.authority, host.unwrap_or_default())
     });
     if let Some(links) = &links {
-        links.tell(&upstream.path, request.headers_mut());
+        links.set_forwarded_uri(&upstream.path, request.headers_mut());
     }
-    let answer = kube.registry.client.send(request, &upstream.route, upstream.patience).await;
-    let answer = answer.map_err(|error| {
+    let response = kube.registry.client.send(request, &upstream.route, upstream.patience).await;
+    let response = response.map_err(|error| {
         unavailable(format!("error trying to reach service: {}", error.failure))
     })?;
-    let answer = returned(answer);
+    let response = returned(response);
     Ok(match links {
-        Some(links) => links.rewrite(answer),
-        None => answer,
+        Some(links) => links.rewrite(response),
+        None => response,
     })
 }
 
 /// Redirects `.../proxy` to `.../proxy/`, so that relative links resolve.
-fn to_the_root(asked: &Uri) -> Answer {
-    let query = asked.query().map(|query| format!("?{query}")).unwrap_or_default();
-    let mut answer = Response::new(BoxedBody::empty());
-    *answer.status_mut() = StatusCode::MOVED_PERMANENTLY;
-    if let Ok(location) = HeaderValue::from_str(&format!("{}/{query}", asked.path())) {
-        answer.headers_mut().insert(header::LOCATION, location);
+fn redirect_to_root(requested: &Uri) -> HttpResponse {
+    let query = requested.query().map(|query| format!("?{query}")).unwrap_or_default();
+    let mut response = Response::new(BoxedBody::empty());
+    *response.status_mut() = StatusCode::MOVED_PERMANENTLY;
+    if let Ok(location) = HeaderValue::from_str(&format!("{}/{query}", requested.path())) {
+        response.headers_mut().insert(header::LOCATION, location);
     }
-    not_to_be_kept(&mut answer);
-    answer
+    add_no_cache(&mut response);
+    response
 }
 
 /// Prepares a backend's response for the client.
-fn returned(answer: Response<AnswerBody>) -> Answer {
-    let mut answer = answer.map(BoxedBody::new);
-    remove_of_connection(answer.headers_mut());
+fn returned(response: Response<ResponseBody>) -> HttpResponse {
+    let mut response = response.map(BoxedBody::new);
+    remove_hop_by_hop(response.headers_mut());
     for name in [
         header::ACCESS_CONTROL_ALLOW_CREDENTIALS,
         header::ACCESS_CONTROL_ALLOW_HEADERS,
         header::ACCESS_CONTROL_ALLOW_METHODS,
         header::ACCESS_CONTROL_ALLOW_ORIGIN,
     ] {
-        answer.headers_mut().remove(name);
+        response.headers_mut().remove(name);
     }
-    not_to_be_kept(&mut answer);
-    answer
+    add_no_cache(&mut response);
+    response
 }
 
 async fn upgrade(
@@ -145,19 +145,19 @@ async fn upgrade(
     connection: &ConnectionInfo,
     upstream: &Upstream,
     request: Request<BoxedBody>,
-) -> Result<Answer, ApiError> {
+) -> Result<HttpResponse, ApiError> {
     let failed = |error: ClientError| {
         ApiError::internal(format!("error dialing backend: {}", error.failure))
     };
     let upgraded = kube.registry.client.upgrade(request, &upstream.route, upstream.patience).await;
     match upgraded.map_err(failed)? {
-        Upgrade::Switched(answer, backend) => {
+        Upgrade::Switched(response, backend) => {
             connection.takeover.set(move |client| raw::pass_on(client, backend));
-            Ok(answer.map(|()| BoxedBody::empty()))
+            Ok(response.map(|()| BoxedBody::empty()))
         }
-        Upgrade::Answered(answer) if answer.status().as_u16() < 400 => Err(ApiError::internal(
-            format!("invalid upgrade response: status code {}", answer.status().as_u16()),
+        Upgrade::Answered(response) if response.status().as_u16() < 400 => Err(ApiError::internal(
+            format!("invalid upgrade response: status code {}", response.status().as_u16()),
         )),
-        Upgrade::Answered(answer) => Ok(returned(answer)),
+        Upgrade::Answered(response) => Ok(returned(response)),
     }
 }

@@ -4,7 +4,7 @@ use http::header::{self, HeaderMap, HeaderName, HeaderValue};
 use mainstay_net::ConnectionInfo;
 
 /// Hop-by-hop headers (RFC 9110, section 7.6.1).
-const OF_CONNECTION: [HeaderName; 8] = [
+const HOP_BY_HOP: [HeaderName; 8] = [
     header::CONNECTION,
     HeaderName::from_static("proxy-connection"),
     HeaderName::from_static("keep-alive"),
@@ -21,7 +21,7 @@ const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 const BEARER_PROTOCOL: &str = "base64url.bearer.authorization.k8s.io.";
 
 /// Removes hop-by-hop headers.
-pub(super) fn remove_of_connection(headers: &mut HeaderMap) {
+pub(super) fn remove_hop_by_hop(headers: &mut HeaderMap) {
     let named: Vec<HeaderName> = headers
         .get_all(header::CONNECTION)
         .iter()
@@ -29,7 +29,7 @@ pub(super) fn remove_of_connection(headers: &mut HeaderMap) {
         .flat_map(|value| value.split(','))
         .filter_map(|name| name.trim().parse().ok())
         .collect();
-    for name in OF_CONNECTION.iter().chain(&named) {
+    for name in HOP_BY_HOP.iter().chain(&named) {
         headers.remove(name);
     }
 }
@@ -102,7 +102,7 @@ mod tests {
             ("accept", "x"),
         ]);
         assert!(wants_upgrade(&sent));
-        remove_of_connection(&mut sent);
+        remove_hop_by_hop(&mut sent);
         remove_credentials(&mut sent);
         let client = Some("192.0.2.7:99".parse().unwrap());
         let connection = ConnectionInfo { peer_address: client, ..Default::default() };

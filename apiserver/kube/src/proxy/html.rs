@@ -45,19 +45,19 @@ pub const TAG_BYTES: usize = 16 << 10;
 pub struct HtmlLinks<F> {
     change: F,
     /// Buffered input that may start incomplete markup.
-    kept: Vec<u8>,
+    pending: Vec<u8>,
     /// The enclosing raw text element.
     raw: Option<&'static str>,
 }
 
 impl<F: Fn(&str) -> String> HtmlLinks<F> {
     pub fn new(change: F) -> HtmlLinks<F> {
-        HtmlLinks { change, kept: Vec::new(), raw: None }
+        HtmlLinks { change, pending: Vec::new(), raw: None }
     }
 
     /// Feeds a piece, and returns the output that is ready.
     pub fn push(&mut self, piece: &[u8]) -> Bytes {
-        let mut input = std::mem::take(&mut self.kept);
+        let mut input = std::mem::take(&mut self.pending);
         input.extend_from_slice(piece);
         let mut output = Vec::with_capacity(input.len() + 64);
         let mut rest = &input[..];
@@ -70,7 +70,7 @@ impl<F: Fn(&str) -> String> HtmlLinks<F> {
                     rest = &rest[length..];
                 }
                 None if rest.len() <= TAG_BYTES => {
-                    self.kept = rest.to_vec();
+                    self.pending = rest.to_vec();
                     return output.into();
                 }
                 None => {
@@ -85,7 +85,7 @@ impl<F: Fn(&str) -> String> HtmlLinks<F> {
 
     /// Returns the remaining buffered input.
     pub fn finish(self) -> Bytes {
-        self.kept.into()
+        self.pending.into()
     }
 
     /// The length of the markup that starts at this `<`; `None` if it is incomplete.
@@ -93,9 +93,9 @@ impl<F: Fn(&str) -> String> HtmlLinks<F> {
         if let Some(element) = self.raw {
             // Only the element's own end tag counts.
             let end = format!("</{element}");
-            let seen = &text[..text.len().min(end.len())];
-            return match end.as_bytes()[..seen.len()].eq_ignore_ascii_case(seen) {
-                true if seen.len() < end.len() => None,
+            let head = &text[..text.len().min(end.len())];
+            return match end.as_bytes()[..head.len()].eq_ignore_ascii_case(head) {
+                true if head.len() < end.len() => None,
                 true => position(text, b">").map(|end| end + 1),
                 false => Some(1),
             };
@@ -183,8 +183,8 @@ fn extent(value: &str) -> (usize, usize) {
     }
 }
 
-fn position(text: &[u8], wanted: &[u8]) -> Option<usize> {
-    text.windows(wanted.len()).position(|window| window == wanted)
+fn position(text: &[u8], needle: &[u8]) -> Option<usize> {
+    text.windows(needle.len()).position(|window| window == needle)
 }
 
 /// The length of a tag, up to the first unquoted `>`.
@@ -242,13 +242,13 @@ mod tests {
     }
 
     #[test]
-    fn what_never_ends_is_not_kept_for_ever() {
+    fn unterminated_markup_is_not_buffered_forever() {
         let mut links = HtmlLinks::new(str::to_owned);
         let mut passed = 0;
         for _ in 0..8 {
             passed += links.push(&[b'<'; 20 << 10]).len();
             passed += links.push(&[b'a'; 20 << 10]).len();
-            assert!(links.kept.len() <= TAG_BYTES);
+            assert!(links.pending.len() <= TAG_BYTES);
         }
         assert_eq!(passed + links.finish().len(), 8 * (40 << 10));
     }

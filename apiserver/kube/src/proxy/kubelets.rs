@@ -59,7 +59,8 @@ impl Kubelets {
     /// A node's preferred address and its kubelet's port.
     pub(super) fn of_node(&self, node: &Object) -> Result<Kubelet, ApiError> {
         let addresses = object::list_at(node, &["status", "addresses"]);
-        let of_type = |wanted: &String| addresses.iter().find(|one| one["type"] == **wanted);
+        let of_type =
+            |address_type: &String| addresses.iter().find(|one| one["type"] == **address_type);
         let Some(address) = self.options.address_types.iter().find_map(of_type) else {
             let mut known = String::new();
             for (index, one) in addresses.iter().enumerate() {

@@ -11,11 +11,11 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, Named};
 use mainstay_net::client::{Route, TlsOptions};
 
-use super::{Asked, unavailable};
+use super::{ProxyRequest, unavailable};
 use crate::registry::{Registry, Target};
 
 /// A proxy backend.
-pub(super) struct Place {
+pub(super) struct Backend {
     pub(super) scheme: &'static str,
     pub(super) authority: String,
     pub(super) route: Route,
@@ -23,14 +23,14 @@ pub(super) struct Place {
 
 /// The name in a `proxy` path: `NAME`, `NAME:PORT` or `SCHEME:NAME:PORT`.
 #[derive(Debug, PartialEq, Eq)]
-struct Wanted<'a> {
+struct ProxyName<'a> {
     scheme: &'static str,
     name: &'a str,
     port: &'a str,
 }
 
-impl Wanted<'_> {
-    fn parse<'a>(text: &'a str, what: &str) -> Result<Wanted<'a>, ApiError> {
+impl ProxyName<'_> {
+    fn parse<'a>(text: &'a str, what: &str) -> Result<ProxyName<'a>, ApiError> {
         let parts: Vec<&str> = text.split(':').collect();
         let (scheme, name, port) = match parts[..] {
             [name] => ("", name, ""),
@@ -46,7 +46,7 @@ impl Wanted<'_> {
         if scheme.is_empty() || name.is_empty() {
             return Err(ApiError::bad_request(format!("invalid {what} request \"{text}\"")));
         }
-        Ok(Wanted { scheme, name, port })
+        Ok(ProxyName { scheme, name, port })
     }
 }
 
@@ -72,9 +72,9 @@ fn unverified(address: SocketAddr) -> Route {
     Route { address: Some(address), tls: Arc::new(tls) }
 }
 
-fn place(scheme: &'static str, ip: IpAddr, port: u16) -> Place {
+fn backend(scheme: &'static str, ip: IpAddr, port: u16) -> Backend {
     let address = SocketAddr::new(ip, port);
-    Place { scheme, authority: address.to_string(), route: unverified(address) }
+    Backend { scheme, authority: address.to_string(), route: unverified(address) }
 }
 
 fn default_port(scheme: &str) -> u16 {
@@ -103,10 +103,10 @@ pub(super) async fn load(
 }
 
 /// A node's kubelet, or another of its ports.
-pub(super) async fn node(asked: &Asked<'_>) -> Result<Place, ApiError> {
-    let named = Wanted::parse(&asked.target.name, "node")?;
-    let node = load(&asked.kube.registry, "nodes", "", named.name).await?;
-    let kubelet = asked.kube.kubelets.of_node(&node)?;
+pub(super) async fn node(request: &ProxyRequest<'_>) -> Result<Backend, ApiError> {
+    let named = ProxyName::parse(&request.target.name, "node")?;
+    let node = load(&request.kube.registry, "nodes", "", named.name).await?;
+    let kubelet = request.kube.kubelets.of_node(&node)?;
     let found = look_up(&kubelet.host, kubelet.port).await;
     let found = found
         .map_err(|_| ApiError::bad_request(format!("lookup {}: no such host", kubelet.host)))?;
@@ -118,18 +118,18 @@ pub(super) async fn node(asked: &Asked<'_>) -> Result<Place, ApiError> {
     }
     if named.port.is_empty() || named.port == kubelet.port.to_string() {
         // Connect to the address that was checked, in case the name resolves differently later.
-        let route = Route { address: Some(*first), ..asked.kube.kubelets.route() };
-        return Ok(Place { scheme: "https", authority: kubelet.authority(), route });
+        let route = Route { address: Some(*first), ..request.kube.kubelets.route() };
+        return Ok(Backend { scheme: "https", authority: kubelet.authority(), route });
     }
     let address = SocketAddr::new(first.ip(), parse_port(named.port)?);
     let authority = kubelet.authority_with(address.port());
-    Ok(Place { scheme: named.scheme, authority, route: unverified(address) })
+    Ok(Backend { scheme: named.scheme, authority, route: unverified(address) })
 }
 
 /// A pod's given port, or its first declared one.
-pub(super) async fn pod(asked: &Asked<'_>) -> Result<Place, ApiError> {
-    let named = Wanted::parse(&asked.target.name, "pod")?;
-    let pod = load(&asked.kube.registry, "pods", &asked.target.namespace, named.name).await?;
+pub(super) async fn pod(request: &ProxyRequest<'_>) -> Result<Backend, ApiError> {
+    let named = ProxyName::parse(&request.target.name, "pod")?;
+    let pod = load(&request.kube.registry, "pods", &request.target.namespace, named.name).await?;
     let ip = object::list_at(&pod, &["status", "podIPs"]).first();
     let ip: Option<IpAddr> = ip.and_then(|ip| ip["ip"].as_str()?.parse().ok());
     let ip = ip.filter(|ip| is_allowed(*ip)).ok_or_else(not_allowed)?;
@@ -138,7 +138,7 @@ pub(super) async fn pod(asked: &Asked<'_>) -> Result<Place, ApiError> {
         ("", None) => default_port(named.scheme),
         (port, _) => parse_port(port)?,
     };
-    Ok(place(named.scheme, ip, port))
+    Ok(backend(named.scheme, ip, port))
 }
 
 fn first_port(pod: &Object) -> Option<u16> {
@@ -148,9 +148,9 @@ fn first_port(pod: &Object) -> Option<u16> {
 }
 
 /// One of the pods behind a service.
-pub(super) async fn service(asked: &Asked<'_>) -> Result<Place, ApiError> {
-    let named = Wanted::parse(&asked.target.name, "service")?;
-    let (registry, namespace) = (&asked.kube.registry, asked.target.namespace.as_str());
+pub(super) async fn service(request: &ProxyRequest<'_>) -> Result<Backend, ApiError> {
+    let named = ProxyName::parse(&request.target.name, "service")?;
+    let (registry, namespace) = (&request.kube.registry, request.target.namespace.as_str());
     let service = load(registry, "services", namespace, named.name).await?;
     let port = port_name(&service, &named)?;
     let endpoints = load(registry, "endpoints", namespace, named.name).await;
@@ -168,12 +168,12 @@ pub(super) async fn service(asked: &Asked<'_>) -> Result<Place, ApiError> {
     for (address, port) in candidates(subsets, port, registry.random.below(u64::from(u32::MAX))) {
         if let Some(ip) = address_of_pod(registry, namespace, address).await {
             return match is_allowed(ip) {
-                true => Ok(place(named.scheme, ip, port)),
+                true => Ok(backend(named.scheme, ip, port)),
                 false => Err(not_allowed()),
             };
         }
     }
-    Err(no_endpoints(&asked.target.name))
+    Err(no_endpoints(&request.target.name))
 }
 
 fn no_endpoints(name: &str) -> ApiError {
@@ -181,7 +181,7 @@ fn no_endpoints(name: &str) -> ApiError {
 }
 
 /// Maps a service port number to its name, which Endpoints use.
-fn port_name<'a>(service: &'a Object, named: &'a Wanted<'_>) -> Result<&'a str, ApiError> {
+fn port_name<'a>(service: &'a Object, named: &'a ProxyName<'_>) -> Result<&'a str, ApiError> {
     let Ok(number) = named.port.parse::<i64>() else { return Ok(named.port) };
     let mut ports = object::list_at(service, &["spec", "ports"]).iter();
     match ports.find(|port| port["port"].as_i64() == Some(number)) {
@@ -241,10 +241,10 @@ mod tests {
             ("https::1", None),
             ("a:b:c:d", None),
         ] {
-            let parsed = Wanted::parse(text, "pod").ok();
+            let parsed = ProxyName::parse(text, "pod").ok();
             assert_eq!(parsed.map(|named| (named.scheme, named.name, named.port)), expected);
         }
-        let error = Wanted::parse("ftp:a:1", "pod").unwrap_err();
+        let error = ProxyName::parse("ftp:a:1", "pod").unwrap_err();
         assert_eq!(error.to_string(), "invalid pod request \"ftp:a:1\"");
     }
 

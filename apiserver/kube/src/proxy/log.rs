@@ -11,24 +11,24 @@ use mainstay_net::client::{Route, TlsOptions};
 
 use super::locate::load;
 use super::streams::{container, encode};
-use super::{Asked, PATIENCE};
-use crate::answer;
-use crate::answer::Answer;
+use super::{ProxyRequest, RESPONSE_TIMEOUT};
+use crate::response;
+use crate::response::HttpResponse;
 
 /// Bytes read of a kubelet's error body, as in kube-apiserver.
 const ERROR_BYTES: usize = 50_000;
 
-pub(super) async fn serve(asked: &Asked<'_>) -> Result<Answer, ApiError> {
-    let (target, query) = (&asked.target, &asked.call.query);
+pub(super) async fn serve(proxied: &ProxyRequest<'_>) -> Result<HttpResponse, ApiError> {
+    let (target, query) = (&proxied.target, &proxied.call.query);
     let parameters = parameters(query, &target.name)?;
-    let registry = &asked.kube.registry;
+    let registry = &proxied.kube.registry;
     let pod = load(registry, "pods", &target.namespace, &target.name).await?;
     let container = container(&pod, query.text("container"))?;
     let node = object::text_at(&pod, &["spec", "nodeName"]);
     if node.is_empty() {
-        return Ok(answer::nothing());
+        return Ok(response::nothing());
     }
-    let kubelet = asked.kube.kubelets.of_node(&load(registry, "nodes", "", node).await?)?;
+    let kubelet = proxied.kube.kubelets.of_node(&load(registry, "nodes", "", node).await?)?;
     let path = format!("/containerLogs/{}/{}/{container}", target.namespace, target.name);
     let query_text = match parameters.is_empty() {
         true => String::new(),
@@ -37,19 +37,19 @@ pub(super) async fn serve(asked: &Asked<'_>) -> Result<Answer, ApiError> {
     let url = format!("https://{}{path}{query_text}", kubelet.authority());
     let request = Request::get(url).body(BoxedBody::empty());
     let request = request.map_err(|error| ApiError::internal(error.to_string()))?;
-    let mut route = asked.kube.kubelets.route();
+    let mut route = proxied.kube.kubelets.route();
     if query.boolean("insecureSkipTLSVerifyBackend").unwrap_or(false) {
         route = without_check(&route);
     }
-    let answered = registry.client.send(request, &route, PATIENCE).await;
-    let answered = answered.map_err(|error| ApiError::internal(error.to_string()))?;
-    if !(200..=206).contains(&answered.status().as_u16()) {
-        let code = answered.status();
-        let text = answered.into_body().collect(ERROR_BYTES).await;
+    let response = registry.client.send(request, &route, RESPONSE_TIMEOUT).await;
+    let response = response.map_err(|error| ApiError::internal(error.to_string()))?;
+    if !(200..=206).contains(&response.status().as_u16()) {
+        let code = response.status();
+        let text = response.into_body().collect(ERROR_BYTES).await;
         let text = text.map_err(|error| ApiError::internal(error.to_string()))?;
         return Err(refusal(code, &String::from_utf8_lossy(&text), &target.name));
     }
-    Ok(answer::streamed("text/plain", BoxedBody::new(answered.into_body())))
+    Ok(response::streamed("text/plain", BoxedBody::new(response.into_body())))
 }
 
 /// The same route without certificate verification.
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn refusals_of_the_kubelet_are_told() {
+    fn kubelet_errors_become_statuses() {
         for (code, expected) in [
             (400, "container \"a\" in pod \"p\" is waiting to start"),
             (404, "the server could not find the requested resource ( pods/log p)"),

@@ -15,7 +15,7 @@ mod streams;
 
 use std::rc::Rc;
 
-pub use forward::{PATIENCE, Upstream, forward};
+pub use forward::{RESPONSE_TIMEOUT, Upstream, forward};
 use http::StatusCode;
 pub use kubelets::{KubeletOptions, Kubelets};
 use mainstay_machinery::request::path::RequestInfo;
@@ -23,16 +23,16 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::{BoxedBody, ConnectionInfo};
 
 use super::admission;
-use super::answer::Answer;
 use super::authn::User;
-use super::chain::Call;
+use super::chain::RequestContext;
 use super::registry::Target;
+use super::response::HttpResponse;
 use super::server::Kube;
 
 /// A request to be proxied.
-pub struct Asked<'a> {
+pub struct ProxyRequest<'a> {
     pub kube: &'a Rc<Kube>,
-    pub call: &'a Call,
+    pub call: &'a RequestContext,
     pub connection: &'a ConnectionInfo,
     pub target: Target,
 }
@@ -59,11 +59,11 @@ pub fn needs_create(info: &RequestInfo) -> bool {
 /// Proxies a request to its backend.
 pub async fn serve(
     kube: &Rc<Kube>,
-    call: &Call,
+    call: &RequestContext,
     connection: &ConnectionInfo,
     user: &User,
     body: BoxedBody,
-) -> Result<Answer, ApiError> {
+) -> Result<HttpResponse, ApiError> {
     let info = &call.info;
     let entry = kube.registry.catalog.find("", &info.version, &info.resource);
     let entry = entry.ok_or_else(ApiError::no_such_path)?;
@@ -96,31 +96,31 @@ pub async fn serve(
         let path = if is_proxy { split_path(call.head.uri.path()).1 } else { "" };
         admission::connect(&kube.registry, &target, user, call, path).await?;
     }
-    let asked = Asked { kube, call, connection, target };
+    let request = ProxyRequest { kube, call, connection, target };
     match info.subresource.as_str() {
-        "proxy" => proxy(&asked, body).await,
-        "log" => log::serve(&asked).await,
-        _ => streams::serve(&asked, body).await,
+        "proxy" => proxy(&request, body).await,
+        "log" => log::serve(&request).await,
+        _ => streams::serve(&request, body).await,
     }
 }
 
-async fn proxy(asked: &Asked<'_>, body: BoxedBody) -> Result<Answer, ApiError> {
-    let place = match asked.target.entry.resource.plural.as_str() {
-        "nodes" => locate::node(asked).await?,
-        "pods" => locate::pod(asked).await?,
-        _ => locate::service(asked).await?,
+async fn proxy(request: &ProxyRequest<'_>, body: BoxedBody) -> Result<HttpResponse, ApiError> {
+    let backend = match request.target.entry.resource.plural.as_str() {
+        "nodes" => locate::node(request).await?,
+        "pods" => locate::pod(request).await?,
+        _ => locate::service(request).await?,
     };
-    let (prefix, path) = split_path(asked.call.head.uri.path());
+    let (prefix, path) = split_path(request.call.head.uri.path());
     let upstream = Upstream {
-        scheme: place.scheme,
-        authority: place.authority,
-        route: place.route,
+        scheme: backend.scheme,
+        authority: backend.authority,
+        route: backend.route,
         path: path.to_owned(),
-        query: asked.call.head.uri.query().map(str::to_owned),
+        query: request.call.head.uri.query().map(str::to_owned),
         prefix: Some(prefix.to_owned()),
         ..Upstream::default()
     };
-    forward(asked.kube, asked.call, asked.connection, upstream, body).await
+    forward(request.kube, request.call, request.connection, upstream, body).await
 }
 
 /// Splits a path after `.../NAME/proxy`.

@@ -6,7 +6,7 @@ use http_body_util::BodyExt as _;
 use mainstay_net::BoxedBody;
 
 use super::html::HtmlLinks;
-use crate::answer::Answer;
+use crate::response::HttpResponse;
 
 /// The context for rewriting one response's links.
 #[derive(Debug, Clone)]
@@ -14,18 +14,22 @@ pub(super) struct Links {
     /// The proxy path of the backend.
     prefix: String,
     /// The backend's authority.
-    behind: String,
+    backend_host: String,
     /// This server's authority, as the client named it.
-    here: String,
+    own_host: String,
 }
 
 impl Links {
-    pub(super) fn new(prefix: &str, behind: &str, here: &str) -> Links {
-        Links { prefix: prefix.to_owned(), behind: behind.to_owned(), here: here.to_owned() }
+    pub(super) fn new(prefix: &str, backend_host: &str, own_host: &str) -> Links {
+        Links {
+            prefix: prefix.to_owned(),
+            backend_host: backend_host.to_owned(),
+            own_host: own_host.to_owned(),
+        }
     }
 
     /// Sends the external path to the backend in `X-Forwarded-Uri`.
-    pub(super) fn tell(&self, path: &str, headers: &mut HeaderMap) {
+    pub(super) fn set_forwarded_uri(&self, path: &str, headers: &mut HeaderMap) {
         if let Ok(uri) = HeaderValue::from_str(&format!("{}{path}", self.prefix)) {
             headers.insert(HeaderName::from_static("x-forwarded-uri"), uri);
         }
@@ -43,12 +47,12 @@ impl Links {
                 None => ("", link),
             },
         };
-        let is_elsewhere = !host.is_empty() && host != self.behind && host != self.here;
+        let is_elsewhere = !host.is_empty() && host != self.backend_host && host != self.own_host;
         if is_elsewhere || !path.starts_with('/') {
             return link.to_owned();
         }
         // A link that names this server keeps its scheme and host.
-        let start = if !host.is_empty() && host == self.here {
+        let start = if !host.is_empty() && host == self.own_host {
             &link[..link.len() - path.len()]
         } else {
             ""
@@ -60,22 +64,22 @@ impl Links {
     }
 
     /// Rewrites a response's `Location`, or the links of an uncompressed HTML body.
-    pub(super) fn rewrite(self, mut answer: Answer) -> Answer {
-        let headers = answer.headers_mut();
+    pub(super) fn rewrite(self, mut response: HttpResponse) -> HttpResponse {
+        let headers = response.headers_mut();
         let text = |name: HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
         if let Some(location) = text(header::LOCATION) {
             if let Ok(location) = HeaderValue::from_str(&self.link(location)) {
                 headers.insert(header::LOCATION, location);
             }
-            return answer;
+            return response;
         }
         let content_type = text(header::CONTENT_TYPE).unwrap_or_default();
         let is_page = content_type.split(';').next().unwrap_or_default().trim() == "text/html";
         if !is_page || text(header::CONTENT_ENCODING).is_some_and(|encoding| !encoding.is_empty()) {
-            return answer;
+            return response;
         }
         headers.remove(header::CONTENT_LENGTH);
-        answer.map(|body| self.page(body))
+        response.map(|body| self.page(body))
     }
 
     /// Rewrites a streamed page.

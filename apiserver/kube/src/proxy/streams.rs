@@ -7,14 +7,17 @@ use mainstay_machinery::request::query::Query;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::BoxedBody;
 
-use super::Asked;
+use super::ProxyRequest;
 use super::forward::{Upstream, forward};
 use super::locate::load;
-use crate::answer::Answer;
+use crate::response::HttpResponse;
 
-pub(super) async fn serve(asked: &Asked<'_>, body: BoxedBody) -> Result<Answer, ApiError> {
-    let (target, query) = (&asked.target, &asked.call.query);
-    let registry = &asked.kube.registry;
+pub(super) async fn serve(
+    request: &ProxyRequest<'_>,
+    body: BoxedBody,
+) -> Result<HttpResponse, ApiError> {
+    let (target, query) = (&request.target, &request.call.query);
+    let registry = &request.kube.registry;
     let pod = load(registry, "pods", &target.namespace, &target.name).await?;
     let (namespace, name) = (&target.namespace, &target.name);
     let (path, parameters) = match target.subresource.as_str() {
@@ -29,32 +32,32 @@ pub(super) async fn serve(asked: &Asked<'_>, body: BoxedBody) -> Result<Answer, 
     if node.is_empty() {
         return Err(ApiError::bad_request(format!("pod {name} does not have a host assigned")));
     }
-    let kubelet = asked.kube.kubelets.of_node(&load(registry, "nodes", "", node).await?)?;
+    let kubelet = request.kube.kubelets.of_node(&load(registry, "nodes", "", node).await?)?;
     let upstream = Upstream {
         scheme: "https",
         authority: kubelet.authority(),
-        route: asked.kube.kubelets.route(),
+        route: request.kube.kubelets.route(),
         path,
         query: Some(encode(&parameters)).filter(|query| !query.is_empty()),
         must_upgrade: true,
         ..Upstream::default()
     };
-    forward(asked.kube, asked.call, asked.connection, upstream, body).await
+    forward(request.kube, request.call, request.connection, upstream, body).await
 }
 
 /// The named container, or the pod's only one.
-pub(super) fn container<'a>(pod: &'a Object, wanted: &'a str) -> Result<&'a str, ApiError> {
+pub(super) fn container<'a>(pod: &'a Object, requested: &'a str) -> Result<&'a str, ApiError> {
     let names = |field: &str| -> Vec<&str> {
         let containers = object::list_at(pod, &["spec", field]).iter();
         containers.filter_map(|one| one["name"].as_str()).collect()
     };
     let all = [names("initContainers"), names("containers"), names("ephemeralContainers")].concat();
     let pod_name = object::name(pod);
-    if !wanted.is_empty() {
-        return match all.contains(&wanted) {
-            true => Ok(wanted),
+    if !requested.is_empty() {
+        return match all.contains(&requested) {
+            true => Ok(requested),
             false => Err(ApiError::bad_request(format!(
-                "container {wanted} is not valid for pod {pod_name}"
+                "container {requested} is not valid for pod {pod_name}"
             ))),
         };
     }
@@ -131,7 +134,7 @@ mod tests {
                 "spec": {"initContainers": [{"name": "i"}], "containers": containers},
             }))
         };
-        for (names, wanted, expected) in [
+        for (names, requested, expected) in [
             (&["a"][..], "", Ok("a")),
             (&["a"], "i", Ok("i")),
             (&["a", "b"], "b", Ok("b")),
@@ -144,7 +147,7 @@ mod tests {
             (&[], "", Err("a container name must be specified for pod p")),
         ] {
             let pod = pod(names);
-            let found = container(&pod, wanted).map_err(|error| error.to_string());
+            let found = container(&pod, requested).map_err(|error| error.to_string());
             assert_eq!(found, expected.map_err(str::to_owned));
         }
     }

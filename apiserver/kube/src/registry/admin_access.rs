@@ -23,8 +23,9 @@ pub async fn check(
         _ => return Ok(None),
     };
     let requests = object::list_at(object, &[spec, &["devices", "requests"]].concat());
-    let is_wanted = |request: &Value| request["exactly"]["adminAccess"] == Value::Bool(true);
-    let Some(index) = requests.iter().position(is_wanted) else { return Ok(None) };
+    let requests_admin_access =
+        |request: &Value| request["exactly"]["adminAccess"] == Value::Bool(true);
+    let Some(index) = requests.iter().position(requests_admin_access) else { return Ok(None) };
     let key = keys::object("namespaces", "", object::namespace(object));
     let (stored, _) = registry.storage.get(key.as_bytes()).await.map_err(storage_error)?;
     let namespace = match (stored, registry.catalog.entry("", "v1", "namespaces")) {
@@ -35,8 +36,8 @@ pub async fn check(
         return Ok(None);
     }
     let field = format!("spec.devices.requests[{index}].adminAccess");
-    let why = format!(
+    let detail = format!(
         "admin access to devices requires the `{LABEL}: true` label on the containing namespace"
     );
-    Ok(Some(FieldError::forbidden(field, why)))
+    Ok(Some(FieldError::forbidden(field, detail)))
 }

@@ -22,13 +22,13 @@ impl Registry {
         context: &WriteContext,
     ) -> Result<(), ApiError> {
         if object::name(binding) != pod.name {
-            let why = "name in URL does not match name in Binding object";
-            return Err(ApiError::bad_request(why));
+            let reason = "name in URL does not match name in Binding object";
+            return Err(ApiError::bad_request(reason));
         }
         check(binding)?;
         for _ in 0..UPDATE_TRIES {
             let (old, stored) = self.load(pod).await?;
-            let conflict = |why: String| ApiError::conflict(BINDINGS, &pod.name, &why);
+            let conflict = |reason: String| ApiError::conflict(BINDINGS, &pod.name, &reason);
             check_identity(pod, binding, &old).map_err(conflict)?;
             let new = bound(&pod.name, &old, binding, context.now).map_err(conflict)?;
             if context.options.dry_run {
@@ -69,10 +69,10 @@ fn check(binding: &Object) -> Result<(), ApiError> {
 /// Checks the binding's UID and resourceVersion preconditions, if it has any.
 fn check_identity(target: &Target, binding: &Object, pod: &Object) -> Result<(), String> {
     for (name, field) in [("UID", "uid"), ("ResourceVersion", "resourceVersion")] {
-        let (wanted, own) = (object::meta_text(binding, field), object::meta_text(pod, field));
-        if !wanted.is_empty() && wanted != own {
+        let (expected, own) = (object::meta_text(binding, field), object::meta_text(pod, field));
+        if !expected.is_empty() && expected != own {
             return Err(format!(
-                "StorageError: invalid object, Code: 4, Key: {}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: {name} in precondition: {wanted}, {name} in object meta: {own}",
+                "StorageError: invalid object, Code: 4, Key: {}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: {name} in precondition: {expected}, {name} in object meta: {own}",
                 target.key()
             ));
         }

@@ -17,12 +17,12 @@ use futures_util::future::{Either, select};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer, yield_now};
 use mainstay_machinery::limits::{
-    BY_NODE_KEPT, BY_NODE_PATIENCE_MS, BY_NODE_QUESTIONS, LIST_CHUNK_RECORDS,
+    BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, BY_NODE_WAITERS, LIST_CHUNK_RECORDS,
 };
 use mainstay_machinery::status::ApiError;
 
 use super::catalog::Entry;
-use super::seen::Seen;
+use super::selectable::SelectableFields;
 use super::{Registry, storage_error};
 use crate::storage::{Change, ChangeStream, Changes, Page, StorageError, Stored};
 
@@ -32,15 +32,15 @@ pub(super) const FIELD: &str = "spec.nodeName";
 /// The indexes of one core, by key prefix.
 pub struct ByNode {
     registry: Weak<Registry>,
-    indexes: RefCell<HashMap<String, mpsc::Sender<Question>>>,
+    indexes: RefCell<HashMap<String, mpsc::Sender<Lookup>>>,
     shutdown: Shutdown,
 }
 
-struct Question {
+struct Lookup {
     node: String,
     /// The minimum revision of the result.
     revision: i64,
-    answer: oneshot::Sender<Page>,
+    reply: oneshot::Sender<Page>,
 }
 
 impl ByNode {
@@ -59,27 +59,27 @@ impl ByNode {
         // An empty linearizable read gives the revision that the index must reach.
         let nothing = entry.key("", "/").into_bytes();
         let revision = registry.storage.range(&nothing, &nothing, 1, 0).await?.revision;
-        let (answer, answered) = oneshot::channel();
-        self.ask(&registry, entry, Question { node: node.to_owned(), revision, answer });
-        Ok(answered.await.ok())
+        let (reply, response) = oneshot::channel();
+        self.submit(&registry, entry, Lookup { node: node.to_owned(), revision, reply });
+        Ok(response.await.ok())
     }
 
-    fn ask(&self, registry: &Rc<Registry>, entry: &Rc<Entry>, question: Question) {
+    fn submit(&self, registry: &Rc<Registry>, entry: &Rc<Entry>, lookup: Lookup) {
         let mut indexes = self.indexes.borrow_mut();
         indexes.retain(|_, index| !index.is_closed());
         let index = indexes.entry(entry.directory("")).or_insert_with(|| {
-            let (sender, questions) = mpsc::channel(BY_NODE_QUESTIONS);
+            let (sender, lookups) = mpsc::channel(BY_NODE_WAITERS);
             let (registry, entry, shutdown) =
                 (registry.clone(), entry.clone(), self.shutdown.clone());
             spawn_local(async move {
                 // If the index fails, its callers scan the store and get the error there.
                 let serving =
-                    pin!(async { Index::read(registry, entry).await?.serve(questions).await });
+                    pin!(async { Index::read(registry, entry).await?.serve(lookups).await });
                 select(serving, pin!(shutdown.requested())).await;
             });
             sender
         });
-        let _unanswered_when_full = index.try_send(question);
+        let _dropped_when_full = index.try_send(lookup);
     }
 }
 
@@ -119,24 +119,24 @@ impl Index {
         }
     }
 
-    async fn serve(mut self, mut questions: mpsc::Receiver<Question>) -> Result<(), ApiError> {
+    async fn serve(mut self, mut lookups: mpsc::Receiver<Lookup>) -> Result<(), ApiError> {
         let directory = self.entry.directory("").into_bytes();
         let watched = self.registry.storage.watch(&directory, false, self.revision + 1).await;
         let mut changes = watched.map_err(storage_error)?;
         loop {
-            let mut asked = pin!(timer::timeout(BY_NODE_KEPT, questions.next()));
-            let question = loop {
-                match select(&mut asked, changes.next()).await {
-                    Either::Left((question, _)) => break question.flatten(),
+            let mut next_lookup = pin!(timer::timeout(BY_NODE_IDLE_TIMEOUT, lookups.next()));
+            let lookup = loop {
+                match select(&mut next_lookup, changes.next()).await {
+                    Either::Left((lookup, _)) => break lookup.flatten(),
                     Either::Right((batch, _)) => self.apply(batch).await?,
                 }
             };
-            let Some(Question { node, revision, answer }) = question else { return Ok(()) };
-            if !answer.is_canceled()
+            let Some(Lookup { node, revision, reply }) = lookup else { return Ok(()) };
+            if !reply.is_canceled()
                 && self.reach(revision, &mut *changes).await?
                 && let Some(page) = self.page(&node)
             {
-                let _asker_may_be_gone = answer.send(page);
+                let _caller_may_be_gone = reply.send(page);
             }
         }
     }
@@ -149,14 +149,14 @@ impl Index {
     ) -> Result<bool, ApiError> {
         /// Commits may still be on their way to this core, and changes of other keys do not wake
         /// the watch.
-        const LOOK_AGAIN: Duration = Duration::from_millis(1);
-        let until_ms = timer::monotonic_ms() + BY_NODE_PATIENCE_MS;
+        const POLL_INTERVAL: Duration = Duration::from_millis(1);
+        let until_ms = timer::monotonic_ms() + BY_NODE_TIMEOUT_MS;
         loop {
             self.revision = self.revision.max(changes.synced_revision().unwrap_or(0));
             if self.revision >= revision || timer::monotonic_ms() >= until_ms {
                 return Ok(self.revision >= revision);
             }
-            if let Some(batch) = timer::timeout(LOOK_AGAIN, changes.next()).await {
+            if let Some(batch) = timer::timeout(POLL_INTERVAL, changes.next()).await {
                 self.apply(batch).await?;
             }
         }
@@ -199,7 +199,7 @@ impl Index {
     }
 
     fn node_of(&self, key: &Bytes, value: Bytes) -> Result<String, ApiError> {
-        Seen::new(key.clone(), value, 0).field(&self.registry, &self.entry, FIELD)
+        SelectableFields::new(key.clone(), value, 0).field(&self.registry, &self.entry, FIELD)
     }
 
     fn page(&self, node: &str) -> Option<Page> {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use hashbrown::HashTable;
 use mainstay_json::Value;
-use mainstay_machinery::codec::protobuf::Stencils;
+use mainstay_machinery::codec::protobuf::EncodingTemplates;
 use mainstay_machinery::codec::{Decoded, Format, ObjectError};
 use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object::{Object, into_object};
@@ -21,7 +21,7 @@ use mainstay_resources as resources;
 use mainstay_resources::Strategy;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::renewal::Pulse;
+use super::heartbeat::HeartbeatFields;
 use crate::crd;
 use crate::crd::conversion::Conversion;
 use crate::crd::{CustomType, Row};
@@ -37,9 +37,9 @@ pub struct Entry {
     /// The prefix of stored values that can be served in this version without decoding.
     pub splice: Option<Splice>,
     /// Where heartbeats carry their timestamp, if the resource has heartbeats.
-    pub pulse: Option<Box<Pulse>>,
+    pub pulse: Option<Box<HeartbeatFields>>,
     /// Protobuf encoding templates for a resource with heartbeats, whose objects are alike.
-    pub stencils: Option<Box<RefCell<Stencils>>>,
+    pub stencils: Option<Box<RefCell<EncodingTemplates>>>,
     /// The custom resource's definition. `None` for built-in resources.
     pub custom: Option<CustomType>,
 }
@@ -66,8 +66,8 @@ impl Entry {
 
     fn of_builtin(schema: &Schema, resource: Arc<Resource>) -> Entry {
         let entry = Entry::new(resource);
-        let pulse = Pulse::of(schema, entry.resource.type_id, entry.strategy.renewed);
-        let stencils = || Box::new(RefCell::new(Stencils::new(entry.resource.type_id)));
+        let pulse = HeartbeatFields::of(schema, entry.resource.type_id, entry.strategy.renewed);
+        let stencils = || Box::new(RefCell::new(EncodingTemplates::new(entry.resource.type_id)));
         Entry { stencils: pulse.is_some().then(stencils), pulse: pulse.map(Box::new), ..entry }
     }
 

@@ -119,7 +119,7 @@ impl Registry {
         let allocated = crate::allocator::for_create(self, entry, &mut object, context).await?;
         let result = self.insert(target, &name, &object, context).await;
         if result.is_err() || context.options.dry_run {
-            crate::allocator::give_back(self, &allocated).await;
+            crate::allocator::roll_back(self, &allocated).await;
         }
         let stored = result?;
         if let Some(stored) = &stored {
@@ -178,8 +178,8 @@ fn refuse_version(version: Option<&Value>) -> Result<(), ApiError> {
 fn check_custom(target: &Target, object: &Object) -> Result<(), ApiError> {
     let Some(custom) = &target.entry.custom else { return Ok(()) };
     if custom.is_terminating {
-        let why = "create not allowed while custom resource definition is terminating";
-        return Err(ApiError::forbidden(target.resource(), object::name(object), why));
+        let reason = "create not allowed while custom resource definition is terminating";
+        return Err(ApiError::forbidden(target.resource(), object::name(object), reason));
     }
     Ok(())
 }

@@ -40,11 +40,11 @@ impl Registry {
         options: &DeleteOptions,
         now: Now,
     ) -> Result<Deleted, ApiError> {
-        self.delete_asking(target, options, now, None).await
+        self.delete_with_admission(target, options, now, None).await
     }
 
     /// Deletes an object. With a `deletion`, webhooks and policies are called.
-    pub async fn delete_asking(
+    pub async fn delete_with_admission(
         &self,
         target: &Target,
         options: &DeleteOptions,
@@ -126,7 +126,8 @@ fn check_preconditions(
     options: &DeleteOptions,
     old: &Object,
 ) -> Result<(), ApiError> {
-    let conflict = |why: String| Err(ApiError::conflict(target.resource(), &target.name, &why));
+    let conflict =
+        |reason: String| Err(ApiError::conflict(target.resource(), &target.name, &reason));
     if let Some(uid) = &options.uid
         && uid != object::uid(old)
     {
@@ -216,7 +217,7 @@ fn mark(object: &mut Object, grace_seconds: i64, time: &str) {
 
 /// Sets the finalizer that selects the garbage collector's propagation policy.
 fn set_finalizers(object: &mut Object, propagation: Option<Propagation>) {
-    let wanted = match propagation {
+    let required = match propagation {
         None => return,
         Some(Propagation::Background) => None,
         Some(Propagation::Orphan) => Some(ORPHAN_FINALIZER),
@@ -224,7 +225,7 @@ fn set_finalizers(object: &mut Object, propagation: Option<Propagation>) {
     };
     let mut finalizers = object::finalizers(object);
     finalizers.retain(|name| name != ORPHAN_FINALIZER && name != FOREGROUND_FINALIZER);
-    finalizers.extend(wanted.map(str::to_owned));
+    finalizers.extend(required.map(str::to_owned));
     let metadata = object::metadata_mut(object);
     if finalizers.is_empty() {
         metadata.remove("finalizers");

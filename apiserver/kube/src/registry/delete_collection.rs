@@ -36,7 +36,7 @@ impl Registry {
                     ..target.clone()
                 };
                 admission::delete(self, &one, deletion.user).await?;
-                match self.delete_asking(&one, options, now, Some(deletion)).await {
+                match self.delete_with_admission(&one, options, now, Some(deletion)).await {
                     Err(error) if error.code() != http::StatusCode::NOT_FOUND => return Err(error),
                     _ => deleted(found),
                 }

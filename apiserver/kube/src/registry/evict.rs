@@ -27,8 +27,8 @@ impl Registry {
         context: &WriteContext,
     ) -> Result<Deleted, ApiError> {
         if object::name(eviction) != pod.name {
-            let why = "name in URL does not match name in Eviction object";
-            return Err(ApiError::bad_request(why));
+            let reason = "name in URL does not match name in Eviction object";
+            return Err(ApiError::bad_request(reason));
         }
         options.dry_run |= context.options.dry_run;
         let (found, _) = self.load(pod).await?;
@@ -53,8 +53,8 @@ impl Registry {
             let mut budgets = self.budgets_of(pod, found).await?;
             let Some((budget, stored)) = budgets.pop() else { return Ok(()) };
             if !budgets.is_empty() {
-                let why = "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.";
-                return Err(ApiError::internal(why));
+                let reason = "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.";
+                return Err(ApiError::internal(reason));
             }
             if may_go_unhealthy(found, &budget) {
                 return Ok(());
@@ -139,26 +139,28 @@ fn disrupted(target: &Target, pod: &str, budget: &Object, now: Now) -> Result<Ob
     let name = object::name(budget);
     let number = |path: &[&str]| object::integer_at(budget, path);
     if number(&["status", "observedGeneration"]) < number(&["metadata", "generation"]) {
-        let why = format!("The disruption budget {name} is still being processed by the server.");
-        return Err(refused(why, PROCESSING_RETRY_SECONDS));
+        let reason =
+            format!("The disruption budget {name} is still being processed by the server.");
+        return Err(refused(reason, PROCESSING_RETRY_SECONDS));
     }
     let allowed = number(&["status", "disruptionsAllowed"]);
     if allowed < 0 {
-        let why = "pdb disruptions allowed is negative";
-        return Err(ApiError::forbidden(target.resource(), name, why));
+        let reason = "pdb disruptions allowed is negative";
+        return Err(ApiError::forbidden(target.resource(), name, reason));
     }
     let under_way = object::at(budget, &["status", "disruptedPods"]).and_then(Value::as_object);
     if under_way.is_some_and(|pods| pods.len() > DISRUPTED_PODS) {
-        let why = "DisruptedPods map too big - too many evictions not confirmed by PDB controller";
-        return Err(ApiError::forbidden(target.resource(), name, why));
+        let reason =
+            "DisruptedPods map too big - too many evictions not confirmed by PDB controller";
+        return Err(ApiError::forbidden(target.resource(), name, reason));
     }
     if allowed == 0 {
-        let why = format!(
+        let reason = format!(
             "The disruption budget {name} needs {} healthy pods and has {} currently",
             number(&["status", "desiredHealthy"]),
             number(&["status", "currentHealthy"]),
         );
-        return Err(refused(why, 0));
+        return Err(refused(reason, 0));
     }
     let mut new = budget.clone();
     let status = object::map_mut(&mut new, "status");

@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use std::hash::{BuildHasher, Hash, RandomState};
 
 use hashbrown::HashTable;
-use mainstay_machinery::limits::KEPT_LENGTHS;
+use mainstay_machinery::limits::CACHED_LENGTHS;
 use mainstay_machinery::status::ApiError;
 
 use crate::storage::Stored;
@@ -31,7 +31,7 @@ impl Lengths {
         }
         let bytes = measure()?;
         // Clearing also drops obsolete revisions.
-        if self.known.borrow().len() >= KEPT_LENGTHS {
+        if self.known.borrow().len() >= CACHED_LENGTHS {
             self.clear();
         }
         self.known.borrow_mut().insert_unique(hash, (hash, bytes), |(hash, _)| *hash);
@@ -51,14 +51,17 @@ mod tests {
     #[test]
     fn a_length_is_of_one_key_revision_and_form_until_there_are_too_many() {
         let lengths = Lengths::default();
-        let ask = |key: &'static str, revision, form: bool, bytes| {
+        let length = |key: &'static str, revision, form: bool, bytes| {
             let stored =
                 Stored { key: key.into(), value: "".into(), revision, stale: false, first: false };
             lengths.get_or(&stored, form, || Ok(bytes)).unwrap()
         };
-        assert_eq!([ask("a", 1, true, 10), ask("a", 1, true, 11)], [10, 10]);
-        assert_eq!([ask("b", 1, true, 2), ask("a", 2, true, 3), ask("a", 1, false, 4)], [2, 3, 4]);
-        (0..KEPT_LENGTHS).for_each(|revision| _ = ask("c", revision as i64, true, 0));
-        assert_eq!(ask("a", 1, true, 12), 12);
+        assert_eq!([length("a", 1, true, 10), length("a", 1, true, 11)], [10, 10]);
+        assert_eq!(
+            [length("b", 1, true, 2), length("a", 2, true, 3), length("a", 1, false, 4)],
+            [2, 3, 4]
+        );
+        (0..CACHED_LENGTHS).for_each(|revision| _ = length("c", revision as i64, true, 0));
+        assert_eq!(length("a", 1, true, 12), 12);
     }
 }

@@ -8,7 +8,7 @@ use mainstay_machinery::status::ApiError;
 
 use super::selection::Selection;
 use super::{Registry, Target, by_node, storage_error};
-use crate::measures;
+use crate::metrics;
 use crate::slices::Slice;
 use crate::storage::continue_token::ContinueToken;
 use crate::storage::{StorageError, Stored};
@@ -104,7 +104,7 @@ impl ListReader {
         if (1..page.items.len()).contains(&self.limit) {
             return Ok(false);
         }
-        measures::indexed_list();
+        metrics::indexed_list();
         self.revision = page.revision;
         self.first = Some(Chunk { items: page.items, remaining: 0 });
         Ok(true)

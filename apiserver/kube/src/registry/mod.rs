@@ -4,13 +4,14 @@
 pub mod admin_access;
 mod bind;
 pub mod by_node;
+mod cache;
 pub mod catalog;
 pub mod context;
 pub mod create;
 pub mod delete;
 mod delete_collection;
 mod evict;
-mod kept;
+mod heartbeat;
 mod lengths;
 pub mod list;
 pub mod managed;
@@ -18,9 +19,8 @@ pub mod new_object;
 pub mod patch;
 mod patched;
 mod read;
-mod renewal;
 pub mod scale;
-pub mod seen;
+pub mod selectable;
 pub mod selection;
 pub mod strategy;
 #[cfg(test)]
@@ -38,15 +38,15 @@ use mainstay_machinery::value;
 use mainstay_net::client::Client;
 use mainstay_resources::address_range::ServiceRanges;
 
+pub use self::cache::ObjectCache;
 use self::catalog::{Catalog, Entry};
-pub use self::kept::Kept;
-pub use self::renewal::{Renewal, Vouched};
+pub use self::heartbeat::{FastUpdate, ValidatedRevisions};
 use super::admission::extension::Extensions;
 use super::authz::authorizers::Authorizers;
 use super::authz::rbac::Policy;
+use super::options::RegistryOptions;
 use super::slices::Slices;
 use super::storage::{Storage, StorageError, Stored};
-use super::terms::Choices;
 use super::watch::Feeds;
 use super::{admission, encoding};
 use crate::random::Random;
@@ -58,7 +58,7 @@ pub struct Registry {
     pub random: Random,
     /// The ranges of Service cluster IPs.
     pub service_addresses: ServiceRanges,
-    pub choices: Choices,
+    pub choices: RegistryOptions,
     /// The RBAC rules.
     pub policy: Policy,
     /// The enabled admission plugins and their settings.
@@ -70,9 +70,9 @@ pub struct Registry {
     /// The authorizer chain.
     pub authorizers: Authorizers,
     /// Revisions that qualify for the heartbeat fast path.
-    pub vouched: Vouched,
+    pub vouched: ValidatedRevisions,
     /// Decoded and encoded objects.
-    pub kept: Kept,
+    pub kept: ObjectCache,
     /// The change feeds that this core's watches share.
     pub feeds: Feeds,
     /// Only with the embedded store: an external etcd is too slow to report a watch's progress.
@@ -166,6 +166,6 @@ pub fn storage_error(error: StorageError) -> ApiError {
             ApiError::too_large_version(requested, current)
         }
         StorageError::Busy => ApiError::too_many_requests(error.to_string(), 1),
-        StorageError::Unavailable(why) => ApiError::internal(why),
+        StorageError::Unavailable(reason) => ApiError::internal(reason),
     }
 }

@@ -49,23 +49,23 @@ impl Registry {
     ) -> Result<Object, ApiError> {
         let (schema, type_id) = (target.entry.schema(), target.entry.resource.type_id);
         let tree = apply_patch(schema, type_id, patch.kind, &patch.value, old)?;
-        let shown = || match patch.kind {
+        let formatted = || match patch.kind {
             PatchKind::Strategic => go_value(&patch.value),
             _ => touched_text(schema, type_id, &tree, old),
         };
         if patch.kind == PatchKind::Strategic
             && let Some(problem) = strategic::conversion_problem(schema, type_id, &tree)
         {
-            return Err(no_object(&shown(), &problem));
+            return Err(no_object(&formatted(), &problem));
         }
         let decoded = target.entry.decode_tree(&tree);
-        let decoded = decoded.map_err(|problem| no_object(&shown(), &problem))?;
+        let decoded = decoded.map_err(|problem| no_object(&formatted(), &problem))?;
         let problems: Vec<&String> = patch.problems.iter().chain(&decoded.strict_errors).collect();
         match context.options.field_validation {
             FieldValidation::Strict if !problems.is_empty() => {
                 let list: Vec<&str> = problems.iter().map(|text| text.as_str()).collect();
                 let problem = format!("strict decoding error: {}", list.join(", "));
-                return Err(no_object(&shown(), &problem));
+                return Err(no_object(&formatted(), &problem));
             }
             FieldValidation::Warn => {
                 problems.iter().for_each(|problem| context.warnings.add(problem.as_str()));
@@ -77,9 +77,9 @@ impl Registry {
 }
 
 /// The error for a patch whose result does not decode.
-fn no_object(shown: &str, problem: &str) -> ApiError {
+fn no_object(formatted: &str, problem: &str) -> ApiError {
     let nothing = Named { group: "", kind: "" };
-    ApiError::invalid(nothing, "", &[FieldError::invalid("patch", shown, problem)])
+    ApiError::invalid(nothing, "", &[FieldError::invalid("patch", formatted, problem)])
 }
 
 /// Formats the patched document as kube-apiserver does: objects that the patch touched have sorted
@@ -182,7 +182,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_patch_left_alone_keeps_its_order() {
+    fn untouched_objects_keep_their_key_order() {
         let schema = Schema::builtin();
         let type_id = schema.type_named("io.k8s.api.core.v1.Secret").expect("a type");
         let old = into_object(json!({
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn repeated_fields_of_patches_are_told() {
+    fn duplicate_patch_fields_are_reported() {
         for (kind, body, expected) in [
             (
                 PatchKind::Merge,

@@ -77,8 +77,8 @@ impl Registry {
             check_version(target, requested_version(&scale)?, &old)?;
             let replicas = object::integer_at(&scale, &["spec", "replicas"]);
             if replicas < 0 {
-                let why = "must be greater than or equal to 0";
-                let errors = [FieldError::invalid("spec.replicas", replicas, why)];
+                let reason = "must be greater than or equal to 0";
+                let errors = [FieldError::invalid("spec.replicas", replicas, reason)];
                 return Err(ApiError::invalid(SCALE, &target.name, &errors));
             }
             let mut new = old.clone();

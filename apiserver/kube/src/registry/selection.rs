@@ -12,7 +12,7 @@ use mainstay_machinery::status::{ApiError, quoted};
 use mainstay_resources::fields;
 
 use super::catalog::Entry;
-use super::seen::Seen;
+use super::selectable::SelectableFields;
 use super::{Registry, Target};
 use crate::storage::Stored;
 
@@ -73,27 +73,33 @@ impl Selection {
     /// Whether a stored object is selected.
     pub fn matches_stored(&self, registry: &Registry, stored: &Stored) -> Result<bool, ApiError> {
         // Most objects of a list fail here, without any allocation.
-        if let Some((key, wanted)) = self.exact_label()
+        if let Some((key, expected)) = self.exact_label()
             && let Some(label) = glance(&stored.value, ["metadata", "labels", key])
-            && label != wanted
+            && label != expected
         {
             return Ok(false);
         }
-        Ok(self.selects_all() || self.matches(registry, &Seen::of(stored))?)
+        Ok(self.selects_all() || self.matches(registry, &SelectableFields::of(stored))?)
     }
 
     /// Whether a shared object is selected. Reads only as much of it as needed.
-    pub fn matches(&self, registry: &Registry, seen: &Seen) -> Result<bool, ApiError> {
+    pub fn matches(
+        &self,
+        registry: &Registry,
+        selectable: &SelectableFields,
+    ) -> Result<bool, ApiError> {
         let entry = &self.entry;
-        if !self.labels.is_empty() && !self.labels.matches_value(seen.labels(registry, entry)?) {
+        if !self.labels.is_empty()
+            && !self.labels.matches_value(selectable.labels(registry, entry)?)
+        {
             return Ok(false);
         }
         for FieldRequirement { field, equal, value } in self.fields.requirements() {
-            if seen.has(registry, entry, field, value)? != *equal {
+            if selectable.has(registry, entry, field, value)? != *equal {
                 return Ok(false);
             }
         }
-        Ok(self.name.is_empty() || seen.has(registry, entry, "metadata.name", &self.name)?)
+        Ok(self.name.is_empty() || selectable.has(registry, entry, "metadata.name", &self.name)?)
     }
 
     /// A non-metadata field that must equal one value. Watches are indexed by it.

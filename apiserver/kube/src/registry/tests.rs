@@ -167,7 +167,7 @@ fn a_new_object_gets_its_identity() {
 }
 
 #[test]
-fn what_is_refused_is_told_in_known_words() {
+fn create_errors_match_upstream() {
     let world = World::new();
     for (plural, object, expected) in [
         (

@@ -85,12 +85,12 @@ impl Registry {
     fn check_versions(&self, target: &Target, new: &Object, old: &Object) -> Result<(), ApiError> {
         let uid = object::uid(new);
         if !uid.is_empty() && uid != object::uid(old) {
-            let why = format!(
+            let reason = format!(
                 "StorageError: invalid object, Code: 4, Key: {}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: {uid}, UID in object meta: {}",
                 target.key(),
                 object::uid(old)
             );
-            return Err(ApiError::conflict(target.resource(), &target.name, &why));
+            return Err(ApiError::conflict(target.resource(), &target.name, &reason));
         }
         let version = requested_version(new)?;
         if version.is_none() && !target.entry.strategy.unconditional_update {
@@ -142,7 +142,7 @@ impl Registry {
         if context.options.dry_run {
             let allocated =
                 crate::allocator::for_update(self, entry, &mut new, old, context).await?;
-            crate::allocator::give_back(self, &allocated).await;
+            crate::allocator::roll_back(self, &allocated).await;
             return Ok(Some(Saved::changed(new)));
         }
         if is_finished(&new) {
@@ -158,14 +158,14 @@ impl Registry {
         };
         let written = self.storage.write(write).await;
         if !matches!(written, Ok(Written::Done(_))) {
-            crate::allocator::give_back(self, &allocated).await;
+            crate::allocator::roll_back(self, &allocated).await;
         }
         match written.map_err(storage_error)? {
             Written::Done(revision) => {
                 value::set_revision(&mut new, revision);
                 crate::allocator::after_update(self, entry, &new, old).await;
-                if entry.strategy.has_renewals(&target.subresource) {
-                    self.vouched.vouch(&stored.key, revision);
+                if entry.strategy.has_heartbeats(&target.subresource) {
+                    self.vouched.mark_validated(&stored.key, revision);
                 }
                 let key = stored.key.clone();
                 let stored = Stored { key, value, revision, stale: false, first: false };
@@ -379,14 +379,15 @@ fn set_generation(target: &Target, new: &mut Object, old: &Object) {
     // Without a status subresource, status counts as desired state.
     let custom = target.entry.custom.as_ref();
     let counts_status = custom.is_some_and(|custom| !custom.has_status);
-    let is_wanted = |name: &str| is_wanted(name) || (counts_status && name == "status");
+    let is_desired_state =
+        |name: &str| is_desired_state(name) || (counts_status && name == "status");
     let changed = metadata_changed
-        || new
-            .iter()
-            .any(|(name, value)| is_wanted(name) && !object::same(Some(value), old.get(name)))
-        || old
-            .iter()
-            .any(|(name, value)| is_wanted(name) && !object::same(Some(value), new.get(name)));
+        || new.iter().any(|(name, value)| {
+            is_desired_state(name) && !object::same(Some(value), old.get(name))
+        })
+        || old.iter().any(|(name, value)| {
+            is_desired_state(name) && !object::same(Some(value), new.get(name))
+        });
     let generation = object::integer_at(before, &["generation"]) + i64::from(changed);
     let metadata = object::metadata_mut(new);
     if generation == 0 {
@@ -396,7 +397,7 @@ fn set_generation(target: &Target, new: &mut Object, old: &Object) {
     }
 }
 
-fn is_wanted(field: &str) -> bool {
+fn is_desired_state(field: &str) -> bool {
     !matches!(field, "kind" | "apiVersion" | "metadata" | "status")
 }
 

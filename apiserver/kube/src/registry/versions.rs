@@ -108,11 +108,11 @@ async fn convert_stored(
     entry: &Entry,
     waiting: Vec<(&mut Bytes, Object)>,
 ) -> Result<(), ApiError> {
-    let (places, objects): (Vec<&mut Bytes>, Vec<Object>) = waiting.into_iter().unzip();
+    let (slots, objects): (Vec<&mut Bytes>, Vec<Object>) = waiting.into_iter().unzip();
     let converting = conversion.convert(registry, objects, &entry.api_version);
     let converted = Box::pin(converting).await?;
-    for (place, object) in places.into_iter().zip(converted) {
-        *place = value::encode(&object);
+    for (slot, object) in slots.into_iter().zip(converted) {
+        *slot = value::encode(&object);
     }
     Ok(())
 }

@@ -37,9 +37,9 @@ impl ContinueToken {
     }
 
     pub fn decode(token: &str, directory: &str) -> Result<ContinueToken, ApiError> {
-        let refused = |why: String| {
+        let refused = |reason: String| {
             ApiError::bad_request(format!(
-                "invalid continue token: continue key is not valid: {why}"
+                "invalid continue token: continue key is not valid: {reason}"
             ))
         };
         let json = URL_SAFE_NO_PAD.decode(token.trim_end_matches('=')).map_err(|error| {
@@ -49,8 +49,8 @@ impl ContinueToken {
             };
             refused(format!("illegal base64 data at input byte {offset}"))
         })?;
-        let wire: Wire = serde_json::from_slice(&json)
-            .map_err(|error| refused(json_complaint(&json, &error)))?;
+        let wire: Wire =
+            serde_json::from_slice(&json).map_err(|error| refused(json_error(&json, &error)))?;
         if wire.version != VERSION {
             return Err(refused(
                 "server does not recognize this encoded version".to_owned()
@@ -70,7 +70,7 @@ impl ContinueToken {
     }
 }
 
-fn json_complaint(json: &[u8], error: &serde_json::Error) -> String {
+fn json_error(json: &[u8], error: &serde_json::Error) -> String {
     match json.first() {
         Some(byte) if !byte.is_ascii_whitespace() && *byte != b'{' => {
             format!("invalid character '{}' looking for beginning of value", char::from(*byte))
@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_comes_back() {
+    fn token_round_trips() {
         let token = ContinueToken { revision: 7, start_key: "/registry/pods/n/a\0".to_owned() };
         let text = token.encode("/registry/pods/");
         assert_eq!(ContinueToken::decode(&text, "/registry/pods/"), Ok(token));

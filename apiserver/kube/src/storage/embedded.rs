@@ -33,7 +33,8 @@ impl Embedded {
         key: &[u8],
         serializable: bool,
     ) -> Result<(Option<Stored>, i64), StorageError> {
-        let (record, revision) = self.store.get(key, serializable).await.map_err(refusal)?;
+        let (record, revision) =
+            self.store.get(key, serializable).await.map_err(to_storage_error)?;
         Ok((record.as_ref().map(stored), revision))
     }
 
@@ -64,7 +65,7 @@ impl Embedded {
 }
 
 /// A deletion needs no lease.
-fn wanted_ttl_seconds(write: &Write) -> i64 {
+fn effective_ttl_seconds(write: &Write) -> i64 {
     if write.value.is_some() { write.ttl_seconds } else { 0 }
 }
 
@@ -98,7 +99,7 @@ impl Storage for Embedded {
                 *first = Bytes::copy_from_slice(start);
             }
             let request = RangeRequest { limit, revision, ..RangeRequest::new(range) };
-            let response = self.store.range(request).await.map_err(refusal)?;
+            let response = self.store.range(request).await.map_err(to_storage_error)?;
             let items: Vec<Stored> = response.records.iter().map(stored).collect();
             let remaining = response.count.saturating_sub(items.len());
             Ok(Page { revision: response.revision, items, remaining })
@@ -106,11 +107,13 @@ impl Storage for Embedded {
     }
 
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
-        if wanted_ttl_seconds(&write) != 0 {
-            return Box::pin(async move { self.write_leased(write).await.map_err(refusal) });
+        if effective_ttl_seconds(&write) != 0 {
+            return Box::pin(
+                async move { self.write_leased(write).await.map_err(to_storage_error) },
+            );
         }
         let writing = self.store.transact(transaction(write, 0));
-        Box::pin(writing.map(|outcome| outcome.map(written).map_err(refusal)))
+        Box::pin(writing.map(|outcome| outcome.map(written).map_err(to_storage_error)))
     }
 
     fn watch<'a>(
@@ -132,8 +135,8 @@ impl Storage for Embedded {
                 no_put: false,
                 no_delete: false,
             };
-            let watcher = self.store.watch(request).await.map_err(refusal)?;
-            Ok(Box::new(EmbeddedChanges { watcher, passed_over: &[] }) as Box<dyn ChangeStream>)
+            let watcher = self.store.watch(request).await.map_err(to_storage_error)?;
+            Ok(Box::new(EmbeddedChanges { watcher, skipped: &[] }) as Box<dyn ChangeStream>)
         })
     }
 
@@ -142,9 +145,9 @@ impl Storage for Embedded {
     }
 
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {
-        Box::pin(
-            async move { self.store.compact(revision, false).await.map(drop).map_err(refusal) },
-        )
+        Box::pin(async move {
+            self.store.compact(revision, false).await.map(drop).map_err(to_storage_error)
+        })
     }
 }
 
@@ -177,7 +180,7 @@ fn written(response: TransactionResponse) -> Written {
     if response.succeeded {
         return Written::Done(response.revision);
     }
-    let found = response.responses.iter().find_map(|answer| match answer {
+    let found = response.responses.iter().find_map(|response_op| match response_op {
         OperationResponse::Range(range) => range.records.first().map(stored),
         _ => None,
     });
@@ -186,16 +189,16 @@ fn written(response: TransactionResponse) -> Written {
 
 struct EmbeddedChanges {
     watcher: Watcher,
-    passed_over: &'static [&'static str],
+    skipped: &'static [&'static str],
 }
 
 impl ChangeStream for EmbeddedChanges {
     fn next(&mut self) -> LocalFuture<'_, Result<Changes, StorageError>> {
         Box::pin(async move {
-            let batch = self.watcher.next(WATCH_BATCH_BYTES).await.map_err(refusal)?;
+            let batch = self.watcher.next(WATCH_BATCH_BYTES).await.map_err(to_storage_error)?;
             let matters = |event: &&Event| {
                 let key = event.record.key();
-                !self.passed_over.iter().any(|prefix| key.starts_with(prefix.as_bytes()))
+                !self.skipped.iter().any(|prefix| key.starts_with(prefix.as_bytes()))
             };
             let changes: Result<Vec<Change>, StorageError> =
                 batch.events.iter().filter(matters).map(change).collect();
@@ -208,7 +211,7 @@ impl ChangeStream for EmbeddedChanges {
     }
 
     fn pass_over(&mut self, prefixes: &'static [&'static str]) {
-        self.passed_over = prefixes;
+        self.skipped = prefixes;
     }
 }
 
@@ -238,7 +241,7 @@ fn stored(record: &Record) -> Stored {
     }
 }
 
-fn refusal(error: StoreError) -> StorageError {
+fn to_storage_error(error: StoreError) -> StorageError {
     match error {
         StoreError::Compacted { compacted, .. } => StorageError::Compacted { oldest: compacted },
         StoreError::FutureRevision { requested, current } => {
@@ -259,7 +262,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_change_whose_past_is_compacted_is_compacted_too() {
+    fn compacted_previous_value_is_a_compaction_error() {
         let record =
             |create, revision, version| Record::new(b"k", b"v", create, revision, version, 0);
         let old = record(5, 5, 1);
@@ -271,9 +274,10 @@ mod tests {
             (Record::tombstone(b"k", 7), Some(old), Ok((false, true))),
             (Record::tombstone(b"k", 7), None, compacted),
         ] {
-            let seen = change(&Event { record, previous });
-            let seen = seen.map(|change| (change.value.is_some(), change.previous.is_some()));
-            assert_eq!(seen, expected);
+            let converted = change(&Event { record, previous });
+            let converted =
+                converted.map(|change| (change.value.is_some(), change.previous.is_some()));
+            assert_eq!(converted, expected);
         }
     }
     #[test]
@@ -282,7 +286,7 @@ mod tests {
             [(Some(Bytes::new()), 3600, 3600), (Some(Bytes::new()), 0, 0), (None, 3600, 0)]
         {
             let write = Write { key: Bytes::new(), expected_revision: 0, value, ttl_seconds };
-            assert_eq!(wanted_ttl_seconds(&write), expected);
+            assert_eq!(effective_ttl_seconds(&write), expected);
         }
     }
 }

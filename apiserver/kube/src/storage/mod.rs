@@ -8,7 +8,7 @@ pub mod encryption;
 pub mod keys;
 mod leases;
 pub mod memory;
-pub mod parted;
+pub mod prefix_router;
 pub mod remote;
 
 use std::future::Future;

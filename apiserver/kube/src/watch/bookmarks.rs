@@ -8,7 +8,7 @@ const INTERVAL_MS: u64 = BOOKMARK_INTERVAL.as_millis() as u64;
 /// busy the store is: a client whose selectors match nothing learns the revision only from
 /// bookmarks.
 pub(super) struct Bookmarks {
-    wanted: bool,
+    enabled: bool,
     next_ms: u64,
     /// The offset within the interval. It is equal for all watches of a connection, so that they
     /// wake and write together.
@@ -19,10 +19,15 @@ pub(super) struct Bookmarks {
 
 impl Bookmarks {
     /// `phase` is any number, one for each connection.
-    pub(super) fn new(wanted: bool, now_ms: u64, phase: u64, delivered_revision: i64) -> Bookmarks {
+    pub(super) fn new(
+        enabled: bool,
+        now_ms: u64,
+        phase: u64,
+        delivered_revision: i64,
+    ) -> Bookmarks {
         let phase_ms = phase % INTERVAL_MS;
         let next_ms = next_ms(now_ms, phase_ms);
-        Bookmarks { wanted, next_ms, phase_ms, delivered_revision }
+        Bookmarks { enabled, next_ms, phase_ms, delivered_revision }
     }
 
     /// Records that all changes up to `revision` were sent or filtered out.
@@ -32,13 +37,13 @@ impl Bookmarks {
 
     /// The time of the next bookmark, or `deadline_ms` if that is earlier.
     pub(super) fn wake_ms(&self, deadline_ms: u64) -> u64 {
-        if self.wanted { deadline_ms.min(self.next_ms) } else { deadline_ms }
+        if self.enabled { deadline_ms.min(self.next_ms) } else { deadline_ms }
     }
 
     /// The revision of the bookmark that is due, if any. No change up to `synced_revision` is
     /// pending.
     pub(super) fn due(&mut self, now_ms: u64, synced_revision: Option<i64>) -> Option<i64> {
-        if !self.wanted || now_ms < self.next_ms {
+        if !self.enabled || now_ms < self.next_ms {
             return None;
         }
         self.next_ms = next_ms(now_ms, self.phase_ms);
@@ -90,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn who_wants_none_gets_none() {
+    fn no_bookmarks_unless_requested() {
         let mut bookmarks = Bookmarks::new(false, 0, 0, 10);
         assert_eq!(bookmarks.due(INTERVAL_MS, Some(20)), None);
         assert_eq!(bookmarks.wake_ms(2 * INTERVAL_MS), 2 * INTERVAL_MS);

@@ -8,7 +8,7 @@ use mainstay_machinery::status::ApiError;
 
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
-use crate::registry::seen::Seen;
+use crate::registry::selectable::SelectableFields;
 use crate::registry::selection::Selection;
 use crate::storage::Change;
 
@@ -17,8 +17,8 @@ use crate::storage::Change;
 pub(super) struct Event {
     pub key: Bytes,
     pub revision: i64,
-    before: Option<Seen>,
-    after: Option<Seen>,
+    before: Option<SelectableFields>,
+    after: Option<SelectableFields>,
     written: RefCell<Vec<Written>>,
 }
 
@@ -33,31 +33,31 @@ struct Written {
 impl Event {
     pub(super) fn new(change: Change) -> Event {
         let Change { key, revision, value, previous } = change;
-        let seen = |value| Seen::new(key.clone(), value, revision);
-        let (before, after) = (previous.map(seen), value.map(seen));
+        let selectable = |value| SelectableFields::new(key.clone(), value, revision);
+        let (before, after) = (previous.map(selectable), value.map(selectable));
         Event { key, revision, before, after, written: RefCell::default() }
     }
 
     /// The event type and object for a selection, or `None` if neither the old nor the new object
     /// matches.
-    pub(super) fn seen_by(
+    pub(super) fn classify(
         &self,
         selection: &Selection,
         registry: &Registry,
-    ) -> Result<Option<(&'static str, &Seen)>, ApiError> {
-        let selected = |seen: &Option<Seen>| match seen {
-            Some(seen) => selection.matches(registry, seen),
+    ) -> Result<Option<(&'static str, &SelectableFields)>, ApiError> {
+        let selected = |selectable: &Option<SelectableFields>| match selectable {
+            Some(selectable) => selection.matches(registry, selectable),
             None => Ok(false),
         };
         let (was_selected, is_selected) = (selected(&self.before)?, selected(&self.after)?);
-        let seen = if is_selected { &self.after } else { &self.before };
+        let selectable = if is_selected { &self.after } else { &self.before };
         let kind = match (was_selected, is_selected) {
             (false, true) => "ADDED",
             (true, true) => "MODIFIED",
             (true, false) => "DELETED",
             (false, false) => return Ok(None),
         };
-        Ok(seen.as_ref().map(|seen| (kind, seen)))
+        Ok(selectable.as_ref().map(|selectable| (kind, selectable)))
     }
 
     /// The event's encoding in one form. The first caller's `write` produces it.
@@ -84,8 +84,8 @@ impl Event {
         registry: &Registry,
     ) -> Result<Vec<String>, ApiError> {
         let mut values = Vec::with_capacity(2);
-        for seen in self.before.iter().chain(&self.after) {
-            values.push(seen.field(registry, entry, field)?);
+        for selectable in self.before.iter().chain(&self.after) {
+            values.push(selectable.field(registry, entry, field)?);
         }
         values.dedup();
         Ok(values)
@@ -98,8 +98,8 @@ impl Event {
         registry: &Registry,
     ) -> Result<Vec<String>, ApiError> {
         let mut labels = Vec::new();
-        for seen in self.before.iter().chain(&self.after) {
-            let own = seen.labels(registry, entry)?.into_iter().flatten();
+        for selectable in self.before.iter().chain(&self.after) {
+            let own = selectable.labels(registry, entry)?.into_iter().flatten();
             labels.extend(own.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?))));
         }
         labels.sort_unstable();
@@ -109,6 +109,6 @@ impl Event {
 
     /// Bytes of the objects in it.
     pub(super) fn size(&self) -> usize {
-        self.before.iter().chain(&self.after).map(|seen| seen.value.len()).sum()
+        self.before.iter().chain(&self.after).map(|selectable| selectable.value.len()).sum()
     }
 }

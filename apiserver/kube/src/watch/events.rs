@@ -15,7 +15,7 @@ use crate::encoding::{
 };
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
-use crate::registry::seen::Seen;
+use crate::registry::selectable::SelectableFields;
 use crate::registry::selection::Selection;
 use crate::shape::{IncludeObject, ShapeContext, Subject, shape_object};
 use crate::storage::Stored;
@@ -38,21 +38,21 @@ pub(super) struct EventWriter<'a> {
 impl EventWriter<'_> {
     /// Writes the event for a change, if it matches this watch.
     pub(super) fn event(&mut self, event: &Event, out: &mut BytesMut) -> Result<(), ApiError> {
-        let Some((kind, seen)) = event.seen_by(self.selection, self.registry)? else {
+        let Some((kind, selectable)) = event.classify(self.selection, self.registry)? else {
             return Ok(());
         };
         let Representation { encoding, shape, .. } = self.representation;
         // Table rows are not shared, because ages and columns differ between watches.
         if matches!(shape, Shape::Table(_)) {
-            let object = seen.object(self.registry, self.entry)?;
+            let object = selectable.object(self.registry, self.entry)?;
             self.tree(kind, object.clone(), out);
             return Ok(());
         }
         let bytes = event.written(kind, (encoding, shape), || {
             // With room for the kind of event and the revision.
-            let mut bytes = BytesMut::with_capacity(seen.value.len() + 80);
-            if !self.splice(kind, &seen.value, event.revision, &mut bytes) {
-                let object = seen.for_shape(self.registry, self.entry, shape)?;
+            let mut bytes = BytesMut::with_capacity(selectable.value.len() + 80);
+            if !self.splice(kind, &selectable.value, event.revision, &mut bytes) {
+                let object = selectable.for_shape(self.registry, self.entry, shape)?;
                 self.tree(kind, object, &mut bytes);
             }
             Ok(bytes.freeze())
@@ -70,7 +70,11 @@ impl EventWriter<'_> {
         {
             put_frame(&encode_watch_event(KIND, &enclose(self.entry, &message)), out);
         } else if !self.splice(KIND, &stored.value, stored.revision, out) {
-            self.tree(KIND, Seen::of(stored).for_shape(self.registry, self.entry, shape)?, out);
+            self.tree(
+                KIND,
+                SelectableFields::of(stored).for_shape(self.registry, self.entry, shape)?,
+                out,
+            );
         }
         Ok(())
     }

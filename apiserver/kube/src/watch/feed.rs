@@ -33,12 +33,12 @@ struct State {
     first: u64,
     bytes: usize,
     /// Changes up to this revision may have left the ring.
-    forgotten: i64,
+    evicted_revision: i64,
     /// All changes up to here were taken from the store.
     revision: i64,
     /// The feed has ended.
     is_over: bool,
-    places: Slab<Looker>,
+    subscribers: Slab<Subscriber>,
     index: Index,
 }
 
@@ -52,7 +52,7 @@ pub struct Interest {
     pub everywhere: bool,
 }
 
-struct Looker {
+struct Subscriber {
     interest: Interest,
     /// Its position in its index bucket.
     at: usize,
@@ -67,7 +67,7 @@ struct Looker {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Step {
     /// Everything up to this revision was delivered.
-    Shown(i64),
+    Delivered(i64),
     /// The watch must continue with its own cursor from this revision.
     Gone { from_revision: i64 },
 }
@@ -75,7 +75,7 @@ pub(super) enum Step {
 impl Feed {
     /// Creates an empty feed that starts after `revision`.
     pub fn new(entry: Rc<Entry>, revision: i64) -> Feed {
-        let state = State { forgotten: revision, revision, ..State::default() };
+        let state = State { evicted_revision: revision, revision, ..State::default() };
         Feed { entry, state: RefCell::new(state) }
     }
 
@@ -87,11 +87,11 @@ impl Feed {
         for change in changes {
             let event = Event::new(change);
             let number = state.first + state.recent.len() as u64;
-            for place in state.index.concerned(&event, &self.entry, registry) {
-                let looker = &mut state.places[place];
-                if looker.waiting.is_none() && looker.wants(&event, registry) {
-                    looker.waiting = Some((number, event.revision));
-                    woken.extend(looker.waker.take());
+            for slot in state.index.concerned(&event, &self.entry, registry) {
+                let subscriber = &mut state.subscribers[slot];
+                if subscriber.waiting.is_none() && subscriber.wants(&event, registry) {
+                    subscriber.waiting = Some((number, event.revision));
+                    woken.extend(subscriber.waker.take());
                 }
             }
             state.bytes += event.size();
@@ -100,7 +100,7 @@ impl Feed {
                 let Some(oldest) = state.recent.pop_front() else { break };
                 state.first += 1;
                 state.bytes -= oldest.size();
-                state.forgotten = oldest.revision;
+                state.evicted_revision = oldest.revision;
             }
         }
         woken.into_iter().for_each(Waker::wake);
@@ -113,12 +113,12 @@ impl Feed {
     }
 
     /// Frees the ring of an idle feed.
-    pub(super) fn rest(&self) {
+    pub(super) fn clear_recent(&self) {
         let mut state = self.state.borrow_mut();
         state.first += state.recent.len() as u64;
         state.recent = VecDeque::new();
         state.bytes = 0;
-        state.forgotten = state.revision;
+        state.evicted_revision = state.revision;
     }
 
     pub(super) fn is_over(&self) -> bool {
@@ -129,8 +129,11 @@ impl Feed {
     pub(super) fn end(&self) {
         let mut state = self.state.borrow_mut();
         state.is_over = true;
-        let woken: Vec<Waker> =
-            state.places.iter_mut().filter_map(|(_, looker)| looker.waker.take()).collect();
+        let woken: Vec<Waker> = state
+            .subscribers
+            .iter_mut()
+            .filter_map(|(_, subscriber)| subscriber.waker.take())
+            .collect();
         drop(state);
         woken.into_iter().for_each(Waker::wake);
     }
@@ -142,103 +145,103 @@ impl Feed {
         interest: Interest,
         after: i64,
         registry: &Registry,
-    ) -> Option<Place> {
+    ) -> Option<Subscription> {
         let mut state = self.state.borrow_mut();
-        if state.is_over || after < state.forgotten {
+        if state.is_over || after < state.evicted_revision {
             return None;
         }
-        let mut looker = Looker { interest, at: 0, after, waiting: None, waker: None };
-        let first = state.recent.iter().position(|event| looker.wants(event, registry));
-        looker.waiting = first.map(|at| (state.first + at as u64, state.recent[at].revision));
+        let mut subscriber = Subscriber { interest, at: 0, after, waiting: None, waker: None };
+        let first = state.recent.iter().position(|event| subscriber.wants(event, registry));
+        subscriber.waiting = first.map(|at| (state.first + at as u64, state.recent[at].revision));
         let state = &mut *state;
-        let number = state.places.vacant_key();
-        let bucket = state.index.bucket(&looker.interest);
-        looker.at = bucket.len();
+        let number = state.subscribers.vacant_key();
+        let bucket = state.index.bucket(&subscriber.interest);
+        subscriber.at = bucket.len();
         bucket.push(number);
-        state.places.insert(looker);
-        Some(Place { feed: self.clone(), number })
+        state.subscribers.insert(subscriber);
+        Some(Subscription { feed: self.clone(), number })
     }
 }
 
-impl Looker {
+impl Subscriber {
     /// Whether a change matches, or matching fails with an error.
     fn wants(&self, event: &Event, registry: &Registry) -> bool {
         event.revision > self.after
             && event.key.starts_with(self.interest.directory.as_bytes())
-            && !matches!(event.seen_by(&self.interest.selection, registry), Ok(None))
+            && !matches!(event.classify(&self.interest.selection, registry), Ok(None))
     }
 }
 
 /// A watch's subscription to a feed, until it is dropped.
-pub struct Place {
+pub struct Subscription {
     feed: Rc<Feed>,
     number: usize,
 }
 
-impl Place {
+impl Subscription {
     /// Ready when changes are pending or the feed has ended.
     pub(super) fn poll_ready(&self, context: &mut Context<'_>) -> Poll<()> {
         let mut state = self.feed.state.borrow_mut();
         let is_over = state.is_over;
-        let looker = &mut state.places[self.number];
-        if is_over || looker.waiting.is_some() {
+        let subscriber = &mut state.subscribers[self.number];
+        if is_over || subscriber.waiting.is_some() {
             return Poll::Ready(());
         }
-        looker.waker = Some(context.waker().clone());
+        subscriber.waker = Some(context.waker().clone());
         Poll::Pending
     }
 
     /// Delivers pending changes in order until the callback returns true, then completes the
     /// current revision.
-    pub(super) fn show(
+    pub(super) fn deliver(
         &self,
         registry: &Registry,
-        mut show: impl FnMut(&Event) -> Result<bool, ApiError>,
+        mut deliver: impl FnMut(&Event) -> Result<bool, ApiError>,
     ) -> Result<Step, ApiError> {
         let mut state = self.feed.state.borrow_mut();
         let state = &mut *state;
-        let looker = &mut state.places[self.number];
-        let Some((number, revision)) = looker.waiting.take() else {
-            let seen = state.revision.max(looker.after);
+        let subscriber = &mut state.subscribers[self.number];
+        let Some((number, revision)) = subscriber.waiting.take() else {
+            let synced = state.revision.max(subscriber.after);
             return Ok(match state.is_over {
-                true => Step::Gone { from_revision: seen + 1 },
-                false => Step::Shown(seen),
+                true => Step::Gone { from_revision: synced + 1 },
+                false => Step::Delivered(synced),
             });
         };
         if number < state.first {
             return Ok(Step::Gone { from_revision: revision });
         }
-        let (mut shown, mut enough) = (revision - 1, false);
+        let (mut delivered, mut enough) = (revision - 1, false);
         for (at, event) in state.recent.iter().enumerate().skip((number - state.first) as usize) {
-            if enough && event.revision > shown {
-                looker.waiting = Some((state.first + at as u64, event.revision));
-                return Ok(Step::Shown(shown));
+            if enough && event.revision > delivered {
+                subscriber.waiting = Some((state.first + at as u64, event.revision));
+                return Ok(Step::Delivered(delivered));
             }
-            shown = event.revision;
-            if looker.wants(event, registry) {
-                enough |= show(event)?;
+            delivered = event.revision;
+            if subscriber.wants(event, registry) {
+                enough |= deliver(event)?;
             }
         }
-        Ok(Step::Shown(state.revision.max(shown)))
+        Ok(Step::Delivered(state.revision.max(delivered)))
     }
 
     /// The revision up to which everything was delivered, if nothing is pending.
     pub(super) fn synced_revision(&self) -> Option<i64> {
         let state = self.feed.state.borrow();
-        let looker = &state.places[self.number];
-        looker.waiting.is_none().then(|| state.revision.max(looker.after))
+        let subscriber = &state.subscribers[self.number];
+        subscriber.waiting.is_none().then(|| state.revision.max(subscriber.after))
     }
 }
 
-impl Drop for Place {
+impl Drop for Subscription {
     fn drop(&mut self) {
         let mut state = self.feed.state.borrow_mut();
         let state = &mut *state;
-        let looker = state.places.remove(self.number);
+        let subscriber = state.subscribers.remove(self.number);
         // The position is stored, because searching would be quadratic when many watches end at
         // once.
-        if let Some(moved) = state.index.remove(looker.at, &looker.interest) {
-            state.places[moved].at = looker.at;
+        if let Some(moved) = state.index.remove(subscriber.at, &subscriber.interest) {
+            state.subscribers[moved].at = subscriber.at;
         }
     }
 }

@@ -12,7 +12,7 @@ use mainstay_machinery::request::query::Query;
 use proptest::prelude::*;
 
 use super::event::Event;
-use super::feed::{Feed, Interest, Place, Step};
+use super::feed::{Feed, Interest, Step, Subscription};
 use super::index::Index;
 use crate::registry::selection::Selection;
 use crate::registry::tests::World;
@@ -50,17 +50,17 @@ const QUERIES: [&str; 8] = [
 
 struct Watch {
     interest: Interest,
-    place: Option<Place>,
+    subscription: Option<Subscription>,
     /// Where it resumes without a subscription.
     from_revision: i64,
-    seen: RefCell<Vec<(i64, String)>>,
+    observed: RefCell<Vec<(i64, String)>>,
 }
 
 /// The revision and description of an event, if the watch selects it.
-fn sight(world: &World, interest: &Interest, event: &Event) -> Option<(i64, String)> {
+fn observe(world: &World, interest: &Interest, event: &Event) -> Option<(i64, String)> {
     let in_directory = event.key.starts_with(interest.directory.as_bytes());
-    let (kind, seen) = event.seen_by(&interest.selection, &world.0).unwrap()?;
-    let text = format!("{kind} {}", String::from_utf8_lossy(&seen.value));
+    let (kind, observed) = event.classify(&interest.selection, &world.0).unwrap()?;
+    let text = format!("{kind} {}", String::from_utf8_lossy(&observed.value));
     in_directory.then_some((event.revision, text))
 }
 
@@ -74,15 +74,15 @@ impl Watch {
             directory: target.entry.directory(namespace),
             everywhere: namespace.is_empty(),
         };
-        Watch { interest, place: None, from_revision: 1, seen: RefCell::default() }
+        Watch { interest, subscription: None, from_revision: 1, observed: RefCell::default() }
     }
 
     /// Takes pending events from the feed, or from `history` if the watch is not subscribed.
     fn go_on(&mut self, world: &World, feed: &Rc<Feed>, history: &[Change], at_most: usize) {
-        let Some(place) = &self.place else {
+        let Some(subscription) = &self.subscription else {
             let missed = history.iter().filter(|change| change.revision >= self.from_revision);
             for change in missed {
-                self.seen.borrow_mut().extend(sight(
+                self.observed.borrow_mut().extend(observe(
                     world,
                     &self.interest,
                     &Event::new(change.clone()),
@@ -90,17 +90,17 @@ impl Watch {
             }
             let after = history.last().map_or(0, |last| last.revision);
             self.from_revision = after + 1;
-            self.place = feed.join(self.interest.clone(), after, &world.0);
+            self.subscription = feed.join(self.interest.clone(), after, &world.0);
             return;
         };
         let mut count = 0;
-        let step = place.show(&world.0, |event| {
+        let step = subscription.deliver(&world.0, |event| {
             count += 1;
-            self.seen.borrow_mut().extend(sight(world, &self.interest, event));
+            self.observed.borrow_mut().extend(observe(world, &self.interest, event));
             Ok(count >= at_most)
         });
         if let Step::Gone { from_revision } = step.unwrap() {
-            (self.place, self.from_revision) = (None, from_revision);
+            (self.subscription, self.from_revision) = (None, from_revision);
         }
     }
 }
@@ -127,12 +127,12 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(100))]
 
     #[test]
-    fn every_watch_sees_what_it_looks_for(moves in moves()) {
+    fn every_watch_gets_exactly_its_events(moves in moves()) {
         let world = World::new();
         let feed = Rc::new(Feed::new(world.target("", "pods", "").entry, 0));
-        let places = ["", "n1"].into_iter().flat_map(|place| QUERIES.map(|query| (place, query)));
+        let subscriptions = ["", "n1"].into_iter().flat_map(|subscription| QUERIES.map(|query| (subscription, query)));
         let mut watches: Vec<Watch> =
-            places.map(|(place, query)| Watch::new(&world, query, place)).collect();
+            subscriptions.map(|(subscription, query)| Watch::new(&world, query, subscription)).collect();
         let mut pods = std::collections::BTreeMap::<(u8, u8), Pod>::new();
         let mut history: Vec<Change> = Vec::new();
         let mut revision = 0;
@@ -154,7 +154,7 @@ proptest! {
                     feed.reached(revision);
                 }
                 Move::GoOn(watch, count) => watches[watch].go_on(&world, &feed, &history, count),
-                Move::Rest => feed.rest(),
+                Move::Rest => feed.clear_recent(),
             }
         }
         for watch in &mut watches {
@@ -164,68 +164,68 @@ proptest! {
             }
             let all = history.iter().map(|change| Event::new(change.clone()));
             let expected: Vec<_> =
-                all.filter_map(|event| sight(&world, &watch.interest, &event)).collect();
-            prop_assert_eq!(&*watch.seen.borrow(), &expected);
+                all.filter_map(|event| observe(&world, &watch.interest, &event)).collect();
+            prop_assert_eq!(&*watch.observed.borrow(), &expected);
         }
     }
 }
 
 #[test]
-fn who_has_gone_is_not_told_and_all_others_are() {
+fn dropping_a_subscription_leaves_the_others_intact() {
     let world = World::new();
     let feed = Rc::new(Feed::new(world.target("", "pods", "").entry, 0));
     let join = || {
         let interest = Watch::new(&world, "", "").interest;
         feed.join(interest, 0, &world.0).expect("nothing is gone")
     };
-    let mut places: Vec<Place> = (0..6).map(|_| join()).collect();
+    let mut subscriptions: Vec<Subscription> = (0..6).map(|_| join()).collect();
     // The first, one in the middle, the last, and then the others.
     for (revision, gone) in [(1, 0), (2, 2), (3, 3), (4, 0), (5, 1), (6, 0)] {
-        places.remove(gone);
+        subscriptions.remove(gone);
         let pod = (0, 0, 0, 0);
         feed.add([change(revision, pod, None, Some(pod))].into_iter(), &world.0);
         feed.reached(revision);
-        for place in &places {
-            let mut seen = Vec::new();
+        for subscription in &subscriptions {
+            let mut observed = Vec::new();
             let mut note = |event: &Event| {
-                seen.push(event.revision);
+                observed.push(event.revision);
                 Ok(false)
             };
-            place.show(&world.0, &mut note).unwrap();
-            assert_eq!(seen, [revision], "{} are left", places.len());
+            subscription.deliver(&world.0, &mut note).unwrap();
+            assert_eq!(observed, [revision], "{} are left", subscriptions.len());
         }
     }
 }
 
 #[test]
-fn a_change_wakes_those_whom_it_concerns() {
+fn change_wakes_only_matching_watches() {
     let world = World::new();
     let feed = Rc::new(Feed::new(world.target("", "pods", "").entry, 0));
     let join = |query: &str, namespace: &str| {
         let interest = Watch::new(&world, query, namespace).interest;
         feed.join(interest, 0, &world.0).expect("nothing is gone")
     };
-    let is_ready = |place: &Place| {
+    let is_ready = |subscription: &Subscription| {
         let waker = futures_util::task::noop_waker();
-        place.poll_ready(&mut std::task::Context::from_waker(&waker)).is_ready()
+        subscription.poll_ready(&mut std::task::Context::from_waker(&waker)).is_ready()
     };
-    let places = [join(QUERIES[1], ""), join("", "n1"), join("", ""), join(QUERIES[3], "")];
+    let subscriptions = [join(QUERIES[1], ""), join("", "n1"), join("", ""), join(QUERIES[3], "")];
     let moved = change(1, (0, 0, 1, 0), Some((0, 0, 0, 0)), Some((0, 0, 1, 0)));
     feed.add([moved].into_iter(), &world.0);
-    assert_eq!(places.each_ref().map(is_ready), [true, false, true, false]);
+    assert_eq!(subscriptions.each_ref().map(is_ready), [true, false, true, false]);
     // The slow watch must resume on its own. The one that matches nothing has missed nothing.
     let other = |revision| change(revision, (0, 1, 1, 0), None, Some((0, 1, 1, 0)));
     feed.add((2..FEED_CHANGES as i64 + 3).map(other), &world.0);
     feed.reached(FEED_CHANGES as i64 + 2);
-    let step = |place: &Place| place.show(&world.0, |_| Ok(false)).unwrap();
-    assert_eq!(step(&places[0]), Step::Gone { from_revision: 1 });
-    assert_eq!(step(&places[1]), Step::Shown(FEED_CHANGES as i64 + 2));
+    let step = |subscription: &Subscription| subscription.deliver(&world.0, |_| Ok(false)).unwrap();
+    assert_eq!(step(&subscriptions[0]), Step::Gone { from_revision: 1 });
+    assert_eq!(step(&subscriptions[1]), Step::Delivered(FEED_CHANGES as i64 + 2));
     feed.end();
-    assert!(places.iter().all(is_ready));
+    assert!(subscriptions.iter().all(is_ready));
 }
 
 #[test]
-fn a_change_touches_those_alone_who_look_for_its_labels() {
+fn index_returns_only_watches_of_the_changed_labels() {
     let (world, mut index) = (World::new(), Index::default());
     for (number, namespace) in ["", "n0", "n1"].into_iter().enumerate() {
         for label in 0..100 {

@@ -8,7 +8,7 @@ use std::rc::{Rc, Weak};
 use futures_util::future::select;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer, yield_now};
-use mainstay_machinery::limits::{FEED_REST, FEED_SLICE};
+use mainstay_machinery::limits::{FEED_IDLE_INTERVAL, FEED_SLICE};
 
 use super::feed::Feed;
 use crate::registry::Registry;
@@ -56,7 +56,7 @@ async fn run(feed: &Weak<Feed>, registry: &Registry, start_revision: i64) {
     let watched = registry.storage.watch(directory.as_bytes(), false, start_revision).await;
     let Ok(mut changes) = watched else { return };
     loop {
-        let happened = timer::timeout(FEED_REST, changes.next()).await;
+        let happened = timer::timeout(FEED_IDLE_INTERVAL, changes.next()).await;
         let Some(feed) = feed.upgrade() else { return };
         match happened {
             Some(Ok(batch)) => take(&feed, registry, batch).await,
@@ -65,7 +65,7 @@ async fn run(feed: &Weak<Feed>, registry: &Registry, start_revision: i64) {
             None => {
                 if let Some(revision) = changes.synced_revision() {
                     feed.reached(revision);
-                    feed.rest();
+                    feed.clear_recent();
                 }
             }
         }

@@ -22,7 +22,7 @@ use mainstay_net::BoxError;
 use super::bookmarks::Bookmarks;
 use super::event::Event;
 use super::events::{EventWriter, write_error};
-use super::feed::{Interest, Place, Step};
+use super::feed::{Interest, Step, Subscription};
 use crate::fairness::Held;
 use crate::fairness::shared::Counted;
 use crate::registry::list::ListReader;
@@ -78,7 +78,7 @@ enum Source {
     /// Its own cursor, for a single object or while catching up.
     Own(Box<dyn ChangeStream>),
     /// The resource's shared feed.
-    Shared(Place),
+    Shared(Subscription),
 }
 
 /// Why a watch woke.
@@ -191,11 +191,11 @@ impl Watch {
                 self.source = Source::Own(changes);
                 None
             }
-            Err(error) => Some(self.refusal(error)),
+            Err(error) => Some(self.watch_error(error)),
         }
     }
 
-    fn refusal(&self, error: StorageError) -> ApiError {
+    fn watch_error(&self, error: StorageError) -> ApiError {
         match error {
             StorageError::Compacted { oldest } => ApiError::expired(format!(
                 "too old resource version: {} ({oldest})",
@@ -231,7 +231,7 @@ impl Watch {
                     self.bring_to_version(&mut batch).await?;
                     self.write_changes(batch, &mut out)?;
                 }
-                Happened::Changes(Err(error)) => return Err(self.refusal(error)),
+                Happened::Changes(Err(error)) => return Err(self.watch_error(error)),
                 Happened::SharedChanges => self.write_shared(&mut out).await?,
                 Happened::TimePassed => {}
                 Happened::Stopping => return Ok(None),
@@ -260,7 +260,7 @@ impl Watch {
         let (mut own, shared) = match &mut self.source {
             Source::Nothing => return Happened::Stopping,
             Source::Own(changes) => (Some(changes.next()), None),
-            Source::Shared(place) => (None, Some(place)),
+            Source::Shared(subscription) => (None, Some(subscription)),
         };
         poll_fn(|context| {
             let is_known = woken.as_ref().is_some_and(|waker| waker.will_wake(context.waker()));
@@ -270,7 +270,10 @@ impl Watch {
             if let Some(Poll::Ready(batch)) = own.as_mut().map(|next| next.poll_unpin(context)) {
                 return Poll::Ready(Happened::Changes(batch));
             }
-            if shared.as_ref().is_some_and(|place| place.poll_ready(context).is_ready()) {
+            if shared
+                .as_ref()
+                .is_some_and(|subscription| subscription.poll_ready(context).is_ready())
+            {
                 return Poll::Ready(Happened::SharedChanges);
             }
             let is_due = |(due_ms, sleep): &mut (u64, LocalBoxFuture<'static, ()>)| match is_known {
@@ -306,8 +309,8 @@ impl Watch {
         let feed = self.registry.feeds.of(&self.registry, entry, &self.shutdown);
         // The client's resourceVersion may be ahead of this member.
         let after = revision.max(self.start_revision - 1);
-        if let Some(place) = feed.join(interest, after, &self.registry) {
-            self.source = Source::Shared(place);
+        if let Some(subscription) = feed.join(interest, after, &self.registry) {
+            self.source = Source::Shared(subscription);
         }
     }
 
@@ -340,16 +343,16 @@ impl Watch {
     }
 
     async fn write_shared(&mut self, out: &mut BytesMut) -> Result<(), ApiError> {
-        let Source::Shared(place) = &self.source else { return Ok(()) };
+        let Source::Shared(subscription) = &self.source else { return Ok(()) };
         let mut columns_sent = self.columns_sent;
         let mut writer = self.writer(&mut columns_sent);
-        let step = place.show(&self.registry, |event| {
+        let step = subscription.deliver(&self.registry, |event| {
             writer.event(event, out)?;
             Ok(out.len() >= LIST_CHUNK_BYTES)
         })?;
         self.columns_sent = columns_sent;
         match step {
-            Step::Shown(revision) => self.bookmarks.delivered(revision),
+            Step::Delivered(revision) => self.bookmarks.delivered(revision),
             Step::Gone { from_revision } => {
                 self.start_revision = from_revision;
                 if let Some(error) = self.connect().await {
@@ -417,7 +420,7 @@ impl Watch {
         let synced = match &self.source {
             Source::Nothing => None,
             Source::Own(changes) => changes.synced_revision(),
-            Source::Shared(place) => place.synced_revision(),
+            Source::Shared(subscription) => subscription.synced_revision(),
         };
         if let Some(revision) = self.bookmarks.due(timer::monotonic_ms(), synced) {
             let mut columns_sent = self.columns_sent;

@@ -141,29 +141,29 @@ pub fn parse(bytes: &[u8]) -> Result<Node<'_>, DecodeError> {
     }
 }
 
-fn wrong(error: impl std::fmt::Display) -> DecodeError {
+fn cbor_error(error: impl std::fmt::Display) -> DecodeError {
     DecodeError::new(format!("cbor: {error}"))
 }
 
 fn read<'b>(decoder: &mut Decoder<'b>, depth: usize) -> Result<Node<'b>, DecodeError> {
     if depth > DEPTH {
-        return Err(wrong(format!("exceeded max nested level {DEPTH}")));
+        return Err(cbor_error(format!("exceeded max nested level {DEPTH}")));
     }
-    let kind = decoder.datatype().map_err(wrong)?;
+    let kind = decoder.datatype().map_err(cbor_error)?;
     Ok(match kind {
         Type::Null => {
-            decoder.null().map_err(wrong)?;
+            decoder.null().map_err(cbor_error)?;
             Node::Null
         }
-        Type::Bool => Node::Boolean(decoder.bool().map_err(wrong)?),
+        Type::Bool => Node::Boolean(decoder.bool().map_err(cbor_error)?),
         Type::F16 | Type::F32 | Type::F64 => float(decoder)?,
         Type::Bytes | Type::BytesIndef | Type::String | Type::StringIndef => {
             Node::String(text(decoder, kind)?)
         }
         Type::Array | Type::ArrayIndef => {
-            let mut left = decoder.array().map_err(wrong)?;
+            let mut left = decoder.array().map_err(cbor_error)?;
             let mut list = Vec::new();
-            while goes_on(decoder, &mut left)? {
+            while has_next(decoder, &mut left)? {
                 list.push(read(decoder, depth + 1)?);
             }
             Node::List(list)
@@ -171,23 +171,23 @@ fn read<'b>(decoder: &mut Decoder<'b>, depth: usize) -> Result<Node<'b>, DecodeE
         Type::Map | Type::MapIndef => map(decoder, depth)?,
         Type::Tag => tagged(decoder, depth)?,
         _ => {
-            let whole = i128::from(decoder.int().map_err(wrong)?);
+            let whole = i128::from(decoder.int().map_err(cbor_error)?);
             let whole = i64::try_from(whole)
-                .map_err(|_| wrong(format!("{whole} is out of the range of int64")))?;
+                .map_err(|_| cbor_error(format!("{whole} is out of the range of int64")))?;
             Node::Number(Cow::Owned(whole.to_string()))
         }
     })
 }
 
 /// Whether another element follows. Indefinite-length containers end with a break marker.
-fn goes_on(decoder: &mut Decoder<'_>, left: &mut Option<u64>) -> Result<bool, DecodeError> {
+fn has_next(decoder: &mut Decoder<'_>, left: &mut Option<u64>) -> Result<bool, DecodeError> {
     match left {
         Some(0) => Ok(false),
         Some(left) => {
             *left -= 1;
             Ok(true)
         }
-        None if decoder.datatype().map_err(wrong)? == Type::Break => {
+        None if decoder.datatype().map_err(cbor_error)? == Type::Break => {
             decoder.set_position(decoder.position() + 1);
             Ok(false)
         }
@@ -196,19 +196,19 @@ fn goes_on(decoder: &mut Decoder<'_>, left: &mut Option<u64>) -> Result<bool, De
 }
 
 fn map<'b>(decoder: &mut Decoder<'b>, depth: usize) -> Result<Node<'b>, DecodeError> {
-    let mut left = decoder.map().map_err(wrong)?;
+    let mut left = decoder.map().map_err(cbor_error)?;
     let mut members = Vec::new();
     let mut seen: HashSet<Cow<'b, str>> = HashSet::new();
-    while goes_on(decoder, &mut left)? {
-        let kind = decoder.datatype().map_err(wrong)?;
+    while has_next(decoder, &mut left)? {
+        let kind = decoder.datatype().map_err(cbor_error)?;
         let key = match kind {
             Type::Bytes | Type::BytesIndef | Type::String | Type::StringIndef => {
                 text(decoder, kind)?
             }
-            other => return Err(wrong(format!("a key of a map is {other} and no text"))),
+            other => return Err(cbor_error(format!("a key of a map is {other} and no text"))),
         };
         if !seen.insert(key.clone()) {
-            return Err(wrong(format!("found duplicate map key {key:?}")));
+            return Err(cbor_error(format!("found duplicate map key {key:?}")));
         }
         members.push((key, read(decoder, depth + 1)?));
     }
@@ -216,22 +216,23 @@ fn map<'b>(decoder: &mut Decoder<'b>, depth: usize) -> Result<Node<'b>, DecodeEr
 }
 
 fn float<'b>(decoder: &mut Decoder<'b>) -> Result<Node<'b>, DecodeError> {
-    let value = match decoder.datatype().map_err(wrong)? {
-        Type::F16 => f64::from(decoder.f16().map_err(wrong)?),
-        Type::F32 => f64::from(decoder.f32().map_err(wrong)?),
-        _ => decoder.f64().map_err(wrong)?,
+    let value = match decoder.datatype().map_err(cbor_error)? {
+        Type::F16 => f64::from(decoder.f16().map_err(cbor_error)?),
+        Type::F32 => f64::from(decoder.f32().map_err(cbor_error)?),
+        _ => decoder.f64().map_err(cbor_error)?,
     };
-    let number = Number::from_f64(value).ok_or_else(|| wrong(format!("{value} is no number")))?;
+    let number =
+        Number::from_f64(value).ok_or_else(|| cbor_error(format!("{value} is no number")))?;
     Ok(Node::Number(Cow::Owned(number.to_string())))
 }
 
 /// Reads a text or byte string, replacing invalid UTF-8.
 fn text<'b>(decoder: &mut Decoder<'b>, kind: Type) -> Result<Cow<'b, str>, DecodeError> {
     Ok(match kind {
-        Type::String => Cow::Borrowed(decoder.str().map_err(wrong)?),
+        Type::String => Cow::Borrowed(decoder.str().map_err(cbor_error)?),
         Type::StringIndef => {
-            let parts: Result<String, _> = decoder.str_iter().map_err(wrong)?.collect();
-            Cow::Owned(parts.map_err(wrong)?)
+            let parts: Result<String, _> = decoder.str_iter().map_err(cbor_error)?.collect();
+            Cow::Owned(parts.map_err(cbor_error)?)
         }
         _ => match bytes(decoder)? {
             Cow::Borrowed(bytes) => String::from_utf8_lossy(bytes),
@@ -241,16 +242,17 @@ fn text<'b>(decoder: &mut Decoder<'b>, kind: Type) -> Result<Cow<'b, str>, Decod
 }
 
 fn bytes<'b>(decoder: &mut Decoder<'b>) -> Result<Cow<'b, [u8]>, DecodeError> {
-    if decoder.datatype().map_err(wrong)? == Type::Bytes {
-        return Ok(Cow::Borrowed(decoder.bytes().map_err(wrong)?));
+    if decoder.datatype().map_err(cbor_error)? == Type::Bytes {
+        return Ok(Cow::Borrowed(decoder.bytes().map_err(cbor_error)?));
     }
-    let parts: Result<Vec<&[u8]>, _> = decoder.bytes_iter().map_err(wrong)?.collect();
-    Ok(Cow::Owned(parts.map_err(wrong)?.concat()))
+    let parts: Result<Vec<&[u8]>, _> = decoder.bytes_iter().map_err(cbor_error)?.collect();
+    Ok(Cow::Owned(parts.map_err(cbor_error)?.concat()))
 }
 
 fn tagged<'b>(decoder: &mut Decoder<'b>, depth: usize) -> Result<Node<'b>, DecodeError> {
-    let tag = decoder.tag().map_err(wrong)?.as_u64();
-    let is_bytes = matches!(decoder.datatype().map_err(wrong)?, Type::Bytes | Type::BytesIndef);
+    let tag = decoder.tag().map_err(cbor_error)?.as_u64();
+    let is_bytes =
+        matches!(decoder.datatype().map_err(cbor_error)?, Type::Bytes | Type::BytesIndef);
     let text = match tag {
         TO_BASE64_URL if is_bytes => URL_SAFE_NO_PAD.encode(bytes(decoder)?),
         TO_BASE64 if is_bytes => STANDARD.encode(bytes(decoder)?),
@@ -258,12 +260,12 @@ fn tagged<'b>(decoder: &mut Decoder<'b>, depth: usize) -> Result<Node<'b>, Decod
             bytes(decoder)?.iter().map(|byte| format!("{byte:02x}")).collect()
         }
         TIME => {
-            let seconds = decoder.i64().map_err(wrong)?;
-            let time = OffsetDateTime::from_unix_timestamp(seconds).map_err(wrong)?;
-            time.format(&Rfc3339).map_err(wrong)?
+            let seconds = decoder.i64().map_err(cbor_error)?;
+            let time = OffsetDateTime::from_unix_timestamp(seconds).map_err(cbor_error)?;
+            time.format(&Rfc3339).map_err(cbor_error)?
         }
         tag if LARGE_NUMBERS.contains(&tag) => {
-            return Err(wrong("numbers of any size are not accepted"));
+            return Err(cbor_error("numbers of any size are not accepted"));
         }
         _ => return read(decoder, depth + 1),
     };
@@ -277,7 +279,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn documents_come_back() {
+    fn documents_round_trip() {
         let schema = Schema::builtin();
         let secret = schema.type_named("io.k8s.api.core.v1.Secret");
         let document = json!({
@@ -326,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_refused() {
+    fn invalid_documents_are_refused() {
         let deep = [0x81; 2 * DEPTH];
         for (bytes, expected) in [
             (&b""[..], "cbor: end of input"),

@@ -18,9 +18,9 @@ fn names() -> &'static Names {
         for line in NAMES.lines().filter(|line| !line.starts_with('#')) {
             let mut words = line.split(' ');
             let type_name = words.next().unwrap_or("");
-            for (field, told) in words.filter_map(|word| word.split_once('=')) {
-                let told = told.split_once('/').unwrap_or(("", told));
-                all.insert((type_name, field), told);
+            for (field, go_field) in words.filter_map(|word| word.split_once('=')) {
+                let go_field = go_field.split_once('/').unwrap_or(("", go_field));
+                all.insert((type_name, field), go_field);
             }
         }
         all
@@ -29,7 +29,7 @@ fn names() -> &'static Names {
 
 /// A field as Go's errors describe it.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Told {
+pub(super) struct GoField {
     /// `spec.volumes.VolumeSource.emptyDir`
     pub(super) path: String,
     /// `[]v1.ResourceQuotaScope`; empty where the type has no name of its own.
@@ -39,8 +39,8 @@ pub(super) struct Told {
 }
 
 /// Resolves a dot-separated path of field names below `root`.
-pub(super) fn tell(schema: &Schema, root: TypeId, fields: &str) -> Told {
-    let mut told = Told { path: String::new(), go_type: "", kind: None };
+pub(super) fn resolve(schema: &Schema, root: TypeId, fields: &str) -> GoField {
+    let mut go_field = GoField { path: String::new(), go_type: "", kind: None };
     let mut owner = Some(root);
     for name in fields.split('.') {
         let type_def = owner.map(|id| schema.type_def(id));
@@ -50,16 +50,16 @@ pub(super) fn tell(schema: &Schema, root: TypeId, fields: &str) -> Told {
         });
         let (embedded, go_type) = known.copied().unwrap_or_default();
         for step in [embedded, name].into_iter().filter(|step| !step.is_empty()) {
-            if !told.path.is_empty() {
-                told.path.push('.');
+            if !go_field.path.is_empty() {
+                go_field.path.push('.');
             }
-            told.path.push_str(step);
+            go_field.path.push_str(step);
         }
-        told.go_type = go_type;
-        told.kind = field.map(|(_, field)| field.kind.clone());
-        owner = told.kind.as_ref().and_then(structure);
+        go_field.go_type = go_type;
+        go_field.kind = field.map(|(_, field)| field.kind.clone());
+        owner = go_field.kind.as_ref().and_then(structure);
     }
-    told
+    go_field
 }
 
 /// The struct type that a field holds, directly or in a list or map.

@@ -60,7 +60,7 @@ pub fn write_any(value: &Value, out: &mut String) {
 fn write_struct(schema: &Schema, type_def: &TypeDef, members: &Map, out: &mut String) {
     let mut known: Vec<(Option<&Field>, &Text, &Value)> =
         members.iter().map(|(key, value)| (type_def.field(key), key, value)).collect();
-    known.sort_by_key(|(field, key, _)| place(type_def, *field, key));
+    known.sort_by_key(|(field, key, _)| position(type_def, *field, key));
     let members = known.iter().map(|(_, key, value)| (*key, *value));
     write_members(members, out, |key, value, out| match type_def.field(key) {
         Some(field) => write(schema, &field.kind, value, out),
@@ -69,7 +69,7 @@ fn write_struct(schema: &Schema, type_def: &TypeDef, members: &Map, out: &mut St
 }
 
 /// The sort key of a member: `kind` and `apiVersion`, then fields by number, then unknown members.
-fn place(type_def: &TypeDef, field: Option<&Field>, key: &str) -> (u8, Vec<u32>) {
+fn position(type_def: &TypeDef, field: Option<&Field>, key: &str) -> (u8, Vec<u32>) {
     match (key, field) {
         ("kind", _) if type_def.gvk.is_some() => (0, Vec::new()),
         ("apiVersion", _) if type_def.gvk.is_some() => (1, Vec::new()),
@@ -207,14 +207,14 @@ mod tests {
                 keys(body, &mut theirs);
                 compared += 1;
                 if mine != theirs {
-                    let place = mine.iter().zip(&theirs).position(|(a, b)| a != b).unwrap_or(0);
-                    let (mine, theirs) = (&mine[place], &theirs[place]);
+                    let position = mine.iter().zip(&theirs).position(|(a, b)| a != b).unwrap_or(0);
+                    let (mine, theirs) = (&mine[position], &theirs[position]);
                     different
                         .push(format!("{}: {theirs} should come before {mine} ({id})", kind.kind));
                 }
             }
         }
         assert_eq!(different, Vec::<String>::new());
-        recordings::say("order of recorded objects", compared, 100);
+        recordings::report("order of recorded objects", compared, 100);
     }
 }

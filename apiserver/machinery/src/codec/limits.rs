@@ -13,11 +13,11 @@ pub const YAML_NODES: usize = 1_000_000;
 pub const YAML_COPIED_BYTES: usize = 8 << 20;
 
 /// Bytes of one body that a message shows in hexadecimal.
-pub const SHOWN_BYTES: usize = 30;
+pub const ERROR_HEX_BYTES: usize = 30;
 
 /// The encoding templates that a core keeps per type: sixteen name lengths times two timestamp
 /// lengths.
-pub const STENCILS: usize = 32;
+pub const TEMPLATES: usize = 32;
 
 /// The largest object that becomes an encoding template: twice the size of a node's Lease.
-pub const STENCIL_BYTES: usize = 2 << 10;
+pub const TEMPLATE_BYTES: usize = 2 << 10;

@@ -7,7 +7,7 @@ use mainstay_json::node::Node;
 use mainstay_json::{DecodeError, Value, parser};
 use thiserror::Error;
 
-use super::limits::SHOWN_BYTES;
+use super::limits::ERROR_HEX_BYTES;
 use super::typed::{Decoded, decode_node};
 use super::{cbor, protobuf, yaml};
 use crate::schema::{GroupVersionKind, Schema, TypeId};
@@ -236,10 +236,10 @@ fn shown(bytes: &[u8]) -> String {
         return "<empty>".to_owned();
     }
     let mut text = String::new();
-    for byte in bytes.iter().take(SHOWN_BYTES) {
+    for byte in bytes.iter().take(ERROR_HEX_BYTES) {
         let _ = write!(text, "{byte:02x}");
     }
-    if bytes.len() > SHOWN_BYTES {
+    if bytes.len() > ERROR_HEX_BYTES {
         text.push_str(" ...");
     }
     text

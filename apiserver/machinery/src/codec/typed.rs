@@ -221,23 +221,23 @@ impl<'s> Decoder<'s> {
         if self.type_error.is_some() {
             return Value::Null;
         }
-        let (mut place, mut go_type) = ("Go value".to_owned(), usual.to_owned());
+        let (mut position, mut go_type) = ("Go value".to_owned(), usual.to_owned());
         if !self.path.fields.is_empty() {
-            let told = go_names::tell(self.schema, self.root, &self.path.fields);
-            place = format!("Go struct field {}.{}", self.path.owner, told.path);
-            if let Some(own) = self.own_name(&told, usual) {
+            let go_field = go_names::resolve(self.schema, self.root, &self.path.fields);
+            position = format!("Go struct field {}.{}", self.path.owner, go_field.path);
+            if let Some(own) = self.own_name(&go_field, usual) {
                 go_type = own.to_owned();
             }
         }
-        let text = format!("json: cannot unmarshal {found} into {place} of type {go_type}");
+        let text = format!("json: cannot unmarshal {found} into {position} of type {go_type}");
         self.type_error = Some(DecodeError::new(text));
         Value::Null
     }
 
     /// The name that the type `usual` has at this field, or in the lists and maps that it holds.
-    fn own_name(&self, told: &go_names::Told, usual: &str) -> Option<&'static str> {
-        let mut name = told.go_type;
-        let mut kind = told.kind.as_ref()?;
+    fn own_name(&self, go_field: &go_names::GoField, usual: &str) -> Option<&'static str> {
+        let mut name = go_field.go_type;
+        let mut kind = go_field.kind.as_ref()?;
         while go_type(self.schema, kind) != usual {
             kind = match kind {
                 FieldKind::List(_, element) | FieldKind::Map { value: element, .. } => element,
@@ -316,16 +316,16 @@ fn bytes(text: &str) -> Result<Value, DecodeError> {
     match STANDARD.decode(joined.as_bytes()) {
         Ok(bytes) => Ok(Value::String(STANDARD.encode(bytes).into())),
         Err(error) => {
-            let place = base64_error_place(text, &error);
-            Err(DecodeError::new(format!("illegal base64 data at input byte {place}")))
+            let position = base64_error_offset(text, &error);
+            Err(DecodeError::new(format!("illegal base64 data at input byte {position}")))
         }
     }
 }
 
 /// Go counts line breaks and, for a wrong length, names the end of the last whole group.
-fn base64_error_place(text: &str, error: &base64::DecodeError) -> usize {
+fn base64_error_offset(text: &str, error: &base64::DecodeError) -> usize {
     match error {
-        base64::DecodeError::InvalidByte(place, _) => *place,
+        base64::DecodeError::InvalidByte(position, _) => *position,
         base64::DecodeError::InvalidLastSymbol { offset, .. } => *offset,
         _ => text.len() / 4 * 4,
     }

@@ -117,7 +117,7 @@ impl<'t> Reader<'t> {
             match self.parser.next() {
                 Some(Ok((Event::Comment(..) | Event::Anchor(..), _))) => {}
                 Some(Ok(next)) => return Ok(next),
-                Some(Err(error)) => return Err(told(&error, self.text)),
+                Some(Err(error)) => return Err(syntax_error(&error, self.text)),
                 None => return Ok((Event::StreamEnd, Span::default())),
             }
         }
@@ -243,7 +243,7 @@ enum Key {
 #[derive(Default)]
 struct Mapping {
     members: Vec<(Cow<'static, str>, Node<'static>)>,
-    places: HashMap<Cow<'static, str>, usize>,
+    positions: HashMap<Cow<'static, str>, usize>,
     /// Values of merge keys.
     merged: Vec<Node<'static>>,
 }
@@ -251,11 +251,11 @@ struct Mapping {
 impl Mapping {
     /// Adds a member, or gives back a key that is there already; the last value stays, as in JSON.
     fn put(&mut self, key: Cow<'static, str>, value: Node<'static>) -> Option<Cow<'static, str>> {
-        if let Some(place) = self.places.get(&key) {
-            self.members[*place].1 = value;
+        if let Some(position) = self.positions.get(&key) {
+            self.members[*position].1 = value;
             return Some(key);
         }
-        self.places.insert(key.clone(), self.members.len());
+        self.positions.insert(key.clone(), self.members.len());
         self.members.push((key, value));
         None
     }
@@ -273,7 +273,7 @@ impl Mapping {
         match node {
             Node::Object(others) => {
                 for (key, value) in others {
-                    if !self.places.contains_key(&key) {
+                    if !self.positions.contains_key(&key) {
                         self.put(key, value);
                     }
                 }
@@ -325,7 +325,7 @@ fn scalar(
 
 /// Words a syntax error as go-yaml does: without context, and with lines counted from zero by its
 /// parser and from one by its scanner.
-fn told(error: &ScanError, text: &str) -> DecodeError {
+fn syntax_error(error: &ScanError, text: &str) -> DecodeError {
     if let ErrorKind::UnclosedFlowCollection { open } = error.kind() {
         return unclosed(*open, text);
     }
@@ -425,7 +425,7 @@ mod tests {
     }
 
     #[test]
-    fn duplicate_keys_are_told() {
+    fn duplicate_keys_are_reported() {
         let document = parse(b"a: 1\nb:\n  c: 1\n  c: 2\na: 2\n").unwrap();
         let expected =
             ["line 4: key \"c\" already set in map", "line 5: key \"a\" already set in map"];
@@ -502,7 +502,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn json_means_the_same_on_both_roads(text in json_texts()) {
+        fn json_fast_path_agrees_with_yaml(text in json_texts()) {
             let as_yaml = read(text.as_bytes(), true).map(|document| document.node.into_value());
             proptest::prop_assert_eq!(as_json(text.as_bytes()).map(Node::into_value), as_yaml.ok());
         }

@@ -30,7 +30,7 @@ fn write_map(out: &mut String, map: &Map, indent: usize) {
         if index > 0 || !out.ends_with("- ") {
             push_spaces(out, indent);
         }
-        write_text(out, key, Place::Key);
+        write_text(out, key, Position::Key);
         out.push(':');
         match value {
             Value::Object(map) if !map.is_empty() => {
@@ -80,22 +80,22 @@ fn write_scalar(out: &mut String, value: &Value, indent: usize) {
         Value::Number(number) => {
             let _ = write!(out, "{number}");
         }
-        Value::String(text) => write_text(out, text, Place::Value { indent }),
+        Value::String(text) => write_text(out, text, Position::Value { indent }),
         Value::Array(_) => out.push_str("[]"),
         Value::Object(_) => out.push_str("{}"),
     }
 }
 
 #[derive(Clone, Copy)]
-enum Place {
+enum Position {
     Key,
     Value { indent: usize },
 }
 
-fn write_text(out: &mut String, text: &str, place: Place) {
+fn write_text(out: &mut String, text: &str, position: Position) {
     let traits = Traits::of(text);
-    match place {
-        Place::Value { indent } if text.contains('\n') && traits.block_allowed => {
+    match position {
+        Position::Value { indent } if text.contains('\n') && traits.block_allowed => {
             write_literal(out, text, indent);
         }
         _ if text.contains('\n') || !is_plain_text(text) => write_double_quoted(out, text),
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn recorded_answers() {
+    fn recorded_responses() {
         let mut compared = 0;
         for exchange in recordings::exchanges(&[]) {
             let accept = exchange.headers["Accept"].as_str().unwrap_or("");
@@ -319,7 +319,7 @@ mod tests {
             assert_eq!(write(&document), text, "{}", exchange.id);
             compared += 1;
         }
-        recordings::say("recorded YAML responses", compared, 30);
+        recordings::report("recorded YAML responses", compared, 30);
     }
 
     proptest::proptest! {

@@ -4,16 +4,14 @@ use mainstay_json::Value;
 
 /// Whether a value nests at most `levels` objects and lists. Adds the number of values visited to
 /// `visited`.
-pub fn nests_at_most(value: &Value, levels: usize, looked_at: &mut usize) -> bool {
-    *looked_at += 1;
+pub fn nests_at_most(value: &Value, levels: usize, visited: &mut usize) -> bool {
+    *visited += 1;
     let Some(below) = levels.checked_sub(1) else {
         return !value.is_object() && !value.is_array();
     };
     match value {
-        Value::Object(fields) => {
-            fields.values().all(|field| nests_at_most(field, below, looked_at))
-        }
-        Value::Array(items) => items.iter().all(|item| nests_at_most(item, below, looked_at)),
+        Value::Object(fields) => fields.values().all(|field| nests_at_most(field, below, visited)),
+        Value::Array(items) => items.iter().all(|item| nests_at_most(item, below, visited)),
         _ => true,
     }
 }
@@ -32,10 +30,10 @@ mod tests {
             (json!([1, 2]), 1, 3),
             (json!({"a": {"b": [null]}, "c": 1}), 3, 5),
         ] {
-            let mut looked_at = 0;
-            assert!(nests_at_most(&value, levels, &mut looked_at), "{value}");
-            assert_eq!(looked_at, values, "{value}");
-            assert!(levels == 0 || !nests_at_most(&value, levels - 1, &mut looked_at), "{value}");
+            let mut visited = 0;
+            assert!(nests_at_most(&value, levels, &mut visited), "{value}");
+            assert_eq!(visited, values, "{value}");
+            assert!(levels == 0 || !nests_at_most(&value, levels - 1, &mut visited), "{value}");
         }
     }
 }

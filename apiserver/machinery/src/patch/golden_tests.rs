@@ -6,7 +6,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use mainstay_json::{Value, json};
-use mainstay_test_support::recordings::{first_difference, say};
+use mainstay_test_support::recordings::{first_difference, report};
 
 use super::apply::{
     ApplyError, Conflict, FieldFilter, Request, apply, manager_of_user_agent, update_managed_fields,
@@ -44,7 +44,7 @@ struct Step<'a> {
     content_type: &'a str,
     manager: String,
     status: u64,
-    answer: &'a Value,
+    response: &'a Value,
 }
 
 impl<'a> Step<'a> {
@@ -81,7 +81,7 @@ impl<'a> Step<'a> {
             content_type: header("Content-Type").unwrap_or("application/json"),
             manager: named.map_or_else(|| manager_of_user_agent(agent), str::to_string),
             status: step["expect"]["status"].as_u64()?,
-            answer: &step["expect"]["body"],
+            response: &step["expect"]["body"],
         })
     }
 
@@ -89,7 +89,7 @@ impl<'a> Step<'a> {
     fn key(&self) -> String {
         let path = self.path.strip_suffix(self.subresource).unwrap_or(self.path);
         let path = path.trim_end_matches('/');
-        match (self.method, self.answer["metadata"]["name"].as_str()) {
+        match (self.method, self.response["metadata"]["name"].as_str()) {
             ("POST", Some(name)) => format!("{path}/{name}"),
             _ => path.to_string(),
         }
@@ -116,9 +116,9 @@ impl<'a> Step<'a> {
 
     /// The response body, if it is the whole object.
     fn object(&self) -> Option<&Value> {
-        let is_kind = self.answer["kind"] == json!(self.resource.kind)
-            && self.answer["apiVersion"] == json!(self.api_version());
-        (matches!(self.status, 200 | 201) && is_kind).then_some(self.answer)
+        let is_kind = self.response["kind"] == json!(self.resource.kind)
+            && self.response["apiVersion"] == json!(self.api_version());
+        (matches!(self.status, 200 | 201) && is_kind).then_some(self.response)
     }
 }
 
@@ -193,7 +193,7 @@ fn recorded_writes() {
         ("create", 150),
         ("update", 200),
     ] {
-        say(what, tally.compared.get(what).copied().unwrap_or_default(), least);
+        report(what, tally.compared.get(what).copied().unwrap_or_default(), least);
     }
     assert!(tally.differences.is_empty(), "{}", tally.differences.join("\n"));
 }
@@ -230,10 +230,10 @@ fn compare_apply(step: &Step<'_>, request: &Request<'_>, live: Option<&Value>, t
     let force = step.query.contains("force=true");
     let live = live.and_then(Value::as_object);
     match (apply(request, live, step.body, force).map(Value::Object), step.object()) {
-        (Ok(mut object), Some(answer)) => {
+        (Ok(mut object), Some(response)) => {
             normalize(request.schema, request.type_id, &mut object);
             let difference =
-                not_covered(&object, answer, "").or_else(|| entries_differ(&object, answer));
+                not_covered(&object, response, "").or_else(|| entries_differ(&object, response));
             tally.note("apply", difference.map(|d| format!("{}: {d}", step.name)));
         }
         (Err(error), None) if matches!(step.status, 400 | 409 | 500) => {
@@ -250,7 +250,7 @@ fn compare_apply(step: &Step<'_>, request: &Request<'_>, live: Option<&Value>, t
             };
             let mine = json!([status, error.to_string(), causes]);
             let theirs =
-                json!([step.status, step.answer["message"], step.answer["details"]["causes"]]);
+                json!([step.status, step.response["message"], step.response["details"]["causes"]]);
             let difference =
                 (mine != theirs).then(|| format!("{}: {mine} instead of {theirs}", step.name));
             tally.note("apply refused", difference);
@@ -288,14 +288,14 @@ fn compare_patch(step: &Step<'_>, content_type: &str, live: &Value, tally: &mut 
     };
     let named = |difference: String| format!("{}: {difference}", step.name);
     match (result, step.object()) {
-        (Ok(mut object), Some(answer)) => {
+        (Ok(mut object), Some(response)) => {
             normalize(Schema::builtin(), step.resource.type_id, &mut object);
-            tally.note(what, not_covered(&object, answer, "").map(named));
+            tally.note(what, not_covered(&object, response, "").map(named));
         }
         (Err(error), None) if step.status >= 400 => {
-            let message = step.answer["message"].as_str().unwrap_or_default();
-            let untold = message == json_patch::UNPROCESSABLE_MESSAGE;
-            let differs = message != error && !untold;
+            let message = step.response["message"].as_str().unwrap_or_default();
+            let is_generic = message == json_patch::UNPROCESSABLE_MESSAGE;
+            let differs = message != error && !is_generic;
             tally.note(
                 "patch refused",
                 differs.then(|| named(format!("{error} instead of {message}"))),
@@ -308,19 +308,19 @@ fn compare_patch(step: &Step<'_>, content_type: &str, live: &Value, tally: &mut 
 }
 
 fn compare_update(step: &Step<'_>, request: &Request<'_>, live: Option<&Value>, tally: &mut Tally) {
-    let Some(answer) = step.object() else { return };
-    if answer["metadata"].get("managedFields").is_none() {
+    let Some(response) = step.object() else { return };
+    if response["metadata"].get("managedFields").is_none() {
         return;
     }
-    let mut new = answer.as_object().unwrap().clone();
+    let mut new = response.as_object().unwrap().clone();
     new["metadata"].as_object_mut().unwrap().remove("managedFields");
     update_managed_fields(request, live.and_then(Value::as_object), &mut new);
     let new = Value::Object(new);
     let difference = match live {
-        Some(_) => entries_differ(&new, answer),
+        Some(_) => entries_differ(&new, response),
         // Admission and the strategy fill in more after that; nobody owns it.
         None => not_covered(
-            &answer["metadata"]["managedFields"],
+            &response["metadata"]["managedFields"],
             &new["metadata"]["managedFields"],
             ".managedFields",
         ),

@@ -139,10 +139,10 @@ impl Run {
     /// Refuses a value that would nest too deeply at the path.
     fn check_depth(&mut self, path: &str, value: &Value) -> Result<(), String> {
         let levels = path.matches('/').count();
-        let mut looked_at = 0;
+        let mut visited = 0;
         let fits = levels <= MAX_JSON_PATCH_DEPTH
-            && nests_at_most(value, MAX_JSON_PATCH_DEPTH - levels, &mut looked_at);
-        self.spend(looked_at)?;
+            && nests_at_most(value, MAX_JSON_PATCH_DEPTH - levels, &mut visited);
+        self.spend(visited)?;
         match fits {
             true => Ok(()),
             false => Err(format!("the value at path '{path}' nests: exceeded max depth")),
@@ -151,7 +151,7 @@ impl Run {
 
     fn add(&mut self, kind: &str, path: &str, value: Value) -> Result<(), String> {
         self.check_depth(path, &value)?;
-        let absent = || missing(kind, Way::To, path);
+        let absent = || missing(kind, Direction::To, path);
         let (parent, key) = self.parent_mut(path).ok_or_else(absent)?;
         match parent {
             Value::Object(fields) => {
@@ -171,7 +171,7 @@ impl Run {
     }
 
     fn remove(&mut self, kind: &str, path: &str) -> Result<Value, String> {
-        let absent = || missing(kind, Way::From, path);
+        let absent = || missing(kind, Direction::From, path);
         let (parent, key) = self.parent_mut(path).ok_or_else(absent)?;
         let mut shifted = 0;
         let removed = match parent {
@@ -199,7 +199,7 @@ impl Run {
             self.document = value;
             return Ok(());
         }
-        let absent = || missing("replace", Way::To, path);
+        let absent = || missing("replace", Direction::To, path);
         let (parent, key) = self.parent_mut(path).ok_or_else(absent)?;
         match parent {
             Value::Object(fields) => {
@@ -245,7 +245,7 @@ impl Run {
 
     /// The value at a pointer; an absent field of an object reads as null.
     fn read(&self, kind: &str, path: &str) -> Result<&Value, String> {
-        let absent = || missing(kind, Way::From, path);
+        let absent = || missing(kind, Direction::From, path);
         let (above, key) = split(path).ok_or_else(absent)?;
         let mut parent = &self.document;
         for part in above {
@@ -273,17 +273,17 @@ impl Run {
 
 /// Whether a path is the source or the destination of an operation.
 #[derive(Clone, Copy)]
-enum Way {
+enum Direction {
     From,
     To,
 }
 
 /// The error for a missing path, worded as in Go's library.
-fn missing(kind: &str, way: Way, path: &str) -> String {
-    let what = match (kind, way) {
+fn missing(kind: &str, direction: Direction, path: &str) -> String {
+    let what = match (kind, direction) {
         ("add" | "remove", _) => format!("doc is missing path: \"{path}\""),
-        ("move" | "copy", Way::From) => format!("doc is missing from path: {path}"),
-        ("move" | "copy", Way::To) => format!("doc is missing destination path: {path}"),
+        ("move" | "copy", Direction::From) => format!("doc is missing from path: {path}"),
+        ("move" | "copy", Direction::To) => format!("doc is missing destination path: {path}"),
         ("test", _) => format!("is missing path: {path}"),
         _ => format!("doc is missing path: {path}"),
     };
@@ -332,7 +332,7 @@ fn position(key: &str, limit: usize) -> Result<usize, String> {
         index
     };
     match usize::try_from(from_start) {
-        Ok(place) if place < limit => Ok(place),
+        Ok(offset) if offset < limit => Ok(offset),
         _ => Err(invalid()),
     }
 }

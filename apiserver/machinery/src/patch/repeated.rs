@@ -8,11 +8,11 @@ pub fn repeated_keys(node: &Node<'_>, path: &str, problems: &mut Vec<String>) {
         Node::Object(members) => {
             for (index, (key, value)) in members.iter().enumerate() {
                 let dot = if path.is_empty() { "" } else { "." };
-                let place = format!("{path}{dot}{key}");
+                let field_path = format!("{path}{dot}{key}");
                 if members[..index].iter().any(|(other, _)| other == key) {
-                    problems.push(format!("duplicate field \"{place}\""));
+                    problems.push(format!("duplicate field \"{field_path}\""));
                 }
-                repeated_keys(value, &place, problems);
+                repeated_keys(value, &field_path, problems);
             }
         }
         Node::List(list) => {

@@ -33,8 +33,8 @@ pub(super) fn schema(types: &[(&str, &[(&str, &str)])]) -> Schema {
 /// The type of this short name.
 pub(super) fn type_id(schema: &Schema, name: &str) -> TypeId {
     let name = format!("test.{name}");
-    let place = schema.types().iter().position(|t| t.name == name);
-    TypeId(place.expect("a type of the table") as u32)
+    let position = schema.types().iter().position(|t| t.name == name);
+    TypeId(position.expect("a type of the table") as u32)
 }
 
 fn field(names: &[&str], json_name: &str, notation: &str) -> Field {
@@ -84,8 +84,8 @@ fn kind(names: &[&str], notation: &str) -> FieldKind {
         "bytes" => FieldKind::Bytes,
         "int-or-string" => FieldKind::IntOrString,
         name => {
-            let place = names.iter().position(|n| *n == name);
-            FieldKind::Struct(TypeId(place.expect("a known kind") as u32))
+            let position = names.iter().position(|n| *n == name);
+            FieldKind::Struct(TypeId(position.expect("a known kind") as u32))
         }
     }
 }

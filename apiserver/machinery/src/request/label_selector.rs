@@ -314,15 +314,15 @@ impl Parser {
 
 fn check_key(key: &str) -> Result<(), String> {
     match names::qualified_name(key).first() {
-        Some(why) => Err(format!("<nil>: Invalid value: {}: {why}", quoted(key))),
+        Some(detail) => Err(format!("<nil>: Invalid value: {}: {detail}", quoted(key))),
         None => Ok(()),
     }
 }
 
 fn check_value(key: &str, index: usize, value: &str) -> Result<(), String> {
     match names::label_value(value).first() {
-        Some(why) => {
-            Err(format!("values[{index}][{key}]: Invalid value: {}: {why}", quoted(value)))
+        Some(detail) => {
+            Err(format!("values[{index}][{key}]: Invalid value: {}: {detail}", quoted(value)))
         }
         None => Ok(()),
     }

@@ -226,7 +226,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_best_that_can_be_given() {
+    fn best_acceptable_type_is_chosen() {
         let table = Shape::Table(MetaVersion::V1);
         let partial = Shape::PartialMetadata(MetaVersion::V1);
         for (accept, encoding, shape) in [
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_given() {
+    fn unacceptable_types_are_refused() {
         for (accept, offer, expected) in [
             (
                 "text/html",

@@ -112,8 +112,8 @@ fn read_dry_run<'a>(values: impl Iterator<Item = &'a str>, errors: &mut Vec<Fiel
     values.sort_unstable();
     values.dedup();
     if values.iter().any(|value| *value != "All") {
-        let shown: Vec<Value> = values.iter().map(|value| Value::from(*value)).collect();
-        errors.push(FieldError::not_supported("dryRun", shown, &["All"]));
+        let listed: Vec<Value> = values.iter().map(|value| Value::from(*value)).collect();
+        errors.push(FieldError::not_supported("dryRun", listed, &["All"]));
     }
     !values.is_empty()
 }
@@ -193,25 +193,25 @@ fn check_list(query: &Query, errors: &mut Vec<FieldError>) {
     let version_match = query.text(MATCH);
     if !version_match.is_empty() {
         if query.text("resourceVersion").is_empty() {
-            let why = "resourceVersionMatch is forbidden unless resourceVersion is provided";
-            errors.push(FieldError::forbidden(MATCH, why));
+            let reason = "resourceVersionMatch is forbidden unless resourceVersion is provided";
+            errors.push(FieldError::forbidden(MATCH, reason));
         }
         if !query.text("continue").is_empty() {
-            let why = "resourceVersionMatch is forbidden when continue is provided";
-            errors.push(FieldError::forbidden(MATCH, why));
+            let reason = "resourceVersionMatch is forbidden when continue is provided";
+            errors.push(FieldError::forbidden(MATCH, reason));
         }
         if !["Exact", "NotOlderThan"].contains(&version_match) {
             let supported = ["Exact", "NotOlderThan", ""];
             errors.push(FieldError::not_supported(MATCH, version_match, &supported));
         }
         if version_match == "Exact" && query.text("resourceVersion") == "0" {
-            let why = "resourceVersionMatch \"exact\" is forbidden for resourceVersion \"0\"";
-            errors.push(FieldError::forbidden(MATCH, why));
+            let reason = "resourceVersionMatch \"exact\" is forbidden for resourceVersion \"0\"";
+            errors.push(FieldError::forbidden(MATCH, reason));
         }
     }
     if query.boolean("sendInitialEvents").is_some() {
-        let why = "sendInitialEvents is forbidden for list";
-        errors.push(FieldError::forbidden("sendInitialEvents", why));
+        let reason = "sendInitialEvents is forbidden for list";
+        errors.push(FieldError::forbidden("sendInitialEvents", reason));
     }
 }
 
@@ -219,23 +219,23 @@ fn check_watch(query: &Query, errors: &mut Vec<FieldError>) {
     let version_match = query.text(MATCH);
     let initial_events = query.boolean("sendInitialEvents").is_some();
     if initial_events && version_match != "NotOlderThan" {
-        let why = "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan";
-        errors.push(FieldError::forbidden(MATCH, why));
+        let reason = "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan";
+        errors.push(FieldError::forbidden(MATCH, reason));
     }
     if version_match.is_empty() {
         return;
     }
     if !initial_events {
-        let why =
+        let reason =
             "resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided";
-        errors.push(FieldError::forbidden(MATCH, why));
+        errors.push(FieldError::forbidden(MATCH, reason));
     }
     if version_match != "NotOlderThan" {
         errors.push(FieldError::not_supported(MATCH, version_match, &["NotOlderThan"]));
     }
     if !query.text("continue").is_empty() {
-        let why = "resourceVersionMatch is forbidden when continue is provided";
-        errors.push(FieldError::forbidden(MATCH, why));
+        let reason = "resourceVersionMatch is forbidden when continue is provided";
+        errors.push(FieldError::forbidden(MATCH, reason));
     }
 }
 
@@ -339,8 +339,8 @@ fn read_propagation(
     errors: &mut Vec<FieldError>,
 ) -> Option<Propagation> {
     if let (Some(policy), Some(_)) = (policy, orphan_dependents) {
-        let why = "orphanDependents and deletionPropagation cannot be both set";
-        errors.push(FieldError::invalid(PROPAGATION, policy, why));
+        let reason = "orphanDependents and deletionPropagation cannot be both set";
+        errors.push(FieldError::invalid(PROPAGATION, policy, reason));
     }
     match (policy, orphan_dependents) {
         (Some("Orphan"), _) | (None, Some(true)) => Some(Propagation::Orphan),

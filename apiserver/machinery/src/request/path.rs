@@ -52,7 +52,7 @@ impl RequestInfo {
 }
 
 /// `apis/GROUP/VERSION/namespaces/NAMESPACE/RESOURCE/NAME/SUBRESOURCE`
-const USUAL_PARTS: usize = 8;
+const TYPICAL_SEGMENTS: usize = 8;
 
 /// Parses a path. `watch` and `name_selector` come from the query: `watch=1` turns a list into a
 /// watch, and a field selector on `metadata.name` sets the name of a list or watch.
@@ -90,7 +90,7 @@ pub fn parse(method: &Method, path: &str, watch: bool, name_selector: Option<&st
 
 /// The percent-decoded segments of a path.
 fn parts(path: &str) -> Vec<Cow<'_, str>> {
-    let mut parts = Vec::with_capacity(USUAL_PARTS);
+    let mut parts = Vec::with_capacity(TYPICAL_SEGMENTS);
     let has_escapes = path.contains('%');
     let part = |part| if has_escapes { decoded(part) } else { Cow::Borrowed(part) };
     let mut start = 0;

@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_that_are_none() {
+    fn invalid_integers_are_refused() {
         let error = Query::parse("limit=abc").integer("limit").unwrap_err();
         assert_eq!(error.status().message, "strconv.ParseInt: parsing \"abc\": invalid syntax");
         assert_eq!(error.code().as_u16(), 400);

@@ -16,7 +16,7 @@ pub(crate) trait BuiltinExchange {
     fn decoding_error(&self) -> Option<String>;
     fn field_warnings(&self) -> Vec<String>;
     /// The complete built-in objects in the response.
-    fn answered_objects(&self) -> Vec<(Arc<Resource>, Value)>;
+    fn response_objects(&self) -> Vec<(Arc<Resource>, Value)>;
 }
 
 impl BuiltinExchange for Exchange {
@@ -71,7 +71,7 @@ impl BuiltinExchange for Exchange {
             .collect()
     }
 
-    fn answered_objects(&self) -> Vec<(Arc<Resource>, Value)> {
+    fn response_objects(&self) -> Vec<(Arc<Resource>, Value)> {
         let body = &self.expect["body"];
         if !matches!(self.status, 200 | 201)
             || self.headers["Accept"].as_str().is_some_and(|a| a.contains("as="))

@@ -6,10 +6,10 @@
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
-mod choice;
 #[cfg(test)]
 pub(crate) mod golden;
 mod names;
+mod runtime_config;
 pub use mainstay_cel::quantity;
 mod resources;
 #[cfg(test)]
@@ -17,8 +17,8 @@ mod tests;
 mod text;
 pub mod timestamp;
 
-pub use choice::Choice;
 pub use names::Names;
+pub use runtime_config::RuntimeConfig;
 pub use text::TableError;
 
 /// All types and resources of one source (the built-in ones, or one custom resource).
@@ -61,11 +61,11 @@ pub struct TypeDef {
 impl TypeDef {
     /// The field with this JSON name.
     pub fn field(&self, json_name: &str) -> Option<&Field> {
-        self.place(json_name).map(|place| &self.fields[place])
+        self.position(json_name).map(|position| &self.fields[position])
     }
 
     /// The index in `fields` of the field with this JSON name.
-    pub fn place(&self, json_name: &str) -> Option<usize> {
+    pub fn position(&self, json_name: &str) -> Option<usize> {
         self.names.find(&self.fields, json_name)
     }
 }
@@ -235,7 +235,7 @@ const TYPES: &str = include_str!("table.txt");
 const EXTRA_TYPES: &str = include_str!("extra.txt");
 const RESOURCES: &str = include_str!("resources.txt");
 /// This process's `--runtime-config`, set at startup.
-static CHOICE: OnceLock<Choice> = OnceLock::new();
+static CHOICE: OnceLock<RuntimeConfig> = OnceLock::new();
 
 impl Schema {
     /// The table of the built-in types, parsed on first use (a few milliseconds).
@@ -253,7 +253,7 @@ impl Schema {
 
     /// Sets this process's `--runtime-config`. Only a call before the first use of the table has an
     /// effect.
-    pub fn choose(choice: Choice) {
+    pub fn choose(choice: RuntimeConfig) {
         let _set_already = CHOICE.set(choice);
     }
 

@@ -25,19 +25,23 @@ fn list_keys_and_merge_keys_name_scalar_fields() {
     let schema = Schema::builtin();
     for row in schema.types() {
         for field in &row.fields {
-            let place = format!("{}.{}", row.name, field.json_name);
+            let location = format!("{}.{}", row.name, field.json_name);
             let mut keys: Vec<&String> = field.patch_merge_key.iter().collect();
             if let FieldKind::List(ListKind::Map(list_keys), _) = &field.kind {
                 keys.extend(list_keys);
             }
             for key in keys {
-                let FieldKind::List(_, element) = &field.kind else { panic!("{place} is no list") };
-                let FieldKind::Struct(id) = **element else { panic!("{place} has no structures") };
+                let FieldKind::List(_, element) = &field.kind else {
+                    panic!("{location} is no list")
+                };
+                let FieldKind::Struct(id) = **element else {
+                    panic!("{location} has no structures")
+                };
                 let key =
-                    schema.type_def(id).field(key).unwrap_or_else(|| panic!("{place}: {key}"));
+                    schema.type_def(id).field(key).unwrap_or_else(|| panic!("{location}: {key}"));
                 assert!(
                     !matches!(key.kind, FieldKind::Struct(_) | FieldKind::Map { .. }),
-                    "{place}"
+                    "{location}"
                 );
             }
         }

@@ -287,7 +287,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn what_is_read_quickly_is_read_alike(
+        fn fast_path_agrees_with_the_parser(
             text in "[0-9]{4}-[01][0-9]-[0-3][0-9][TT t][0-2][0-9]:[0-6][0-9]:[0-6][0-9x](\\.[0-9]{5,6})?Z",
         ) {
             for precision in [Precision::Seconds, Precision::Micros] {

@@ -64,20 +64,20 @@ impl Calls {
     /// # Errors
     /// `Unavailable` if no server is reachable, in which case the request was not sent. `Unknown`
     /// if the connection broke during the call. Otherwise the server's status.
-    pub async fn ask<A: Message + Default>(
+    pub async fn unary<A: Message + Default>(
         &self,
         path: &'static str,
-        question: &impl Message,
-        patience: Duration,
+        request: &impl Message,
+        timeout: Duration,
     ) -> Result<A, Status> {
-        let body = BoxedBody::full(grpc::encode(question));
-        let asking = Box::pin(async {
+        let body = BoxedBody::full(grpc::encode(request));
+        let call = Box::pin(async {
             let mut replies = self.stream(path, body).await?;
-            let answer = replies.next().await?;
-            let answer = answer.ok_or_else(|| unreadable("there is no response message"))?;
-            A::decode(answer).map_err(|error| unreadable(&error.to_string()))
+            let response = replies.next().await?;
+            let response = response.ok_or_else(|| unreadable("there is no response message"))?;
+            A::decode(response).map_err(|error| unreadable(&error.to_string()))
         });
-        timer::timeout(patience, asking).await.unwrap_or_else(|| {
+        timer::timeout(timeout, call).await.unwrap_or_else(|| {
             Err(Status::new(Code::DeadlineExceeded, "context deadline exceeded"))
         })
     }
@@ -95,11 +95,11 @@ impl Calls {
             .header(header::TE, "trailers")
             .body(body)
             .map_err(|error| unreadable(&error.to_string()))?;
-        let answer = sender.send_request(request).await.map_err(|error| {
-            self.forget(server);
+        let response = sender.send_request(request).await.map_err(|error| {
+            self.fail_over(server);
             Status::new(Code::Unknown, format!("the connection broke: {error}"))
         })?;
-        Ok(Replies::new(answer.map(|body| BoxedBody::new(body.map_err(Into::into)))))
+        Ok(Replies::new(response.map(|body| BoxedBody::new(body.map_err(Into::into)))))
     }
 
     /// Returns the connection, reconnecting if there is none or it is closed.
@@ -123,7 +123,7 @@ impl Calls {
     }
 
     /// Makes the next call use another server.
-    fn forget(&self, server: usize) {
+    fn fail_over(&self, server: usize) {
         let mut slot = self.0.connection.borrow_mut();
         let is_it = |connection: &Connection| matches!(connection.peek(), Some(Ok((known, _))) if *known == server);
         if slot.as_ref().is_some_and(is_it) {
@@ -153,6 +153,6 @@ fn unreachable(failure: &Failure) -> Status {
     Status::new(Code::Unavailable, format!("connection error: {failure}"))
 }
 
-fn unreadable(why: &str) -> Status {
-    Status::new(Code::Internal, format!("cannot read the response: {why}"))
+fn unreadable(reason: &str) -> Status {
+    Status::new(Code::Internal, format!("cannot read the response: {reason}"))
 }

@@ -60,7 +60,7 @@ impl Destination {
 }
 
 /// An unused connection. The caller must poll `connection`.
-pub(super) struct Fresh {
+pub(super) struct NewConnection {
     pub(super) sender: SendRequest<BoxedBody>,
     pub(super) connection: Connection,
 }
@@ -81,13 +81,16 @@ impl Connector {
         }
     }
 
-    pub(super) async fn connect(&self, destination: &Destination) -> Result<Fresh, Failure> {
+    pub(super) async fn connect(
+        &self,
+        destination: &Destination,
+    ) -> Result<NewConnection, Failure> {
         let stream = self.stream(destination).await?;
         let mut builder = http1::Builder::new();
         builder.max_buf_size(limits::HTTP1_HEADER_BYTES);
         let (sender, connection) =
             builder.handshake(stream).await.map_err(|error| Failure::of_hyper(&error))?;
-        Ok(Fresh { sender, connection })
+        Ok(NewConnection { sender, connection })
     }
 
     /// Opens an HTTP/2 connection and spawns the task that drives it.
@@ -108,7 +111,7 @@ impl Connector {
             builder.handshake(stream).await.map_err(|error| Failure::of_hyper(&error))?;
         spawn_local(async move {
             // Pending requests receive the error.
-            let _told = connection.await;
+            let _reported = connection.await;
         });
         Ok(sender)
     }

@@ -72,7 +72,7 @@ pub struct TlsFiles {
 struct State {
     options: Arc<TlsOptions>,
     stamps: Vec<Option<(SystemTime, u64)>>,
-    looked_at_ms: u64,
+    checked_at_ms: u64,
 }
 
 impl TlsFiles {
@@ -81,7 +81,7 @@ impl TlsFiles {
         let state = State {
             stamps: paths.stamps(),
             options: Arc::new(paths.read().unwrap_or_default()),
-            looked_at_ms: timer::monotonic_ms(),
+            checked_at_ms: timer::monotonic_ms(),
         };
         TlsFiles { paths, state: RefCell::new(state) }
     }
@@ -91,8 +91,8 @@ impl TlsFiles {
     pub fn options(&self) -> Arc<TlsOptions> {
         let now_ms = timer::monotonic_ms();
         let mut state = self.state.borrow_mut();
-        if now_ms >= state.looked_at_ms + limits::FILE_LOOK_MS {
-            state.looked_at_ms = now_ms;
+        if now_ms >= state.checked_at_ms + limits::FILE_CHECK_INTERVAL_MS {
+            state.checked_at_ms = now_ms;
             let stamps = self.paths.stamps();
             if stamps != state.stamps
                 && let Ok(options) = self.paths.read()

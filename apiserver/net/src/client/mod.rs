@@ -6,13 +6,13 @@
 //! [`Client::fetch`] buffers the response, [`Client::send`] streams both bodies, and
 //! [`Client::upgrade`] switches protocols. [`Calls`] is the gRPC client.
 
-mod answer;
 mod calls;
 mod connect;
 mod error;
 mod files;
 mod pool;
 mod redirect;
+mod response_body;
 #[cfg(test)]
 mod tests;
 mod tls;
@@ -26,10 +26,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use answer::AnswerBody;
 use bytes::Bytes;
 pub use calls::Calls;
-use connect::{Connector, Destination, Fresh};
+use connect::{Connector, Destination, NewConnection};
 pub use error::{ClientError, Failure};
 pub use files::{TlsFiles, TlsPaths};
 use futures_util::future::{Either, select};
@@ -37,6 +36,7 @@ use http::{HeaderValue, Method, Request, Response, StatusCode, header};
 use hyper::client::conn::http1::SendRequest;
 use mainstay_engine::runtime::{spawn_local, timer};
 use pool::Pool;
+pub use response_body::ResponseBody;
 pub use tls::TlsOptions;
 
 use super::raw::RawStream;
@@ -72,7 +72,7 @@ pub enum Upgrade {
     /// The server switched protocols: its response head, and the stream that follows it.
     Switched(Response<()>, RawStream),
     /// The server sent another response.
-    Answered(Response<AnswerBody>),
+    Answered(Response<ResponseBody>),
 }
 
 /// An HTTP client for one core. Clones are cheap and share the pool.
@@ -112,11 +112,11 @@ impl Client {
         route: &Route,
         bounds: Bounds,
     ) -> Result<Response<Bytes>, ClientError> {
-        let told = ClientError::about(request.method(), request.uri());
+        let to_error = ClientError::about(request.method(), request.uri());
         let fetching = Box::pin(self.fetch_all(request, route, bounds));
         match timer::timeout(bounds.timeout, fetching).await {
-            Some(answer) => answer,
-            None => Err(told(Failure::Deadline)),
+            Some(response) => response,
+            None => Err(to_error(Failure::Deadline)),
         }
     }
 
@@ -129,15 +129,15 @@ impl Client {
         let mut route = route.clone();
         let mut followed = 0;
         loop {
-            let told = ClientError::about(request.method(), request.uri());
+            let to_error = ClientError::about(request.method(), request.uri());
             let (head, body) = request.into_parts();
             let sent = Request::from_parts(head.clone(), BoxedBody::full(body.clone()));
-            let (answer, received) = self.answer_to(sent, &route).await?.into_parts();
+            let (response, received) = self.round_trip(sent, &route).await?.into_parts();
             if bounds.redirects > 0
-                && let Some(next) = redirect::next(&head, &body, &answer)
+                && let Some(next) = redirect::next(&head, &body, &response)
             {
                 if followed == bounds.redirects {
-                    return Err(told(Failure::Redirects(followed)));
+                    return Err(to_error(Failure::Redirects(followed)));
                 }
                 followed += 1;
                 // Another host is resolved and verified by its own name.
@@ -147,8 +147,8 @@ impl Client {
                 request = next;
                 continue;
             }
-            let received = received.collect(bounds.answer_bytes).await.map_err(told)?;
-            return Ok(Response::from_parts(answer, received));
+            let received = received.collect(bounds.answer_bytes).await.map_err(to_error)?;
+            return Ok(Response::from_parts(response, received));
         }
     }
 
@@ -161,33 +161,33 @@ impl Client {
         &self,
         request: Request<BoxedBody>,
         route: &Route,
-        patience: Duration,
-    ) -> Result<Response<AnswerBody>, ClientError> {
-        let told = ClientError::about(request.method(), request.uri());
-        let answer = Box::pin(self.answer_to(request, route));
-        timer::timeout(patience, answer).await.ok_or_else(|| told(Failure::Deadline))?
+        timeout: Duration,
+    ) -> Result<Response<ResponseBody>, ClientError> {
+        let to_error = ClientError::about(request.method(), request.uri());
+        let response = Box::pin(self.round_trip(request, route));
+        timer::timeout(timeout, response).await.ok_or_else(|| to_error(Failure::Deadline))?
     }
 
-    async fn answer_to(
+    async fn round_trip(
         &self,
         request: Request<BoxedBody>,
         route: &Route,
-    ) -> Result<Response<AnswerBody>, ClientError> {
-        let told = ClientError::about(request.method(), request.uri());
-        self.exchange(request, route).await.map_err(told)
+    ) -> Result<Response<ResponseBody>, ClientError> {
+        let to_error = ClientError::about(request.method(), request.uri());
+        self.exchange(request, route).await.map_err(to_error)
     }
 
     async fn exchange(
         &self,
         request: Request<BoxedBody>,
         route: &Route,
-    ) -> Result<Response<AnswerBody>, Failure> {
+    ) -> Result<Response<ResponseBody>, Failure> {
         let destination = Destination::of(request.uri(), route)?;
-        let mut request = for_the_wire(request)?;
+        let mut request = to_origin_form(request)?;
         while let Some(mut sender) = self.0.pool.take(&destination).await {
-            let again = repeatable(&request);
+            let again = clone_if_idempotent(&request);
             match sender.try_send_request(request).await {
-                Ok(answer) => return Ok(self.received(answer, destination, sender)),
+                Ok(response) => return Ok(self.received(response, destination, sender)),
                 // The server may close an idle connection at any time. Retry a request that was not
                 // sent or is idempotent.
                 Err(mut error) => match error.take_message().or(again) {
@@ -196,24 +196,25 @@ impl Client {
                 },
             }
         }
-        let Fresh { mut sender, connection } = self.0.connector.connect(&destination).await?;
+        let NewConnection { mut sender, connection } =
+            self.0.connector.connect(&destination).await?;
         spawn_local(async move {
             // The error reaches the caller through the response or its body.
-            let _told = connection.await;
+            let _reported = connection.await;
         });
-        let answer = sender.send_request(request).await;
-        let answer = answer.map_err(|error| Failure::of_hyper(&error))?;
-        Ok(self.received(answer, destination, sender))
+        let response = sender.send_request(request).await;
+        let response = response.map_err(|error| Failure::of_hyper(&error))?;
+        Ok(self.received(response, destination, sender))
     }
 
     fn received(
         &self,
-        answer: Response<hyper::body::Incoming>,
+        response: Response<hyper::body::Incoming>,
         destination: Destination,
         sender: SendRequest<BoxedBody>,
-    ) -> Response<AnswerBody> {
+    ) -> Response<ResponseBody> {
         let lease = pool::Lease::new(self.0.pool.clone(), destination, sender);
-        answer.map(|body| AnswerBody::new(body, Some(lease)))
+        response.map(|body| ResponseBody::new(body, Some(lease)))
     }
 
     /// Sends a `Connection: Upgrade` request on a dedicated connection. `timeout` covers the
@@ -225,36 +226,37 @@ impl Client {
         &self,
         request: Request<BoxedBody>,
         route: &Route,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Upgrade, ClientError> {
-        let told = ClientError::about(request.method(), request.uri());
+        let to_error = ClientError::about(request.method(), request.uri());
         let upgrading = Box::pin(self.switch(request, route));
-        let answered = timer::timeout(patience, upgrading).await;
-        answered.unwrap_or(Err(Failure::Deadline)).map_err(told)
+        let responded = timer::timeout(timeout, upgrading).await;
+        responded.unwrap_or(Err(Failure::Deadline)).map_err(to_error)
     }
 
     async fn switch(&self, request: Request<BoxedBody>, route: &Route) -> Result<Upgrade, Failure> {
         let destination = Destination::of(request.uri(), route)?;
-        let request = for_the_wire(request)?;
-        let Fresh { mut sender, mut connection } = self.0.connector.connect(&destination).await?;
-        let answered = pin!(sender.send_request(request));
+        let request = to_origin_form(request)?;
+        let NewConnection { mut sender, mut connection } =
+            self.0.connector.connect(&destination).await?;
+        let responded = pin!(sender.send_request(request));
         let running = poll_fn(|context| connection.poll_without_shutdown(context));
-        let (answer, has_ended) = match select(answered, running).await {
-            Either::Left((answer, _)) => (answer, false),
+        let (response, has_ended) = match select(responded, running).await {
+            Either::Left((response, _)) => (response, false),
             // The connection future ends when the protocol switches; the response is ready by then.
-            Either::Right((ended, answered)) => {
+            Either::Right((ended, responded)) => {
                 ended.map_err(|error| Failure::of_hyper(&error))?;
-                (answered.await, true)
+                (responded.await, true)
             }
         };
-        let answer = answer.map_err(|error| Failure::of_hyper(&error))?;
-        if answer.status() != StatusCode::SWITCHING_PROTOCOLS {
+        let response = response.map_err(|error| Failure::of_hyper(&error))?;
+        if response.status() != StatusCode::SWITCHING_PROTOCOLS {
             if !has_ended {
                 spawn_local(async move {
-                    let _told = connection.await;
+                    let _reported = connection.await;
                 });
             }
-            return Ok(Upgrade::Answered(answer.map(|body| AnswerBody::new(body, None))));
+            return Ok(Upgrade::Answered(response.map(|body| ResponseBody::new(body, None))));
         }
         if !has_ended {
             let rest = poll_fn(|context| connection.poll_without_shutdown(context)).await;
@@ -262,12 +264,12 @@ impl Client {
         }
         let parts = connection.into_parts();
         let stream = parts.io.into_raw(parts.read_buf);
-        Ok(Upgrade::Switched(answer.map(|_| ()), stream))
+        Ok(Upgrade::Switched(response.map(|_| ()), stream))
     }
 }
 
 /// Rewrites the URI to origin form and moves the authority to `Host`.
-fn for_the_wire(mut request: Request<BoxedBody>) -> Result<Request<BoxedBody>, Failure> {
+fn to_origin_form(mut request: Request<BoxedBody>) -> Result<Request<BoxedBody>, Failure> {
     let uri = std::mem::take(request.uri_mut());
     if !request.headers().contains_key(header::HOST) {
         let host = uri.authority().map_or("", |authority| authority.as_str());
@@ -282,7 +284,7 @@ fn for_the_wire(mut request: Request<BoxedBody>) -> Result<Request<BoxedBody>, F
 }
 
 /// Copies a request that is safe to send twice: as in Go, a GET, HEAD or OPTIONS without a body.
-fn repeatable(request: &Request<BoxedBody>) -> Option<Request<BoxedBody>> {
+fn clone_if_idempotent(request: &Request<BoxedBody>) -> Option<Request<BoxedBody>> {
     let reads = [Method::GET, Method::HEAD, Method::OPTIONS].contains(request.method());
     if !reads || !http_body::Body::is_end_stream(request.body()) {
         return None;

@@ -60,10 +60,10 @@ impl Pool {
 
     /// Closes expired connections. Returns `false` if the pool is then empty.
     fn close_old(&self, now_ms: u64) -> bool {
-        let patience_ms = limits::IDLE_TIMEOUT.as_millis() as u64;
+        let timeout_ms = limits::IDLE_TIMEOUT.as_millis() as u64;
         let mut all = self.idle.borrow_mut();
         all.retain(|_, idle| {
-            idle.retain(|one| !one.sender.is_closed() && one.since_ms + patience_ms > now_ms);
+            idle.retain(|one| !one.sender.is_closed() && one.since_ms + timeout_ms > now_ms);
             !idle.is_empty()
         });
         !all.is_empty()
@@ -94,7 +94,7 @@ impl Lease {
     }
 
     /// Returns the connection to the pool after its response was read completely.
-    pub(super) fn give_back(self) {
+    pub(super) fn release(self) {
         self.pool.put(self.destination, self.sender);
     }
 }

@@ -8,14 +8,14 @@ use http::{Method, Request, StatusCode, Uri, header};
 pub(super) fn next(
     head: &Parts,
     body: &Bytes,
-    answer: &http::response::Parts,
+    response: &http::response::Parts,
 ) -> Option<Request<Bytes>> {
-    let keeps_method = match answer.status {
+    let keeps_method = match response.status {
         StatusCode::MOVED_PERMANENTLY | StatusCode::FOUND | StatusCode::SEE_OTHER => false,
         StatusCode::TEMPORARY_REDIRECT | StatusCode::PERMANENT_REDIRECT => true,
         _ => return None,
     };
-    let location = answer.headers.get(header::LOCATION)?.to_str().ok()?;
+    let location = response.headers.get(header::LOCATION)?.to_str().ok()?;
     let uri = resolve(&head.uri, location)?;
     let mut next = Request::new(Bytes::new());
     *next.headers_mut() = head.headers.clone();
@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn locations_are_seen_from_where_they_were_told() {
+    fn locations_resolve_against_the_request_url() {
         let base: Uri = "https://a.test:8/b/c?d=e".parse().unwrap();
         for (location, expected) in [
             ("http://x.test/y", "http://x.test/y"),
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn methods_and_secrets_go_where_they_may() {
+    fn redirects_rewrite_methods_and_drop_credentials() {
         for (status, location, method, body, has_secret) in [
             (307, "/y", "POST", "b", true),
             (302, "/y", "GET", "", true),
@@ -84,9 +84,9 @@ mod tests {
         ] {
             let request = Request::post("https://a.test/b").header(header::AUTHORIZATION, "s");
             let (head, ()) = request.body(()).unwrap().into_parts();
-            let answer = http::Response::builder().status(status).header("location", location);
-            let (answer, ()) = answer.body(()).unwrap().into_parts();
-            let next = next(&head, &Bytes::from_static(b"b"), &answer).expect("a redirect");
+            let response = http::Response::builder().status(status).header("location", location);
+            let (response, ()) = response.body(()).unwrap().into_parts();
+            let next = next(&head, &Bytes::from_static(b"b"), &response).expect("a redirect");
             assert_eq!((next.method().as_str(), next.body().as_ref()), (method, body.as_bytes()));
             assert_eq!(next.headers().contains_key(header::AUTHORIZATION), has_secret, "{status}");
         }

@@ -6,7 +6,7 @@ use std::net::TcpListener;
 use std::thread;
 
 use futures_util::io::{AsyncReadExt, AsyncWriteExt};
-use mainstay_engine::runtime::run_alone;
+use mainstay_engine::runtime::run_standalone;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject;
@@ -52,14 +52,14 @@ fn talk<S: Read + Write>(mut stream: S, connection: usize, script: Script) {
         };
         let rest = received.split_off(end);
         let head = String::from_utf8(std::mem::replace(&mut received, rest)).expect("a head");
-        let Some(answer) = script(connection, request, &head) else { return };
-        if stream.write_all(answer.as_bytes()).and_then(|()| stream.flush()).is_err() {
+        let Some(response) = script(connection, request, &head) else { return };
+        if stream.write_all(response.as_bytes()).and_then(|()| stream.flush()).is_err() {
             return;
         }
     }
 }
 
-fn answer(body: &str) -> Option<String> {
+fn response(body: &str) -> Option<String> {
     Some(format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}", body.len()))
 }
 
@@ -71,18 +71,18 @@ fn get(url: impl std::fmt::Display) -> Request<Bytes> {
 fn run<T: Send + 'static, F: Future<Output = T> + 'static>(
     test: impl FnOnce(Client) -> F + Send + 'static,
 ) -> T {
-    run_alone(move || test(Client::new())).expect("an executor")
+    run_standalone(move || test(Client::new())).expect("an executor")
 }
 
 #[test]
-fn connections_are_used_again_as_long_as_they_live() {
+fn open_connections_are_reused() {
     let script: Script = |connection, request, head| {
         let path = head.split(' ').nth(1).unwrap_or_default();
         match (connection, request, path) {
             // Close a connection that the client considers idle.
             (0, 2, _) => None,
-            (_, _, "/long") => answer(&"x".repeat(100_000)),
-            _ => answer(&format!("{connection} {request} {path}")),
+            (_, _, "/long") => response(&"x".repeat(100_000)),
+            _ => response(&format!("{connection} {request} {path}")),
         }
     };
     let address = server(None, script);
@@ -104,9 +104,9 @@ fn connections_are_used_again_as_long_as_they_live() {
 }
 
 #[test]
-fn redirects_are_followed_only_when_asked() {
+fn redirects_are_followed_only_when_enabled() {
     let script: Script = |_, _, head| match head.split(' ').nth(1) {
-        Some("/end") => answer("end"),
+        Some("/end") => response("end"),
         _ => Some("HTTP/1.1 302 Found\r\nlocation: /end\r\ncontent-length: 0\r\n\r\n".to_owned()),
     };
     let address = server(None, script);
@@ -114,16 +114,16 @@ fn redirects_are_followed_only_when_asked() {
         for (redirects, status) in [(0, StatusCode::FOUND), (1, StatusCode::OK)] {
             let bounds = Bounds { redirects, ..Bounds::default() };
             let request = get(format_args!("http://{address}/"));
-            let answer = client.fetch(request, &Route::default(), bounds).await;
-            assert_eq!(answer.expect("an answer").status(), status);
+            let response = client.fetch(request, &Route::default(), bounds).await;
+            assert_eq!(response.expect("an answer").status(), status);
         }
     });
 }
 
 #[test]
-fn an_upgrade_hands_out_the_stream() {
+fn upgrade_returns_the_stream() {
     let script: Script = |_, request, head| match (request, head.split(' ').nth(1)) {
-        (0, Some("/no")) => answer("no"),
+        (0, Some("/no")) => response("no"),
         (0, _) => Some(
             "HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: echo\r\n\r\nfirst"
                 .to_owned(),
@@ -132,7 +132,7 @@ fn an_upgrade_hands_out_the_stream() {
     };
     let address = server(None, script);
     run(async move |client: Client| {
-        let ask = async |path: &str| {
+        let request_with = async |path: &str| {
             let request = Request::post(format!("http://{address}{path}"))
                 .header("connection", "upgrade")
                 .header("upgrade", "echo")
@@ -140,9 +140,13 @@ fn an_upgrade_hands_out_the_stream() {
                 .expect("a good request");
             client.upgrade(request, &Route::default(), Duration::from_secs(5)).await
         };
-        let Ok(Upgrade::Answered(refused)) = ask("/no").await else { panic!("it said no") };
+        let Ok(Upgrade::Answered(refused)) = request_with("/no").await else {
+            panic!("it said no")
+        };
         assert_eq!(refused.into_body().collect(9).await.expect("a body"), "no");
-        let Ok(Upgrade::Switched(head, mut stream)) = ask("/yes").await else { panic!("switched") };
+        let Ok(Upgrade::Switched(head, mut stream)) = request_with("/yes").await else {
+            panic!("switched")
+        };
         assert_eq!(head.headers()["upgrade"], "echo");
         let mut first = [0; 5];
         stream.read_exact(&mut first).await.expect("bytes right behind the head");
@@ -155,7 +159,7 @@ fn an_upgrade_hands_out_the_stream() {
 }
 
 #[test]
-fn failures_read_as_those_of_gos_client() {
+fn errors_match_the_go_client() {
     let silent: Script = |_, _, _| {
         thread::sleep(Duration::from_secs(2));
         None
@@ -197,12 +201,12 @@ fn failures_read_as_those_of_gos_client() {
     });
 }
 
-struct Made {
+struct TestCertificate {
     pem: Vec<u8>,
     config: Arc<ServerConfig>,
 }
 
-fn server_config(chain: &rcgen::Certificate, key: &KeyPair) -> Made {
+fn server_config(chain: &rcgen::Certificate, key: &KeyPair) -> TestCertificate {
     let key = PrivateKeyDer::from_pem_slice(key.serialize_pem().as_bytes()).expect("a key");
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let config = ServerConfig::builder_with_provider(provider)
@@ -211,11 +215,15 @@ fn server_config(chain: &rcgen::Certificate, key: &KeyPair) -> Made {
         .with_no_client_auth()
         .with_single_cert(vec![chain.der().clone()], key)
         .expect("a certificate");
-    Made { pem: chain.pem().into_bytes(), config: Arc::new(config) }
+    TestCertificate { pem: chain.pem().into_bytes(), config: Arc::new(config) }
 }
 
 /// A certificate for `names`, signed by `authority` or self-signed.
-fn made(names: &[&str], authority: Option<&CertifiedIssuer<'static, KeyPair>>, years: i32) -> Made {
+fn made(
+    names: &[&str],
+    authority: Option<&CertifiedIssuer<'static, KeyPair>>,
+    years: i32,
+) -> TestCertificate {
     let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
     let mut parameters = CertificateParams::new(names).expect("good names");
     parameters.distinguished_name.push(DnType::CommonName, "webhook");
@@ -261,23 +269,25 @@ fn certificates_are_checked_as_go_checks_them() {
             "certificate has expired or is not yet valid: current time ",
         ),
         (made(&["a.test"], None, 100), bundle.clone(), "certificate signed by unknown authority"),
-        (Made { pem: Vec::new(), config: own.config.clone() }, own.pem.clone(), ""),
+        (TestCertificate { pem: Vec::new(), config: own.config.clone() }, own.pem.clone(), ""),
         (made(&["b.test"], None, 100), Vec::new(), "certificate is valid for b.test, not a.test"),
     ];
     let cases = cases.map(|(made, bundle, expected)| {
         let bundle = if bundle.is_empty() { made.pem } else { bundle };
-        let address =
-            server(Some(made.config), |_, _, head| answer(head.lines().last().unwrap_or_default()));
+        let address = server(Some(made.config), |_, _, head| {
+            response(head.lines().last().unwrap_or_default())
+        });
         (address, bundle, expected)
     });
     run(async move |client: Client| {
         for (address, bundle, expected) in cases {
-            let ask = async |tls: TlsOptions| {
+            let request_with = async |tls: TlsOptions| {
                 let route = Route { address: Some(address), tls: Arc::new(tls) };
                 client.fetch(get("https://a.test:1/b"), &route, Bounds::default()).await
             };
-            let answer = ask(TlsOptions { authorities: Some(bundle), ..Default::default() }).await;
-            match answer {
+            let response =
+                request_with(TlsOptions { authorities: Some(bundle), ..Default::default() }).await;
+            match response {
                 Ok(_) => assert_eq!(expected, ""),
                 Err(error) => {
                     let text = error.to_string();
@@ -288,7 +298,9 @@ fn certificates_are_checked_as_go_checks_them() {
                     );
                 }
             }
-            ask(TlsOptions { unverified: true, ..Default::default() }).await.expect("no check");
+            request_with(TlsOptions { unverified: true, ..Default::default() })
+                .await
+                .expect("no check");
         }
     });
 }

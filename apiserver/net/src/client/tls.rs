@@ -99,8 +99,8 @@ fn system_roots() -> Result<Arc<RootCertStore>, String> {
     static ROOTS: OnceLock<Arc<RootCertStore>> = OnceLock::new();
     let roots = ROOTS.get_or_init(|| {
         let named = std::env::var("SSL_CERT_FILE").ok();
-        let places = named.as_deref().into_iter().chain(SYSTEM_BUNDLES);
-        let pem = places.filter_map(|path| std::fs::read(path).ok()).next().unwrap_or_default();
+        let paths = named.as_deref().into_iter().chain(SYSTEM_BUNDLES);
+        let pem = paths.filter_map(|path| std::fs::read(path).ok()).next().unwrap_or_default();
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).flatten());
         Arc::new(roots)

@@ -75,7 +75,7 @@ impl ServerCertVerifier for Verifier {
             let text = "x509: certificate specifies an incompatible key usage";
             return Err(refused(text.to_owned()));
         }
-        if self.vouch_for(certificate, &parsed) {
+        if self.is_signed_by_bundle(certificate, &parsed) {
             return Ok(ServerCertVerified::assertion());
         }
         Err(refused("x509: certificate signed by unknown authority".to_owned()))
@@ -106,7 +106,11 @@ impl ServerCertVerifier for Verifier {
 
 impl Verifier {
     /// Whether the certificate is in the bundle or signed by a CA in it.
-    fn vouch_for(&self, certificate: &CertificateDer<'_>, parsed: &X509Certificate<'_>) -> bool {
+    fn is_signed_by_bundle(
+        &self,
+        certificate: &CertificateDer<'_>,
+        parsed: &X509Certificate<'_>,
+    ) -> bool {
         self.given.iter().any(|given| {
             given.as_ref() == certificate.as_ref()
                 || X509Certificate::from_der(given).is_ok_and(|(_, given)| {
@@ -143,7 +147,7 @@ fn wrong_time(certificate: &X509Certificate<'_>, now: UnixTime) -> Option<String
     ))
 }
 
-fn wrong_name(certificate: &X509Certificate<'_>, wanted: &ServerName<'_>) -> String {
+fn wrong_name(certificate: &X509Certificate<'_>, expected: &ServerName<'_>) -> String {
     let (mut names, mut addresses) = (Vec::new(), Vec::new());
     let alternatives = certificate.subject_alternative_name().ok().flatten();
     for name in alternatives.iter().flat_map(|names| &names.value.general_names) {
@@ -153,7 +157,7 @@ fn wrong_name(certificate: &X509Certificate<'_>, wanted: &ServerName<'_>) -> Str
             _ => {}
         }
     }
-    let (wanted, valid) = match wanted {
+    let (expected, valid) = match expected {
         ServerName::IpAddress(address) => {
             let address = IpAddr::from(*address);
             if addresses.is_empty() {
@@ -170,11 +174,11 @@ fn wrong_name(certificate: &X509Certificate<'_>, wanted: &ServerName<'_>) -> Str
         return match has_common_name && alternatives.is_none() {
             true => "x509: certificate relies on legacy Common Name field, use SANs instead".into(),
             false => format!(
-                "x509: certificate is not valid for any names, but wanted to match {wanted}"
+                "x509: certificate is not valid for any names, but wanted to match {expected}"
             ),
         };
     }
-    format!("x509: certificate is valid for {}, not {wanted}", valid.join(", "))
+    format!("x509: certificate is valid for {}, not {expected}", valid.join(", "))
 }
 
 fn ip_of(bytes: &[u8]) -> Option<String> {

@@ -177,14 +177,14 @@ pub fn decode<Q: Message + Default>(bytes: Bytes) -> Result<Q, Status> {
 }
 
 /// The response to a read-only unary call. Under memory pressure the client is asked to retry.
-pub fn answer<A: Message>(result: Result<A, Status>) -> Response<BoxedBody> {
+pub fn read_response<A: Message>(result: Result<A, Status>) -> Response<BoxedBody> {
     whole(result, held::pressure(), too_busy)
 }
 
 /// The response to a unary call that may have changed state. Under memory pressure the outcome is
 /// reported as unknown, not as failed: see [`BoxedBody::with_side_effects`].
-pub fn answer_change<A: Message>(result: Result<A, Status>) -> Response<BoxedBody> {
-    whole(result, held::pressure(), unknown_outcome).map(BoxedBody::effective)
+pub fn write_response<A: Message>(result: Result<A, Status>) -> Response<BoxedBody> {
+    whole(result, held::pressure(), unknown_outcome).map(BoxedBody::with_side_effects)
 }
 
 fn whole<A: Message>(
@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn no_answer_is_larger_than_clients_of_etcd_know_them() {
+    fn response_size_is_limited_as_in_etcd() {
         for (bytes, text) in [
             (0, ""),
             (2_147_483_647, ""),
@@ -348,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_without_room_says_what_the_caller_gave_for_it() {
+    fn response_over_budget_returns_the_given_status() {
         let status = |response: &Response<BoxedBody>| Status::read_from(response.headers());
         let (much, little) = (limits::PENDING_BYTES_FREE + 1, 1);
         for (pressure, bytes, refused) in [
@@ -361,10 +361,10 @@ mod tests {
                 assert_eq!(status(&response), refused.then(no_room), "{pressure:?}, {bytes}");
             }
         }
-        let marked = |response: Response<BoxedBody>| response.body().is_effective();
-        assert!(marked(answer_change(Ok(vec![7u8]))));
-        assert!(marked(answer_change::<Vec<u8>>(Err(too_busy()))));
-        assert!(!marked(answer(Ok(vec![7u8]))));
+        let marked = |response: Response<BoxedBody>| response.body().has_side_effects();
+        assert!(marked(write_response(Ok(vec![7u8]))));
+        assert!(marked(write_response::<Vec<u8>>(Err(too_busy()))));
+        assert!(!marked(read_response(Ok(vec![7u8]))));
     }
 
     #[test]

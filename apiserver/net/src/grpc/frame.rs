@@ -104,9 +104,9 @@ where
                 return Poll::Ready(if whole { Ok(None) } else { Err(broken_off()) });
             }
             self.held.set(self.partial.len() + self.chunk.len());
-            let is_much =
+            let is_over_budget =
                 self.held.bytes() > HELD_BYTES_ALWAYS && held::pressure() == Pressure::Over;
-            if is_much || self.held.total() > RECEIVED_BYTES_PER_CORE {
+            if is_over_budget || self.held.total() > RECEIVED_BYTES_PER_CORE {
                 return Poll::Ready(Err(too_busy()));
             }
             let next = Pin::new(&mut self.body).poll_frame(context);
@@ -121,7 +121,7 @@ where
                 Some(Ok(frame)) => match frame.into_data() {
                     Ok(data) => {
                         if let Some(pace) = &mut self.pace {
-                            pace.came(data.len());
+                            pace.record(data.len());
                         }
                         self.push(data);
                     }
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn malformed_frames_are_refused_in_words() {
+    fn malformed_frames_get_descriptive_errors() {
         for (sent, expected) in [
             (&[1, 0, 0, 0, 0][..], "compressed flag set"),
             (&[7, 0, 0, 0, 0], "payload format 7"),
@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn a_core_receives_so_much_at_a_time() {
+    fn received_bytes_are_bounded_per_core() {
         let whole = Bytes::from(framed(b"abc"));
         let mut others = Held::received();
         others.set(RECEIVED_BYTES_PER_CORE - 1);

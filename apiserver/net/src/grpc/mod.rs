@@ -4,17 +4,17 @@
 //! [`read_response`], [`stream`] and [`refuse`] build responses, and [`Replies`] reads one. This
 //! module knows no specific service.
 
-mod ask;
 mod call;
 mod frame;
 mod replies;
 mod status;
+mod unix;
 
-pub use ask::ask_unix;
 pub use call::{
-    Head, answer, answer_change, decode, field, is_grpc, method_not_allowed, parse_timeout, refuse,
-    request, stream, unary,
+    Head, decode, field, is_grpc, method_not_allowed, parse_timeout, read_response, refuse,
+    request, stream, unary, write_response,
 };
 pub use frame::{Messages, PREFIX_BYTES, encode, encode_with, frame, too_busy, unknown_outcome};
 pub use replies::Replies;
 pub use status::{Code, Status};
+pub use unix::call_unix;

@@ -15,19 +15,21 @@ const PREFIX_BYTES: usize = 5;
 
 /// The response to a call.
 #[derive(Debug, Default)]
-pub struct Answer {
+pub struct Response {
     body: Vec<u8>,
     /// `None` if the service sent no status.
     status: Option<u32>,
-    words: String,
+    status_message: String,
 }
 
-impl Answer {
+impl Response {
     /// The message, or the error text.
     pub fn message(mut self) -> Result<Vec<u8>, String> {
         match self.status {
             Some(0) => {}
-            Some(code) => return Err(format!("rpc error: code = {code} desc = {}", self.words)),
+            Some(code) => {
+                return Err(format!("rpc error: code = {code} desc = {}", self.status_message));
+            }
             None => return Err("this is no gRPC service".to_owned()),
         }
         let length = self.body.get(1..PREFIX_BYTES).and_then(|length| length.try_into().ok());
@@ -46,7 +48,7 @@ pub struct Call {
     decoder: Decoder,
     /// An incomplete header block, and whether it ends the stream.
     block: Option<(Vec<u8>, bool)>,
-    answer: Answer,
+    response: Response,
     ended: bool,
     limit: usize,
 }
@@ -58,7 +60,7 @@ impl Call {
             input: BytesMut::new(),
             decoder: Decoder::default(),
             block: None,
-            answer: Answer::default(),
+            response: Response::default(),
             ended: false,
             limit,
         }
@@ -109,8 +111,8 @@ impl Call {
     }
 
     /// Takes the response once it is complete.
-    pub fn take_answer(&mut self) -> Option<Answer> {
-        self.ended.then(|| std::mem::take(&mut self.answer))
+    pub fn take_response(&mut self) -> Option<Response> {
+        self.ended.then(|| std::mem::take(&mut self.response))
     }
 
     fn frame(&mut self, head: &Head, payload: &[u8], output: &mut BytesMut) -> Result<(), String> {
@@ -132,10 +134,10 @@ impl Call {
             }
             kind::DATA if head.stream == STREAM => {
                 let data = frame::unpad(head, payload).map_err(|fault| fault.reason.to_owned())?;
-                if self.answer.body.len() + data.len() > self.limit {
+                if self.response.body.len() + data.len() > self.limit {
                     return Err(format!("the response is larger than {} bytes", self.limit));
                 }
-                self.answer.body.extend_from_slice(data);
+                self.response.body.extend_from_slice(data);
                 if !payload.is_empty() {
                     frame::write_window_update(output, 0, payload.len() as u32);
                     frame::write_window_update(output, STREAM, payload.len() as u32);
@@ -171,13 +173,13 @@ impl Call {
             return Ok(());
         }
         let Some((block, ends)) = self.block.take() else { return Ok(()) };
-        let answer = &mut self.answer;
+        let response = &mut self.response;
         let decoded = self.decoder.decode(&block, |field, _| {
             let Field::Header(name, value) = field else { return };
             let text = value.to_str().unwrap_or("");
             match name.as_str() {
-                "grpc-status" => answer.status = text.parse().ok(),
-                "grpc-message" => answer.words = text.to_owned(),
+                "grpc-status" => response.status = text.parse().ok(),
+                "grpc-message" => response.status_message = text.to_owned(),
                 _ => {}
             }
         });
@@ -210,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_come_in_any_pieces() {
+    fn responses_survive_any_split() {
         let end = flag::END_HEADERS | flag::END_STREAM;
         let whole = [
             frame(kind::SETTINGS, 0, 0, &[]),
@@ -224,18 +226,18 @@ mod tests {
         for size in [1, 7, 1000] {
             let (mut call, mut output) = (Call::new(1000), BytesMut::new());
             for piece in whole.chunks(size) {
-                assert!(call.take_answer().is_none());
+                assert!(call.take_response().is_none());
                 call.receive(piece, &mut output).unwrap();
             }
-            assert_eq!(call.take_answer().unwrap().message().unwrap(), b"hello");
+            assert_eq!(call.take_response().unwrap().message().unwrap(), b"hello");
             assert!(output.starts_with(&frame(kind::SETTINGS, flag::ACK, 0, &[])));
         }
     }
 
     #[test]
-    fn refusals_are_told() {
+    fn errors_are_reported() {
         let end = flag::END_HEADERS | flag::END_STREAM;
-        for (answer, expected) in [
+        for (response, expected) in [
             (frame(kind::HEADERS, end, 1, &trailers("5")), "code = 5"),
             (frame(kind::HEADERS, end, 1, &[0x88]), "no gRPC service"),
             (frame(kind::HEADERS, end, 1, &trailers("0")), "no single plain message"),
@@ -243,8 +245,8 @@ mod tests {
             (frame(kind::DATA, 0, 1, &[0; 200]), "larger than 100"),
         ] {
             let (mut call, mut output) = (Call::new(100), BytesMut::new());
-            let received = call.receive(&answer, &mut output);
-            let result = received.and_then(|()| call.take_answer().unwrap().message().map(drop));
+            let received = call.receive(&response, &mut output);
+            let result = received.and_then(|()| call.take_response().unwrap().message().map(drop));
             let error = result.unwrap_err();
             assert!(error.contains(expected), "{error}, not {expected}");
         }

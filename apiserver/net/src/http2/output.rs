@@ -105,18 +105,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_small_part_does_not_keep_the_whole() {
+    fn a_small_slice_does_not_retain_its_buffer() {
         let whole = Bytes::from(vec![7; LEAST_PART * LARGE_BYTES + 1]);
-        for (length, kept) in [(LARGE_BYTES - 1, 0), (LARGE_BYTES, 0), (LARGE_BYTES + 1, 1)] {
+        for (length, retained) in [(LARGE_BYTES - 1, 0), (LARGE_BYTES, 0), (LARGE_BYTES + 1, 1)] {
             let mut output = Output::default();
             output.put(whole.slice(..length), whole.len());
-            assert_eq!(output.pieces.iter().filter(|piece| !piece.is_empty()).count(), kept);
+            assert_eq!(output.pieces.iter().filter(|piece| !piece.is_empty()).count(), retained);
             assert_eq!(output.len(), length);
         }
     }
 
     #[test]
-    fn who_has_sent_everything_keeps_no_memory() {
+    fn a_drained_output_frees_its_memory() {
         let mut output = Output::default();
         output.tail().reserve(100_000);
         output.tail().extend_from_slice(&[0; 50_000]);

@@ -16,7 +16,7 @@ pub(super) enum Encryption {
         client: Arc<Reloading<ClientConfig>>,
     },
     /// With a certificate generated for this process.
-    Made {
+    SelfSigned {
         server: Arc<ServerConfig>,
         client: Arc<ClientConfig>,
     },
@@ -42,7 +42,7 @@ impl Encryption {
             revoked: options.revoked.clone(),
             named: Vec::new(),
         };
-        let shown = Files {
+        let client_files = Files {
             certificate: options.client_certificate.clone().unwrap_or(certificate.clone()),
             key: options.client_key.clone().unwrap_or(key.clone()),
             ..files.clone()
@@ -55,7 +55,7 @@ impl Encryption {
             without_http2: false,
         };
         let server = Reloading::new("peers", files, rules.clone())?;
-        let client = Reloading::made_by(client_config, "dialed peers", shown, rules)?;
+        let client = Reloading::made_by(client_config, "dialed peers", client_files, rules)?;
         Ok(Some(Encryption::Files { server, client }))
     }
 
@@ -63,7 +63,7 @@ impl Encryption {
     pub(super) fn server(&self) -> Arc<ServerConfig> {
         match self {
             Encryption::Files { server, .. } => server.current(),
-            Encryption::Made { server, .. } => Arc::clone(server),
+            Encryption::SelfSigned { server, .. } => Arc::clone(server),
         }
     }
 
@@ -71,7 +71,7 @@ impl Encryption {
     pub(super) fn client(&self) -> Arc<ClientConfig> {
         match self {
             Encryption::Files { client, .. } => client.current(),
-            Encryption::Made { client, .. } => Arc::clone(client),
+            Encryption::SelfSigned { client, .. } => Arc::clone(client),
         }
     }
 }
@@ -93,5 +93,5 @@ fn made(options: &PeerTlsOptions) -> Result<Encryption, PeerNetworkError> {
         // With `--peer-auto-tls` there is no CA to verify against.
         .with_custom_certificate_verifier(Arc::new(AnyCertificate(provider)))
         .with_no_client_auth();
-    Ok(Encryption::Made { server, client: Arc::new(client) })
+    Ok(Encryption::SelfSigned { server, client: Arc::new(client) })
 }

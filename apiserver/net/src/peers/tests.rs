@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use mainstay_engine::cluster::MemberInfo;
 use mainstay_engine::message::Request;
-use mainstay_engine::peer::{Identity, JoinAnswer, PeerMessage};
+use mainstay_engine::peer::{Identity, JoinResponse, PeerMessage};
 use mainstay_engine::runtime::peers::{Handler, PeerMetrics, Peers};
-use mainstay_engine::runtime::{run_alone, timer};
+use mainstay_engine::runtime::{run_standalone, timer};
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa,
     KeyPair,
@@ -72,9 +72,9 @@ fn options(directory: &Directory, name: &str, authority: &Authority) -> PeerTlsO
 
 /// Records the numbers of received requests.
 #[derive(Default)]
-struct Told(RefCell<Vec<u64>>);
+struct Recorder(RefCell<Vec<u64>>);
 
-impl Handler for Told {
+impl Handler for Recorder {
     fn messages(&self, _from: u64, messages: Vec<PeerMessage>) {
         let number = |message: PeerMessage| match message {
             PeerMessage::Request { number, .. } => Some(number),
@@ -83,7 +83,7 @@ impl Handler for Told {
         self.0.borrow_mut().extend(messages.into_iter().filter_map(number));
     }
 
-    fn join(&self, _peer_urls: &[String]) -> Option<JoinAnswer> {
+    fn join(&self, _peer_urls: &[String]) -> Option<JoinResponse> {
         None
     }
 
@@ -110,11 +110,11 @@ fn talk(options: [PeerTlsOptions; 2], tls: bool, wait_ms: u64) -> bool {
         for (id, (url, options)) in (1..).zip(urls.iter().zip(&options)) {
             let network = network(std::slice::from_ref(url), options).expect("good options");
             let own = Identity { cluster_id: 9, member_id: id, ..Identity::default() };
-            let told = Rc::new(Told::default());
+            let recorder = Rc::new(Recorder::default());
             let metrics = Arc::new(PeerMetrics::default());
-            let peers = Peers::start(own, network, told.clone(), metrics).expect("free ports");
+            let peers = Peers::start(own, network, recorder.clone(), metrics).expect("free ports");
             peers.set_members(&infos);
-            members.push((peers, told));
+            members.push((peers, recorder));
         }
         let begun_ms = timer::monotonic_ms();
         while timer::monotonic_ms() < begun_ms + wait_ms {
@@ -128,7 +128,7 @@ fn talk(options: [PeerTlsOptions; 2], tls: bool, wait_ms: u64) -> bool {
         members.iter().for_each(|(peers, _)| peers.stop());
         *members[1].1.0.borrow() == [77]
     };
-    run_alone(test).expect("no panic")
+    run_standalone(test).expect("no panic")
 }
 
 const SHORT_MS: u64 = 700;

@@ -11,10 +11,10 @@ use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 /// The same lifetimes as kubeadm's.
-const AUTHORITY_LIFE: Duration = Duration::days(3650);
-const LIFE: Duration = Duration::days(365);
+const AUTHORITY_LIFETIME: Duration = Duration::days(3650);
+const LIFETIME: Duration = Duration::days(365);
 /// A certificate with less time left than this is replaced.
-const RENEW_BEFORE_END: Duration = Duration::days(30);
+const RENEW_BEFORE_EXPIRY: Duration = Duration::days(30);
 /// Certificates are backdated for clients with slow clocks.
 const CLOCK_SKEW: Duration = Duration::minutes(5);
 
@@ -26,7 +26,7 @@ pub(super) enum Purpose {
 
 /// The required properties of a certificate.
 #[derive(Debug, Clone)]
-pub(super) struct Wanted<'a> {
+pub(super) struct CertificateSpec<'a> {
     pub(super) common_name: &'a str,
     pub(super) organization: Option<&'a str>,
     pub(super) purpose: Purpose,
@@ -36,7 +36,7 @@ pub(super) struct Wanted<'a> {
 
 /// A new certificate authority.
 pub(super) fn authority(key: &KeyPair, now: OffsetDateTime) -> Result<Certificate, rcgen::Error> {
-    let mut parameters = parameters("mainstay-ca", None, Vec::new(), now, AUTHORITY_LIFE)?;
+    let mut parameters = parameters("mainstay-ca", None, Vec::new(), now, AUTHORITY_LIFETIME)?;
     parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     parameters.key_usages = vec![
         KeyUsagePurpose::DigitalSignature,
@@ -47,17 +47,17 @@ pub(super) fn authority(key: &KeyPair, now: OffsetDateTime) -> Result<Certificat
 }
 
 pub(super) fn signed(
-    wanted: &Wanted<'_>,
+    spec: &CertificateSpec<'_>,
     key: &KeyPair,
     issuer: &Issuer<'_, KeyPair>,
     now: OffsetDateTime,
 ) -> Result<Certificate, rcgen::Error> {
     let mut parameters =
-        parameters(wanted.common_name, wanted.organization, wanted.names.clone(), now, LIFE)?;
+        parameters(spec.common_name, spec.organization, spec.names.clone(), now, LIFETIME)?;
     parameters.use_authority_key_identifier_extension = true;
     parameters.key_usages =
         vec![KeyUsagePurpose::DigitalSignature, KeyUsagePurpose::KeyEncipherment];
-    parameters.extended_key_usages = vec![match wanted.purpose {
+    parameters.extended_key_usages = vec![match spec.purpose {
         Purpose::Server => ExtendedKeyUsagePurpose::ServerAuth,
         Purpose::Client => ExtendedKeyUsagePurpose::ClientAuth,
     }];
@@ -69,7 +69,7 @@ fn parameters(
     organization: Option<&str>,
     names: Vec<String>,
     now: OffsetDateTime,
-    life: Duration,
+    lifetime: Duration,
 ) -> Result<CertificateParams, rcgen::Error> {
     let mut parameters = CertificateParams::new(names)?;
     parameters.distinguished_name = DistinguishedName::new();
@@ -78,16 +78,16 @@ fn parameters(
     }
     parameters.distinguished_name.push(DnType::CommonName, common_name);
     parameters.not_before = now - CLOCK_SKEW;
-    parameters.not_after = now + life;
+    parameters.not_after = now + lifetime;
     Ok(parameters)
 }
 
 /// Whether the certificate matches the key, is signed by the issuer, has all required names and is
 /// not about to expire. Returns false for anything unparsable.
-pub(super) fn is_good(
+pub(super) fn is_current(
     certificate: &str,
     key: &str,
-    wanted: &Wanted<'_>,
+    spec: &CertificateSpec<'_>,
     issuer: &Issuer<'_, KeyPair>,
     now: OffsetDateTime,
 ) -> bool {
@@ -99,12 +99,12 @@ pub(super) fn is_good(
     let signed_by_issuer =
         x509_parser::x509::SubjectPublicKeyInfo::from_der(&issuer.key().subject_public_key_info())
             .is_ok_and(|(_, public)| certificate.verify_signature(Some(&public)).is_ok());
-    let lasts = certificate.validity().not_after.to_datetime() - now > RENEW_BEFORE_END;
+    let lasts = certificate.validity().not_after.to_datetime() - now > RENEW_BEFORE_EXPIRY;
     signed_by_issuer
         && lasts
         && certificate.public_key().raw == key.subject_public_key_info()
         && names(&certificate)
-            .is_some_and(|names| wanted.names.iter().all(|name| names.contains(name)))
+            .is_some_and(|names| spec.names.iter().all(|name| names.contains(name)))
 }
 
 /// The DNS and IP SANs of a certificate, as text.

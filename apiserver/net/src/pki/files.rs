@@ -33,9 +33,9 @@ pub(super) fn read_bytes(path: &Path) -> Result<Vec<u8>, PkiError> {
 /// Writes a temporary file, syncs and renames it, so that a crash leaves either the old or the new
 /// file.
 pub(super) fn write(path: &Path, content: &str, mode: u32) -> Result<(), PkiError> {
-    let written = draft(path, content, mode).and_then(|(file, draft)| {
+    let written = write_temporary(path, content, mode).and_then(|(file, write_temporary)| {
         file.sync_all()?;
-        fs::rename(draft, path)?;
+        fs::rename(write_temporary, path)?;
         path.parent().map_or(Ok(()), |directory| File::open(directory)?.sync_all())
     });
     written.map_err(|error| at(path, error))
@@ -43,7 +43,8 @@ pub(super) fn write(path: &Path, content: &str, mode: u32) -> Result<(), PkiErro
 
 /// Writes without syncing, for files that every start validates and regenerates if necessary.
 pub(super) fn write_derived(path: &Path, content: &str, mode: u32) -> Result<(), PkiError> {
-    let written = draft(path, content, mode).and_then(|(_, draft)| fs::rename(draft, path));
+    let written = write_temporary(path, content, mode)
+        .and_then(|(_, write_temporary)| fs::rename(write_temporary, path));
     written.map_err(|error| at(path, error))
 }
 
@@ -56,7 +57,7 @@ pub(super) fn read_derived(path: &Path) -> Result<Option<String>, PkiError> {
     }
 }
 
-fn draft(path: &Path, content: &str, mode: u32) -> io::Result<(File, PathBuf)> {
+fn write_temporary(path: &Path, content: &str, mode: u32) -> io::Result<(File, PathBuf)> {
     let mut temporary = path.as_os_str().to_owned();
     temporary.push(".new");
     // A temporary file left by a crash may have different permissions.

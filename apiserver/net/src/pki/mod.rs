@@ -13,7 +13,7 @@ pub mod signing;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
-use certificate::{Purpose, Wanted};
+use certificate::{CertificateSpec, Purpose};
 use rcgen::{Issuer, KeyPair};
 pub use shared::Shared;
 use time::OffsetDateTime;
@@ -89,29 +89,29 @@ pub fn prepare(request: &Request, now: OffsetDateTime) -> Result<Pki, PkiError> 
     let issuer = Issuer::from_ca_cert_pem(&authority, issuer_key)
         .map_err(|error| damaged(&directory.join("ca.crt"), &error))?;
 
-    let server = Wanted {
+    let server = CertificateSpec {
         common_name: "kube-apiserver",
         organization: None,
         purpose: Purpose::Server,
         names: server_names(request),
     };
     let (server_certificate, server_key) = signed(&directory, "apiserver", &server, &issuer, now)?;
-    let admin = Wanted {
+    let admin = CertificateSpec {
         common_name: "kubernetes-admin",
         organization: Some("system:masters"),
         purpose: Purpose::Client,
         names: Vec::new(),
     };
     let (admin_certificate, admin_key) = signed(&directory, "admin", &admin, &issuer, now)?;
-    let to_kubelets = Wanted { common_name: "kube-apiserver-kubelet-client", ..admin };
-    signed(&directory, "apiserver-kubelet-client", &to_kubelets, &issuer, now)?;
-    let to_servers = Wanted {
+    let kubelet_client = CertificateSpec { common_name: "kube-apiserver-kubelet-client", ..admin };
+    signed(&directory, "apiserver-kubelet-client", &kubelet_client, &issuer, now)?;
+    let proxy_client = CertificateSpec {
         common_name: PROXY_CLIENT,
         organization: None,
         purpose: Purpose::Client,
         names: Vec::new(),
     };
-    signed(&directory, PROXY_CLIENT, &to_servers, &issuer, now)?;
+    signed(&directory, PROXY_CLIENT, &proxy_client, &issuer, now)?;
     let (service_account_key, service_account_public_key) = service_account(&directory)?;
 
     let kubeconfig = request.data_dir.join("admin.kubeconfig");
@@ -187,7 +187,7 @@ fn authority(directory: &Path, now: OffsetDateTime) -> Result<(String, String), 
 fn signed(
     directory: &Path,
     name: &str,
-    wanted: &Wanted<'_>,
+    spec: &CertificateSpec<'_>,
     issuer: &Issuer<'_, KeyPair>,
     now: OffsetDateTime,
 ) -> Result<(String, String), PkiError> {
@@ -195,12 +195,12 @@ fn signed(
     let key_path = directory.join(format!("{name}.key"));
     if let (Some(certificate), Some(key)) =
         (files::read_derived(&certificate_path)?, files::read_derived(&key_path)?)
-        && certificate::is_good(&certificate, &key, wanted, issuer, now)
+        && certificate::is_current(&certificate, &key, spec, issuer, now)
     {
         return Ok((certificate, key));
     }
     let key = KeyPair::generate()?;
-    let certificate = certificate::signed(wanted, &key, issuer, now)?;
+    let certificate = certificate::signed(spec, &key, issuer, now)?;
     let (certificate, key) = (certificate.pem(), key.serialize_pem());
     files::write_derived(&key_path, &key, files::SECRET)?;
     files::write_derived(&certificate_path, &certificate, files::PUBLIC)?;
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn everything_is_kept_while_it_is_good() {
+    fn valid_certificates_are_reused() {
         let directory = Directory::new("kept");
         let now = OffsetDateTime::now_utc();
         let first = prepare(&request(&directory, &["node-a"]), now).unwrap();
@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_are_secret_and_damage_is_told() {
+    fn keys_are_private_and_damage_is_reported() {
         let directory = Directory::new("secret");
         let now = OffsetDateTime::now_utc();
         prepare(&request(&directory, &[]), now).unwrap();
@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn the_server_can_use_what_was_made() {
+    fn generated_files_load_into_tls() {
         let directory = Directory::new("usable");
         let pki = prepare(&request(&directory, &["node-a"]), OffsetDateTime::now_utc()).unwrap();
         let material = crate::tls::Material {
@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_synced_is_made_again_after_a_loss_of_power() {
+    fn unsynced_files_are_regenerated_after_power_loss() {
         let directory = Directory::new("power");
         let (request, now) = (request(&directory, &[]), OffsetDateTime::now_utc());
         let first = prepare(&request, now).unwrap();

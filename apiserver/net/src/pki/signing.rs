@@ -14,11 +14,11 @@ use x509_parser::extensions::{GeneralName, ParsedExtension};
 use x509_parser::prelude::FromDer as _;
 
 /// Allows for slow client clocks, as kube-controller-manager does.
-const BACKDATED: Duration = Duration::minutes(5);
+const BACKDATE: Duration = Duration::minutes(5);
 
 /// The subject and SAN types of a request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Asked {
+pub struct RequestedIdentity {
     pub common_name: String,
     pub organizations: Vec<String>,
     pub has_dns_names: bool,
@@ -32,43 +32,43 @@ pub struct Asked {
 #[error("{0}")]
 pub struct RequestError(String);
 
-fn wrong(error: impl std::fmt::Display) -> RequestError {
+fn invalid(error: impl std::fmt::Display) -> RequestError {
     RequestError(error.to_string())
 }
 
 fn der(pem: &[u8]) -> Result<CertificateSigningRequestDer<'static>, RequestError> {
     CertificateSigningRequestDer::from_pem_slice(pem)
-        .map_err(|_| wrong("PEM block type must be CERTIFICATE REQUEST"))
+        .map_err(|_| invalid("PEM block type must be CERTIFICATE REQUEST"))
 }
 
 /// Parses a PEM request. Its signature is verified when it is signed.
-pub fn asked(pem: &[u8]) -> Result<Asked, RequestError> {
+pub fn requested(pem: &[u8]) -> Result<RequestedIdentity, RequestError> {
     let der = der(pem)?;
-    let (_, request) = X509CertificationRequest::from_der(&der).map_err(wrong)?;
+    let (_, request) = X509CertificationRequest::from_der(&der).map_err(invalid)?;
     let subject = &request.certification_request_info.subject;
     // A common name that cannot be decoded is an error, because other software might decode it as
     // any identity.
     let common_name = subject.iter_common_name().last().map(|name| name.as_str()).transpose();
-    let common_name = common_name.map_err(wrong)?;
+    let common_name = common_name.map_err(invalid)?;
     let organizations = subject.iter_organization().filter_map(|name| name.as_str().ok());
-    let mut asked = Asked {
+    let mut requested = RequestedIdentity {
         common_name: common_name.unwrap_or("").to_owned(),
         organizations: organizations.map(str::to_owned).collect(),
-        ..Asked::default()
+        ..RequestedIdentity::default()
     };
     for extension in request.requested_extensions().into_iter().flatten() {
         let ParsedExtension::SubjectAlternativeName(names) = extension else { continue };
         for name in &names.general_names {
             match name {
-                GeneralName::DNSName(_) => asked.has_dns_names = true,
-                GeneralName::IPAddress(_) => asked.has_addresses = true,
-                GeneralName::RFC822Name(_) => asked.has_emails = true,
-                GeneralName::URI(_) => asked.has_uris = true,
+                GeneralName::DNSName(_) => requested.has_dns_names = true,
+                GeneralName::IPAddress(_) => requested.has_addresses = true,
+                GeneralName::RFC822Name(_) => requested.has_emails = true,
+                GeneralName::URI(_) => requested.has_uris = true,
                 _ => {}
             }
         }
     }
-    Ok(asked)
+    Ok(requested)
 }
 
 /// Signs requests with a CA.
@@ -95,22 +95,23 @@ impl Signer {
         &self,
         request: &[u8],
         usages: &[&str],
-        life: std::time::Duration,
+        lifetime: std::time::Duration,
         now: OffsetDateTime,
     ) -> Result<String, RequestError> {
-        let mut asked = CertificateSigningRequestParams::from_der(&der(request)?).map_err(wrong)?;
-        let life = Duration::try_from(life).map_err(wrong)?;
+        let mut requested =
+            CertificateSigningRequestParams::from_der(&der(request)?).map_err(invalid)?;
+        let lifetime = Duration::try_from(lifetime).map_err(invalid)?;
         let mut parameters = CertificateParams::default();
-        parameters.distinguished_name = asked.params.distinguished_name;
-        parameters.subject_alt_names = asked.params.subject_alt_names;
-        parameters.not_before = now - BACKDATED;
-        parameters.not_after = now - BACKDATED + life;
+        parameters.distinguished_name = requested.params.distinguished_name;
+        parameters.subject_alt_names = requested.params.subject_alt_names;
+        parameters.not_before = now - BACKDATE;
+        parameters.not_after = now - BACKDATE + lifetime;
         parameters.is_ca = IsCa::ExplicitNoCa;
         parameters.use_authority_key_identifier_extension = true;
         parameters.key_usages = usages.iter().filter_map(|usage| key_usage(usage)).collect();
         parameters.extended_key_usages = extended_usages(usages);
-        asked.params = parameters;
-        Ok(asked.signed_by(&self.issuer).map_err(wrong)?.pem())
+        requested.params = parameters;
+        Ok(requested.signed_by(&self.issuer).map_err(invalid)?.pem())
     }
 }
 
@@ -170,13 +171,14 @@ mod tests {
         let authority = super::super::certificate::authority(&key, now).expect("an authority");
         let signer = Signer::new(&authority.pem(), &key.serialize_pem()).expect("a signer");
         let request = request();
-        let asked = asked(request.as_bytes()).expect("a request");
-        assert_eq!(asked.common_name, "system:node:a");
-        assert_eq!(asked.organizations, ["system:nodes"]);
-        assert!(asked.has_dns_names && !asked.has_addresses);
-        let life = std::time::Duration::from_secs(3600);
+        let requested = requested(request.as_bytes()).expect("a request");
+        assert_eq!(requested.common_name, "system:node:a");
+        assert_eq!(requested.organizations, ["system:nodes"]);
+        assert!(requested.has_dns_names && !requested.has_addresses);
+        let lifetime = std::time::Duration::from_secs(3600);
         let usages = ["digital signature", "client auth"];
-        let signed = signer.sign(request.as_bytes(), &usages, life, now).expect("a certificate");
+        let signed =
+            signer.sign(request.as_bytes(), &usages, lifetime, now).expect("a certificate");
         let (_, pem) = x509_parser::pem::parse_x509_pem(signed.as_bytes()).expect("PEM");
         let (_, certificate) = X509Certificate::from_der(&pem.contents).expect("a certificate");
         assert_eq!(certificate.subject().to_string(), "O=system:nodes, CN=system:node:a");
@@ -187,11 +189,11 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_request_is_refused() {
+    fn invalid_requests_are_refused() {
         for pem in
             ["", "-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n"]
         {
-            assert!(asked(pem.as_bytes()).is_err());
+            assert!(requested(pem.as_bytes()).is_err());
         }
     }
 }

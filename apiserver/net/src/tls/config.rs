@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn bad_files_are_told_apart() {
+    fn errors_name_the_bad_file() {
         let good = material();
         let authorities = vec![good.certificate.clone()];
         let revoked = |list: &[u8]| Material {

@@ -26,13 +26,13 @@ pub struct Named {
 #[derive(Debug)]
 pub(super) struct ByName {
     /// Used without SNI, or when no other certificate matches.
-    usual: Arc<CertifiedKey>,
+    default_key: Arc<CertifiedKey>,
     named: Vec<(Vec<String>, Arc<CertifiedKey>)>,
 }
 
 impl ByName {
     pub(super) fn new(
-        usual: CertifiedKey,
+        default_key: CertifiedKey,
         named: &[Named],
         provider: &CryptoProvider,
     ) -> Result<ByName, TlsError> {
@@ -48,18 +48,18 @@ impl ByName {
             Ok((names, Arc::new(CertifiedKey::from_der(chain, key, provider)?)))
         };
         let named = named.iter().map(read).collect::<Result<_, TlsError>>()?;
-        Ok(ByName { usual: Arc::new(usual), named })
+        Ok(ByName { default_key: Arc::new(default_key), named })
     }
 
     /// An exact name beats a wildcard, and an earlier certificate beats a later one.
     fn find(&self, name: &str) -> &Arc<CertifiedKey> {
         let name = name.trim_end_matches('.').to_ascii_lowercase();
         let pattern = name.split_once('.').map(|(_, domain)| format!("*.{domain}"));
-        let of = |wanted: &str| {
-            self.named.iter().find(|(names, _)| names.iter().any(|one| one == wanted))
+        let of = |expected: &str| {
+            self.named.iter().find(|(names, _)| names.iter().any(|one| one == expected))
         };
         let found = of(&name).or_else(|| of(pattern.as_deref()?));
-        found.map_or(&self.usual, |(_, key)| key)
+        found.map_or(&self.default_key, |(_, key)| key)
     }
 }
 
@@ -96,18 +96,18 @@ mod tests {
     }
 
     #[test]
-    fn clients_get_the_certificate_of_the_name_they_ask_for() {
+    fn certificates_are_selected_by_sni() {
         let provider = TlsPolicy::default().provider();
-        let usual = made(&["usual.example"]);
+        let default_key = made(&["usual.example"]);
         let named = [
             made(&["a.example", "*.wild.example"]),
             Named { names: vec!["b.example".to_owned()], ..made(&["c.example"]) },
             made(&["x.wild.example"]),
         ];
-        let chain = certificates("it", &usual.certificate).expect("a chain");
-        let key = PrivateKeyDer::from_pem_slice(&usual.key).expect("a key");
-        let usual = CertifiedKey::from_der(chain, key, &provider).expect("a pair");
-        let all = ByName::new(usual, &named, &provider).expect("good certificates");
+        let chain = certificates("it", &default_key.certificate).expect("a chain");
+        let key = PrivateKeyDer::from_pem_slice(&default_key.key).expect("a key");
+        let default_key = CertifiedKey::from_der(chain, key, &provider).expect("a pair");
+        let all = ByName::new(default_key, &named, &provider).expect("good certificates");
         for (name, expected) in [
             ("a.example", Some(0)),
             ("A.Example.", Some(0)),
@@ -120,8 +120,8 @@ mod tests {
             ("", None),
         ] {
             let found = all.find(name);
-            let place = all.named.iter().position(|(_, key)| Arc::ptr_eq(key, found));
-            assert_eq!(place, expected, "{name}");
+            let index = all.named.iter().position(|(_, key)| Arc::ptr_eq(key, found));
+            assert_eq!(index, expected, "{name}");
         }
     }
 }

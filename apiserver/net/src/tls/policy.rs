@@ -39,14 +39,14 @@ impl FromStr for CipherName {
 
     fn from_str(text: &str) -> Result<CipherName, String> {
         // Go's legacy names for the ChaCha20 suites.
-        let wanted = match text.strip_suffix("_WITH_CHACHA20_POLY1305") {
+        let expected = match text.strip_suffix("_WITH_CHACHA20_POLY1305") {
             Some(exchange) => format!("{exchange}_WITH_CHACHA20_POLY1305_SHA256"),
             None => text.to_owned(),
         };
         let all = aws_lc_rs::ALL_CIPHER_SUITES.iter();
-        let found = all.clone().find(|suite| name(suite) == wanted);
+        let found = all.clone().find(|suite| name(suite) == expected);
         found.map(|suite| CipherName(suite.suite())).ok_or_else(|| {
-            let names: Vec<String> = all.filter(|suite| is_older(suite)).map(name).collect();
+            let names: Vec<String> = all.filter(|suite| is_tls12(suite)).map(name).collect();
             format!("is not served; there are {}", names.join(", "))
         })
     }
@@ -57,7 +57,7 @@ fn name(suite: &SupportedCipherSuite) -> String {
     format!("{:?}", suite.suite()).replacen("TLS13_", "TLS_", 1)
 }
 
-fn is_older(suite: &SupportedCipherSuite) -> bool {
+fn is_tls12(suite: &SupportedCipherSuite) -> bool {
     suite.tls13().is_none()
 }
 
@@ -90,12 +90,12 @@ impl TlsPolicy {
 
     pub fn provider(&self) -> CryptoProvider {
         let mut provider = aws_lc_rs::default_provider();
-        if has_wide_aes_alone() {
+        if has_vaes_without_avx512() {
             provider.cipher_suites.iter_mut().for_each(|suite| *suite = faster(*suite));
         }
         if !self.suites.is_empty() {
             let chosen = |suite: &SupportedCipherSuite| {
-                !is_older(suite) || self.suites.contains(&CipherName(suite.suite()))
+                !is_tls12(suite) || self.suites.contains(&CipherName(suite.suite()))
             };
             provider.cipher_suites.retain(chosen);
         }
@@ -104,7 +104,7 @@ impl TlsPolicy {
 }
 
 /// Whether the CPU has VAES but no AVX-512, in which case AWS-LC does not use VAES.
-fn has_wide_aes_alone() -> bool {
+fn has_vaes_without_avx512() -> bool {
     #[cfg(target_arch = "x86_64")]
     return is_x86_feature_detected!("vaes")
         && is_x86_feature_detected!("vpclmulqdq")

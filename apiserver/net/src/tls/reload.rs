@@ -117,7 +117,7 @@ pub type Make<C> = fn(&Material, &Rules) -> Result<Arc<C>, TlsError>;
 #[derive(Debug)]
 pub struct Reloading<C = ServerConfig> {
     /// The listener's name, for log messages.
-    door: &'static str,
+    listener: &'static str,
     files: Files,
     rules: Rules,
     make: Make<C>,
@@ -131,19 +131,23 @@ struct State<C> {
     material: Option<Material>,
     /// Content read while a writer may still have been active: half of a CA bundle or revocation
     /// list is itself valid.
-    unsure: Option<Material>,
+    candidate: Option<Material>,
     stamps: Vec<Stamp>,
     /// A file was very new or unreadable, so the next check rereads all of them.
     unsettled: bool,
-    looked_at_ms: u64,
+    checked_at_ms: u64,
     /// The last logged error, which is not logged again.
-    said: Option<String>,
+    logged_error: Option<String>,
 }
 
 impl Reloading {
     /// Loads a server configuration.
-    pub fn new(door: &'static str, files: Files, rules: Rules) -> Result<Arc<Reloading>, TlsError> {
-        Reloading::made_by(server_config, door, files, rules)
+    pub fn new(
+        listener: &'static str,
+        files: Files,
+        rules: Rules,
+    ) -> Result<Arc<Reloading>, TlsError> {
+        Reloading::made_by(server_config, listener, files, rules)
     }
 }
 
@@ -151,7 +155,7 @@ impl<C> Reloading<C> {
     /// Loads a configuration with `make`.
     pub fn made_by(
         make: Make<C>,
-        door: &'static str,
+        listener: &'static str,
         files: Files,
         rules: Rules,
     ) -> Result<Arc<Reloading<C>>, TlsError> {
@@ -160,13 +164,13 @@ impl<C> Reloading<C> {
         let state = State {
             config: make(&material, &rules)?,
             material: Some(material),
-            unsure: None,
+            candidate: None,
             stamps,
             unsettled: true,
-            looked_at_ms: timer::monotonic_ms(),
-            said: None,
+            checked_at_ms: timer::monotonic_ms(),
+            logged_error: None,
         };
-        Ok(Arc::new(Reloading { door, files, rules, make, state: Mutex::new(state) }))
+        Ok(Arc::new(Reloading { listener, files, rules, make, state: Mutex::new(state) }))
     }
 
     /// The configuration for a new handshake.
@@ -176,9 +180,9 @@ impl<C> Reloading<C> {
 
     fn at(&self, now_ms: u64, now: SystemTime) -> Arc<C> {
         let mut state = self.lock();
-        if now_ms.saturating_sub(state.looked_at_ms) >= limits::FILE_LOOK_MS {
-            state.looked_at_ms = now_ms;
-            self.look(&mut state, now);
+        if now_ms.saturating_sub(state.checked_at_ms) >= limits::FILE_CHECK_INTERVAL_MS {
+            state.checked_at_ms = now_ms;
+            self.check_files(&mut state, now);
         }
         state.config.clone()
     }
@@ -187,19 +191,19 @@ impl<C> Reloading<C> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn look(&self, state: &mut State<C>, now: SystemTime) {
+    fn check_files(&self, state: &mut State<C>, now: SystemTime) {
         let stamps: Vec<Stamp> = self.files.all().map(Stamp::of).collect();
         if stamps == state.stamps && !state.unsettled {
             return;
         }
         state.unsettled = stamps.iter().any(|stamp| stamp.is_fresh(now));
         state.stamps = stamps;
-        let unsure = state.unsure.take();
+        let candidate = state.candidate.take();
         match self.files.read() {
             Ok(material) if state.material.as_ref() == Some(&material) => {}
             // Use new content once the files have settled or two checks agree.
-            Ok(material) if state.unsettled && unsure.as_ref() != Some(&material) => {
-                state.unsure = Some(material);
+            Ok(material) if state.unsettled && candidate.as_ref() != Some(&material) => {
+                state.candidate = Some(material);
             }
             Ok(material) => {
                 let made = (self.make)(&material, &self.rules);
@@ -209,37 +213,40 @@ impl<C> Reloading<C> {
                         // A new configuration has a new ticket key, so old sessions cannot be
                         // resumed.
                         state.config = config;
-                        state.said = None;
-                        let door = self.door;
-                        log::write(LogLevel::Info, format_args!("{door}: new certificates taken"));
+                        state.logged_error = None;
+                        let listener = self.listener;
+                        log::write(
+                            LogLevel::Info,
+                            format_args!("{listener}: new certificates taken"),
+                        );
                     }
-                    Err(error) => self.keep(state, &error),
+                    Err(error) => self.log_failure(state, &error),
                 }
             }
             Err(error) => {
                 state.material = None;
                 // The cause of the error may disappear without the file changing.
                 state.unsettled = true;
-                self.keep(state, &error);
+                self.log_failure(state, &error);
             }
         }
     }
 
     /// Logs, once per error, that the previous certificates stay in use.
-    fn keep(&self, state: &mut State<C>, error: &TlsError) {
-        let said = error.to_string();
-        if state.said.as_ref() != Some(&said) {
+    fn log_failure(&self, state: &mut State<C>, error: &TlsError) {
+        let logged_error = error.to_string();
+        if state.logged_error.as_ref() != Some(&logged_error) {
             let paths: Vec<_> = self.files.all().map(|path| path.display().to_string()).collect();
             log::write(
                 LogLevel::Error,
                 format_args!(
                     "{}: the certificates that were served so far stay, as the new ones can't be \
-                     used: {said} (of {})",
-                    self.door,
+                     used: {logged_error} (of {})",
+                    self.listener,
                     paths.join(", "),
                 ),
             );
-            state.said = Some(said);
+            state.logged_error = Some(logged_error);
         }
     }
 }
@@ -303,29 +310,41 @@ mod tests {
         let (certificate, key) = pair();
         directory.write("tls.crt", &certificate);
         assert!(!changes(), "a certificate without its key");
-        assert!(source.lock().said.as_ref().is_some_and(|said| said.contains("can't be used")));
+        assert!(
+            source
+                .lock()
+                .logged_error
+                .as_ref()
+                .is_some_and(|logged_error| logged_error.contains("can't be used"))
+        );
         directory.write("tls.key", &key);
         assert!(changes(), "now they belong together");
-        assert!(source.lock().said.is_none());
+        assert!(source.lock().logged_error.is_none());
         fs::remove_file(directory.0.join("tls.key")).unwrap();
         assert!(!changes(), "a missing file");
-        assert!(source.lock().said.as_ref().is_some_and(|said| said.contains("tls.key")));
+        assert!(
+            source
+                .lock()
+                .logged_error
+                .as_ref()
+                .is_some_and(|logged_error| logged_error.contains("tls.key"))
+        );
         directory.write("tls.key", &key);
-        assert!(changes() && source.lock().said.is_none(), "there again");
+        assert!(changes() && source.lock().logged_error.is_none(), "there again");
         directory.write("tls.crt", "nonsense");
         assert!(!changes());
         let (certificate, key) = pair();
         directory.write("tls.crt", &certificate);
         directory.write("tls.key", &key);
-        let looked = source.lock().looked_at_ms;
-        let early = source.at(looked + limits::FILE_LOOK_MS - 1, SystemTime::now());
-        assert_eq!(source.lock().looked_at_ms, looked, "not more than once a second");
+        let checked = source.lock().checked_at_ms;
+        let early = source.at(checked + limits::FILE_CHECK_INTERVAL_MS - 1, SystemTime::now());
+        assert_eq!(source.lock().checked_at_ms, checked, "not more than once a second");
         assert!(Arc::ptr_eq(&early, &source.lock().config));
         assert!(changes());
     }
 
     #[test]
-    fn what_is_being_written_is_taken_when_two_looks_agree() {
+    fn a_fresh_file_is_loaded_when_two_checks_agree() {
         let directory = Directory::new("half");
         let (certificate, key) = pair();
         let (one, other) = (pair().0, pair().0);
@@ -339,12 +358,12 @@ mod tests {
         };
         let source = Reloading::new("test", files, Rules::default()).unwrap();
         let start = timer::monotonic_ms();
-        let mut looks = 0;
+        let mut checks = 0;
         let mut last = source.current();
         // Checks immediately after the write.
         let mut changes = || {
-            looks += 1;
-            let config = source.at(start + looks * 1000, SystemTime::now());
+            checks += 1;
+            let config = source.at(start + checks * 1000, SystemTime::now());
             !Arc::ptr_eq(&config, &std::mem::replace(&mut last, config.clone()))
         };
         assert!(!changes());
@@ -355,8 +374,8 @@ mod tests {
         directory.write("ca.crt", &format!("{other}{one}"));
         assert!(!changes(), "seen once");
         assert!(changes(), "seen twice");
-        assert!(!changes() && source.lock().unsure.is_none());
-        assert!(source.lock().said.is_none(), "no half was taken for the whole");
+        assert!(!changes() && source.lock().candidate.is_none());
+        assert!(source.lock().logged_error.is_none(), "no half was taken for the whole");
     }
 
     #[test]
@@ -379,11 +398,11 @@ mod tests {
         fs::remove_file(directory.0.join("tls.key")).unwrap();
         fs::create_dir(directory.0.join("tls.key")).unwrap();
         source.at(start + 2000, much_later);
-        assert!(source.lock().said.is_some() && source.lock().unsettled);
+        assert!(source.lock().logged_error.is_some() && source.lock().unsettled);
     }
 
     #[test]
-    fn unusable_files_are_no_beginning() {
+    fn unusable_files_fail_at_start() {
         let directory = Directory::new("first");
         let (certificate, _) = pair();
         let files = Files {

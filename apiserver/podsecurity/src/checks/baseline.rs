@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use mainstay_json::Value;
 
-use super::{Violation, not_with_own_users};
+use super::{Violation, unless_user_namespace};
 use crate::pod::{Container, Pod};
 use crate::text::{containers, plural, quote_all};
 
@@ -159,7 +159,7 @@ pub(super) fn proc_mount(pod: Pod<'_>) -> Option<Violation> {
 }
 
 pub(super) fn proc_mount_with_host_users(pod: Pod<'_>) -> Option<Violation> {
-    not_with_own_users(pod, proc_mount)
+    unless_user_namespace(pod, proc_mount)
 }
 
 fn other_sysctls(pod: Pod<'_>, allowed: usize) -> Option<Violation> {

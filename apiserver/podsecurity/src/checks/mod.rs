@@ -94,14 +94,14 @@ const RESTRICTED: [Restricted; 7] = [
     Restricted {
         versions: &[
             (0, restricted::run_as_non_root),
-            (35, |pod| not_with_own_users(pod, restricted::run_as_non_root)),
+            (35, |pod| unless_user_namespace(pod, restricted::run_as_non_root)),
         ],
         replaces: "",
     },
     Restricted {
         versions: &[
             (23, restricted::run_as_user),
-            (35, |pod| not_with_own_users(pod, restricted::run_as_user)),
+            (35, |pod| unless_user_namespace(pod, restricted::run_as_user)),
         ],
         replaces: "",
     },
@@ -116,8 +116,8 @@ const RESTRICTED: [Restricted; 7] = [
 
 /// The implementation of a check in a version.
 fn in_version(versions: Versions, version: Version) -> Option<Check> {
-    let counts = |(since, _): &&(u64, Check)| Version::Minor(*since) <= version;
-    versions.iter().rev().find(counts).map(|(_, check)| *check)
+    let applies = |(since, _): &&(u64, Check)| Version::Minor(*since) <= version;
+    versions.iter().rev().find(applies).map(|(_, check)| *check)
 }
 
 /// The violations of a pod or pod template, given its `metadata` and `spec`.
@@ -165,6 +165,6 @@ fn not_for_windows(pod: Pod<'_>, check: Check) -> Option<Violation> {
 }
 
 /// Applies a check only to pods without a user namespace.
-fn not_with_own_users(pod: Pod<'_>, check: Check) -> Option<Violation> {
-    if pod.has_own_users() { None } else { check(pod) }
+fn unless_user_namespace(pod: Pod<'_>, check: Check) -> Option<Violation> {
+    if pod.has_user_namespace() { None } else { check(pod) }
 }

@@ -77,7 +77,7 @@ pub(super) fn app_armor(pod: Pod<'_>) -> Option<Violation> {
     })
 }
 
-fn se_linux_but(pod: Pod<'_>, types: &[&str]) -> Option<Violation> {
+fn se_linux_except(pod: Pod<'_>, types: &[&str]) -> Option<Violation> {
     let text = |options: &Value, name: &str| options[name].as_str().unwrap_or("").to_owned();
     let is_type = |kind: &str| types.contains(&kind);
     let who = setters(pod, "seLinuxOptions", |options| {
@@ -111,11 +111,11 @@ fn se_linux_but(pod: Pod<'_>, types: &[&str]) -> Option<Violation> {
 }
 
 pub(super) fn se_linux(pod: Pod<'_>) -> Option<Violation> {
-    se_linux_but(pod, &SE_LINUX_TYPES[..4])
+    se_linux_except(pod, &SE_LINUX_TYPES[..4])
 }
 
 pub(super) fn se_linux_with_engines(pod: Pod<'_>) -> Option<Violation> {
-    se_linux_but(pod, &SE_LINUX_TYPES)
+    se_linux_except(pod, &SE_LINUX_TYPES)
 }
 
 /// Checks the seccomp annotations that predate the field.

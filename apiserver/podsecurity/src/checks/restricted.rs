@@ -107,13 +107,10 @@ pub(super) fn run_as_non_root(pod: Pod<'_>) -> Option<Violation> {
     if pod.security(FIELD) == &Value::Bool(true) {
         return None;
     }
-    let silent = pod.containers_that(|one| one.security(FIELD).is_null());
-    (!silent.is_empty()).then(|| Violation {
+    let unset = pod.containers_that(|one| one.security(FIELD).is_null());
+    (!unset.is_empty()).then(|| Violation {
         reason: REASON,
-        detail: format!(
-            "pod or {} must set securityContext.runAsNonRoot=true",
-            containers(&silent)
-        ),
+        detail: format!("pod or {} must set securityContext.runAsNonRoot=true", containers(&unset)),
     })
 }
 

@@ -3,7 +3,7 @@ use mainstay_json::{Value, json};
 use super::{detailed, evaluate, reasons};
 use crate::{Level, LevelVersion, Version};
 
-fn told(level: Level, minor: u64, pod: &Value) -> String {
+fn violations(level: Level, minor: u64, pod: &Value) -> String {
     let policy = LevelVersion { level, version: Version::Minor(minor) };
     detailed(&evaluate(policy, &pod["metadata"], &pod["spec"]))
 }
@@ -14,7 +14,7 @@ fn with_context(context: Value) -> Value {
 }
 
 #[test]
-fn baseline_tells_each_violation() {
+fn baseline_reports_each_violation() {
     let with_spec = |field: &str, value: Value| {
         let mut pod = with_context(json!({}));
         pod["spec"][field] = value;
@@ -99,8 +99,8 @@ fn baseline_tells_each_violation() {
             "hostProcess (pod must not set securityContext.windowsOptions.hostProcess=true)",
         ),
     ] {
-        assert_eq!(told(Level::Baseline, minor, &pod), expected, "v1.{minor} {pod}");
-        assert_eq!(told(Level::Privileged, minor, &pod), "");
+        assert_eq!(violations(Level::Baseline, minor, &pod), expected, "v1.{minor} {pod}");
+        assert_eq!(violations(Level::Privileged, minor, &pod), "");
     }
 }
 
@@ -112,13 +112,13 @@ fn old_annotations_are_profiles_too() {
         "container.seccomp.security.alpha.kubernetes.io/other": "unconfined",
     }}, "spec": {"containers": [{"name": "c"}]}});
     assert_eq!(
-        told(Level::Baseline, 18, &pod),
+        violations(Level::Baseline, 18, &pod),
         "forbidden AppArmor profile (annotation must not set AppArmor profile type to \"container.apparmor.security.beta.kubernetes.io/c=\"unconfined\"\"), seccompProfile (forbidden annotation container.seccomp.security.alpha.kubernetes.io/c=\"unconfined\")"
     );
 }
 
 #[test]
-fn restricted_asks_for_more_in_later_versions() {
+fn restricted_is_stricter_in_later_versions() {
     let plain = with_context(json!({}));
     const ROOT: &str =
         "runAsNonRoot != true (pod or container \"c\" must set securityContext.runAsNonRoot=true)";
@@ -132,12 +132,12 @@ fn restricted_asks_for_more_in_later_versions() {
         (22, vec![ESCALATION, DROP, ROOT, SECCOMP]),
         (99, vec![ESCALATION, DROP, ROOT, SECCOMP]),
     ] {
-        assert_eq!(told(Level::Restricted, minor, &plain), expected.join(", "), "v1.{minor}");
+        assert_eq!(violations(Level::Restricted, minor, &plain), expected.join(", "), "v1.{minor}");
     }
 }
 
 #[test]
-fn stricter_checks_take_the_place_of_others() {
+fn restricted_checks_replace_baseline_checks() {
     let mut pod = with_context(json!({
         "allowPrivilegeEscalation": false, "runAsNonRoot": true, "procMount": "Unmasked",
         "capabilities": {"drop": ["ALL"], "add": ["CHOWN"]},
@@ -153,7 +153,7 @@ fn stricter_checks_take_the_place_of_others() {
 }
 
 #[test]
-fn users_of_their_own_may_be_root() {
+fn user_namespaces_allow_root() {
     let mut pod = with_context(json!({"runAsUser": 0, "procMount": "Unmasked"}));
     let reasons_in = |level, minor, pod: &Value| {
         let policy = LevelVersion { level, version: Version::Minor(minor) };
@@ -171,6 +171,6 @@ fn users_of_their_own_may_be_root() {
 fn windows_has_no_capabilities() {
     let mut pod = with_context(json!({"runAsNonRoot": true}));
     pod["spec"]["os"] = json!({"name": "windows"});
-    assert_eq!(told(Level::Restricted, 25, &pod), "");
-    assert_ne!(told(Level::Restricted, 24, &pod), "");
+    assert_eq!(violations(Level::Restricted, 25, &pod), "");
+    assert_ne!(violations(Level::Restricted, 24, &pod), "");
 }

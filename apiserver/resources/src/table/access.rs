@@ -67,7 +67,7 @@ pub(super) fn policy_parameter(object: &Object, _now: i64) -> Value {
     let Some(parameter) = parameter else { return "<unset>".into() };
     match (object::text(parameter, "namespace"), object::text(parameter, "name")) {
         (_, "") => match object::map(parameter, "selector") {
-            Some(selector) => selector_as_go_has_it(selector).into(),
+            Some(selector) => go_format_selector(selector).into(),
             None => "<unset>".into(),
         },
         ("", name) => format!("*/{name}").into(),
@@ -76,7 +76,7 @@ pub(super) fn policy_parameter(object: &Object, _now: i64) -> Value {
 }
 
 /// Formats a label selector as its Go `String` method does.
-fn selector_as_go_has_it(selector: &Object) -> String {
+fn go_format_selector(selector: &Object) -> String {
     let mut labels = String::new();
     for (key, value) in object::map(selector, "matchLabels").into_iter().flatten() {
         labels += &format!("{key}: {},", value.as_str().unwrap_or(""));

@@ -3,7 +3,7 @@
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 
-use super::{access, events, jobs, metrics, network, nodes, pods, previews, storage, workloads};
+use super::{access, events, jobs, metrics, network, nodes, pods, prerelease, storage, workloads};
 
 /// Computes a cell from an object and the current Unix time in seconds.
 pub(super) type CellFunction = fn(&Object, i64) -> Value;
@@ -80,6 +80,6 @@ pub(super) fn function(word: &str) -> Option<CellFunction> {
         "policy_parameter" => access::policy_parameter,
         "api_service_reference" => access::api_service_reference,
         "api_service_available" => access::api_service_available,
-        word => return previews::function(word),
+        word => return prerelease::function(word),
     })
 }

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_series_tells_its_own_time_and_count() {
+    fn series_overrides_time_and_count() {
         let object = into_object(json!({
             "eventTime": "2023-11-14T22:12:20.000000Z", "lastTimestamp": "2023-11-14T22:12:21Z", "count": 1,
             "series": {"count": 7, "lastObservedTime": "2023-11-14T22:13:15.000000Z"},

@@ -13,14 +13,14 @@ pub(super) fn status(object: &Object, _now: i64) -> Value {
     let holds = |kind: &str| {
         condition(object, kind).is_some_and(|one| object::text(one, "status") == "True")
     };
-    let told = [
+    let states = [
         (holds("Complete"), "Complete"),
         (holds("Failed"), "Failed"),
         (object::is_being_deleted(object), "Terminating"),
         (holds("Suspended"), "Suspended"),
         (holds("FailureTarget"), "FailureTarget"),
     ];
-    told.iter().find(|(holds, _)| *holds).map_or("Running", |(_, status)| *status).into()
+    states.iter().find(|(holds, _)| *holds).map_or("Running", |(_, status)| *status).into()
 }
 
 pub(super) fn completions(object: &Object, _now: i64) -> Value {
@@ -68,24 +68,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_job_is_doing() {
+    fn job_status() {
         let with = |kind: &str, status: &str| json!({"status": {"conditions": [{"type": kind, "status": status}]}});
-        let mut leaving = with("Suspended", "True");
-        leaving["metadata"] = json!({"deletionTimestamp": "2024-01-01T00:00:00Z"});
+        let mut terminating = with("Suspended", "True");
+        terminating["metadata"] = json!({"deletionTimestamp": "2024-01-01T00:00:00Z"});
         for (job, expected) in [
             (json!({}), "Running"),
             (with("Complete", "True"), "Complete"),
             (with("Suspended", "False"), "Running"),
             (with("Suspended", "True"), "Suspended"),
             (with("SuccessCriteriaMet", "True"), "Running"),
-            (leaving, "Terminating"),
+            (terminating, "Terminating"),
         ] {
             assert_eq!(status(&into_object(job), 0), expected);
         }
     }
 
     #[test]
-    fn how_far_a_job_is() {
+    fn job_completions_and_duration() {
         for (job, expected) in [
             (json!({"spec": {"completions": 3}, "status": {"succeeded": 1}}), "1/3"),
             (json!({"spec": {"parallelism": 5}}), "0/1 of 5"),

@@ -22,7 +22,7 @@ const AGE_LINE: &str = "Age | string | @ObjectMeta.creationTimestamp | age";
 pub(super) struct Layouts {
     all: Vec<Layout>,
     /// Indices into `all`, by `group/plural`.
-    places: HashMap<&'static str, usize>,
+    indices: HashMap<&'static str, usize>,
 }
 
 /// The columns of one resource.
@@ -80,15 +80,15 @@ pub(super) fn layouts() -> &'static Layouts {
 impl Layouts {
     /// The layout of a resource. The default has only the name and creation time.
     pub(super) fn of(&self, group: &str, plural: &str) -> &Layout {
-        let place = self.places.get(format!("{group}/{plural}").as_str());
-        &self.all[place.copied().unwrap_or(0)]
+        let position = self.indices.get(format!("{group}/{plural}").as_str());
+        &self.all[position.copied().unwrap_or(0)]
     }
 }
 
 impl Layout {
     pub(super) fn column_definitions(&self) -> Value {
-        let shown = self.columns.iter().filter(|column| !column.name.is_empty());
-        shown.map(Column::definition).collect()
+        let visible = self.columns.iter().filter(|column| !column.name.is_empty());
+        visible.map(Column::definition).collect()
     }
 
     pub(super) fn cells(&self, object: &Object, now_unix_seconds: i64) -> Cells {
@@ -161,7 +161,7 @@ fn or(text: String, otherwise: &'static str) -> Value {
 
 /// Parses the file. Its first line is a title.
 fn parse(text: &'static str) -> Result<Layouts, String> {
-    let mut layouts = Layouts { all: Vec::new(), places: HashMap::new() };
+    let mut layouts = Layouts { all: Vec::new(), indices: HashMap::new() };
     for (index, line) in text.lines().enumerate().skip(1) {
         let wrong = |problem: String| format!("columns.txt, line {}: {problem}", index + 1);
         if line.starts_with('#') || line.is_empty() {
@@ -171,7 +171,7 @@ fn parse(text: &'static str) -> Result<Layouts, String> {
             let owner = layouts.all.last_mut().ok_or_else(|| wrong("no resource".to_owned()))?;
             owner.columns.push(parse_column(column).map_err(wrong)?);
         } else {
-            layouts.places.extend(line.split(' ').map(|name| (name, layouts.all.len())));
+            layouts.indices.extend(line.split(' ').map(|name| (name, layouts.all.len())));
             layouts.all.push(Layout::default());
         }
     }

@@ -4,7 +4,7 @@ use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use super::some_of;
+use super::truncated_list;
 use crate::autoscalers;
 
 /// The most metrics listed. The rest are counted.
@@ -26,13 +26,13 @@ pub(super) fn targets(object: &Object, now: i64) -> Value {
     }
     let specs = object::list_at(object, &["spec", "metrics"]);
     let current = object::list_at(object, &["status", "currentMetrics"]);
-    let told: Vec<String> =
-        specs.iter().enumerate().map(|(place, spec)| metric(spec, current.get(place))).collect();
-    if told.is_empty() {
+    let texts: Vec<String> =
+        specs.iter().enumerate().map(|(index, spec)| metric(spec, current.get(index))).collect();
+    if texts.is_empty() {
         return "<none>".into();
     }
-    let count = told.len();
-    some_of(told, LISTED_METRICS, ", ", count).into()
+    let count = texts.len();
+    truncated_list(texts, LISTED_METRICS, ", ", count).into()
 }
 
 fn metric(spec: &Value, current: Option<&Value>) -> String {

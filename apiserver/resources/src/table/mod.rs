@@ -11,7 +11,7 @@ mod metrics;
 mod network;
 mod nodes;
 mod pods;
-mod previews;
+mod prerelease;
 mod storage;
 mod workloads;
 
@@ -51,12 +51,12 @@ pub fn has_own_order(group: &str, plural: &str) -> bool {
 }
 
 /// Joins the first `limit` items and counts the rest.
-fn some_of(mut all: Vec<String>, shown: usize, separator: &str, count: usize) -> String {
-    if count <= shown {
+fn truncated_list(mut all: Vec<String>, limit: usize, separator: &str, count: usize) -> String {
+    if count <= limit {
         return all.join(separator);
     }
-    all.truncate(shown);
-    format!("{} + {} more...", all.join(separator), count - shown)
+    all.truncate(limit);
+    format!("{} + {} more...", all.join(separator), count - limit)
 }
 
 /// The column definitions of a resource.
@@ -101,9 +101,9 @@ mod tests {
     }
 
     #[test]
-    fn what_is_too_much_is_counted() {
+    fn long_lists_are_truncated() {
         let all = || vec!["a".to_owned(), "b".to_owned(), "c".to_owned()];
-        assert_eq!(some_of(all(), 3, ",", 3), "a,b,c");
-        assert_eq!(some_of(all(), 2, ", ", 3), "a, b + 1 more...");
+        assert_eq!(truncated_list(all(), 3, ",", 3), "a,b,c");
+        assert_eq!(truncated_list(all(), 2, ", ", 3), "a, b + 1 more...");
     }
 }

@@ -6,7 +6,7 @@ use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use super::some_of;
+use super::truncated_list;
 
 /// The most addresses, ports or hosts listed. The rest are counted.
 const LISTED: usize = 3;
@@ -56,7 +56,7 @@ pub(super) fn load_balancer_addresses(object: &Object) -> String {
 }
 
 pub(super) fn service_ports(object: &Object, _now: i64) -> Value {
-    let told = object::list_at(object, &["spec", "ports"]).iter().map(|port| {
+    let texts = object::list_at(object, &["spec", "ports"]).iter().map(|port| {
         let number = |name: &str| port.get(name).and_then(Value::as_i64).unwrap_or(0);
         let protocol = text(port, "protocol");
         match number("nodePort") {
@@ -64,8 +64,8 @@ pub(super) fn service_ports(object: &Object, _now: i64) -> Value {
             node_port => format!("{}:{node_port}/{protocol}", number("port")),
         }
     });
-    let told: Vec<String> = told.collect();
-    if told.is_empty() { "<none>".into() } else { told.join(",").into() }
+    let texts: Vec<String> = texts.collect();
+    if texts.is_empty() { "<none>".into() } else { texts.join(",").into() }
 }
 
 /// The `address:port` pairs of the ready addresses.
@@ -90,26 +90,26 @@ pub(super) fn endpoints(object: &Object, _now: i64) -> Value {
         }
     }
     let count = all.len();
-    some_of(all, LISTED, ",", count).into()
+    truncated_list(all, LISTED, ",", count).into()
 }
 
 fn some_or_unset(all: Vec<String>) -> Value {
     let count = all.len();
-    match some_of(all, LISTED, ",", count) {
+    match truncated_list(all, LISTED, ",", count) {
         text if text.is_empty() => "<unset>".into(),
         text => text.into(),
     }
 }
 
 pub(super) fn slice_ports(object: &Object, _now: i64) -> Value {
-    let told = object::list(object, "ports").iter().map(|port| {
+    let texts = object::list(object, "ports").iter().map(|port| {
         match (port.get("port").and_then(Value::as_i64), port.get("name").and_then(Value::as_str)) {
             (Some(number), _) => number.to_string(),
             (None, Some(name)) => name.to_owned(),
             (None, None) => "*".to_owned(),
         }
     });
-    some_or_unset(told.collect())
+    some_or_unset(texts.collect())
 }
 
 pub(super) fn slice_addresses(object: &Object, _now: i64) -> Value {
@@ -121,19 +121,19 @@ pub(super) fn slice_addresses(object: &Object, _now: i64) -> Value {
 /// The hosts of the rules. A rule without a host is counted but not listed.
 pub(super) fn ingress_hosts(object: &Object, _now: i64) -> Value {
     let rules = object::list_at(object, &["spec", "rules"]);
-    let mut shown: Vec<String> = Vec::new();
+    let mut hosts_listed: Vec<String> = Vec::new();
     let mut more = false;
     for rule in rules {
-        more |= shown.len() == LISTED;
+        more |= hosts_listed.len() == LISTED;
         let host = text(rule, "host");
         if !more && !host.is_empty() {
-            shown.push(host.to_owned());
+            hosts_listed.push(host.to_owned());
         }
     }
-    match (shown.is_empty(), more) {
+    match (hosts_listed.is_empty(), more) {
         (true, _) => "*".into(),
-        (false, false) => shown.join(",").into(),
-        (false, true) => some_of(shown, LISTED, ",", rules.len()).into(),
+        (false, false) => hosts_listed.join(",").into(),
+        (false, true) => truncated_list(hosts_listed, LISTED, ",", rules.len()).into(),
     }
 }
 
@@ -159,14 +159,14 @@ pub(super) fn address_parent(object: &Object, _now: i64) -> Value {
     let parent = object::at(object, &["spec", "parentRef"]).and_then(Value::as_object);
     let Some(parent) = parent else { return "<none>".into() };
     let part = |name: &str| object::text(parent, name);
-    let mut told = part("resource").to_lowercase();
+    let mut texts = part("resource").to_lowercase();
     for (separator, name) in [('.', "group"), ('/', "namespace")] {
         if !part(name).is_empty() {
-            told.push(separator);
-            told.push_str(&part(name).to_lowercase());
+            texts.push(separator);
+            texts.push_str(&part(name).to_lowercase());
         }
     }
-    format!("{told}/{}", part("name")).into()
+    format!("{texts}/{}", part("name")).into()
 }
 
 #[cfg(test)]

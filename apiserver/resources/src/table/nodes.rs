@@ -92,8 +92,8 @@ mod tests {
         let object = into_object(json!({
             "conditions": [{"type": "Healthy", "status": "False", "message": "m", "error": "e"}],
         }));
-        let told = ["status", "message", "error"].map(|part| component(&object, part));
-        assert_eq!(told, ["Unhealthy", "m", "e"]);
+        let cells = ["status", "message", "error"].map(|part| component(&object, part));
+        assert_eq!(cells, ["Unhealthy", "m", "e"]);
         assert_eq!(component(&Object::new(), "status"), "Unknown");
     }
 }

@@ -229,7 +229,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_pod_is_doing() {
+    fn pod_status() {
         let containers = json!([{"name": "c"}]);
         for (status, ready, reason) in [
             (json!({"phase": "Pending"}), 0, "Pending"),
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_that_is_going_is_terminating() {
+    fn deleted_pod_is_terminating() {
         let pod = into_object(
             json!({"metadata": {"deletionTimestamp": "2024-01-01T00:00:00Z"}, "status": {"phase": "Running"}}),
         );

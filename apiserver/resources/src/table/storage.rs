@@ -31,10 +31,10 @@ pub(super) fn phase(object: &Object, _now: i64) -> Value {
 
 pub(super) fn volume_claim(object: &Object, _now: i64) -> Value {
     let claim = object::at(object, &["spec", "claimRef"]).and_then(Value::as_object);
-    let told = claim.map(|claim| {
+    let text = claim.map(|claim| {
         format!("{}/{}", object::text(claim, "namespace"), object::text(claim, "name"))
     });
-    told.unwrap_or_default().into()
+    text.unwrap_or_default().into()
 }
 
 /// The storage class of a volume or claim. The beta annotation takes precedence.
@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn claims_show_what_they_have() {
+    fn claim_cells() {
         let mut claim = into_object(json!({
             "spec": {"volumeName": "pv", "storageClassName": "fast"},
             "status": {"capacity": {"storage": "2Gi"}, "accessModes": ["ReadOnlyMany", "ReadWriteOnce"]},
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn default_classes_say_so() {
+    fn default_classes_are_marked() {
         const DEFAULT: &str = "storageclass.kubernetes.io/is-default-class";
         for annotation in [DEFAULT, "storageclass.beta.kubernetes.io/is-default-class"] {
             let class = json!({"metadata": {"name": "c", "annotations": {annotation: "true"}}});

@@ -42,11 +42,11 @@ pub(super) fn quota(object: &Object, limits: bool) -> Value {
         Some(Value::Number(number)) => number.to_string().into(),
         _ => "0".into(),
     };
-    let told = names.into_iter().map(|name| {
+    let texts = names.into_iter().map(|name| {
         let used = quantity(object::at(object, &["status", "used", name]));
         format!("{name}: {used}/{}", quantity(hard.get(name)))
     });
-    told.collect::<Vec<_>>().join(", ").into()
+    texts.collect::<Vec<_>>().join(", ").into()
 }
 
 /// The state of a ResourceClaim, such as `allocated,reserved`.
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn quotas_tell_limits_apart() {
+    fn quota_requests_and_limits_are_separate() {
         let object = into_object(json!({"status": {
             "hard": {"requests.cpu": "2", "pods": "5", "limits.cpu": "4"}, "used": {"pods": "1"},
         }}));

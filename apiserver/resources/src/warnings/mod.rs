@@ -11,8 +11,8 @@ use mainstay_machinery::schema::Resource;
 use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::{names, object};
 
-use super::rules::addresses;
-use super::rules::place::Place;
+use super::validation::addresses;
+use super::validation::field_ref::FieldRef;
 
 const POD_NAMES: &str = "metadata.name: this is used in Pod names and hostnames, which can result in surprising behavior; a DNS label is recommended";
 const TOKENS: &str = "spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes";
@@ -27,12 +27,12 @@ const ENDPOINT_CONTROLLERS: [&str; 3] = [
     "endpointslicemirroring-controller.k8s.io",
 ];
 /// An Indexed Job this large may lose track of which of its indexes failed.
-const MOST_COMPLETIONS: i64 = 100_000;
-const MOST_PARALLELISM: i64 = 10_000;
+const MAX_COMPLETIONS: i64 = 100_000;
+const MAX_PARALLELISM: i64 = 10_000;
 
 /// The warnings for a create, or for an update of `old`.
 pub fn of(row: &Resource, object: &Object, old: Option<&Object>) -> Vec<String> {
-    let (spec, metadata) = (Place::of(object, "spec"), Place::of(object, "metadata"));
+    let (spec, metadata) = (FieldRef::of(object, "spec"), FieldRef::of(object, "metadata"));
     match (row.group.as_str(), row.plural.as_str()) {
         ("", "pods") if old.is_none() => templates::pod(&metadata, &spec),
         ("", "podtemplates") | ("", "replicationcontrollers") | ("apps" | "batch", _) => {
@@ -50,15 +50,15 @@ pub fn of(row: &Resource, object: &Object, old: Option<&Object>) -> Vec<String> 
         ("networking.k8s.io", "ingresses") if old.is_none() => ingress(&metadata, &spec),
         ("networking.k8s.io", "networkpolicies") => network_policy(&spec),
         ("node.k8s.io", "runtimeclasses") => {
-            templates::old_labels(&Place::of(object, "scheduling").child("nodeSelector"))
+            templates::old_labels(&FieldRef::of(object, "scheduling").child("nodeSelector"))
         }
         ("resource.k8s.io", "resourceslices") => driver(&spec.child("driver")),
         ("storage.k8s.io", "csidrivers") => csi_driver(&spec, old),
         ("storage.k8s.io", "csistoragecapacities") => {
-            templates::old_labels_selected(&Place::of(object, "nodeTopology"))
+            templates::old_labels_selected(&FieldRef::of(object, "nodeTopology"))
         }
         ("storage.k8s.io", "storageclasses") => {
-            templates::old_topologies(&Place::of(object, "allowedTopologies"))
+            templates::old_topologies(&FieldRef::of(object, "allowedTopologies"))
         }
         _ => Vec::new(),
     }
@@ -68,10 +68,11 @@ pub fn of(row: &Resource, object: &Object, old: Option<&Object>) -> Vec<String> 
 pub fn of_status(row: &Resource, object: &Object) -> Vec<String> {
     match (row.group.as_str(), row.plural.as_str()) {
         ("", "services") | ("networking.k8s.io", "ingresses") => {
-            let places = Place::of(object, "status").below(&["loadBalancer", "ingress"]).items();
-            places
+            let points =
+                FieldRef::of(object, "status").descend(&["loadBalancer", "ingress"]).items();
+            points
                 .iter()
-                .filter_map(|place| addresses::warning(&place.child("ip").called(place.path())))
+                .filter_map(|field| addresses::warning(&field.child("ip").with_path(field.path())))
                 .collect()
         }
         _ => Vec::new(),
@@ -86,18 +87,18 @@ fn workload(plural: &str, object: &Object, old: Option<&Object>) -> Vec<String> 
     let mut warnings = Vec::new();
     let names_pods = !["podtemplates", "daemonsets", "statefulsets"].contains(&plural);
     if old.is_none() && names_pods {
-        let why = names::dns_label(object::name(object));
-        if !why.is_empty() {
-            warnings.push(format!("{POD_NAMES}: [{}]", why.join(" ")));
+        let detail = names::dns_label(object::name(object));
+        if !detail.is_empty() {
+            warnings.push(format!("{POD_NAMES}: [{}]", detail.join(" ")));
         }
     }
-    let spec = Place::of(object, "spec");
+    let spec = FieldRef::of(object, "spec");
     if is_changed {
         warnings.extend(match plural {
             "controllerrevisions" => return Vec::new(),
-            "podtemplates" => templates::template(&Place::of(object, "template")),
+            "podtemplates" => templates::template(&FieldRef::of(object, "template")),
             "jobs" => job(&spec),
-            "cronjobs" => job(&spec.below(&["jobTemplate", "spec"])),
+            "cronjobs" => job(&spec.descend(&["jobTemplate", "spec"])),
             _ => templates::template(&spec.child("template")),
         });
     }
@@ -107,8 +108,9 @@ fn workload(plural: &str, object: &Object, old: Option<&Object>) -> Vec<String> 
         }
         "statefulsets" => {
             for claim in spec.child("volumeClaimTemplates").items() {
-                let shown = if old.is_some() { ".Spec" } else { "" };
-                let claim_spec = claim.child("spec").called(format!("{}{shown}", claim.path()));
+                let formatted = if old.is_some() { ".Spec" } else { "" };
+                let claim_spec =
+                    claim.child("spec").with_path(format!("{}{formatted}", claim.path()));
                 warnings.extend(volumes::claim_spec(&claim_spec));
             }
             if spec.child("revisionHistoryLimit").number_or_zero() < 0 {
@@ -120,10 +122,10 @@ fn workload(plural: &str, object: &Object, old: Option<&Object>) -> Vec<String> 
     warnings
 }
 
-fn job(spec: &Place<'_>) -> Vec<String> {
+fn job(spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
-    let is_huge = spec.child("completions").number_or_zero() > MOST_COMPLETIONS
-        && spec.child("parallelism").number_or_zero() > MOST_PARALLELISM;
+    let is_huge = spec.child("completions").number_or_zero() > MAX_COMPLETIONS
+        && spec.child("parallelism").number_or_zero() > MAX_PARALLELISM;
     if spec.child("completionMode").text() == "Indexed" && is_huge {
         warnings.push(format!("{}: In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than 10^4, Kubernetes might not be able to track completedIndexes when a big number of indexes fail", spec.path()));
     }
@@ -131,7 +133,7 @@ fn job(spec: &Place<'_>) -> Vec<String> {
     warnings
 }
 
-fn service(metadata: &Place<'_>, spec: &Place<'_>) -> Vec<String> {
+fn service(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     let mut warn = |text: &str| warnings.push(text.to_owned());
     let (kind, outside) = (spec.child("type").text(), spec.child("externalIPs"));
@@ -183,15 +185,15 @@ fn secret(secret: &Object) -> Vec<String> {
     let decoded =
         |name: &str| STANDARD.decode(object::text_at(secret, &["data", name])).unwrap_or_default();
     let has_pem = |bytes: &[u8]| bytes.windows(11).any(|window| window == b"-----BEGIN ");
-    let why = match (has_pem(&decoded("tls.crt")), has_pem(&decoded("tls.key"))) {
+    let detail = match (has_pem(&decoded("tls.crt")), has_pem(&decoded("tls.key"))) {
         (false, _) => "tls: failed to find any PEM data in certificate input",
         (true, false) => "tls: failed to find any PEM data in key input",
         (true, true) => return Vec::new(),
     };
-    vec![why.to_owned()]
+    vec![detail.to_owned()]
 }
 
-fn service_account(metadata: &Place<'_>, old: Option<&Object>) -> Vec<String> {
+fn service_account(metadata: &FieldRef<'_>, old: Option<&Object>) -> Vec<String> {
     let path = ["metadata", "annotations", MOUNTABLE_SECRETS];
     let was_there = old.is_some_and(|old| object::at(old, &path).is_some());
     if was_there || !metadata.child("annotations").child(MOUNTABLE_SECRETS).is_set() {
@@ -213,11 +215,11 @@ fn endpoints(object: &Object) -> Vec<String> {
         return Vec::new();
     }
     let mut warnings = Vec::new();
-    for subset in Place::of(object, "subsets").items() {
+    for subset in FieldRef::of(object, "subsets").items() {
         for field in ["addresses", "notReadyAddresses"] {
             let addresses = subset.child(field).items();
             warnings.extend(
-                addresses.iter().filter_map(|place| addresses::warning(&place.child("ip"))),
+                addresses.iter().filter_map(|field_ref| addresses::warning(&field_ref.child("ip"))),
             );
         }
     }
@@ -230,7 +232,7 @@ fn endpoint_slice(object: &Object, is_new: bool) -> Vec<String> {
         warnings.push("spec.addressType: FQDN endpoints are deprecated".to_owned());
     }
     if !is_by_controller(object, MANAGED_BY) {
-        for endpoint in Place::of(object, "endpoints").items() {
+        for endpoint in FieldRef::of(object, "endpoints").items() {
             let addresses = endpoint.child("addresses").items();
             warnings.extend(addresses.iter().filter_map(addresses::warning));
         }
@@ -238,21 +240,21 @@ fn endpoint_slice(object: &Object, is_new: bool) -> Vec<String> {
     warnings
 }
 
-fn node(spec: &Place<'_>) -> Vec<String> {
+fn node(spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     if spec.child("configSource").is_set() {
         warnings.push("spec.configSource: the feature is removed".to_owned());
     }
     if !spec.child("externalID").is_empty() {
-        let why = "spec.externalID: this field is deprecated, and is unused by Kubernetes";
-        warnings.push(why.to_owned());
+        let detail = "spec.externalID: this field is deprecated, and is unused by Kubernetes";
+        warnings.push(detail.to_owned());
     }
     warnings.extend(spec.child("podCIDRs").items().iter().flat_map(addresses::range_warnings));
     warnings
 }
 
 /// Warns about requests above the corresponding limits.
-fn quota(hard: &Place<'_>) -> Vec<String> {
+fn quota(hard: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     for resource in ["cpu", "memory", "storage", "ephemeral-storage"] {
         let mut request = format!("requests.{resource}");
@@ -260,20 +262,20 @@ fn quota(hard: &Place<'_>) -> Vec<String> {
             request = resource.to_owned();
         }
         let limit = format!("limits.{resource}");
-        let (asked, allowed) = (hard.child(&request).text(), hard.child(&limit).text());
-        let (Ok(most), Ok(bound)) = (Quantity::parse(asked), Quantity::parse(allowed)) else {
+        let (requested, allowed) = (hard.child(&request).text(), hard.child(&limit).text());
+        let (Ok(most), Ok(bound)) = (Quantity::parse(requested), Quantity::parse(allowed)) else {
             continue;
         };
         if most.compare(&bound).is_gt() {
             warnings.push(format!(
-                "ResourceQuota {request} ({asked}) should be less than {limit} ({allowed})"
+                "ResourceQuota {request} ({requested}) should be less than {limit} ({allowed})"
             ));
         }
     }
     warnings
 }
 
-fn ingress(metadata: &Place<'_>, spec: &Place<'_>) -> Vec<String> {
+fn ingress(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
     const OLD: &str = "kubernetes.io/ingress.class";
     let is_old = metadata.child("annotations").child(OLD).is_set();
     if !is_old || spec.child("ingressClassName").is_set() {
@@ -282,7 +284,7 @@ fn ingress(metadata: &Place<'_>, spec: &Place<'_>) -> Vec<String> {
     vec![format!("annotation \"{OLD}\" is deprecated, please use 'spec.ingressClassName' instead")]
 }
 
-fn network_policy(spec: &Place<'_>) -> Vec<String> {
+fn network_policy(spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     for (direction, peers) in [("ingress", "from"), ("egress", "to")] {
         let rules = spec.child(direction).items();
@@ -298,7 +300,7 @@ fn network_policy(spec: &Place<'_>) -> Vec<String> {
     warnings
 }
 
-fn driver(name: &Place<'_>) -> Vec<String> {
+fn driver(name: &FieldRef<'_>) -> Vec<String> {
     if !name.text().chars().any(char::is_uppercase) {
         return Vec::new();
     }
@@ -308,13 +310,13 @@ fn driver(name: &Place<'_>) -> Vec<String> {
     )]
 }
 
-fn csi_driver(spec: &Place<'_>, old: Option<&Object>) -> Vec<String> {
+fn csi_driver(spec: &FieldRef<'_>, old: Option<&Object>) -> Vec<String> {
     let requests = spec.child("tokenRequests");
     let is_same = old.is_some_and(|old| {
         object::same(object::at(old, &["spec", "tokenRequests"]), Some(requests.value()))
     });
-    let is_told = spec.child("serviceAccountTokenInSecrets").is_set();
-    if requests.is_empty() || is_same || is_told { Vec::new() } else { vec![TOKENS.to_owned()] }
+    let is_set = spec.child("serviceAccountTokenInSecrets").is_set();
+    if requests.is_empty() || is_same || is_set { Vec::new() } else { vec![TOKENS.to_owned()] }
 }
 
 #[cfg(test)]
@@ -326,7 +328,7 @@ mod tests {
 
     fn of_service(spec: Value) -> Vec<String> {
         let object = into_object(json!({"spec": spec}));
-        service(&Place::of(&object, "metadata"), &Place::of(&object, "spec"))
+        service(&FieldRef::of(&object, "metadata"), &FieldRef::of(&object, "spec"))
     }
 
     #[test]
@@ -363,11 +365,11 @@ mod tests {
     }
 
     #[test]
-    fn quotas_ask_for_less_than_they_allow() {
+    fn quota_requests_above_limits_warn() {
         let hard =
             json!({"cpu": "2", "limits.cpu": "1", "requests.memory": "1", "limits.memory": "2"});
         assert_eq!(
-            quota(&Place::at("spec.hard", &hard)),
+            quota(&FieldRef::at("spec.hard", &hard)),
             ["ResourceQuota cpu (2) should be less than limits.cpu (1)"]
         );
     }

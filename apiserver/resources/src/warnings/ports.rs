@@ -1,21 +1,25 @@
 //! Warnings about conflicting container ports.
 
-use crate::rules::containers::all_containers;
-use crate::rules::place::Place;
+use crate::validation::containers::all_containers;
+use crate::validation::field_ref::FieldRef;
 
-pub(super) fn of_containers(spec: &Place<'_>) -> Vec<String> {
+pub(super) fn of_containers(spec: &FieldRef<'_>) -> Vec<String> {
     let containers = all_containers(spec);
-    let ports: Vec<Place<'_>> =
+    let ports: Vec<FieldRef<'_>> =
         containers.iter().flat_map(|container| container.child("ports").items()).collect();
     let mut warnings = Vec::new();
     for (index, port) in ports.iter().enumerate() {
         if !port.child("hostIP").is_empty() && host_port(port) == 0 {
-            warnings.push(format!("{}: hostIP set without hostPort: {}", port.path(), shown(port)));
+            warnings.push(format!(
+                "{}: hostIP set without hostPort: {}",
+                port.path(),
+                go_format(port)
+            ));
         }
         for other in ports[..index].iter().filter(|other| same_port(other, port)) {
-            if let Some(why) = clash(port, other) {
+            if let Some(detail) = clash(port, other) {
                 let (path, other) = (port.path(), other.path());
-                warnings.push(format!("{path}: {why} port definition with {other}"));
+                warnings.push(format!("{path}: {detail} port definition with {other}"));
             }
         }
     }
@@ -32,16 +36,16 @@ pub(super) fn of_containers(spec: &Place<'_>) -> Vec<String> {
     warnings
 }
 
-fn host_port(port: &Place<'_>) -> i64 {
+fn host_port(port: &FieldRef<'_>) -> i64 {
     port.child("hostPort").number_or_zero()
 }
 
-fn same_port(left: &Place<'_>, right: &Place<'_>) -> bool {
+fn same_port(left: &FieldRef<'_>, right: &FieldRef<'_>) -> bool {
     left.child("containerPort").number_or_zero() == right.child("containerPort").number_or_zero()
         && left.child("protocol").text() == right.child("protocol").text()
 }
 
-fn clash(port: &Place<'_>, other: &Place<'_>) -> Option<&'static str> {
+fn clash(port: &FieldRef<'_>, other: &FieldRef<'_>) -> Option<&'static str> {
     let (here, there) = (port.child("hostIP").text(), other.child("hostIP").text());
     let same_host_port = host_port(port) == host_port(other);
     if here == there && same_host_port {
@@ -56,7 +60,7 @@ fn clash(port: &Place<'_>, other: &Place<'_>) -> Option<&'static str> {
 }
 
 /// Formats a port as Go's `%+v` does.
-fn shown(port: &Place<'_>) -> String {
+fn go_format(port: &FieldRef<'_>) -> String {
     let text = |name: &str| port.child(name).text();
     format!(
         "{{Name:{} HostPort:{} ContainerPort:{} Protocol:{} HostIP:{}}}",
@@ -82,7 +86,7 @@ mod tests {
             {"ports": [port("", "1.2.3.4", 0)]},
         ]});
         assert_eq!(
-            of_containers(&Place::at("spec", &spec)),
+            of_containers(&FieldRef::at("spec", &spec)),
             [
                 "spec.containers[0].ports[1]: duplicate port definition with spec.containers[0].ports[0]",
                 "spec.containers[1].ports[0]: hostIP set without hostPort: {Name: HostPort:0 ContainerPort:80 Protocol:TCP HostIP:1.2.3.4}",

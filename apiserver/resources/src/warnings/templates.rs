@@ -4,9 +4,9 @@ use mainstay_machinery::names;
 use mainstay_machinery::schema::quantity::Quantity;
 
 use super::{ports, volumes};
-use crate::rules::addresses;
-use crate::rules::containers::all_containers;
-use crate::rules::place::Place;
+use crate::validation::addresses;
+use crate::validation::containers::all_containers;
+use crate::validation::field_ref::FieldRef;
 
 const NO_SELECTOR: &str = "a null labelSelector results in matching no pod";
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
@@ -53,75 +53,75 @@ const OLD_ANNOTATIONS: [(&str, &str); 3] = [
     ),
 ];
 
-pub(super) fn template(template: &Place<'_>) -> Vec<String> {
+pub(super) fn template(template: &FieldRef<'_>) -> Vec<String> {
     pod_or_template(&template.child("metadata"), &template.child("spec"), true)
 }
 
-pub(super) fn pod(metadata: &Place<'_>, spec: &Place<'_>) -> Vec<String> {
+pub(super) fn pod(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
     pod_or_template(metadata, spec, false)
 }
 
 fn old_label(label: &str) -> Option<&'static str> {
-    OLD_LABELS.iter().find(|(name, _)| *name == label).map(|(_, why)| *why)
+    OLD_LABELS.iter().find(|(name, _)| *name == label).map(|(_, detail)| *detail)
 }
 
 /// Warnings about deprecated labels in a plain selector.
-pub(super) fn old_labels(selector: &Place<'_>) -> Vec<String> {
+pub(super) fn old_labels(selector: &FieldRef<'_>) -> Vec<String> {
     let labels = selector.entries();
-    let warning = |(label, _): &(&str, Place<'_>)| {
-        old_label(label).map(|why| format!("{}: {why}", selector.path()))
+    let warning = |(label, _): &(&str, FieldRef<'_>)| {
+        old_label(label).map(|detail| format!("{}: {detail}", selector.path()))
     };
     labels.iter().filter_map(warning).collect()
 }
 
 /// Warnings about deprecated labels in a label selector.
-pub(super) fn old_labels_selected(selector: &Place<'_>) -> Vec<String> {
+pub(super) fn old_labels_selected(selector: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = old_keys(selector, false);
     for (label, _) in selector.child("matchLabels").entries() {
-        let place = selector.child("matchLabels").child(label);
-        warnings.extend(old_label(label).map(|why| format!("{}: {why}", place.path())));
+        let field = selector.child("matchLabels").child(label);
+        warnings.extend(old_label(label).map(|detail| format!("{}: {detail}", field.path())));
     }
     warnings
 }
 
 /// Warnings about deprecated labels in the topologies of a StorageClass.
-pub(super) fn old_topologies(topologies: &Place<'_>) -> Vec<String> {
+pub(super) fn old_topologies(topologies: &FieldRef<'_>) -> Vec<String> {
     let terms = topologies.items();
     let expressions = terms.iter().flat_map(|term| term.child("matchLabelExpressions").items());
     let keys = expressions.map(|expression| expression.child("key"));
-    keys.filter_map(|key| old_label(key.text()).map(|why| format!("{}: {why}", key.path())))
+    keys.filter_map(|key| old_label(key.text()).map(|detail| format!("{}: {detail}", key.path())))
         .collect()
 }
 
 /// Warnings about deprecated labels and invalid values in match expressions.
-pub(super) fn old_keys(term: &Place<'_>, checks_values: bool) -> Vec<String> {
+pub(super) fn old_keys(term: &FieldRef<'_>, checks_values: bool) -> Vec<String> {
     let mut warnings = Vec::new();
     for expression in term.child("matchExpressions").items() {
         let key = expression.child("key");
-        if let Some(why) = old_label(key.text()) {
-            warnings.push(format!("{}: {} is {why}", key.path(), key.text()));
+        if let Some(detail) = old_label(key.text()) {
+            warnings.push(format!("{}: {} is {detail}", key.path(), key.text()));
         }
         for value in expression.child("values").items().iter().filter(|_| checks_values) {
-            for why in names::label_value(value.text()) {
-                warnings.push(format!("{}: {} is invalid, {why}", value.path(), value.text()));
+            for detail in names::label_value(value.text()) {
+                warnings.push(format!("{}: {} is invalid, {detail}", value.path(), value.text()));
             }
         }
     }
     warnings
 }
 
-fn pod_or_template(metadata: &Place<'_>, spec: &Place<'_>, is_template: bool) -> Vec<String> {
+fn pod_or_template(metadata: &FieldRef<'_>, spec: &FieldRef<'_>, is_template: bool) -> Vec<String> {
     let annotations = metadata.child("annotations");
     let mut warnings = placement(spec);
-    for (name, why) in OLD_ANNOTATIONS {
+    for (name, detail) in OLD_ANNOTATIONS {
         if annotations.child(name).is_set() {
-            warnings.push(format!("{}[{name}]: {why}", annotations.path()));
+            warnings.push(format!("{}[{name}]: {detail}", annotations.path()));
         }
     }
     warnings.extend(volumes::of_pod(&spec.child("volumes")));
-    warn_of_doubles(spec, &mut warnings);
-    warn_of_parts_of_bytes(&spec.child("overhead"), &mut warnings);
-    let has_profile = spec.below(&["securityContext", "seccompProfile"]).is_set();
+    warn_of_duplicates(spec, &mut warnings);
+    warn_of_fractional_bytes(&spec.child("overhead"), &mut warnings);
+    let has_profile = spec.descend(&["securityContext", "seccompProfile"]).is_set();
     let seccomp = "seccomp.security.alpha.kubernetes.io/pod";
     if !has_profile && annotations.child(seccomp).is_set() {
         warnings.push(format!("{}[{seccomp}]: {SECCOMP}", annotations.path()));
@@ -138,7 +138,7 @@ fn pod_or_template(metadata: &Place<'_>, spec: &Place<'_>, is_template: bool) ->
         ));
     }
     warn_of_affinities(spec, &mut warnings);
-    let servers = spec.below(&["dnsConfig", "nameservers"]).items();
+    let servers = spec.descend(&["dnsConfig", "nameservers"]).items();
     warnings.extend(servers.iter().filter_map(addresses::warning));
     let aliases = spec.child("hostAliases").items();
     warnings.extend(aliases.iter().filter_map(|alias| addresses::warning(&alias.child("ip"))));
@@ -146,12 +146,12 @@ fn pod_or_template(metadata: &Place<'_>, spec: &Place<'_>, is_template: bool) ->
 }
 
 /// Warnings about node selectors, node affinity and topology spread.
-fn placement(spec: &Place<'_>) -> Vec<String> {
+fn placement(spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
-    for (label, place) in spec.child("nodeSelector").entries() {
-        warnings.extend(old_label(label).map(|why| format!("{}: {why}", place.path())));
+    for (label, field) in spec.child("nodeSelector").entries() {
+        warnings.extend(old_label(label).map(|detail| format!("{}: {detail}", field.path())));
     }
-    let affinity = spec.below(&["affinity", "nodeAffinity"]);
+    let affinity = spec.descend(&["affinity", "nodeAffinity"]);
     for term in affinity.child(REQUIRED).child("nodeSelectorTerms").items() {
         warnings.extend(old_keys(&term, false));
     }
@@ -160,17 +160,17 @@ fn placement(spec: &Place<'_>) -> Vec<String> {
     }
     for constraint in spec.child("topologySpreadConstraints").items() {
         let key = constraint.child("topologyKey");
-        if let Some(why) = old_label(key.text()) {
-            warnings.push(format!("{}: {} is {why}", key.path(), key.text()));
+        if let Some(detail) = old_label(key.text()) {
+            warnings.push(format!("{}: {} is {detail}", key.path(), key.text()));
         }
         warn_of_no_selector(&constraint, &mut warnings);
     }
     warnings
 }
 
-fn warn_of_affinities(spec: &Place<'_>, warnings: &mut Vec<String>) {
+fn warn_of_affinities(spec: &FieldRef<'_>, warnings: &mut Vec<String>) {
     for kind in ["podAffinity", "podAntiAffinity"] {
-        let affinity = spec.below(&["affinity", kind]);
+        let affinity = spec.descend(&["affinity", kind]);
         let preferred = affinity.child(PREFERRED).items();
         let preferred = preferred.iter().map(|term| term.child("podAffinityTerm"));
         for term in affinity.child(REQUIRED).items().into_iter().chain(preferred) {
@@ -179,7 +179,7 @@ fn warn_of_affinities(spec: &Place<'_>, warnings: &mut Vec<String>) {
     }
 }
 
-fn warn_of_no_selector(term: &Place<'_>, warnings: &mut Vec<String>) {
+fn warn_of_no_selector(term: &FieldRef<'_>, warnings: &mut Vec<String>) {
     let selector = term.child("labelSelector");
     if !selector.is_set() {
         warnings.push(format!("{}: {NO_SELECTOR}", selector.path()));
@@ -187,15 +187,15 @@ fn warn_of_no_selector(term: &Place<'_>, warnings: &mut Vec<String>) {
 }
 
 /// Warnings about duplicate host aliases, and duplicate or unnamed image pull secrets.
-fn warn_of_doubles(spec: &Place<'_>, warnings: &mut Vec<String>) {
+fn warn_of_duplicates(spec: &FieldRef<'_>, warnings: &mut Vec<String>) {
     for (list, field) in [("hostAliases", "ip"), ("imagePullSecrets", "name")] {
         let mut seen: Vec<&str> = Vec::new();
-        for place in spec.child(list).items().iter().map(|item| item.child(field)) {
-            if seen.contains(&place.text()) {
-                let text = place.text();
-                warnings.push(format!("{}: duplicate {field} {text:?}", place.path()));
+        for field_ref in spec.child(list).items().iter().map(|item| item.child(field)) {
+            if seen.contains(&field_ref.text()) {
+                let text = field_ref.text();
+                warnings.push(format!("{}: duplicate {field} {text:?}", field_ref.path()));
             }
-            seen.push(place.text());
+            seen.push(field_ref.text());
         }
     }
     for secret in spec.child("imagePullSecrets").items() {
@@ -208,9 +208,9 @@ fn warn_of_doubles(spec: &Place<'_>, warnings: &mut Vec<String>) {
 
 /// Warnings about a container. `template` is the enclosing spec if that belongs to a template.
 fn of_container(
-    container: &Place<'_>,
-    annotations: &Place<'_>,
-    template: Option<&Place<'_>>,
+    container: &FieldRef<'_>,
+    annotations: &FieldRef<'_>,
+    template: Option<&FieldRef<'_>>,
     warnings: &mut Vec<String>,
 ) {
     let (name, security) = (container.child("name").text(), container.child("securityContext"));
@@ -221,22 +221,23 @@ fn of_container(
     if let Some(spec) = template {
         let key = format!("container.apparmor.security.beta.kubernetes.io/{name}");
         let old = annotations.child(&key);
-        let profile = spec.below(&["securityContext", "appArmorProfile"]);
-        let is_told = security.child("appArmorProfile").is_set() || says_same(&profile, &old);
-        if old.is_set() && !is_told {
+        let profile = spec.descend(&["securityContext", "appArmorProfile"]);
+        let has_profile_field =
+            security.child("appArmorProfile").is_set() || matches_annotation(&profile, &old);
+        if old.is_set() && !has_profile_field {
             warnings.push(format!("{}[{key}]: {APPARMOR}", annotations.path()));
         }
     }
     for kind in ["memory", "ephemeral-storage"] {
         for amounts in ["limits", "requests"] {
-            warn_of_part(&container.child("resources").child(amounts), kind, warnings);
+            warn_of_fraction(&container.child("resources").child(amounts), kind, warnings);
         }
     }
     warn_of_hidden_variables(&container.child("env"), warnings);
 }
 
 /// Whether the pod-level AppArmor profile equals a container's annotation.
-fn says_same(profile: &Place<'_>, annotation: &Place<'_>) -> bool {
+fn matches_annotation(profile: &FieldRef<'_>, annotation: &FieldRef<'_>) -> bool {
     let (kind, local) = (profile.child("type").text(), profile.child("localhostProfile").text());
     match annotation.text() {
         "unconfined" => kind == "Unconfined",
@@ -247,26 +248,26 @@ fn says_same(profile: &Place<'_>, annotation: &Place<'_>) -> bool {
     }
 }
 
-fn warn_of_parts_of_bytes(amounts: &Place<'_>, warnings: &mut Vec<String>) {
+fn warn_of_fractional_bytes(amounts: &FieldRef<'_>, warnings: &mut Vec<String>) {
     for name in ["memory", "ephemeral-storage"] {
-        warn_of_part(amounts, name, warnings);
+        warn_of_fraction(amounts, name, warnings);
     }
 }
 
 /// Warns about a fractional number of bytes.
-pub(super) fn warn_of_part(amounts: &Place<'_>, name: &str, warnings: &mut Vec<String>) {
+pub(super) fn warn_of_fraction(amounts: &FieldRef<'_>, name: &str, warnings: &mut Vec<String>) {
     let text = amounts.child(name).text();
     let is_whole = Quantity::parse(text).is_ok_and(|quantity| quantity.is_whole());
     if !text.is_empty() && !is_whole {
-        let place = format!("{}[{name}]", amounts.path());
+        let field = format!("{}[{name}]", amounts.path());
         warnings.push(format!(
-            "{place}: fractional byte value \"{text}\" is invalid, must be an integer"
+            "{field}: fractional byte value \"{text}\" is invalid, must be an integer"
         ));
     }
 }
 
 /// Warns about a redefined variable, unless its value refers to the previous one.
-fn warn_of_hidden_variables(variables: &Place<'_>, warnings: &mut Vec<String>) {
+fn warn_of_hidden_variables(variables: &FieldRef<'_>, warnings: &mut Vec<String>) {
     let mut seen: Vec<&str> = Vec::new();
     for variable in variables.items() {
         let (name, value) = (variable.child("name").text(), variable.child("value").text());
@@ -302,9 +303,9 @@ mod tests {
             "topologySpreadConstraints": [{"labelSelector": {}}, {}],
             "imagePullSecrets": [{"name": "a"}, {"name": "a"}],
         }});
-        let place = Place::at("spec", &object["spec"]);
+        let field = FieldRef::at("spec", &object["spec"]);
         assert_eq!(
-            pod(&Place::at("metadata", &object["metadata"]), &place),
+            pod(&FieldRef::at("metadata", &object["metadata"]), &field),
             [
                 "spec.nodeSelector[beta.kubernetes.io/os]: deprecated since v1.14; use \"kubernetes.io/os\" instead",
                 "spec.topologySpreadConstraints[1].labelSelector: a null labelSelector results in matching no pod",

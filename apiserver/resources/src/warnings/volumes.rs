@@ -1,7 +1,7 @@
 //! Warnings about deprecated volume sources and overlapping file paths.
 
 use super::templates;
-use crate::rules::place::Place;
+use crate::validation::field_ref::FieldRef;
 
 const STORAGE_CLASS: &str = "volume.beta.kubernetes.io/storage-class";
 const MOUNT_OPTIONS: &str = "volume.beta.kubernetes.io/mount-options";
@@ -25,20 +25,20 @@ const OLD_KINDS: [(&str, &str); 9] = [
 const OLD_PERSISTENT_KINDS: [&str; 6] =
     ["cephfs", "photonPersistentDisk", "scaleIO", "storageos", "glusterfs", "rbd"];
 
-fn old_kind(volume: &Place<'_>, kind: &str) -> Option<String> {
-    let (_, why) = OLD_KINDS.iter().find(|(name, _)| *name == kind)?;
+fn old_kind(volume: &FieldRef<'_>, kind: &str) -> Option<String> {
+    let (_, detail) = OLD_KINDS.iter().find(|(name, _)| *name == kind)?;
     // kube-apiserver spells this source differently in warnings.
-    let shown = if kind == "storageos" { "storageOS" } else { kind };
+    let describe = if kind == "storageos" { "storageOS" } else { kind };
     let path = volume.path();
-    volume.child(kind).is_set().then(|| format!("{path}.{shown}: {why}"))
+    volume.child(kind).is_set().then(|| format!("{path}.{describe}: {detail}"))
 }
 
-pub(super) fn of_pod(volumes: &Place<'_>) -> Vec<String> {
+pub(super) fn of_pod(volumes: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     for volume in volumes.items() {
         let (before, after) = OLD_KINDS.split_at(7);
         warnings.extend(before.iter().filter_map(|(kind, _)| old_kind(&volume, kind)));
-        let template = volume.below(&["ephemeral", "volumeClaimTemplate", "spec"]);
+        let template = volume.descend(&["ephemeral", "volumeClaimTemplate", "spec"]);
         warnings.extend(claim_spec(&template));
         warnings.extend(after.iter().filter_map(|(kind, _)| old_kind(&volume, kind)));
     }
@@ -46,24 +46,24 @@ pub(super) fn of_pod(volumes: &Place<'_>) -> Vec<String> {
     warnings
 }
 
-pub(super) fn persistent(metadata: &Place<'_>, spec: &Place<'_>) -> Vec<String> {
+pub(super) fn persistent(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
-    for (name, why) in [(STORAGE_CLASS, USE_CLASS_NAME), (MOUNT_OPTIONS, USE_MOUNT_OPTIONS)] {
+    for (name, detail) in [(STORAGE_CLASS, USE_CLASS_NAME), (MOUNT_OPTIONS, USE_MOUNT_OPTIONS)] {
         if metadata.child("annotations").child(name).is_set() {
-            warnings.push(format!("metadata.annotations[{name}]: {why}"));
+            warnings.push(format!("metadata.annotations[{name}]: {detail}"));
         }
     }
     if spec.child("persistentVolumeReclaimPolicy").text() == "Recycle" {
         warnings.push("spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.".to_owned());
     }
-    for term in spec.below(&["nodeAffinity", "required", "nodeSelectorTerms"]).items() {
+    for term in spec.descend(&["nodeAffinity", "required", "nodeSelectorTerms"]).items() {
         warnings.extend(templates::old_keys(&term, false));
     }
     warnings.extend(OLD_PERSISTENT_KINDS.iter().filter_map(|kind| old_kind(spec, kind)));
     warnings
 }
 
-pub(super) fn claim(metadata: &Place<'_>, spec: &Place<'_>) -> Vec<String> {
+pub(super) fn claim(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     if metadata.child("annotations").child(STORAGE_CLASS).is_set() {
         warnings.push(format!("metadata.annotations[{STORAGE_CLASS}]: {USE_CLASS_NAME}"));
@@ -72,11 +72,11 @@ pub(super) fn claim(metadata: &Place<'_>, spec: &Place<'_>) -> Vec<String> {
     warnings
 }
 
-pub(super) fn claim_spec(spec: &Place<'_>) -> Vec<String> {
+pub(super) fn claim_spec(spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     for amounts in ["requests", "limits"] {
         let amounts = spec.child("resources").child(amounts);
-        templates::warn_of_part(&amounts, "storage", &mut warnings);
+        templates::warn_of_fraction(&amounts, "storage", &mut warnings);
     }
     warnings
 }
@@ -89,7 +89,7 @@ struct File {
 }
 
 impl File {
-    fn shown(&self) -> String {
+    fn describe(&self) -> String {
         match self.source.as_str() {
             "" => format!("{:?}", self.path),
             source => format!("{:?} ({source})", self.path),
@@ -105,9 +105,9 @@ impl File {
     }
 }
 
-fn files(items: &Place<'_>, source: &str) -> Vec<File> {
-    let places = items.items();
-    let paths = places.iter().map(|item| item.child("path").text());
+fn files(items: &FieldRef<'_>, source: &str) -> Vec<File> {
+    let fields = items.items();
+    let paths = fields.iter().map(|item| item.child("path").text());
     paths.map(|path| file(path, source)).collect()
 }
 
@@ -115,7 +115,7 @@ fn file(path: &str, source: &str) -> File {
     File { path: path.trim_end_matches('/').to_owned(), source: source.to_owned() }
 }
 
-fn overlaps(volume: &Place<'_>) -> Vec<String> {
+fn overlaps(volume: &FieldRef<'_>) -> Vec<String> {
     let name = volume.child("name").text();
     let warning =
         |kind: &str, what: String| format!("volume {name:?} ({kind}): overlapping paths: {what}");
@@ -136,7 +136,7 @@ fn overlaps(volume: &Place<'_>) -> Vec<String> {
         }
     }
     let mut seen = Vec::new();
-    for source in volume.below(&["projected", "sources"]).items() {
+    for source in volume.descend(&["projected", "sources"]).items() {
         if source.is_empty() {
             warnings.push(format!("volume {name:?} (Projected) has no sources provided"));
             continue;
@@ -148,7 +148,7 @@ fn overlaps(volume: &Place<'_>) -> Vec<String> {
     warnings
 }
 
-fn projected_files(source: &Place<'_>) -> Vec<File> {
+fn projected_files(source: &FieldRef<'_>) -> Vec<File> {
     for (field, title) in [("configMap", "ConfigMap"), ("secret", "Secret")] {
         let items = source.child(field).child("items");
         if items.is_set() {
@@ -171,7 +171,7 @@ fn collisions(new: Vec<File>, seen: &mut Vec<File>) -> Vec<String> {
     let mut found = Vec::new();
     for file in new {
         let others = seen.iter().filter(|other| other.overlaps(&file));
-        found.extend(others.map(|other| format!("{} with {}", file.shown(), other.shown())));
+        found.extend(others.map(|other| format!("{} with {}", file.describe(), other.describe())));
         seen.push(file);
     }
     found
@@ -195,7 +195,7 @@ mod tests {
             ]}},
         ]);
         assert_eq!(
-            of_pod(&Place::at("spec.volumes", &volumes)),
+            of_pod(&FieldRef::at("spec.volumes", &volumes)),
             [
                 "spec.volumes[0].gitRepo: deprecated in v1.11, and disabled by default in v1.33+",
                 "volume \"b\" (ConfigMap \"m\"): overlapping paths: \"x/y\" with \"x\"",

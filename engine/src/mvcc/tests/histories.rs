@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::model::Model;
 use super::{Random, range_at, with_past};
-use crate::mvcc::{Lookup, Mvcc, Restoring, Seen, Settled, Usage, evaluate};
+use crate::mvcc::{Lookup, Mvcc, Restoring, Settled, Usage, Visible, evaluate};
 use crate::placement;
 use crate::record::{Record, Revision};
 use crate::request::*;
@@ -147,9 +147,9 @@ impl Pair {
         let key = random_key(&mut self.random, keys);
         let expected = self.model.at(revision).get(&key[..]);
         match self.mvcc.get_at(&key, revision) {
-            Seen::Live(record) => assert_eq!(Some(record), expected, "{context}"),
-            Seen::Nothing => assert_eq!(None, expected, "{context}"),
-            Seen::Evicted { upto, lived } => {
+            Visible::Live(record) => assert_eq!(Some(record), expected, "{context}"),
+            Visible::Nothing => assert_eq!(None, expected, "{context}"),
+            Visible::Evicted { upto, lived } => {
                 let found = self.look_up(&Lookup { key: key.clone(), revision: upto });
                 assert_eq!(found.as_ref(), expected, "{context}");
                 assert!(!lived || found.is_some(), "{context}");

@@ -4,7 +4,7 @@ mod histories;
 mod model;
 mod rules;
 
-use super::range::answer;
+use super::range::build_response;
 use super::{Lookup, Mvcc, View, check_revision, fill_in_past, past_ranges};
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{KeyRange, RangeRequest, Transaction};
@@ -59,7 +59,7 @@ pub(crate) fn with_past(
             check_revision(request.revision, compacted, committed)?;
             let records = read(request);
             let count = records.len();
-            Ok(answer(request, records, count, 0))
+            Ok(build_response(request, records, count, 0))
         })
         .collect();
     let mut transaction = transaction.clone();

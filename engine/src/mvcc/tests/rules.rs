@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use super::{nothing_evicted, range_at as range_of_mvcc, with_past};
 use crate::error::StoreError;
-use crate::mvcc::{Evaluation, Mvcc, Seen, evaluate};
+use crate::mvcc::{Evaluation, Mvcc, Visible, evaluate};
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::*;
 
@@ -104,7 +104,7 @@ fn compare(range: KeyRange, comparison: Comparison, target: CompareTarget) -> Co
 
 fn value_at(mvcc: &Mvcc, key: &[u8], revision: Revision) -> Vec<u8> {
     match mvcc.get_at(key, revision) {
-        Seen::Live(record) => record.value().to_vec(),
+        Visible::Live(record) => record.value().to_vec(),
         other => panic!("{other:?}"),
     }
 }
@@ -195,16 +195,16 @@ fn no_change_takes_no_revision() {
 #[test]
 fn overwriting_counts_versions_and_deleting_ends_them() {
     let mut store = fixture();
-    let facts = |store: &Fixture| {
+    let metadata = |store: &Fixture| {
         let record = store.mvcc.newest(b"a").expect("it exists");
         (record.create_revision(), record.mod_revision(), record.version())
     };
     store.run(vec![put("a", "1")]);
     store.run(vec![put("a", "2")]);
-    assert_eq!(facts(&store), (2, 7, 3));
+    assert_eq!(metadata(&store), (2, 7, 3));
     store.run(vec![delete(single("a"))]);
     store.run(vec![put("a", "3")]);
-    assert_eq!(facts(&store), (9, 9, 1));
+    assert_eq!(metadata(&store), (9, 9, 1));
 }
 
 #[test]
@@ -323,10 +323,12 @@ fn ignore_value_and_ignore_lease_keep_what_is_there() {
 #[test]
 fn previous_is_what_the_operation_found() {
     let mut store = fixture();
-    let ask = |key| Operation::Put(Put { previous: true, ..a_put(key, "z") });
-    for (operation, expected) in
-        [(ask("b"), Some("again")), (ask("x"), None), (put("a", "z"), None)]
-    {
+    let put_with_previous = |key| Operation::Put(Put { previous: true, ..a_put(key, "z") });
+    for (operation, expected) in [
+        (put_with_previous("b"), Some("again")),
+        (put_with_previous("x"), None),
+        (put("a", "z"), None),
+    ] {
         let response = store.run(vec![operation]);
         let OperationResponse::Put { previous } = &response.responses[0] else {
             panic!("{response:?}")
@@ -370,17 +372,17 @@ fn ranges_filter_then_sort_then_limit() {
     ] {
         let mut store = fixture();
         let response = store.run(vec![Operation::Range(request.clone())]);
-        let answer = range_of(&response.responses[0]);
+        let range_response = range_of(&response.responses[0]);
         let found: String =
-            answer.records.iter().map(|record| char::from(record.key()[0])).collect();
-        assert_eq!((&found[..], answer.more), (keys, more), "{request:?}");
+            range_response.records.iter().map(|record| char::from(record.key()[0])).collect();
+        assert_eq!((&found[..], range_response.more), (keys, more), "{request:?}");
         let count = if request.revision == 2 { 1 } else { 3 };
-        assert_eq!((answer.count, answer.revision), (count, 5), "{request:?}");
+        assert_eq!((range_response.count, range_response.revision), (count, 5), "{request:?}");
     }
 }
 
 #[test]
-fn an_answer_waits_for_what_it_has_seen() {
+fn response_waits_for_the_revisions_it_read() {
     // d is put at 6, a deleted at 7, b put at 8; none of it is committed.
     let prepare = || {
         let mut store = fixture();
@@ -411,8 +413,8 @@ fn an_answer_waits_for_what_it_has_seen() {
     ] {
         let evaluation = prepare().evaluate(&transaction);
         assert_eq!(evaluation.visible_at, visible_at, "{transaction:?}");
-        let answered = evaluation.result.ok().map(|response| response.revision);
-        assert_eq!(answered, revision, "{transaction:?}");
+        let responded = evaluation.result.ok().map(|response| response.revision);
+        assert_eq!(responded, revision, "{transaction:?}");
     }
 }
 
@@ -470,18 +472,18 @@ fn what_is_evicted_is_looked_up() {
     store.mvcc.settle(7);
     store.mvcc.evict(5);
     assert!(store.mvcc.evict_slice(1));
-    let evicted = |upto, lived| Seen::Evicted { upto, lived };
+    let evicted = |upto, lived| Visible::Evicted { upto, lived };
     // b was overwritten at 5, below or at the floor; a was deleted above.
     for (key, revision, expected) in
-        [("b", 4, evicted(3, true)), ("b", 2, evicted(2, false)), ("x", 2, Seen::Nothing)]
+        [("b", 4, evicted(3, true)), ("b", 2, evicted(2, false)), ("x", 2, Visible::Nothing)]
     {
         assert_eq!(store.mvcc.get_at(key.as_bytes(), revision), expected, "{key} at {revision}");
     }
-    assert!(matches!(store.mvcc.get_at(b"a", 5), Seen::Live(record) if record.value() == b"va"));
+    assert!(matches!(store.mvcc.get_at(b"a", 5), Visible::Live(record) if record.value() == b"va"));
     store.mvcc.evict(7);
     assert!(!store.mvcc.evict_slice(1) && store.mvcc.evict_slice(9));
     for (key, revision, expected) in
-        [("a", 6, evicted(6, false)), ("a", 5, evicted(5, false)), ("c", 3, Seen::Nothing)]
+        [("a", 6, evicted(6, false)), ("a", 5, evicted(5, false)), ("c", 3, Visible::Nothing)]
     {
         assert_eq!(store.mvcc.get_at(key.as_bytes(), revision), expected, "{key} at {revision}");
     }

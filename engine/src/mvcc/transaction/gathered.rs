@@ -57,7 +57,7 @@ impl View for Gathered {
     fn newest(&self, key: &[u8]) -> Option<Record> {
         assert!(self.ready && self.ranges.iter().any(|range| range.contains(key)), "gathered");
         let found = self.newest.binary_search_by(|record| record.key().cmp(key));
-        found.ok().map(|place| self.newest[place].clone())
+        found.ok().map(|index| self.newest[index].clone())
     }
 
     fn newest_in(&self, range: &KeyRange, visit: &mut dyn FnMut(&Record)) {

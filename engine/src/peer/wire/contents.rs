@@ -47,8 +47,8 @@ impl Contents {
         self.bytes
     }
 
-    pub(super) fn get(&self, place: usize) -> &[u8] {
-        match &self.list[place] {
+    pub(super) fn get(&self, position: usize) -> &[u8] {
+        match &self.list[position] {
             Content::Bytes(bytes) => bytes,
             Content::Record(record) => record.key_and_value(),
         }
@@ -56,11 +56,11 @@ impl Contents {
 }
 
 /// Reads the contents of a received message in the order in which they were added.
-pub(super) struct Reading(Bytes);
+pub(super) struct ContentReader(Bytes);
 
-impl Reading {
-    pub(super) fn new(contents: Bytes) -> Reading {
-        Reading(contents)
+impl ContentReader {
+    pub(super) fn new(contents: Bytes) -> ContentReader {
+        ContentReader(contents)
     }
 
     pub(super) fn is_empty(&self) -> bool {

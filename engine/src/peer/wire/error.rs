@@ -4,7 +4,7 @@ use bytes::Bytes;
 use rkyv::{Archive, Serialize};
 
 use super::Decoded;
-use super::contents::{Contents, Reading};
+use super::contents::{ContentReader, Contents};
 use crate::error::StoreError;
 
 #[derive(Archive, Serialize)]
@@ -57,7 +57,7 @@ pub(super) fn row(error: &StoreError, contents: &mut Contents) -> ErrorRow {
     ErrorRow { code, first, second, text }
 }
 
-pub(super) fn error(row: &ArchivedErrorRow, reading: &mut Reading) -> Decoded<StoreError> {
+pub(super) fn error(row: &ArchivedErrorRow, reading: &mut ContentReader) -> Decoded<StoreError> {
     let (first, second) = (row.first.to_native(), row.second.to_native());
     let text = reading.take_text(row.text)?;
     let member = first as u64;

@@ -2,20 +2,20 @@
 
 use rkyv::{Archive, Serialize};
 
-use super::contents::{Contents, Reading};
+use super::contents::{ContentReader, Contents};
 use super::members::{self, MemberRow};
 use super::{Decoded, Encoded, WireError, archive, decode_as};
-use crate::peer::JoinAnswer;
+use crate::peer::JoinResponse;
 use crate::peer::frame::{Kind, Received};
 
 /// The joiner's peer URLs.
 #[derive(Archive, Serialize)]
-struct QuestionRow {
+struct JoinRequestRow {
     peer_urls: Vec<u32>,
 }
 
 #[derive(Archive, Serialize)]
-struct AnswerRow {
+struct JoinResponseRow {
     cluster_id: u64,
     member_id: u64,
     members: Vec<MemberRow>,
@@ -23,18 +23,18 @@ struct AnswerRow {
 
 /// Encodes a request for the member list and for the id of the member with one of these peer URLs.
 /// `None` if it is too long.
-pub fn join_question(peer_urls: &[String], version: u16) -> Option<Encoded> {
+pub fn join_request(peer_urls: &[String], version: u16) -> Option<Encoded> {
     let mut contents = Contents::default();
-    let row = QuestionRow { peer_urls: members::url_rows(peer_urls, &mut contents) };
+    let row = JoinRequestRow { peer_urls: members::url_rows(peer_urls, &mut contents) };
     within_limit(Encoded::new(Kind::JoinQuestion, version, archive(&row), contents))
 }
 
-pub fn join_answer(answer: &JoinAnswer, version: u16) -> Option<Encoded> {
+pub fn join_response(response: &JoinResponse, version: u16) -> Option<Encoded> {
     let mut contents = Contents::default();
-    let row = AnswerRow {
-        cluster_id: answer.cluster_id,
-        member_id: answer.member_id,
-        members: members::rows(&answer.members, &mut contents),
+    let row = JoinResponseRow {
+        cluster_id: response.cluster_id,
+        member_id: response.member_id,
+        members: members::rows(&response.members, &mut contents),
     };
     within_limit(Encoded::new(Kind::JoinAnswer, version, archive(&row), contents))
 }
@@ -44,20 +44,22 @@ fn within_limit(encoded: Encoded) -> Option<Encoded> {
 }
 
 /// Decodes the joiner's peer URLs.
-pub fn decode_join_question(received: &Received) -> Result<Vec<String>, WireError> {
-    let read =
-        |row: &ArchivedQuestionRow, reading: &mut Reading| members::urls(&row.peer_urls, reading);
+pub fn decode_join_request(received: &Received) -> Result<Vec<String>, WireError> {
+    let read = |row: &ArchivedJoinRequestRow, reading: &mut ContentReader| {
+        members::urls(&row.peer_urls, reading)
+    };
     decode_as(&received.payload, read).map_err(|what| error(received, what))
 }
 
-pub fn decode_join_answer(received: &Received) -> Result<JoinAnswer, WireError> {
-    let read = |row: &ArchivedAnswerRow, reading: &mut Reading| -> Decoded<JoinAnswer> {
-        Ok(JoinAnswer {
-            cluster_id: row.cluster_id.to_native(),
-            member_id: row.member_id.to_native(),
-            members: members::members(&row.members, reading)?,
-        })
-    };
+pub fn decode_join_response(received: &Received) -> Result<JoinResponse, WireError> {
+    let read =
+        |row: &ArchivedJoinResponseRow, reading: &mut ContentReader| -> Decoded<JoinResponse> {
+            Ok(JoinResponse {
+                cluster_id: row.cluster_id.to_native(),
+                member_id: row.member_id.to_native(),
+                members: members::members(&row.members, reading)?,
+            })
+        };
     decode_as(&received.payload, read).map_err(|what| error(received, what))
 }
 

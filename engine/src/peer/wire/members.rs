@@ -3,7 +3,7 @@
 use rkyv::{Archive, Serialize};
 
 use super::Decoded;
-use super::contents::{Contents, Reading};
+use super::contents::{ContentReader, Contents};
 use crate::cluster::{ClusterStatus, MemberChange, MemberInfo, MemberUpdate};
 
 #[derive(Archive, Serialize)]
@@ -25,10 +25,11 @@ pub(super) fn rows(members: &[MemberInfo], contents: &mut Contents) -> Vec<Membe
 
 pub(super) fn members(
     rows: &rkyv::vec::ArchivedVec<ArchivedMemberRow>,
-    reading: &mut Reading,
+    reading: &mut ContentReader,
 ) -> Decoded<Vec<MemberInfo>> {
     let member = |row: &ArchivedMemberRow| {
-        let facts = MemberInfo::decode(&reading.take(row.facts)?).ok_or("invalid member attributes")?;
+        let facts =
+            MemberInfo::decode(&reading.take(row.facts)?).ok_or("invalid member attributes")?;
         Ok(MemberInfo { id: row.id.to_native(), is_learner: row.is_learner, ..facts })
     };
     rows.iter().map(member).collect()
@@ -40,7 +41,7 @@ pub(super) fn url_rows(urls: &[String], contents: &mut Contents) -> Vec<u32> {
 
 pub(super) fn urls(
     rows: &rkyv::vec::ArchivedVec<rkyv::rend::u32_le>,
-    reading: &mut Reading,
+    reading: &mut ContentReader,
 ) -> Decoded<Vec<String>> {
     rows.iter().map(|row| reading.take_text(*row)).collect()
 }
@@ -64,7 +65,10 @@ pub(super) fn change_row(change: &MemberChange, contents: &mut Contents) -> Chan
     }
 }
 
-pub(super) fn change(row: &ArchivedChangeRow, reading: &mut Reading) -> Decoded<MemberChange> {
+pub(super) fn change(
+    row: &ArchivedChangeRow,
+    reading: &mut ContentReader,
+) -> Decoded<MemberChange> {
     Ok(match row {
         ArchivedChangeRow::Add { id, peer_urls, is_learner } => MemberChange::Add {
             id: id.to_native(),
@@ -93,7 +97,10 @@ pub(super) fn update_row(update: &MemberUpdate, contents: &mut Contents) -> Upda
     }
 }
 
-pub(super) fn update(row: &ArchivedUpdateRow, reading: &mut Reading) -> Decoded<MemberUpdate> {
+pub(super) fn update(
+    row: &ArchivedUpdateRow,
+    reading: &mut ContentReader,
+) -> Decoded<MemberUpdate> {
     Ok(MemberUpdate {
         id: row.id.to_native(),
         name: row.name.as_ref().map(|length| reading.take_text(*length)).transpose()?,

@@ -7,29 +7,31 @@
 //! when sent, and are slices of the message's buffer when received. Archives are validated before
 //! use and are not recursive: nested transactions are flat lists, read with a bounded depth.
 
-mod answer;
 mod contents;
 mod error;
-mod greeting;
+mod handshake;
 mod join;
 mod members;
 mod raft;
 mod range;
 mod records;
 mod request;
+mod response;
 #[cfg(test)]
 mod tests;
 mod transaction;
 
 use bytes::Bytes;
-use contents::{Contents, Reading};
-pub use greeting::{decode_hello, decode_ping, decode_refusal, hello, ping, refusal};
-pub use join::{decode_join_answer, decode_join_question, join_answer, join_question};
+use contents::{ContentReader, Contents};
+pub use handshake::{decode_hello, decode_ping, decode_refusal, hello, ping, refusal};
+pub use join::{decode_join_request, decode_join_response, join_request, join_response};
 use rkyv::rancor::Error;
 use rkyv::util::AlignedVec;
 
 use super::frame::{ALIGNMENT, Kind, Received, open, seal};
 use super::{PeerMessage, limits};
+#[doc(hidden)]
+pub use crate::compat::peer_wire::*;
 
 /// Bytes before the archive.
 const PREFIX_BYTES: usize = 16;
@@ -145,7 +147,7 @@ pub fn encode(message: &PeerMessage, version: u16) -> Option<Encoded> {
             (Kind::Request, archive(&row))
         }
         PeerMessage::Answer { number, outcome, index } => {
-            let row = answer::row(*number, outcome, *index, &mut contents);
+            let row = response::row(*number, outcome, *index, &mut contents);
             (Kind::Answer, archive(&row))
         }
     };
@@ -159,14 +161,17 @@ pub fn decode(received: &Received) -> Result<PeerMessage, WireError> {
     let message = match kind {
         Kind::Raft | Kind::Append | Kind::Snapshot => decode_as(&received.payload, raft::message),
         Kind::Request => decode_as(&received.payload, request::message),
-        Kind::Answer => decode_as(&received.payload, answer::message),
+        Kind::Answer => decode_as(&received.payload, response::message),
         _ => Err("unexpected after the handshake"),
     };
     message.map_err(|what| WireError { kind, length, what })
 }
 
 /// Validates the archive in place and passes it to `read` with the contents.
-fn decode_as<T, R>(payload: &Bytes, read: impl FnOnce(&T, &mut Reading) -> Decoded<R>) -> Decoded<R>
+fn decode_as<T, R>(
+    payload: &Bytes,
+    read: impl FnOnce(&T, &mut ContentReader) -> Decoded<R>,
+) -> Decoded<R>
 where
     T: rkyv::Portable
         + for<'a> rkyv::bytecheck::CheckBytes<rkyv::api::high::HighValidator<'a, Error>>,
@@ -179,7 +184,7 @@ where
     let length = u32::from_le_bytes([*l0, *l1, *l2, *l3]) as usize;
     let archive = rest.get(..length).ok_or("its archive is longer than the message")?;
     let row = rkyv::access::<T, Error>(archive).map_err(|_| "invalid archive")?;
-    let mut reading = Reading::new(payload.slice(PREFIX_BYTES + length..));
+    let mut reading = ContentReader::new(payload.slice(PREFIX_BYTES + length..));
     let message = read(row, &mut reading)?;
     if !reading.is_empty() {
         return Err("trailing bytes");

@@ -1,11 +1,11 @@
 //! Encodes Raft messages.
 
 use mainstay_raft::{
-    Body, Entry, EntryKind, Membership, Message, RepairAnswer, Snapshot, SnapshotPart,
+    Body, Entry, EntryKind, Membership, Message, RepairResult, Snapshot, SnapshotPart,
 };
 use rkyv::{Archive, Serialize};
 
-use super::contents::{Contents, Reading};
+use super::contents::{ContentReader, Contents};
 use super::{Decoded, PeerMessage};
 use crate::peer::frame::Kind;
 
@@ -67,7 +67,7 @@ pub(super) fn kind(message: &Message) -> Kind {
     match &message.body {
         // An empty append must not overtake the entries that it refers to.
         Body::Append { .. } => Kind::Append,
-        Body::RepairResponse { answer: RepairAnswer::Intact(_), .. } => Kind::Append,
+        Body::RepairResponse { answer: RepairResult::Intact(_), .. } => Kind::Append,
         Body::SnapshotPart(_) => Kind::Snapshot,
         _ => Kind::Raft,
     }
@@ -114,10 +114,10 @@ pub(super) fn row(message: &Message, contents: &mut Contents) -> RaftRow {
             index: *index,
             entry_term: *entry_term,
             answer: match answer {
-                RepairAnswer::Intact(entry) => RepairRow::Intact(entry_row(entry, contents)),
-                RepairAnswer::Absent => RepairRow::Absent,
-                RepairAnswer::Unknown => RepairRow::Unknown,
-                RepairAnswer::Compacted => RepairRow::Compacted,
+                RepairResult::Intact(entry) => RepairRow::Intact(entry_row(entry, contents)),
+                RepairResult::Absent => RepairRow::Absent,
+                RepairResult::Unknown => RepairRow::Unknown,
+                RepairResult::Compacted => RepairRow::Compacted,
             },
         },
     };
@@ -143,7 +143,7 @@ fn snapshot_row(snapshot: &Snapshot, contents: &mut Contents) -> SnapshotRow {
     }
 }
 
-pub(super) fn message(row: &ArchivedRaftRow, reading: &mut Reading) -> Decoded<PeerMessage> {
+pub(super) fn message(row: &ArchivedRaftRow, reading: &mut ContentReader) -> Decoded<PeerMessage> {
     let body = match &row.body {
         ArchivedBodyRow::VoteRequest { pre, last_index, last_term, transfer } => {
             Body::VoteRequest {
@@ -209,10 +209,10 @@ pub(super) fn message(row: &ArchivedRaftRow, reading: &mut Reading) -> Decoded<P
             index: index.to_native(),
             entry_term: entry_term.to_native(),
             answer: match answer {
-                ArchivedRepairRow::Intact(row) => RepairAnswer::Intact(entry(row, reading)?),
-                ArchivedRepairRow::Absent => RepairAnswer::Absent,
-                ArchivedRepairRow::Unknown => RepairAnswer::Unknown,
-                ArchivedRepairRow::Compacted => RepairAnswer::Compacted,
+                ArchivedRepairRow::Intact(row) => RepairResult::Intact(entry(row, reading)?),
+                ArchivedRepairRow::Absent => RepairResult::Absent,
+                ArchivedRepairRow::Unknown => RepairResult::Unknown,
+                ArchivedRepairRow::Compacted => RepairResult::Compacted,
             },
         },
     };
@@ -225,7 +225,7 @@ pub(super) fn message(row: &ArchivedRaftRow, reading: &mut Reading) -> Decoded<P
     }))
 }
 
-fn entry(row: &ArchivedEntryRow, reading: &mut Reading) -> Decoded<Entry> {
+fn entry(row: &ArchivedEntryRow, reading: &mut ContentReader) -> Decoded<Entry> {
     let kind = if row.is_membership { EntryKind::Membership } else { EntryKind::Normal };
     Ok(Entry {
         index: row.index.to_native(),
@@ -235,7 +235,7 @@ fn entry(row: &ArchivedEntryRow, reading: &mut Reading) -> Decoded<Entry> {
     })
 }
 
-fn snapshot(row: &ArchivedSnapshotRow, reading: &mut Reading) -> Decoded<Snapshot> {
+fn snapshot(row: &ArchivedSnapshotRow, reading: &mut ContentReader) -> Decoded<Snapshot> {
     let membership = reading.take(row.membership)?;
     Ok(Snapshot {
         index: row.index.to_native(),

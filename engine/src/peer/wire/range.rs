@@ -3,7 +3,7 @@
 use rkyv::{Archive, Serialize};
 
 use super::Decoded;
-use super::contents::{Contents, Reading};
+use super::contents::{ContentReader, Contents};
 use super::records::{self, ArchivedRecordRow, RecordRow};
 use crate::request::{KeyRange, RangeRequest, RangeResponse, SortDirection, SortTarget};
 
@@ -24,7 +24,7 @@ pub(super) fn keys_row(range: &KeyRange, contents: &mut Contents) -> KeysRow {
     }
 }
 
-pub(super) fn keys(row: &ArchivedKeysRow, reading: &mut Reading) -> Decoded<KeyRange> {
+pub(super) fn keys(row: &ArchivedKeysRow, reading: &mut ContentReader) -> Decoded<KeyRange> {
     Ok(match row {
         ArchivedKeysRow::Single(key) => KeyRange::Single(reading.take(*key)?),
         ArchivedKeysRow::Interval { start, end } => {
@@ -56,12 +56,12 @@ const DIRECTIONS: [SortDirection; 3] =
     [SortDirection::Ascend, SortDirection::Descend, SortDirection::AscendWithinLimit];
 
 /// The index of `one` in `all`.
-pub(super) fn place<T: PartialEq>(all: &[T], one: &T) -> u8 {
+pub(super) fn variant_index<T: PartialEq>(all: &[T], one: &T) -> u8 {
     all.iter().position(|other| other == one).expect("all are listed") as u8
 }
 
-pub(super) fn at<T: Copy>(all: &[T], place: u8) -> Decoded<T> {
-    all.get(usize::from(place)).copied().ok_or("unknown enum value")
+pub(super) fn at<T: Copy>(all: &[T], variant_index: u8) -> Decoded<T> {
+    all.get(usize::from(variant_index)).copied().ok_or("unknown enum value")
 }
 
 pub(super) fn row(request: &RangeRequest, contents: &mut Contents) -> RangeRow {
@@ -70,8 +70,9 @@ pub(super) fn row(request: &RangeRequest, contents: &mut Contents) -> RangeRow {
         range: keys_row(&request.range, contents),
         revision: request.revision,
         limit: request.limit as u64,
-        sort: sort
-            .map(|(target, direction)| (place(&TARGETS, target), place(&DIRECTIONS, direction))),
+        sort: sort.map(|(target, direction)| {
+            (variant_index(&TARGETS, target), variant_index(&DIRECTIONS, direction))
+        }),
         keys_only: request.keys_only,
         count_only: request.count_only,
         min_mod_revision: request.min_mod_revision,
@@ -82,7 +83,7 @@ pub(super) fn row(request: &RangeRequest, contents: &mut Contents) -> RangeRow {
     }
 }
 
-pub(super) fn range(row: &ArchivedRangeRow, reading: &mut Reading) -> Decoded<RangeRequest> {
+pub(super) fn range(row: &ArchivedRangeRow, reading: &mut ContentReader) -> Decoded<RangeRequest> {
     let sort = match row.sort.as_ref() {
         Some(sort) => Some((at(&TARGETS, sort.0)?, at(&DIRECTIONS, sort.1)?)),
         None => None,
@@ -119,7 +120,7 @@ pub(super) fn found_row(response: &RangeResponse, contents: &mut Contents) -> Fo
     }
 }
 
-pub(super) fn found(row: &ArchivedFoundRow, reading: &mut Reading) -> Decoded<RangeResponse> {
+pub(super) fn found(row: &ArchivedFoundRow, reading: &mut ContentReader) -> Decoded<RangeResponse> {
     let record = |row: &ArchivedRecordRow| records::record(row, reading);
     Ok(RangeResponse {
         revision: row.revision.to_native(),

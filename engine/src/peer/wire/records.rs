@@ -3,7 +3,7 @@
 use rkyv::{Archive, Serialize};
 
 use super::Decoded;
-use super::contents::{Contents, Reading};
+use super::contents::{ContentReader, Contents};
 use crate::record::Record;
 
 /// Key and value are one content.
@@ -34,7 +34,7 @@ pub(super) fn rows(records: &[Record], contents: &mut Contents) -> Vec<RecordRow
     records.iter().map(|record| row(record, contents)).collect()
 }
 
-pub(super) fn record(row: &ArchivedRecordRow, reading: &mut Reading) -> Decoded<Record> {
+pub(super) fn record(row: &ArchivedRecordRow, reading: &mut ContentReader) -> Decoded<Record> {
     let (key, value) = (row.key.to_native(), row.value.to_native());
     let length = key.checked_add(value).ok_or("a record is too long")?;
     let joined = reading.take(length)?;

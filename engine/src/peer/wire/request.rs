@@ -2,7 +2,7 @@
 
 use rkyv::{Archive, Serialize};
 
-use super::contents::{Contents, Reading};
+use super::contents::{ContentReader, Contents};
 use super::members::{self, ChangeRow, UpdateRow};
 use super::range::{self, RangeRow};
 use super::transaction::{self, TransactionTable};
@@ -76,7 +76,7 @@ pub(super) fn row(number: u64, request: &Request, contents: &mut Contents) -> Nu
 
 pub(super) fn message(
     row: &ArchivedNumberedRequestRow,
-    reading: &mut Reading,
+    reading: &mut ContentReader,
 ) -> Decoded<PeerMessage> {
     let size = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
     let request = match &row.request {

@@ -1,13 +1,13 @@
 use bytes::Bytes;
 use mainstay_raft::{
-    Body, Entry, EntryKind, Membership, Message, RepairAnswer, Snapshot, SnapshotPart,
+    Body, Entry, EntryKind, Membership, Message, RepairResult, Snapshot, SnapshotPart,
 };
 
 use super::*;
 use crate::cluster::{ClusterStatus, MemberChange, MemberInfo, MemberUpdate};
 use crate::error::StoreError;
-use crate::message::{Answer, Request};
-use crate::peer::{JoinAnswer, NEWEST_VERSION};
+use crate::message::{Request, Response};
+use crate::peer::{JoinResponse, NEWEST_VERSION};
 use crate::record::Record;
 use crate::request::{
     Compare, CompareTarget, Comparison, DeleteRange, HashKv, KeyRange, LeaseStatus, Operation,
@@ -28,7 +28,7 @@ fn snapshot() -> Snapshot {
 
 fn bodies() -> Vec<Body> {
     let append = |entries| Body::Append { prev_index: 1, prev_term: 2, entries, commit: 3 };
-    let repair = |answer| Body::RepairResponse { index: 1, entry_term: 2, answer };
+    let repair = |response| Body::RepairResponse { index: 1, entry_term: 2, answer: response };
     vec![
         Body::VoteRequest { pre: true, last_index: 1, last_term: 2, transfer: false },
         Body::VoteRequest { pre: false, last_index: u64::MAX, last_term: 2, transfer: true },
@@ -56,10 +56,10 @@ fn bodies() -> Vec<Body> {
         }),
         Body::SnapshotResponse { snapshot: snapshot(), received: 1 << 40 },
         Body::RepairRequest { index: 1, entry_term: 2 },
-        repair(RepairAnswer::Intact(entry(9, EntryKind::Normal, b"intact"))),
-        repair(RepairAnswer::Absent),
-        repair(RepairAnswer::Unknown),
-        repair(RepairAnswer::Compacted),
+        repair(RepairResult::Intact(entry(9, EntryKind::Normal, b"intact"))),
+        repair(RepairResult::Absent),
+        repair(RepairResult::Unknown),
+        repair(RepairResult::Compacted),
     ]
 }
 
@@ -271,24 +271,24 @@ fn outcomes() -> Vec<crate::message::Outcome> {
         applied_index: 6,
         is_learner: true,
     };
-    let answers = [
-        Answer::Range(found()),
-        Answer::Transact(responses(0)),
-        Answer::Transact(responses(limits::NESTED_TRANSACTIONS)),
-        Answer::HashKv(hash),
-        Answer::Usage(vec![usage]),
-        Answer::Revision(1),
-        Answer::LeaseGranted { id: 1, ttl: 2 },
-        Answer::TimeToLive(-1),
-        Answer::LeaseStatus(LeaseStatus { id: 1, granted_ttl: 2, remaining_ttl: 3, keys }),
-        Answer::Leases(vec![1, -2, 3]),
-        Answer::Document(None),
-        Answer::Document(Some("content".into())),
-        Answer::Done,
-        Answer::Members(members()),
-        Answer::ClusterStatus(Box::new(status)),
+    let results = [
+        Response::Range(found()),
+        Response::Transact(responses(0)),
+        Response::Transact(responses(limits::NESTED_TRANSACTIONS)),
+        Response::HashKv(hash),
+        Response::Usage(vec![usage]),
+        Response::Revision(1),
+        Response::LeaseGranted { id: 1, ttl: 2 },
+        Response::TimeToLive(-1),
+        Response::LeaseStatus(LeaseStatus { id: 1, granted_ttl: 2, remaining_ttl: 3, keys }),
+        Response::Leases(vec![1, -2, 3]),
+        Response::Document(None),
+        Response::Document(Some("content".into())),
+        Response::Done,
+        Response::Members(members()),
+        Response::ClusterStatus(Box::new(status)),
     ];
-    outcomes.extend(answers.into_iter().map(Ok));
+    outcomes.extend(results.into_iter().map(Ok));
     outcomes
 }
 
@@ -296,10 +296,10 @@ fn messages() -> Vec<PeerMessage> {
     let raft =
         |body| PeerMessage::Raft(Message { from: 1, to: u64::MAX, term: 3, incarnation: 4, body });
     let request = |request| PeerMessage::Request { number: 77, request };
-    let answer = |outcome| PeerMessage::Answer { number: 78, outcome, index: 79 };
+    let response = |outcome| PeerMessage::Answer { number: 78, outcome, index: 79 };
     let raft = bodies().into_iter().map(raft);
     let requests = requests().into_iter().map(request);
-    raft.chain(requests).chain(outcomes().into_iter().map(answer)).collect()
+    raft.chain(requests).chain(outcomes().into_iter().map(response)).collect()
 }
 
 fn received(message: &PeerMessage) -> Received {
@@ -307,7 +307,7 @@ fn received(message: &PeerMessage) -> Received {
 }
 
 #[test]
-fn every_message_comes_back() {
+fn every_message_round_trips() {
     for message in messages() {
         let received = received(&message);
         assert!(received.payload.as_ptr().addr().is_multiple_of(ALIGNMENT));
@@ -347,31 +347,31 @@ fn what_is_too_deep_is_refused() {
         let request = Request::Transact(nested(depth));
         let message = PeerMessage::Request { number: 1, request };
         assert_eq!(decode(&received(&message)).is_ok(), good, "{depth}");
-        let outcome = Ok(Answer::Transact(responses(depth)));
+        let outcome = Ok(Response::Transact(responses(depth)));
         let message = PeerMessage::Answer { number: 1, outcome, index: 1 };
         assert_eq!(decode(&received(&message)).is_ok(), good, "{depth}");
     }
 }
 
 #[test]
-fn answers_to_those_who_join_come_back() {
+fn join_messages_round_trip() {
     for members in [Vec::new(), members()] {
-        let answer = JoinAnswer { cluster_id: 1, member_id: 2, members };
-        let received = join_answer(&answer, NEWEST_VERSION).expect("short").into_received();
-        assert_eq!(decode_join_answer(&received), Ok(answer));
+        let response = JoinResponse { cluster_id: 1, member_id: 2, members };
+        let received = join_response(&response, NEWEST_VERSION).expect("short").into_received();
+        assert_eq!(decode_join_response(&received), Ok(response));
     }
     for urls in [Vec::new(), vec!["http://a:1".to_owned(), "https://b:2".to_owned()]] {
-        let received = join_question(&urls, NEWEST_VERSION).expect("short").into_received();
-        assert_eq!(decode_join_question(&received), Ok(urls));
+        let received = join_request(&urls, NEWEST_VERSION).expect("short").into_received();
+        assert_eq!(decode_join_request(&received), Ok(urls));
     }
     let much = vec!["x".repeat(limits::JOIN_BYTES)];
-    assert!(join_question(&much, NEWEST_VERSION).is_none());
+    assert!(join_request(&much, NEWEST_VERSION).is_none());
 }
 
 /// Mutates and truncates every message: decoding never panics, and what decodes can be encoded
 /// again.
 #[test]
-fn nonsense_is_refused_or_means_something() {
+fn mutated_messages_fail_or_round_trip() {
     let mut random = 88_172_645_463_325_252_u64;
     let mut below = |end: usize| {
         random ^= random << 13;
@@ -388,12 +388,12 @@ fn nonsense_is_refused_or_means_something() {
         for _ in 0..60 {
             let mut bytes = good.payload.to_vec();
             for _ in 0..=below(3) {
-                let place = below(bytes.len());
+                let position = below(bytes.len());
                 match below(4) {
-                    0 => bytes[place] ^= 1 << below(8),
-                    1 => bytes[place] = below(256) as u8,
-                    2 => bytes[place] = 0xff,
-                    _ => bytes.resize(place + 1, 0),
+                    0 => bytes[position] ^= 1 << below(8),
+                    1 => bytes[position] = below(256) as u8,
+                    2 => bytes[position] = 0xff,
+                    _ => bytes.resize(position + 1, 0),
                 }
             }
             let changed = Received::new(good.kind, good.version, &bytes);

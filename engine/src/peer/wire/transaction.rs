@@ -6,7 +6,7 @@
 
 use rkyv::{Archive, Serialize};
 
-use super::contents::{Contents, Reading};
+use super::contents::{ContentReader, Contents};
 use super::error::{self, ErrorRow};
 use super::range::{self, FoundRow, KeysRow, RangeRow};
 use super::records::{self, RecordRow};
@@ -122,7 +122,7 @@ fn add(transaction: &Transaction, table: &mut TransactionTable, contents: &mut C
 fn compare_row(compare: &Compare, contents: &mut Contents) -> CompareRow {
     CompareRow {
         range: range::keys_row(&compare.range, contents),
-        comparison: range::place(&COMPARISONS, &compare.comparison),
+        comparison: range::variant_index(&COMPARISONS, &compare.comparison),
         target: match &compare.target {
             CompareTarget::Version(version) => TargetRow::Version(*version),
             CompareTarget::Create(revision) => TargetRow::Create(*revision),
@@ -166,7 +166,7 @@ const TOO_DEEP: &str = "transactions are nested too deeply";
 
 pub(super) fn transaction(
     table: &ArchivedTransactionTable,
-    reading: &mut Reading,
+    reading: &mut ContentReader,
 ) -> Decoded<Transaction> {
     let mut parts = Parts {
         transactions: table.transactions.iter(),
@@ -179,7 +179,7 @@ pub(super) fn transaction(
 }
 
 /// The next transaction, which may contain others `depth` deep.
-fn take(parts: &mut Parts<'_>, reading: &mut Reading, depth: usize) -> Decoded<Transaction> {
+fn take(parts: &mut Parts<'_>, reading: &mut ContentReader, depth: usize) -> Decoded<Transaction> {
     let row = parts.transactions.next().ok_or(MISSING)?;
     let mut transaction = Transaction::default();
     for _ in 0..row.compares.to_native() {
@@ -195,7 +195,7 @@ fn take(parts: &mut Parts<'_>, reading: &mut Reading, depth: usize) -> Decoded<T
     Ok(transaction)
 }
 
-fn compare(row: &ArchivedCompareRow, reading: &mut Reading) -> Decoded<Compare> {
+fn compare(row: &ArchivedCompareRow, reading: &mut ContentReader) -> Decoded<Compare> {
     Ok(Compare {
         range: range::keys(&row.range, reading)?,
         comparison: range::at(&COMPARISONS, row.comparison)?,
@@ -209,7 +209,11 @@ fn compare(row: &ArchivedCompareRow, reading: &mut Reading) -> Decoded<Compare> 
     })
 }
 
-fn operation(parts: &mut Parts<'_>, reading: &mut Reading, depth: usize) -> Decoded<Operation> {
+fn operation(
+    parts: &mut Parts<'_>,
+    reading: &mut ContentReader,
+    depth: usize,
+) -> Decoded<Operation> {
     Ok(match parts.operations.next().ok_or(MISSING)? {
         ArchivedOperationRow::Range(row) => Operation::Range(range::range(row, reading)?),
         ArchivedOperationRow::Put(row) => Operation::Put(Put {
@@ -316,7 +320,7 @@ struct ResponseParts<'a> {
 
 pub(super) fn response(
     table: &ArchivedResponseTable,
-    reading: &mut Reading,
+    reading: &mut ContentReader,
 ) -> Decoded<TransactionResponse> {
     let mut parts = ResponseParts {
         transactions: table.transactions.iter(),
@@ -329,7 +333,7 @@ pub(super) fn response(
 
 fn take_response(
     parts: &mut ResponseParts<'_>,
-    reading: &mut Reading,
+    reading: &mut ContentReader,
     depth: usize,
 ) -> Decoded<TransactionResponse> {
     let row = parts.transactions.next().ok_or(MISSING)?;

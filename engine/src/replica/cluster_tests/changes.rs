@@ -10,7 +10,7 @@ impl World {
     fn pass_steps(&mut self, steps: usize) {
         for step in 0..steps {
             if step % 300 == 0 && !self.machines.is_empty() {
-                self.ask();
+                self.send_random_request();
             }
             self.step();
         }
@@ -21,12 +21,12 @@ impl World {
     }
 
     /// Retries a request until it has a definite outcome.
-    fn insist(&mut self, request: impl Fn(&World) -> (u64, Request)) -> Outcome {
+    fn retry_request(&mut self, request: impl Fn(&World) -> (u64, Request)) -> Outcome {
         for _ in 0..60 {
             let (id, request) = request(self);
             self.changed = None;
             if self.machines.contains_key(&id) {
-                self.ask_of(id, request);
+                self.send_request(id, request);
             }
             for _ in 0..40 {
                 self.pass_steps(1_000);
@@ -50,13 +50,13 @@ impl World {
     }
 
     fn change(&mut self, at: u64, change: MemberChange) -> Outcome {
-        self.insist(|_| (at, Request::ChangeMember(change.clone())))
+        self.retry_request(|_| (at, Request::ChangeMember(change.clone())))
     }
 
     fn add(&mut self, at: u64, id: u64, is_learner: bool) {
         let peer_urls = vec![format!("http://{id}:2380")];
         let outcome = self.change(at, MemberChange::Add { id, peer_urls, is_learner });
-        let added = matches!(&outcome, Ok(Answer::Members(members))
+        let added = matches!(&outcome, Ok(Response::Members(members))
             if members.iter().any(|member| member.id == id && member.is_learner == is_learner));
         let exists = matches!(outcome, Err(StoreError::MemberExists(_)));
         assert!(added || exists, "{outcome:?}");
@@ -71,7 +71,7 @@ fn run(seed: u64) -> World {
     world.add(1, 2, true);
     let promoted = world.change(1, MemberChange::Promote { id: 2 });
     assert!(
-        matches!(promoted, Ok(Answer::Members(_)) | Err(StoreError::MemberNotLearner(2))),
+        matches!(promoted, Ok(Response::Members(_)) | Err(StoreError::MemberNotLearner(2))),
         "{promoted:?}"
     );
     world.add(1, 3, false);
@@ -87,9 +87,9 @@ fn run(seed: u64) -> World {
         assert_eq!(world.change(2, change).expect_err("refused"), expected);
     }
     let update = MemberUpdate { id: 3, name: Some("three".into()), ..MemberUpdate::default() };
-    world.ask_of(3, Request::UpdateMember(update));
-    let moved = world.insist(|world| (world.leader(), Request::MoveLeader { to: 2 }));
-    assert!(matches!(moved, Ok(Answer::Done)), "{moved:?}");
+    world.send_request(3, Request::UpdateMember(update));
+    let moved = world.retry_request(|world| (world.leader(), Request::MoveLeader { to: 2 }));
+    assert!(matches!(moved, Ok(Response::Done)), "{moved:?}");
     // A stopping leader transfers leadership.
     let leader = world.leader();
     world.act(leader, 0, |replica, now_ms, out| replica.hand_over(now_ms, out));
@@ -98,7 +98,7 @@ fn run(seed: u64) -> World {
     }
     let removed = world.change(3, MemberChange::Remove { id: 1 });
     assert!(
-        matches!(removed, Ok(Answer::Members(_)) | Err(StoreError::MemberNotFound(1))),
+        matches!(removed, Ok(Response::Members(_)) | Err(StoreError::MemberNotFound(1))),
         "{removed:?}"
     );
     // The removed member is shut down.
@@ -118,7 +118,7 @@ fn run(seed: u64) -> World {
 
 /// The log is as --force-new-cluster leaves it, with no documents for the other members.
 #[test]
-fn who_is_left_of_a_cluster_knows_who_was_in_it() {
+fn a_forced_new_cluster_records_the_former_members_as_removed() {
     let mut world = World::new(1, 3);
     world.pass_steps(20_000);
     (1..=3).for_each(|id| world.crash(id));
@@ -147,7 +147,7 @@ fn who_is_left_of_a_cluster_knows_who_was_in_it() {
 }
 
 #[test]
-fn a_member_alone_takes_others_in_and_is_removed_itself() {
+fn a_single_node_adds_members_and_is_removed() {
     for seed in 300..320 {
         let outcome = std::panic::catch_unwind(|| run(seed));
         outcome.unwrap_or_else(|panic| {

@@ -186,14 +186,14 @@ pub(super) struct Machine {
     pub(super) snapshots_wanted: Vec<SnapshotWanted>,
     pub(super) install: Option<Box<Install>>,
     pub(super) received: Vec<u8>,
-    pub(super) asked: HashMap<(usize, Token), Asked>,
+    pub(super) pending_requests: HashMap<(usize, Token), PendingRequest>,
     pub(super) next_token: Token,
     pub(super) paused: bool,
 }
 
 /// A pending request, and the newest revision returned to any client before it began.
 #[derive(Debug, Clone)]
-pub(super) struct Asked {
+pub(super) struct PendingRequest {
     pub(super) request: Request,
     pub(super) floor: Revision,
     pub(super) at_ms: u64,
@@ -244,7 +244,7 @@ impl Machine {
             snapshots_wanted: Vec::new(),
             install: None,
             received: Vec::new(),
-            asked: HashMap::new(),
+            pending_requests: HashMap::new(),
             next_token: 1,
             paused: false,
         }
@@ -259,7 +259,7 @@ impl Machine {
         &mut self,
         core: usize,
         act: impl FnOnce(&mut Replica, &mut Output) -> R,
-    ) -> Outside {
+    ) -> ExternalOutput {
         let mut out = Output::default();
         act(&mut self.replicas[core], &mut out);
         for batch in &out.commits {
@@ -277,7 +277,7 @@ impl Machine {
         self.entries_wanted.extend(out.entries_wanted);
         self.snapshots_wanted.extend(out.snapshots_wanted);
         self.install = out.install.or(self.install.take());
-        Outside { commits: out.commits, peer: out.peer, answers: out.answers }
+        ExternalOutput { commits: out.commits, peer: out.peer, answers: out.answers }
     }
 
     /// Does the oldest writes, `count` of them, and gives the number of the newest.
@@ -297,7 +297,7 @@ impl Machine {
     }
 }
 
-pub(super) struct Outside {
+pub(super) struct ExternalOutput {
     pub(super) commits: Vec<SharedBatch>,
     pub(super) peer: Vec<(u64, PeerMessage)>,
     pub(super) answers: Vec<(Token, crate::message::Outcome)>,

@@ -4,14 +4,14 @@
 
 mod changes;
 mod machine;
+mod steps;
 mod stops;
-mod story;
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use machine::{Asked, Disk, Machine, Outside, Snapshot};
+use machine::{Disk, ExternalOutput, Machine, PendingRequest, Snapshot};
 
 use super::tests::{History, Random, expand};
 use super::*;
@@ -55,7 +55,7 @@ struct World {
     leases: LeaseTable,
     documents: BTreeMap<Bytes, Bytes>,
     /// The newest revision returned in a response.
-    told: Revision,
+    acknowledged_revision: Revision,
     next_value: u64,
     /// The outcome of the last membership change or leadership transfer.
     changed: Option<Outcome>,
@@ -64,7 +64,7 @@ struct World {
 
 #[derive(Default, Debug)]
 struct Report {
-    answered: HashMap<&'static str, usize>,
+    responded: HashMap<&'static str, usize>,
     failed: HashMap<String, usize>,
     lost_by_crash: usize,
     elections: usize,
@@ -101,7 +101,7 @@ impl World {
             history: History::default(),
             leases: LeaseTable::default(),
             documents: BTreeMap::new(),
-            told: 0,
+            acknowledged_revision: 0,
             next_value: 0,
             changed: None,
             report: Report::default(),
@@ -125,16 +125,16 @@ impl World {
         let Some(mut machine) = self.machines.remove(&id) else { return };
         let done = self.random.below(machine.writes.len() + 1);
         machine.do_writes(done);
-        self.report.lost_by_crash += machine.asked.len();
+        self.report.lost_by_crash += machine.pending_requests.len();
         self.disks.insert(id, machine.disk);
         self.network.retain(|envelope| envelope.from != id || self.random.chance(50));
         // Connections break, which fails the forwarded requests on both sides.
-        let (broken, kept) =
-            self.open.drain(..).partition(|&(asker, _, to)| asker == id || to == id);
-        self.open = kept;
-        for (asker, number, to) in broken {
-            if asker != id {
-                self.break_off(asker, number, to);
+        let (broken, remaining) =
+            self.open.drain(..).partition(|&(requester, _, to)| requester == id || to == id);
+        self.open = remaining;
+        for (requester, number, to) in broken {
+            if requester != id {
+                self.break_off(requester, number, to);
             }
         }
         let others: Vec<u64> = self.machines.keys().copied().collect();
@@ -145,17 +145,19 @@ impl World {
         }
     }
 
-    fn break_off(&mut self, asker: u64, number: u64, to: u64) {
+    fn break_off(&mut self, requester: u64, number: u64, to: u64) {
         let outcome = Err(StoreError::LeaderChanged);
         let message = PeerMessage::Answer { number, outcome, index: 0 };
-        self.act(asker, 0, |replica, now_ms, out| replica.peer_message(to, message, now_ms, out));
+        self.act(requester, 0, |replica, now_ms, out| {
+            replica.peer_message(to, message, now_ms, out)
+        });
     }
 
     fn act(&mut self, id: u64, core: usize, act: impl FnOnce(&mut Replica, u64, &mut Output)) {
         let now_ms = self.now_ms;
         let Some(machine) = self.machines.get_mut(&id) else { return };
         let outside = machine.drive(core, |replica, out| act(replica, now_ms, out));
-        let Outside { commits, peer, answers } = outside;
+        let ExternalOutput { commits, peer, answers } = outside;
         for batch in commits {
             self.committed(&batch);
         }
@@ -166,7 +168,7 @@ impl World {
             self.network.push(Envelope { from: id, to, message });
         }
         for (token, outcome) in answers {
-            self.answered(id, core, token, outcome);
+            self.responded(id, core, token, outcome);
         }
     }
 
@@ -197,37 +199,38 @@ impl World {
         self.truth.last_key_value().map_or(1, |(_, batch)| batch.revision_after)
     }
 
-    fn answered(&mut self, id: u64, core: usize, token: Token, outcome: Outcome) {
+    fn responded(&mut self, id: u64, core: usize, token: Token, outcome: Outcome) {
         let machine = self.machines.get_mut(&id).expect("it is up");
-        let asked = machine.asked.remove(&(core, token)).expect("each request is answered once");
-        let Asked { request, floor, at_ms } = asked;
+        let requested =
+            machine.pending_requests.remove(&(core, token)).expect("each request is answered once");
+        let PendingRequest { request, floor, at_ms } = requested;
         let took_ms = self.now_ms - at_ms;
         assert!(took_ms < 10_000, "{id} {request:?} took {took_ms} ms: {outcome:?}");
         let committed = machine.shared.committed_revision();
         match (request, outcome) {
-            (Request::Range(request), Ok(Answer::Range(response))) => {
+            (Request::Range(request), Ok(Response::Range(response))) => {
                 let kind = if request.serializable { "serializable" } else { "range" };
-                *self.report.answered.entry(kind).or_default() += 1;
+                *self.report.responded.entry(kind).or_default() += 1;
                 assert!(response.revision <= committed, "an uncommitted read");
                 if !request.serializable {
                     assert!(response.revision >= floor, "a stale read: {response:?} {floor}");
-                    self.told = self.told.max(response.revision);
+                    self.acknowledged_revision = self.acknowledged_revision.max(response.revision);
                 }
                 let expected = self.history.at(response.revision, &request.range);
                 assert_eq!(response.records, expected);
                 assert_eq!(response.count, expected.len());
             }
-            (Request::Transact(transaction), Ok(Answer::Transact(response))) => {
+            (Request::Transact(transaction), Ok(Response::Transact(response))) => {
                 assert!(response.revision <= self.newest_revision(), "not committed anywhere");
                 // After the request timeout a member returns the leader's response without having
                 // applied it.
                 let is_here = response.revision <= committed;
                 assert!(is_here || took_ms >= TIMEOUT_MS, "shown before it was committed");
                 assert!(response.revision >= floor, "a stale answer: {response:?} {floor}");
-                self.told = self.told.max(response.revision);
+                self.acknowledged_revision = self.acknowledged_revision.max(response.revision);
                 let wrote = self.check_transaction(&transaction, &response);
                 let kind = if wrote { "write" } else { "no effect" };
-                *self.report.answered.entry(kind).or_default() += 1;
+                *self.report.responded.entry(kind).or_default() += 1;
             }
             (Request::LeaseGrant { id, .. }, Ok(_)) => {
                 let exists = self.leases.time(id, 0).is_ok();
@@ -237,12 +240,12 @@ impl World {
                     })
                 };
                 assert!(exists || self.truth.values().any(granted), "a lease that never was");
-                *self.report.answered.entry("grant").or_default() += 1;
+                *self.report.responded.entry("grant").or_default() += 1;
             }
             (Request::ChangeMember(_) | Request::MoveLeader { .. }, outcome) => {
                 self.changed = Some(outcome);
             }
-            (_, Ok(_)) => *self.report.answered.entry("other").or_default() += 1,
+            (_, Ok(_)) => *self.report.responded.entry("other").or_default() += 1,
             (_, Err(error)) => {
                 let name = format!("{error:?}").split(['(', ' ']).next().unwrap_or("").to_owned();
                 *self.report.failed.entry(name).or_default() += 1;
@@ -270,7 +273,7 @@ impl World {
         assert_eq!(response.succeeded, succeeds, "{transaction:?} {response:?}");
         let branch = if response.succeeded { &transaction.success } else { &transaction.failure };
         assert_eq!(branch.len(), response.responses.len());
-        for (operation, answer) in branch.iter().zip(&response.responses) {
+        for (operation, result) in branch.iter().zip(&response.responses) {
             if let Operation::Put(put) = operation {
                 let range = KeyRange::Single(put.key.clone());
                 let found = self.history.at(response.revision, &range);
@@ -278,7 +281,7 @@ impl World {
                 assert_eq!(found[0].mod_revision(), response.revision);
             }
             if let (Operation::Range(request), OperationResponse::Range(found)) =
-                (operation, answer)
+                (operation, result)
                 && branch.len() == 1
             {
                 assert_eq!(found.records, self.history.at(before, &request.range));
@@ -359,22 +362,22 @@ impl World {
         }
     }
 
-    fn ask(&mut self) {
+    fn send_random_request(&mut self) {
         let request = self.request();
         let ids: Vec<u64> = self.machines.keys().copied().collect();
         let id = ids[self.random.below(ids.len())];
-        self.ask_of(id, request);
+        self.send_request(id, request);
     }
 
-    fn ask_of(&mut self, id: u64, request: Request) {
+    fn send_request(&mut self, id: u64, request: Request) {
         let core = self.random.below(self.machines[&id].replicas.len());
-        let (floor, at_ms) = (self.told, self.now_ms);
+        let (floor, at_ms) = (self.acknowledged_revision, self.now_ms);
         let machine = self.machines.get_mut(&id).expect("it is up");
         self.history.check_at_hand(&machine.replicas[core], &request, floor);
         let token = machine.next_token;
         machine.next_token += 1;
-        let asked = Asked { request: request.clone(), floor, at_ms };
-        machine.asked.insert((core, token), asked);
+        let requested = PendingRequest { request: request.clone(), floor, at_ms };
+        machine.pending_requests.insert((core, token), requested);
         self.act(id, core, |replica, now_ms, out| replica.request(token, request, now_ms, out));
     }
 

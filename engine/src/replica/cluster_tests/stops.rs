@@ -21,20 +21,20 @@ impl World {
 
 /// The last of several members holds entries that nobody is left to commit.
 #[test]
-fn who_is_left_alone_stops_soon() {
+fn the_last_member_stops_promptly() {
     for seed in 400..420 {
         let mut world = World::new(seed, 3);
         let left = world.leave_one();
         for _ in 0..20 {
-            world.ask();
+            world.send_random_request();
         }
         (0..5_000).for_each(|_| world.step());
         world.act(left, 0, |replica, _, _| replica.stop_soon());
-        let asked_ms = world.now_ms;
+        let stop_requested_ms = world.now_ms;
         let replicas = |world: &World| world.machines[&left].replicas.iter().all(Replica::is_quiet);
         while !replicas(&world) {
             world.step();
-            assert!(world.now_ms < asked_ms + SOON_MS, "seed {seed}: {:?}", world.report);
+            assert!(world.now_ms < stop_requested_ms + SOON_MS, "seed {seed}: {:?}", world.report);
         }
         let sequencer = world.machines[&left].member().sequencer();
         assert!(sequencer.in_flight() > 0, "seed {seed}: all was committed");

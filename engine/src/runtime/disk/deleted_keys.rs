@@ -9,7 +9,7 @@ use std::sync::Arc;
 use super::buffer::AlignedBuffer;
 use super::file::SegmentFile;
 use super::history::HistoryError;
-use super::history_index::Stretch;
+use super::history_index::Extent;
 use crate::log::decode::{visit_changes, visit_deletions};
 use crate::log::frame::{FrameHeader, HEADER_BYTES};
 use crate::log::segment::SegmentBytes;
@@ -124,7 +124,7 @@ impl DeletedKeys {
     ) -> Result<(), HistoryError> {
         let piece = &self.pieces[number];
         let start = self.offset + (HEADER_BYTES + piece.start) as u64;
-        let stretch = Stretch::of(file, start, start);
+        let stretch = Extent::of(file, start, start);
         let damaged = |reason: String| stretch.damaged(start, reason);
         buffer.resize(piece.end - piece.start);
         let bytes = &mut buffer.bytes_mut()[..piece.end - piece.start];

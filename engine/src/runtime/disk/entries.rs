@@ -9,7 +9,7 @@ use mainstay_raft::{Damage, EntriesWanted, EntryKind};
 use super::buffer::AlignedBuffer;
 use super::frames::Frames;
 use super::history::{HistoryError, HistoryReader};
-use super::history_index::Stretch;
+use super::history_index::Extent;
 use crate::log::frame::{
     BLOCK_BYTES, FrameHeader, FrameKind, HEADER_BYTES, ReadHeader, frame_bytes,
 };
@@ -31,7 +31,7 @@ pub enum EntriesRead {
 }
 
 /// The entries read so far.
-struct Found {
+struct Collected {
     wanted: EntriesWanted,
     bytes: usize,
     entries: Vec<LogEntry>,
@@ -51,11 +51,11 @@ impl HistoryReader {
 
     /// Blocking version of [`entries`](HistoryReader::entries).
     pub fn entries_blocking(&self, wanted: EntriesWanted) -> Result<EntriesRead, HistoryError> {
-        self.past_releases(|| self.try_to_read_entries(wanted))
+        self.retry_after_release(|| self.try_to_read_entries(wanted))
     }
 
     fn try_to_read_entries(&self, wanted: EntriesWanted) -> Result<EntriesRead, HistoryError> {
-        let mut found = Found { wanted, bytes: 0, entries: Vec::new(), damage: None };
+        let mut found = Collected { wanted, bytes: 0, entries: Vec::new(), damage: None };
         if wanted.from <= self.begins_after_index() {
             return Ok(EntriesRead::Compacted);
         }
@@ -67,8 +67,8 @@ impl HistoryReader {
             next = self.outlined(|index| Ok(index.after(stretch.file.sequence, stretch.end)))?;
         }
         Ok(match found {
-            Found { entries, .. } if !entries.is_empty() => EntriesRead::Entries(entries),
-            Found { damage: Some(damage), .. } => EntriesRead::Damaged(damage),
+            Collected { entries, .. } if !entries.is_empty() => EntriesRead::Entries(entries),
+            Collected { damage: Some(damage), .. } => EntriesRead::Damaged(damage),
             // The segment may have been released during the read.
             _ if wanted.from <= self.begins_after_index() => EntriesRead::Compacted,
             _ => EntriesRead::Absent,
@@ -80,7 +80,7 @@ impl HistoryReader {
     ///
     /// # Errors
     /// The write fails, or the copy does not match the stored checksum.
-    pub fn mend_blocking(&self, entry: &LogEntry) -> Result<(), HistoryError> {
+    pub fn repair_blocking(&self, entry: &LogEntry) -> Result<(), HistoryError> {
         let Some((stretch, read)) = self.frame_of(entry.index)? else { return Ok(()) };
         if read.header.term != entry.term {
             return Ok(());
@@ -102,15 +102,15 @@ impl HistoryReader {
     }
 
     /// Finds the frame and header of a durable entry.
-    fn frame_of(&self, index: u64) -> Result<Option<(Stretch, ReadHeader)>, HistoryError> {
+    fn frame_of(&self, index: u64) -> Result<Option<(Extent, ReadHeader)>, HistoryError> {
         let mut next = self.outlined(|history| Ok(history.find_entry(index)))?;
         while let Some(stretch) = next {
             let mut frames = Frames::of(&stretch, self.salt);
             while let Some((offset, read)) = frames.next()? {
                 let header = read.header;
-                if header.kind.is_entry() && stretch.counts(&header) && header.index == index {
+                if header.kind.is_entry() && stretch.is_current(&header) && header.index == index {
                     let end = offset + frame_bytes(header.payload_length as usize) as u64;
-                    return Ok(Some((Stretch::of(&stretch.file, offset, end), read)));
+                    return Ok(Some((Extent::of(&stretch.file, offset, end), read)));
                 }
             }
             next =
@@ -120,17 +120,17 @@ impl HistoryReader {
     }
 }
 
-impl Found {
+impl Collected {
     fn next_index(&self) -> u64 {
         self.entries.last().map_or(self.wanted.from, |last| last.index + 1)
     }
 
     /// Reads entries from an extent. Returns whether the read is complete.
-    fn read(&mut self, stretch: &Stretch, salt: u64) -> Result<bool, HistoryError> {
+    fn read(&mut self, stretch: &Extent, salt: u64) -> Result<bool, HistoryError> {
         let mut frames = Frames::of(stretch, salt);
         while let Some((offset, read)) = frames.next()? {
             let header = read.header;
-            if !header.kind.is_entry() || !stretch.counts(&header) {
+            if !header.kind.is_entry() || !stretch.is_current(&header) {
                 continue;
             }
             let next = self.next_index();

@@ -4,7 +4,7 @@ use std::io;
 
 use super::buffer::AlignedBuffer;
 use super::history::HistoryError;
-use super::history_index::Stretch;
+use super::history_index::Extent;
 use crate::log::frame::{
     BLOCK_BYTES, FrameHeader, HEADER_BYTES, ReadHeader, frame_bytes, read_header,
 };
@@ -14,35 +14,35 @@ const READ_BYTES: usize = 512 << 10;
 
 /// Visits every frame of an extent in order, with its offset and payload.
 pub(super) fn visit_frames(
-    stretch: &Stretch,
+    extent: &Extent,
     salt: u64,
     mut visit: impl FnMut(u64, &FrameHeader, &[u8]) -> Result<(), String>,
 ) -> Result<(), HistoryError> {
-    let mut frames = Frames::of(stretch, salt);
+    let mut frames = Frames::of(extent, salt);
     while let Some((offset, read)) = frames.next()? {
         let payload = frames.payload(offset, &read)?;
-        visit(offset, &read.header, payload).map_err(|reason| stretch.damaged(offset, reason))?;
+        visit(offset, &read.header, payload).map_err(|reason| extent.damaged(offset, reason))?;
     }
     Ok(())
 }
 
 /// Reads only the first frame of an extent.
 pub(super) fn read_frame<'a>(
-    stretch: &Stretch,
+    extent: &Extent,
     salt: u64,
     buffer: &'a mut AlignedBuffer,
 ) -> Result<(FrameHeader, &'a [u8]), HistoryError> {
-    let offset = stretch.offset;
-    let damaged = |reason: String| stretch.damaged(offset, reason);
+    let offset = extent.offset;
+    let damaged = |reason: String| extent.damaged(offset, reason);
     let fill = |buffer: &mut AlignedBuffer, length: usize| {
-        if length as u64 > stretch.end.saturating_sub(offset) {
+        if length as u64 > extent.end.saturating_sub(offset) {
             return Err(damaged("a frame reaches beyond what was written".to_owned()));
         }
         buffer.resize(length);
-        stretch.file.read_blocks(offset, buffer).map_err(|error| damaged(error.to_string()))
+        extent.file.read_blocks(offset, buffer).map_err(|error| damaged(error.to_string()))
     };
     fill(buffer, BLOCK_BYTES)?;
-    let read = read_header(buffer.bytes(), salt, stretch.file.sequence)
+    let read = read_header(buffer.bytes(), salt, extent.file.sequence)
         .map_err(|defect| damaged(defect.to_string()))?;
     let length = read.header.payload_length as usize;
     if frame_bytes(length) > BLOCK_BYTES {
@@ -61,21 +61,21 @@ pub(super) struct Frames<'a> {
 }
 
 impl<'a> Frames<'a> {
-    pub(super) fn of(stretch: &'a Stretch, salt: u64) -> Frames<'a> {
-        let window = Window { stretch, start: stretch.offset, buffer: AlignedBuffer::default() };
-        Frames { window, salt, next: stretch.offset }
+    pub(super) fn of(extent: &'a Extent, salt: u64) -> Frames<'a> {
+        let window = Window { extent, start: extent.offset, buffer: AlignedBuffer::default() };
+        Frames { window, salt, next: extent.offset }
     }
 
     /// Returns the offset and header of the next frame.
     pub(super) fn next(&mut self) -> Result<Option<(u64, ReadHeader)>, HistoryError> {
-        let (offset, stretch) = (self.next, self.window.stretch);
-        if offset >= stretch.end {
+        let (offset, extent) = (self.next, self.window.extent);
+        if offset >= extent.end {
             return Ok(None);
         }
-        let damaged = |reason: String| stretch.damaged(offset, reason);
+        let damaged = |reason: String| extent.damaged(offset, reason);
         let block =
             self.window.read(offset, BLOCK_BYTES).map_err(|error| damaged(error.to_string()))?;
-        let read = read_header(block, self.salt, stretch.file.sequence)
+        let read = read_header(block, self.salt, extent.file.sequence)
             .map_err(|defect| damaged(defect.to_string()))?;
         self.next += frame_bytes(read.header.payload_length as usize) as u64;
         Ok(Some((offset, read)))
@@ -87,8 +87,8 @@ impl<'a> Frames<'a> {
         offset: u64,
         read: &ReadHeader,
     ) -> Result<&[u8], HistoryError> {
-        let stretch = self.window.stretch;
-        let damaged = |reason: String| stretch.damaged(offset, reason);
+        let extent = self.window.extent;
+        let damaged = |reason: String| extent.damaged(offset, reason);
         let length = read.header.payload_length as usize;
         let frame = self
             .window
@@ -102,7 +102,7 @@ impl<'a> Frames<'a> {
 
 /// A read buffer over part of an extent.
 struct Window<'a> {
-    stretch: &'a Stretch,
+    extent: &'a Extent,
     start: u64,
     buffer: AlignedBuffer,
 }
@@ -110,14 +110,14 @@ struct Window<'a> {
 impl Window<'_> {
     fn read(&mut self, offset: u64, length: usize) -> io::Result<&[u8]> {
         let end = offset + length as u64;
-        if end > self.stretch.end {
+        if end > self.extent.end {
             return Err(io::Error::other("a frame reaches beyond what was written"));
         }
         if offset < self.start || end > self.start + self.buffer.bytes().len() as u64 {
-            let available = self.stretch.end - offset;
+            let available = self.extent.end - offset;
             self.start = offset;
             self.buffer.resize(length.max(READ_BYTES.min(available as usize)));
-            self.stretch.file.read_blocks(offset, &mut self.buffer)?;
+            self.extent.file.read_blocks(offset, &mut self.buffer)?;
         }
         Ok(&self.buffer.bytes()[(offset - self.start) as usize..][..length])
     }

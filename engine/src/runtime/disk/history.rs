@@ -9,13 +9,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use super::file::SegmentFile;
 use super::frames::Frames;
-use super::history_index::{HistoryIndex, Stretch};
+use super::history_index::{Extent, HistoryIndex};
 use crate::effect::{Batch, SharedBatch};
 use crate::log::decode::decode;
 use crate::log::error::LogError;
 use crate::log::frame::{FrameKind, frame_bytes};
 use crate::log::outline::{damaged, outline, read_start};
-use crate::log::replay::Place;
+use crate::log::replay::FramePosition;
 use crate::record::Revision;
 use crate::runtime::blocking;
 
@@ -98,12 +98,12 @@ impl HistoryReader {
         revision: Revision,
         max_bytes: usize,
     ) -> Result<Vec<SharedBatch>, HistoryError> {
-        self.past_releases(|| self.try_to_read_from(revision, max_bytes))
+        self.retry_after_release(|| self.try_to_read_from(revision, max_bytes))
     }
 
     /// Calls `read`, and retries if it failed while segments were being released: the data may have
     /// moved to a snapshot.
-    pub(super) fn past_releases<T>(
+    pub(super) fn retry_after_release<T>(
         &self,
         read: impl Fn() -> Result<T, HistoryError>,
     ) -> Result<T, HistoryError> {
@@ -125,13 +125,13 @@ impl HistoryReader {
         revision: Revision,
         max_bytes: usize,
     ) -> Result<Vec<SharedBatch>, HistoryError> {
-        let mut found = Found { revision, max_bytes, bytes: 0, batches: Vec::new() };
+        let mut found = Collected { revision, max_bytes, bytes: 0, batches: Vec::new() };
         let mut next = self.outlined(|index| index.find(revision))?;
-        while let Some(stretch) = next {
-            if self.read_stretch(&stretch, &mut found)? == Progress::Stop {
+        while let Some(extent) = next {
+            if self.read_extent(&extent, &mut found)? == Progress::Stop {
                 break;
             }
-            next = self.outlined(|index| Ok(index.after(stretch.file.sequence, stretch.end)))?;
+            next = self.outlined(|index| Ok(index.after(extent.file.sequence, extent.end)))?;
         }
         if found.batches.is_empty() {
             // Distinguish "not durable yet" from "released during the read".
@@ -143,27 +143,31 @@ impl HistoryReader {
     /// Returns the extent that `find` selects, first indexing its segment if necessary.
     pub(super) fn outlined(
         &self,
-        find: impl Fn(&HistoryIndex) -> Result<Option<Stretch>, HistoryError>,
-    ) -> Result<Option<Stretch>, HistoryError> {
+        find: impl Fn(&HistoryIndex) -> Result<Option<Extent>, HistoryError>,
+    ) -> Result<Option<Extent>, HistoryError> {
         let lock = || self.index.lock().unwrap_or_else(PoisonError::into_inner);
         loop {
             let found = find(&lock())?;
-            let Some(Stretch { file, outline_before: Some(next), .. }) = &found else {
+            let Some(Extent { file, outline_before: Some(next), .. }) = &found else {
                 return Ok(found);
             };
-            let places = outline_of(file, next, self.salt)?;
-            lock().add_outline(file.sequence, &places);
+            let positions = outline_of(file, next, self.salt)?;
+            lock().add_outline(file.sequence, &positions);
         }
     }
 
-    fn read_stretch(&self, stretch: &Stretch, found: &mut Found) -> Result<Progress, HistoryError> {
-        let mut frames = Frames::of(stretch, self.salt);
+    fn read_extent(
+        &self,
+        extent: &Extent,
+        found: &mut Collected,
+    ) -> Result<Progress, HistoryError> {
+        let mut frames = Frames::of(extent, self.salt);
         while let Some((offset, read)) = frames.next()? {
             if found.bytes >= found.max_bytes {
                 return Ok(Progress::Stop);
             }
             let header = read.header;
-            if !stretch.counts(&header) {
+            if !extent.is_current(&header) {
                 continue;
             }
             if header.kind == FrameKind::Entry && header.revision_after >= found.revision {
@@ -172,11 +176,11 @@ impl HistoryReader {
                 }
                 let payload = frames.payload(offset, &read)?;
                 let batch = decode(&header, payload)
-                    .map_err(|error| stretch.damaged(offset, error.to_string()))?;
+                    .map_err(|error| extent.damaged(offset, error.to_string()))?;
                 found.add(batch, frame_bytes(payload.len()));
             }
         }
-        Ok(Progress::GoOn)
+        Ok(Progress::Continue)
     }
 }
 
@@ -185,36 +189,36 @@ fn outline_of(
     file: &SegmentFile,
     next: &SegmentFile,
     salt: u64,
-) -> Result<Vec<Place>, HistoryError> {
+) -> Result<Vec<FramePosition>, HistoryError> {
     let unreadable = |error: LogError| HistoryError::Damaged {
         file: file.path.display().to_string(),
         offset: 0,
         reason: error.to_string(),
     };
     // Read through the open handles: a released file may have been renamed or removed.
-    let places = read_start(next, salt).and_then(|start| match start {
+    let positions = read_start(next, salt).and_then(|start| match start {
         Some(start) => outline(file, salt, &start.header),
         None => Err(damaged(next, 0, None)),
     });
-    places.map_err(unreadable)
+    positions.map_err(unreadable)
 }
 
 #[derive(PartialEq, Eq)]
 enum Progress {
-    GoOn,
+    Continue,
     /// The size limit is reached, or the next segment was released.
     Stop,
 }
 
 /// The batches read so far.
-struct Found {
+struct Collected {
     revision: Revision,
     max_bytes: usize,
     bytes: usize,
     batches: Vec<SharedBatch>,
 }
 
-impl Found {
+impl Collected {
     /// The revision after which the next batch must start.
     fn reached(&self) -> Revision {
         self.batches.last().map_or(self.revision - 1, |last| last.revision_after)

@@ -9,15 +9,15 @@ use super::history::HistoryError;
 use super::keys::{ChangedKey, OpenKeys};
 use super::lookup::Base;
 use crate::log::frame::{FrameHeader, FrameKind};
-use crate::log::key_index::KeyPlace;
-use crate::log::replay::Place;
+use crate::log::key_index::KeyPosition;
+use crate::log::replay::FramePosition;
 use crate::record::Revision;
 
 /// WAL bytes between two index points.
 const POINT_BYTES: u64 = 256 << 10;
 
 /// Number of large deletions whose index is cached. Each takes about a thousandth of its frame.
-const LOOKED_INTO: usize = 4;
+const CACHED_DELETIONS: usize = 4;
 
 /// Maps revisions and entry indexes to disk positions.
 #[derive(Debug, Default)]
@@ -28,7 +28,7 @@ pub(super) struct HistoryIndex {
     /// The revision before the oldest entry.
     pub(super) begins_after: Revision,
     /// Segments that precede the latest `Restart` segment.
-    void: Vec<u64>,
+    obsolete: Vec<u64>,
     /// Truncation points whose replacement entries have no segment yet, oldest first.
     cuts: VecDeque<Cut>,
     /// Indexes of recently read large deletions.
@@ -109,48 +109,48 @@ impl HistoryIndex {
     }
 
     /// Records a durable frame and the keys that it changes. Frames arrive in WAL order.
-    pub(super) fn add(&mut self, place: Place, keys: &[ChangedKey]) {
-        if place.kind.begins_segment() {
-            self.begin_segment(&place);
+    pub(super) fn add(&mut self, position: FramePosition, keys: &[ChangedKey]) {
+        if position.kind.begins_segment() {
+            self.begin_segment(&position);
             return;
         }
-        if place.kind.is_entry() {
-            self.reached = place.index;
+        if position.kind.is_entry() {
+            self.reached = position.index;
         }
         if let Some(segment) = self.segments.back_mut() {
-            segment.add(place);
+            segment.add(position);
             if let Keys::Memory(memory) = &mut segment.keys {
-                memory.add(place.offset, keys);
+                memory.add(position.offset, keys);
             }
         }
     }
 
-    fn begin_segment(&mut self, place: &Place) {
-        if place.kind == FrameKind::Restart {
-            self.void.extend(self.segments.drain(..).map(|segment| segment.sequence));
+    fn begin_segment(&mut self, position: &FramePosition) {
+        if position.kind == FrameKind::Restart {
+            self.obsolete.extend(self.segments.drain(..).map(|segment| segment.sequence));
             self.cuts.clear();
         } else {
-            let cut = Cut { index: place.index, revision: place.revision_after };
-            if place.index < self.reached {
+            let cut = Cut { index: position.index, revision: position.revision_after };
+            if position.index < self.reached {
                 // The entries that follow overwrite earlier ones.
                 self.cuts.pop_front_if(|first| *first == cut);
             }
             // Always cut: skipped segments may contain overwritten entries.
             self.apply_cut(cut);
         }
-        self.reached = place.index;
+        self.reached = position.index;
         if self.segments.is_empty() {
-            self.begins_after = place.revision_after;
+            self.begins_after = position.revision_after;
         }
         self.segments.push_back(SegmentIndex {
-            sequence: place.segment,
-            first_index: place.index + 1,
-            revision_before: place.revision_after,
+            sequence: position.segment,
+            first_index: position.index + 1,
+            revision_before: position.revision_after,
             points: Vec::new(),
-            end: place.end,
+            end: position.end,
             outlined: true,
             keys: match self.writing {
-                true => Keys::Memory(OpenKeys::new(place.revision_after, 0)),
+                true => Keys::Memory(OpenKeys::new(position.revision_after, 0)),
                 false => Keys::File,
             },
             upto: self.cuts.iter().fold(Cut::NONE, |all, &cut| all.earlier(cut)),
@@ -159,7 +159,7 @@ impl HistoryIndex {
 
     /// Hides the entries after `cut` from readers immediately, before their replacements have a
     /// segment.
-    pub(super) fn replace_behind(&mut self, cut: Cut) {
+    pub(super) fn truncate_after(&mut self, cut: Cut) {
         self.cuts.push_back(cut);
         self.apply_cut(cut);
     }
@@ -172,7 +172,7 @@ impl HistoryIndex {
 
     /// Records a segment that recovery skips, given its first frame.
     pub(super) fn add_unread(&mut self, start: &FrameHeader) {
-        let place = Place {
+        let position = FramePosition {
             kind: start.kind,
             segment: start.segment,
             offset: 0,
@@ -182,18 +182,18 @@ impl HistoryIndex {
             revision_before: start.revision_before,
             revision_after: start.revision_after,
         };
-        self.add(place, &[]);
+        self.add(position, &[]);
         if let Some(segment) = self.segments.back_mut() {
             segment.outlined = false;
         }
     }
 
     /// Adds the frame positions of a segment that recovery skipped.
-    pub(super) fn add_outline(&mut self, sequence: u64, places: &[Place]) {
+    pub(super) fn add_outline(&mut self, sequence: u64, positions: &[FramePosition]) {
         let unread =
             |segment: &&mut SegmentIndex| segment.sequence == sequence && !segment.outlined;
         if let Some(segment) = self.segments.iter_mut().find(unread) {
-            places.iter().for_each(|&place| segment.add(place));
+            positions.iter().for_each(|&position| segment.add(position));
             segment.outlined = true;
         }
     }
@@ -209,9 +209,9 @@ impl HistoryIndex {
     }
 
     /// Caches the key changes that were written before this process started.
-    pub(super) fn set_early(&mut self, sequence: u64, places: &Arc<Vec<KeyPlace>>) {
+    pub(super) fn set_early(&mut self, sequence: u64, positions: &Arc<Vec<KeyPosition>>) {
         if let Some(SegmentIndex { keys: Keys::Memory(keys), .. }) = self.segment_mut(sequence) {
-            keys.early = Some(Arc::clone(places));
+            keys.early = Some(Arc::clone(positions));
         }
     }
 
@@ -225,9 +225,9 @@ impl HistoryIndex {
     /// Releases obsolete segments and those that contain only entries before `index`. Never
     /// releases the newest segment.
     pub(super) fn release_before(&mut self, index: u64) -> Vec<Arc<SegmentFile>> {
-        let void = std::mem::take(&mut self.void);
+        let obsolete = std::mem::take(&mut self.obsolete);
         let mut released: Vec<Arc<SegmentFile>> =
-            void.iter().filter_map(|sequence| self.files.remove(sequence)).collect();
+            obsolete.iter().filter_map(|sequence| self.files.remove(sequence)).collect();
         while self.segments.get(1).is_some_and(|second| second.first_index <= index) {
             if let Some(first) = self.segments.pop_front() {
                 released.extend(self.files.remove(&first.sequence));
@@ -247,13 +247,13 @@ impl HistoryIndex {
     /// Caches the index of a large deletion, evicting the oldest.
     pub(super) fn add_deleted_keys(&mut self, keys: Arc<DeletedKeys>) {
         if self.files.contains_key(&keys.segment()) {
-            self.deletions.truncate(LOOKED_INTO - 1);
+            self.deletions.truncate(CACHED_DELETIONS - 1);
             self.deletions.push_front(keys);
         }
     }
 
     /// The extent in which to start searching for `revision`.
-    pub(super) fn find(&self, revision: Revision) -> Result<Option<Stretch>, HistoryError> {
+    pub(super) fn find(&self, revision: Revision) -> Result<Option<Extent>, HistoryError> {
         if revision <= self.begins_after {
             return Err(HistoryError::Released {
                 requested: revision,
@@ -268,7 +268,7 @@ impl HistoryIndex {
 
     /// The extent in which to start searching for entry `index`. `None` if the entry was released
     /// or is not durable yet.
-    pub(super) fn find_entry(&self, index: u64) -> Option<Stretch> {
+    pub(super) fn find_entry(&self, index: u64) -> Option<Extent> {
         self.find_where(|segment| segment.first_index <= index, |point| point.index <= index)
     }
 
@@ -277,54 +277,54 @@ impl HistoryIndex {
         &self,
         begins_before: impl Fn(&SegmentIndex) -> bool,
         is_before: impl Fn(&Point) -> bool,
-    ) -> Option<Stretch> {
+    ) -> Option<Extent> {
         // After a truncation, a later segment can start at a lower index than an earlier one.
         let segment = self.segments.iter().rfind(|segment| begins_before(segment))?;
         if !segment.outlined {
-            return self.stretch(segment, 0);
+            return self.extent(segment, 0);
         }
         let point = segment.points.partition_point(is_before);
         match point.checked_sub(1).and_then(|number| segment.points.get(number)) {
-            Some(point) => self.stretch(segment, point.offset),
+            Some(point) => self.extent(segment, point.offset),
             None => self.after(segment.sequence, segment.end),
         }
     }
 
     /// The extent that follows `end` in segment `sequence`: newly durable frames, or the next
     /// segment. `None` if that segment was released.
-    pub(super) fn after(&self, sequence: u64, end: u64) -> Option<Stretch> {
+    pub(super) fn after(&self, sequence: u64, end: u64) -> Option<Extent> {
         let number = self.segments.partition_point(|segment| segment.sequence < sequence);
         let segment = self.segments.get(number)?;
         if segment.sequence == sequence && segment.end > end {
-            return self.stretch(segment, end);
+            return self.extent(segment, end);
         }
         let next = if segment.sequence == sequence { number + 1 } else { number };
         let next = self.segments.get(next).filter(|next| next.sequence == sequence + 1)?;
-        self.stretch(next, 0)
+        self.extent(next, 0)
     }
 
     /// All frames of a segment, unless it was released.
-    pub(super) fn whole(&self, sequence: u64) -> Option<Stretch> {
+    pub(super) fn whole(&self, sequence: u64) -> Option<Extent> {
         let segment = self.segments.iter().find(|segment| segment.sequence == sequence)?;
-        self.stretch(segment, 0)
+        self.extent(segment, 0)
     }
 
-    fn stretch(&self, segment: &SegmentIndex, offset: u64) -> Option<Stretch> {
+    fn extent(&self, segment: &SegmentIndex, offset: u64) -> Option<Extent> {
         let file = Arc::clone(self.files.get(&segment.sequence)?);
         let next = self.files.get(&(segment.sequence + 1)).filter(|_| !segment.outlined);
         let upto_index = segment.upto.index;
-        Some(Stretch { file, offset, end: segment.end, upto_index, outline_before: next.cloned() })
+        Some(Extent { file, offset, end: segment.end, upto_index, outline_before: next.cloned() })
     }
 }
 
 impl SegmentIndex {
-    fn add(&mut self, place: Place) {
-        self.end = place.end;
+    fn add(&mut self, position: FramePosition) {
+        self.end = position.end;
         let newest = self.points.last();
-        if place.kind.is_entry()
-            && newest.is_none_or(|newest| place.offset >= newest.offset + POINT_BYTES)
+        if position.kind.is_entry()
+            && newest.is_none_or(|newest| position.offset >= newest.offset + POINT_BYTES)
         {
-            let Place { index, revision_before, offset, .. } = place;
+            let FramePosition { index, revision_before, offset, .. } = position;
             self.points.push(Point { index, revision_before, offset });
         }
     }
@@ -332,7 +332,7 @@ impl SegmentIndex {
 
 /// A range of durable frames in one segment.
 #[derive(Debug)]
-pub(super) struct Stretch {
+pub(super) struct Extent {
     pub(super) file: Arc<SegmentFile>,
     pub(super) offset: u64,
     pub(super) end: u64,
@@ -342,15 +342,15 @@ pub(super) struct Stretch {
     pub(super) outline_before: Option<Arc<SegmentFile>>,
 }
 
-impl Stretch {
+impl Extent {
     /// An extent of an indexed segment.
-    pub(super) fn of(file: &Arc<SegmentFile>, offset: u64, end: u64) -> Stretch {
+    pub(super) fn of(file: &Arc<SegmentFile>, offset: u64, end: u64) -> Extent {
         let (file, upto_index) = (Arc::clone(file), u64::MAX);
-        Stretch { file, offset, end, upto_index, outline_before: None }
+        Extent { file, offset, end, upto_index, outline_before: None }
     }
 
     /// Whether the frame has not been overwritten.
-    pub(super) fn counts(&self, header: &FrameHeader) -> bool {
+    pub(super) fn is_current(&self, header: &FrameHeader) -> bool {
         !header.kind.is_entry() || header.index <= self.upto_index
     }
 

@@ -75,7 +75,7 @@ fn released_segments_are_removed_or_recycled() {
 }
 
 #[test]
-fn a_recycled_segment_shows_nothing_of_its_past() {
+fn recycled_segment_hides_its_old_frames() {
     let directory = TestDirectory::new();
     let wal = directory.0.join("member/wal");
     let (mut log, _) = directory.open();
@@ -139,7 +139,7 @@ fn history_is_right_while_the_log_is_written_and_released() {
 }
 
 #[test]
-fn a_segment_that_can_not_be_given_back_is_no_end_and_makes_no_gap() {
+fn failed_segment_release_is_not_fatal_and_leaves_no_gap() {
     let directory = TestDirectory::new();
     let (mut log, _) = directory.open();
     append_all(&mut log, 1..=200, 8000);

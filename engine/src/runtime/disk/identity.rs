@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_and_nothing_else_is() {
+    fn identity_round_trips_and_damage_is_detected() {
         let directory = TestDirectory::new();
         let opened = DataDirectory::open(&directory.0).unwrap();
         assert_eq!(opened.identity(), Ok(None));
@@ -160,19 +160,19 @@ mod tests {
         }
         let path = directory.0.join("member/identity");
         let whole = fs::read(&path).unwrap();
-        for place in 0..whole.len() {
+        for offset in 0..whole.len() {
             let mut changed = whole.clone();
-            changed[place] ^= 1;
+            changed[offset] ^= 1;
             fs::write(&path, &changed).unwrap();
-            assert!(opened.identity().is_err(), "byte {place}");
-            fs::write(&path, &whole[..place]).unwrap();
-            assert!(opened.identity().is_err(), "{place} bytes");
+            assert!(opened.identity().is_err(), "byte {offset}");
+            fs::write(&path, &whole[..offset]).unwrap();
+            assert!(opened.identity().is_err(), "{offset} bytes");
         }
         assert_eq!(parse(std::str::from_utf8(&whole).unwrap(), 1), None, "of another directory");
     }
 
     #[test]
-    fn names_that_would_be_lines_are_refused() {
+    fn names_with_line_breaks_are_rejected() {
         let mut identity = identity();
         identity.members[0].name = "a\nvoter 1".to_owned();
         assert!(text(&identity, 5).is_err());

@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn too_little_locked_memory_is_told() {
+    fn low_memlock_limit_is_reported() {
         let limits = |soft: &str| format!("Max locked memory         {soft}   65536   bytes\n");
         let user = "CapEff:\t0000000000000000\n";
         for (status, soft, refused) in [

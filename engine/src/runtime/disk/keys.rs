@@ -10,12 +10,12 @@ use std::sync::Arc;
 use super::file::SegmentFile;
 use super::frames::visit_frames;
 use super::history::HistoryError;
-use super::history_index::Stretch;
+use super::history_index::Extent;
 use crate::limits::LOG_KEYS_AT_ONCE;
 use crate::log::decode::visit_changes;
 use crate::log::frame::{BLOCK_BYTES, FrameHeader, FrameKind};
 use crate::log::key_index::{
-    Block, Header, INDEX_BLOCK_BYTES, KeyIndexDefect, KeyPlace, encode, find_before, find_last,
+    Block, Header, INDEX_BLOCK_BYTES, KeyIndexDefect, KeyPosition, encode, find_before, find_last,
 };
 use crate::placement;
 use crate::record::Revision;
@@ -41,10 +41,10 @@ pub(super) struct OpenKeys {
     /// Frames before this offset were written before the process started.
     pub(super) from: u64,
     /// The changes of those frames, sorted. Loaded on demand.
-    pub(super) early: Option<Arc<Vec<KeyPlace>>>,
+    pub(super) early: Option<Arc<Vec<KeyPosition>>>,
     /// Immutable chunks of [`LOG_KEYS_AT_ONCE`] changes.
-    full: Vec<Arc<Vec<KeyPlace>>>,
-    tail: Vec<KeyPlace>,
+    full: Vec<Arc<Vec<KeyPosition>>>,
+    tail: Vec<KeyPosition>,
 }
 
 impl OpenKeys {
@@ -54,19 +54,19 @@ impl OpenKeys {
 
     pub(super) fn add(&mut self, offset: u64, keys: &[ChangedKey]) {
         for &(hash, revision) in keys {
-            self.push(KeyPlace { hash, age: age(self.base, revision), block: block(offset) });
+            self.push(KeyPosition { hash, age: age(self.base, revision), block: block(offset) });
         }
     }
 
-    fn push(&mut self, place: KeyPlace) {
-        self.tail.push(place);
+    fn push(&mut self, position: KeyPosition) {
+        self.tail.push(position);
         if self.tail.len() >= LOG_KEYS_AT_ONCE {
             self.full.push(Arc::new(std::mem::take(&mut self.tail)));
         }
     }
 
     /// All changes from `from` on.
-    pub(super) fn later(&self) -> Vec<Arc<Vec<KeyPlace>>> {
+    pub(super) fn later(&self) -> Vec<Arc<Vec<KeyPosition>>> {
         let mut keys = self.full.clone();
         keys.push(Arc::new(self.tail.clone()));
         keys
@@ -83,24 +83,24 @@ fn block(offset: u64) -> u32 {
 
 /// Reads the changes in an extent from disk and sorts them.
 pub(super) fn scan(
-    stretch: &Stretch,
+    extent: &Extent,
     base: Revision,
     salt: u64,
-) -> Result<Vec<KeyPlace>, HistoryError> {
-    let mut places: Vec<KeyPlace> = Vec::new();
-    visit_frames(stretch, salt, |offset, header: &FrameHeader, payload| {
+) -> Result<Vec<KeyPosition>, HistoryError> {
+    let mut positions: Vec<KeyPosition> = Vec::new();
+    visit_frames(extent, salt, |offset, header: &FrameHeader, payload| {
         if header.kind != FrameKind::Entry {
             return Ok(());
         }
         let block = block(offset);
         visit_changes(header.revision_before, header.revision_after, payload, |change| {
             let hash = placement::hash(change.key);
-            places.push(KeyPlace { hash, age: age(base, change.revision), block });
+            positions.push(KeyPosition { hash, age: age(base, change.revision), block });
         })
         .map_err(|error| error.to_string())
     })?;
-    places.sort_unstable();
-    Ok(places)
+    positions.sort_unstable();
+    Ok(positions)
 }
 
 /// The path of a segment's key index file.
@@ -113,13 +113,13 @@ pub(super) fn key_file(segment: &Path) -> PathBuf {
 pub(super) fn write(
     segment: &Path,
     header: &Header,
-    places: &[KeyPlace],
+    positions: &[KeyPosition],
     salt: u64,
 ) -> io::Result<()> {
     let path = key_file(segment);
     let draft = path.with_extension("keys.tmp");
     let written =
-        fs::write(&draft, encode(header, places, salt)).and_then(|()| fs::rename(&draft, &path));
+        fs::write(&draft, encode(header, positions, salt)).and_then(|()| fs::rename(&draft, &path));
     if written.is_err() {
         let _ = fs::remove_file(&draft);
     }
@@ -128,7 +128,7 @@ pub(super) fn write(
 
 /// A searchable key index, on disk or in memory.
 pub(super) enum KeySource {
-    Sorted(Arc<Vec<KeyPlace>>),
+    Sorted(Arc<Vec<KeyPosition>>),
     File(KeyFile),
 }
 
@@ -138,15 +138,16 @@ impl KeySource {
         &mut self,
         hash: u64,
         age: u32,
-    ) -> Result<Option<(u64, KeyPlace)>, Unusable> {
+    ) -> Result<Option<(u64, KeyPosition)>, Unusable> {
         match self {
             KeySource::File(file) => {
                 let header = file.header;
                 find_last(&header, hash, age, |number| file.block(number))
             }
-            KeySource::Sorted(places) => {
-                let upto = places.partition_point(|place| (place.hash, place.age) <= (hash, age));
-                Ok(before(places, upto as u64, hash))
+            KeySource::Sorted(positions) => {
+                let upto = positions
+                    .partition_point(|position| (position.hash, position.age) <= (hash, age));
+                Ok(before(positions, upto as u64, hash))
             }
         }
     }
@@ -156,18 +157,18 @@ impl KeySource {
         &mut self,
         number: u64,
         hash: u64,
-    ) -> Result<Option<(u64, KeyPlace)>, Unusable> {
+    ) -> Result<Option<(u64, KeyPosition)>, Unusable> {
         match self {
             KeySource::File(file) => find_before(number, hash, |number| file.block(number)),
-            KeySource::Sorted(places) => Ok(before(places, number, hash)),
+            KeySource::Sorted(positions) => Ok(before(positions, number, hash)),
         }
     }
 }
 
-fn before(places: &[KeyPlace], number: u64, hash: u64) -> Option<(u64, KeyPlace)> {
+fn before(positions: &[KeyPosition], number: u64, hash: u64) -> Option<(u64, KeyPosition)> {
     let number = number.checked_sub(1)?;
-    let place = places.get(number as usize).filter(|place| place.hash == hash)?;
-    Some((number, *place))
+    let position = positions.get(number as usize).filter(|position| position.hash == hash)?;
+    Some((number, *position))
 }
 
 /// The key index file is unusable and should be rebuilt.

@@ -16,12 +16,12 @@ use super::deleted_keys::{DeletedKeys, LARGE_BYTES};
 use super::file::SegmentFile;
 use super::frames::read_frame;
 use super::history::{HistoryError, HistoryReader};
-use super::history_index::{HistoryIndex, Keys, SegmentIndex, Stretch};
+use super::history_index::{Extent, HistoryIndex, Keys, SegmentIndex};
 use super::keys::{KeyFile, KeySource, Unusable, key_file, scan, write};
 use super::recovery::FIRST_REVISION;
 use crate::log::decode::{DecodeError, RawChange, visit_changes};
 use crate::log::frame::{BLOCK_BYTES, FrameHeader, FrameKind};
-use crate::log::key_index::{Header, KeyPlace};
+use crate::log::key_index::{Header, KeyPosition};
 use crate::mvcc::Lookup;
 use crate::placement;
 use crate::record::{Record, Revision};
@@ -61,17 +61,17 @@ struct Opened {
 }
 
 /// The inode, which distinguishes a rebuilt file from its predecessor.
-fn file_number(path: &Path) -> Option<u64> {
-    fs::metadata(path).ok().map(|facts| facts.ino())
+fn inode_of(path: &Path) -> Option<u64> {
+    fs::metadata(path).ok().map(|metadata| metadata.ino())
 }
 
 enum ViewOfKeys {
     File,
     /// The changes from before process start, if loaded; their end offset; and all later changes.
     Memory {
-        early: Option<Arc<Vec<KeyPlace>>>,
+        early: Option<Arc<Vec<KeyPosition>>>,
         from: u64,
-        later: Vec<Arc<Vec<KeyPlace>>>,
+        later: Vec<Arc<Vec<KeyPosition>>>,
     },
 }
 
@@ -83,12 +83,12 @@ struct Candidate {
     hash: u64,
     /// The ordinal of `position` in the key index.
     number: u64,
-    place: KeyPlace,
+    position: KeyPosition,
 }
 
 impl Candidate {
     fn revision(&self, view: &View) -> Revision {
-        view.base + i64::from(self.place.age)
+        view.base + i64::from(self.position.age)
     }
 }
 
@@ -114,7 +114,7 @@ impl HistoryReader {
         &self,
         lookups: &[Lookup],
     ) -> Result<Vec<Option<Record>>, HistoryError> {
-        self.past_releases(|| self.try_to_look_up(lookups))
+        self.retry_after_release(|| self.try_to_look_up(lookups))
     }
 
     fn try_to_look_up(&self, lookups: &[Lookup]) -> Result<Vec<Option<Record>>, HistoryError> {
@@ -175,9 +175,11 @@ impl HistoryReader {
             }
         };
         while !candidates.is_empty() {
-            candidates.sort_unstable_by_key(|candidate| candidate.place.block);
+            candidates.sort_unstable_by_key(|candidate| candidate.position.block);
             let mut others = Vec::new();
-            for same in candidates.chunk_by(|left, right| left.place.block == right.place.block) {
+            for same in
+                candidates.chunk_by(|left, right| left.position.block == right.position.block)
+            {
                 others.extend(self.read_candidates(view, opened.end, same, search)?);
             }
             // Hash collision: the requested key may have an earlier change.
@@ -185,11 +187,11 @@ impl HistoryReader {
                 let mut earlier = Vec::new();
                 for &Candidate { wanted, hash, number, .. } in &others {
                     let before = source.before(number, hash)?;
-                    earlier.extend(before.map(|(number, place)| Candidate {
+                    earlier.extend(before.map(|(number, position)| Candidate {
                         wanted,
                         hash,
                         number,
-                        place,
+                        position,
                     }));
                 }
                 Ok(earlier)
@@ -214,14 +216,14 @@ impl HistoryReader {
         candidates: &[Candidate],
         search: &mut Search<'_>,
     ) -> Result<Vec<Candidate>, HistoryError> {
-        let offset = u64::from(candidates[0].place.block) * BLOCK_BYTES as u64;
+        let offset = u64::from(candidates[0].position.block) * BLOCK_BYTES as u64;
         let known = self.lock_index().deleted_keys(view.file.sequence, offset);
         if let Some(deleted) = known {
             return search.find_deleted(view, &deleted, candidates);
         }
         let mut buffer = AlignedBuffer::default();
-        let stretch = Stretch::of(&view.file, offset, end);
-        let (header, payload) = read_frame(&stretch, self.salt, &mut buffer)?;
+        let extent = Extent::of(&view.file, offset, end);
+        let (header, payload) = read_frame(&extent, self.salt, &mut buffer)?;
         if header.kind != FrameKind::Entry {
             return Ok(candidates.to_vec());
         }
@@ -231,7 +233,7 @@ impl HistoryReader {
             self.lock_index().add_deleted_keys(Arc::new(deleted));
         }
         let found = search.find_in(view, &header, payload, candidates);
-        found.map_err(|error| stretch.damaged(offset, error.to_string()))
+        found.map_err(|error| extent.damaged(offset, error.to_string()))
     }
 
     /// Opens the key index for the `wanted` lookups.
@@ -242,7 +244,7 @@ impl HistoryReader {
         search: &Search<'_>,
     ) -> Result<Opened, HistoryError> {
         let (ViewOfKeys::Memory { early, from, later }, Some(end)) = (&view.keys, view.end) else {
-            let number = file_number(&key_file(&view.file.path));
+            let number = inode_of(&key_file(&view.file.path));
             return match self.open_file(view, number) {
                 Some(opened) => Ok(opened),
                 None => self.rebuild(view, number),
@@ -255,11 +257,11 @@ impl HistoryReader {
         // In-memory changes are unsorted: filter them in one pass.
         let mut hashes: Vec<u64> = wanted.iter().map(|&wanted| search.hashes[wanted]).collect();
         hashes.sort_unstable();
-        let wanted = |place: &&KeyPlace| hashes.binary_search(&place.hash).is_ok();
-        let all = later.iter().chain([&early]).flat_map(|places| places.iter());
-        let mut places: Vec<KeyPlace> = all.filter(wanted).copied().collect();
-        places.sort_unstable();
-        Ok(Opened { source: KeySource::Sorted(Arc::new(places)), end, number: None })
+        let wanted = |position: &&KeyPosition| hashes.binary_search(&position.hash).is_ok();
+        let all = later.iter().chain([&early]).flat_map(|positions| positions.iter());
+        let mut positions: Vec<KeyPosition> = all.filter(wanted).copied().collect();
+        positions.sort_unstable();
+        Ok(Opened { source: KeySource::Sorted(Arc::new(positions)), end, number: None })
     }
 
     fn open_file(&self, view: &View, number: Option<u64>) -> Option<Opened> {
@@ -277,25 +279,25 @@ impl HistoryReader {
         // If the segment is unreadable, the next lookup reports the error.
         let early = early.clone().or_else(|| self.early(&view, *from).ok());
         if let (Some(early), Some(end)) = (early, view.end) {
-            let all = later.iter().chain([&early]).flat_map(|places| places.iter());
-            let mut places: Vec<KeyPlace> = all.copied().collect();
-            places.sort_unstable();
-            self.write_file(&view, end, &places);
+            let all = later.iter().chain([&early]).flat_map(|positions| positions.iter());
+            let mut positions: Vec<KeyPosition> = all.copied().collect();
+            positions.sort_unstable();
+            self.write_file(&view, end, &positions);
         }
         let mut index = self.lock_index();
         index.keys_are_in_file(sequence);
     }
 
-    fn write_file(&self, view: &View, end: u64, places: &[KeyPlace]) {
+    fn write_file(&self, view: &View, end: u64, positions: &[KeyPosition]) {
         let header = Header {
             sequence: view.file.sequence,
             base: view.base,
             revision_after: view.after,
             log_end: end,
-            entries: places.len() as u64,
+            entries: positions.len() as u64,
         };
         // The file is a cache: after a failed write it is rebuilt on demand.
-        let _ = write(&view.file.path, &header, places, self.salt);
+        let _ = write(&view.file.path, &header, positions, self.salt);
         // A segment is released before its files are removed. If that already happened, do not
         // leave this file behind.
         let index = self.lock_index();
@@ -305,12 +307,12 @@ impl HistoryReader {
     }
 
     /// Loads the newest segment's changes from before this process started.
-    fn early(&self, view: &View, from: u64) -> Result<Arc<Vec<KeyPlace>>, HistoryError> {
-        let stretch = Stretch::of(&view.file, 0, from);
-        let places = Arc::new(scan(&stretch, view.base, self.salt)?);
+    fn early(&self, view: &View, from: u64) -> Result<Arc<Vec<KeyPosition>>, HistoryError> {
+        let extent = Extent::of(&view.file, 0, from);
+        let positions = Arc::new(scan(&extent, view.base, self.salt)?);
         let mut index = self.lock_index();
-        index.set_early(view.file.sequence, &places);
-        Ok(places)
+        index.set_early(view.file.sequence, &positions);
+        Ok(positions)
     }
 
     /// Rebuilds a segment's key index, serving it from memory if the file cannot be written.
@@ -320,7 +322,7 @@ impl HistoryReader {
         static REBUILDING: Mutex<()> = Mutex::new(());
         let _rebuilding = REBUILDING.lock().unwrap_or_else(PoisonError::into_inner);
         // The previous lock holder may have rebuilt it.
-        let now = file_number(&key_file(&view.file.path));
+        let now = inode_of(&key_file(&view.file.path));
         if now != tried
             && let Some(opened) = self.open_file(view, now)
         {
@@ -330,16 +332,16 @@ impl HistoryReader {
             Some(end) => end,
             None => self.find_end(view)?,
         };
-        let places = scan(&Stretch::of(&view.file, 0, end), view.base, self.salt)?;
-        self.write_file(view, end, &places);
-        Ok(Opened { source: KeySource::Sorted(Arc::new(places)), end, number: None })
+        let positions = scan(&Extent::of(&view.file, 0, end), view.base, self.salt)?;
+        self.write_file(view, end, &positions);
+        Ok(Opened { source: KeySource::Sorted(Arc::new(positions)), end, number: None })
     }
 
     /// Finds the end offset of a segment that recovery skipped.
     fn find_end(&self, view: &View) -> Result<u64, HistoryError> {
         let outlined = self.outlined(|index| Ok(index.whole(view.file.sequence)))?;
         match outlined {
-            Some(stretch) => Ok(stretch.end),
+            Some(extent) => Ok(extent.end),
             // The segment was released during the lookup.
             None => Err(HistoryError::Released {
                 requested: view.after,
@@ -397,11 +399,11 @@ impl Search<'_> {
             let hash = self.hashes[wanted];
             let Some(age) = view.age(self.lookups[wanted].revision) else { continue };
             let last = source.last(hash, age)?;
-            candidates.extend(last.map(|(number, place)| Candidate {
+            candidates.extend(last.map(|(number, position)| Candidate {
                 wanted,
                 hash,
                 number,
-                place,
+                position,
             }));
         }
         Ok(candidates)

@@ -135,7 +135,7 @@ fn every_version_is_found() {
 }
 
 #[test]
-fn a_damaged_or_missing_index_is_made_again() {
+fn damaged_or_missing_index_is_rebuilt() {
     let directory = TestDirectory::new();
     let mut random = Random(9);
     let mut written = Written::new();
@@ -152,8 +152,8 @@ fn a_damaged_or_missing_index_is_made_again() {
                     fs::write(&path, bytes).unwrap();
                 }
                 2 => {
-                    let place = random.below(bytes.len());
-                    bytes[place] ^= 1 << random.below(8);
+                    let offset = random.below(bytes.len());
+                    bytes[offset] ^= 1 << random.below(8);
                     fs::write(&path, bytes).unwrap();
                 }
                 _ => {}
@@ -201,12 +201,12 @@ fn lookups_are_right_while_the_log_is_written() {
 
 /// A stand-in for a snapshot.
 #[derive(Debug)]
-struct ABase {
+struct TestBase {
     revision: Revision,
     records: BTreeMap<Vec<u8>, Record>,
 }
 
-impl Base for ABase {
+impl Base for TestBase {
     fn revision(&self) -> Revision {
         self.revision
     }
@@ -230,7 +230,7 @@ fn what_was_released_is_in_the_base() {
         };
         written.versions.iter().map(last).collect()
     };
-    let base = ABase { revision, records: newest(&written) };
+    let base = TestBase { revision, records: newest(&written) };
     written.append(&mut log, &mut random, 200, 3000);
     wait_for_key_files(&directory, directory.segments().len() - 2);
     log.writer.release_before(index + 1);
@@ -261,7 +261,7 @@ fn what_was_released_is_in_the_base() {
 }
 
 #[test]
-fn damage_is_told_with_its_place() {
+fn damage_is_reported_with_its_offset() {
     let directory = TestDirectory::new();
     let mut random = Random(4);
     let mut written = Written::new();
@@ -328,17 +328,17 @@ fn the_keys_of_a_large_deletion_are_found_in_pieces_of_its_frame() {
     }
     // Damage is detected when reading pieces too.
     let name = key(2 * KEYS - 2);
-    let place_in = |bytes: &[u8]| bytes.windows(name.len()).rposition(|window| window == name);
+    let offset_in = |bytes: &[u8]| bytes.windows(name.len()).rposition(|window| window == name);
     let files = directory.segments().into_iter().rev().map(|number| directory.segment(number));
-    let mut holding = files.filter(|file| place_in(&fs::read(file).unwrap()).is_some());
+    let mut holding = files.filter(|file| offset_in(&fs::read(file).unwrap()).is_some());
     let segment = holding.next().unwrap();
     let mut bytes = fs::read(&segment).unwrap();
-    let place = place_in(&bytes).unwrap();
-    bytes[place + 3] ^= 1;
+    let position = offset_in(&bytes).unwrap();
+    bytes[position + 3] ^= 1;
     fs::write(&segment, bytes).unwrap();
     assert!(look_up(&[4], 3).unwrap()[0].is_some());
     let error = look_up(&[2 * KEYS - 2], 3).unwrap_err();
     let HistoryError::Damaged { file, offset, .. } = &error else { panic!("{error}") };
     assert_eq!(*file, segment.display().to_string());
-    assert!(*offset <= place as u64 && *offset + 32_768 > place as u64, "{error}");
+    assert!(*offset <= position as u64 && *offset + 32_768 > position as u64, "{error}");
 }

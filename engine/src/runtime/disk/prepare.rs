@@ -23,7 +23,7 @@ use crate::log::segment::file_name;
 use crate::runtime::local::AbortOnPanic;
 
 /// Delay before retrying a failed segment release.
-const RELEASE_AGAIN: Duration = Duration::from_secs(30);
+const RELEASE_RETRY: Duration = Duration::from_secs(30);
 
 /// Maximum number of spare segments.
 const SPARES: usize = 2;
@@ -98,15 +98,15 @@ impl Drop for Preparer {
 /// Whether preparation, at progress `done`, is on schedule for a current segment that is `used`
 /// full. It starts at one quarter, unless a write is waiting, and should finish by three quarters.
 pub(super) fn has_time(used: f64, done: f64) -> bool {
-    const BEGUN: f64 = 0.25;
+    const START: f64 = 0.25;
     /// Slack, so that the first write does not already count as late.
     const HEAD_START: f64 = 0.3;
     const READY: f64 = 0.75;
-    (BEGUN..HEAD_START + (READY - HEAD_START) * done).contains(&used)
+    (START..HEAD_START + (READY - HEAD_START) * done).contains(&used)
 }
 
 /// An earlier attempt may have completed this step.
-fn done_already(result: io::Result<()>) -> io::Result<()> {
+fn ignore_not_found(result: io::Result<()>) -> io::Result<()> {
     match result {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         result => result,
@@ -140,7 +140,7 @@ impl Files {
                 return commands.recv().ok();
             }
             if !self.release_next() {
-                match commands.recv_timeout(RELEASE_AGAIN) {
+                match commands.recv_timeout(RELEASE_RETRY) {
                     Err(RecvTimeoutError::Timeout) => {}
                     result => return result.ok(),
                 }
@@ -163,7 +163,7 @@ impl Files {
                         "warning: {} is no longer needed but cannot be removed: {error}. It \
                          is retried every {} seconds; until then the log grows",
                         segment.path.display(),
-                        RELEASE_AGAIN.as_secs()
+                        RELEASE_RETRY.as_secs()
                     );
                 }
                 self.release_failed = true;
@@ -237,13 +237,13 @@ impl Files {
         // The history index dropped its reference, so no new reader can appear.
         if Arc::strong_count(segment) == 1 {
             let spare = segment.path.with_extension("spare");
-            done_already(fs::rename(&segment.path, &spare))?;
+            ignore_not_found(fs::rename(&segment.path, &spare))?;
             if spare.exists() {
                 self.keep_or_delete(spare)?;
             }
         } else {
             // A reader still has it open, so its blocks must not be reused.
-            done_already(fs::remove_file(&segment.path))?;
+            ignore_not_found(fs::remove_file(&segment.path))?;
         }
         sync_directory(&self.wal)
     }
@@ -264,7 +264,7 @@ impl Files {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_segment_is_hurried_when_asked_for_early_or_outrun() {
+    fn preparation_is_urgent_when_requested_early_or_behind() {
         for (used, done, expected) in [
             (0.1, 0.5, false),
             (0.26, 0.0, true),

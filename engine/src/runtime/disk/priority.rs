@@ -7,13 +7,13 @@
 use std::{io, thread};
 
 /// Probes on a temporary thread.
-pub(super) fn may_be_preferred() -> bool {
-    thread::spawn(|| prefer_this_thread().is_ok()).join().unwrap_or(false)
+pub(super) fn realtime_is_permitted() -> bool {
+    thread::spawn(|| set_realtime_priority().is_ok()).join().unwrap_or(false)
 }
 
 /// Gives the calling thread the lowest real-time priority. Needs root, CAP_SYS_NICE or an `RTPRIO`
 /// limit of 1.
-pub(super) fn prefer_this_thread() -> io::Result<()> {
+pub(super) fn set_realtime_priority() -> io::Result<()> {
     let priority = libc::sched_param { sched_priority: 1 };
     // SAFETY: 0 means the calling thread, and `priority` is valid for the call, which does not
     // retain it.

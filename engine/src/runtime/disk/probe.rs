@@ -8,7 +8,7 @@ use std::{io, thread};
 
 use super::buffer::AlignedBuffer;
 use super::file::{OpenMode, SegmentFile};
-use super::priority::prefer_this_thread;
+use super::priority::set_realtime_priority;
 use crate::log::frame::BLOCK_BYTES;
 
 /// Writes per method: a few milliseconds on a fast disk.
@@ -34,7 +34,7 @@ pub(super) fn synced_writes_are_faster(
     // Use a thread with the same priority as the writer threads.
     let probe = || {
         if prefer_thread {
-            let _ = prefer_this_thread();
+            let _ = set_realtime_priority();
         }
         let synced = median_write(free, OpenMode { direct, synced: true })?;
         let flushed = median_write(free, OpenMode { direct, synced: false })?;

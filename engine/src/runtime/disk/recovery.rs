@@ -13,7 +13,7 @@ use super::file::{
 use super::history::HistoryReader;
 use super::history_index::HistoryIndex;
 use super::prepare::{Files, Preparer};
-use super::priority::may_be_preferred;
+use super::priority::realtime_is_permitted;
 use super::probe::{Free, synced_writes_are_faster};
 use super::staged::Stager;
 use super::state::{Shared, Start, State};
@@ -44,7 +44,7 @@ pub struct Recovery {
     /// Whether leading segments were skipped.
     unread: bool,
     /// Whether the WAL belongs to a cluster member.
-    has_company: bool,
+    is_clustered: bool,
     behind_index: u64,
     bytes_behind: u64,
     sequences: Vec<u64>,
@@ -73,20 +73,20 @@ impl Recovery {
     ) -> Result<Recovery, DiskError> {
         let (sequences, segments) = open_segments(directory.wal())?;
         let salt = directory.salt();
-        let (history, segments) = pass_over(segments, salt, behind)?;
+        let (history, segments) = skip_covered_segments(segments, salt, behind)?;
         let unread = !history.is_empty();
         let known_end = stopped::read(directory.wal(), salt);
         let mut scanner = Scanner::new(salt, segments, known_end)?;
-        let has_company = commitment.has_company() || directory.has_members();
-        if has_company {
-            scanner = scanner.put_up_with_damage();
+        let is_clustered = commitment.is_clustered() || directory.has_members();
+        if is_clustered {
+            scanner = scanner.tolerate_damage();
         }
         Ok(Recovery {
             directory,
             replay: Replay::new(scanner, commitment).behind(behind),
             history,
             unread,
-            has_company,
+            is_clustered,
             behind_index: behind.index,
             bytes_behind: 0,
             sequences,
@@ -101,11 +101,11 @@ impl Recovery {
     /// Like [`next_batch`](Recovery::next_batch), without copying out of the payload.
     pub fn next_raw(&mut self) -> Result<Option<RawBatch>, DiskError> {
         let batch = self.replay.next_raw();
-        for place in self.replay.take_places() {
-            if place.kind.is_entry() && place.index > self.behind_index {
-                self.bytes_behind += place.end - place.offset;
+        for position in self.replay.take_positions() {
+            if position.kind.is_entry() && position.index > self.behind_index {
+                self.bytes_behind += position.end - position.offset;
             }
-            self.history.add(place, &[]);
+            self.history.add(position, &[]);
         }
         Ok(batch?)
     }
@@ -136,7 +136,7 @@ impl Recovery {
         assert!((1..=limits::LOG_FRAMES_IN_FLIGHT).contains(&options.depth));
         while self.next_raw()?.is_some() {}
         let mut replayed = self.replay.finish();
-        if self.has_company && replayed.end.position > 0 {
+        if self.is_clustered && replayed.end.position > 0 {
             self.directory.begin_to_have_members()?;
         }
         let wal = self.directory.wal();
@@ -157,11 +157,11 @@ impl Recovery {
         let mode = choose_mode(wal, &replayed.end, &options, direct).map_err(&failed)?;
         let files = Files::open(wal, mode, options.segment_bytes).map_err(&failed)?;
         let mut segments = Segments::open(wal, mode, &replayed.end, &self.sequences)?;
-        let current = match segments.counting.last() {
+        let current = match segments.live.last() {
             Some(last) => Arc::clone(last),
             None => segments.prepared.take().expect("the first one was just made"),
         };
-        for segment in segments.counting {
+        for segment in segments.live {
             self.history.add_file(segment);
         }
         if !self.unread {
@@ -184,7 +184,7 @@ impl Recovery {
         let shared = Arc::new(Shared::new(state, history));
         let preparer = Preparer::spawn(Arc::clone(&shared), commands, files, reader.clone())
             .map_err(&failed)?;
-        let preferred = options.prefer_threads && may_be_preferred();
+        let preferred = options.prefer_threads && realtime_is_permitted();
         let threads = worker::spawn(&shared, options.depth, preferred).map_err(&failed)?;
         let stager = Stager { shared: Arc::clone(&shared), wal: wal.to_owned(), mode };
         let newest_index = replayed.reached.index;
@@ -198,7 +198,7 @@ impl Recovery {
             directory,
             newest_index,
             hard_state,
-            has_company: self.has_company,
+            is_clustered: self.is_clustered,
         };
         let durability = if mode.synced { Durability::SyncedWrites } else { Durability::DataSync };
         Ok(Log { writer, history: reader, replayed, warnings, durability, preferred })
@@ -208,7 +208,7 @@ impl Recovery {
 /// Splits off the segments that the snapshot covers, judging by their first frames. Returns an
 /// index of those, and the segments to read. Reading starts in the segment with the snapshot's last
 /// entry, so that hard states after it are read too.
-fn pass_over(
+fn skip_covered_segments(
     mut segments: Vec<SegmentReader>,
     salt: u64,
     behind: Behind,
@@ -301,7 +301,7 @@ fn choose_mode(
 /// The segments of a WAL that is being opened for writing.
 struct Segments {
     /// The segments that hold frames. Writing continues in the last.
-    counting: Vec<Arc<SegmentFile>>,
+    live: Vec<Arc<SegmentFile>>,
     /// A preallocated segment.
     prepared: Option<Arc<SegmentFile>>,
 }
@@ -316,11 +316,11 @@ impl Segments {
         sequences: &[u64],
     ) -> Result<Segments, DiskError> {
         let failed = DiskError::directory(wal, "opening a segment");
-        let mut segments = Segments { counting: Vec::new(), prepared: None };
+        let mut segments = Segments { live: Vec::new(), prepared: None };
         for &sequence in sequences {
             let file = Arc::new(SegmentFile::open(wal, sequence, mode).map_err(&failed)?);
             if sequence <= end.segment {
-                segments.counting.push(file);
+                segments.live.push(file);
                 continue;
             }
             let next = sequence == end.segment + 1;
@@ -334,7 +334,7 @@ impl Segments {
                     .map_err(DiskError::directory(wal, "removing a segment without use"))?;
             }
         }
-        for file in &segments.counting {
+        for file in &segments.live {
             let stale_bytes = if file.sequence == end.segment { end.stale_bytes } else { 0 };
             wipe(file, end.offset, stale_bytes).and_then(|()| file.sync()).map_err(|error| {
                 LogFailure::new(&file.path, end.offset, "a sync at the start", &error)

@@ -23,11 +23,11 @@ use crate::log::segment::file_name;
 /// Write size and the pause after each write: at most 256 MiB/s, which leaves bandwidth for WAL
 /// writes.
 const WRITE_BYTES: usize = 1 << 20;
-const REST: Duration = Duration::from_millis(4);
+const WRITE_PAUSE: Duration = Duration::from_millis(4);
 
 /// Interval and limit for polling for a prepared segment.
-const LOOK_AGAIN: Duration = Duration::from_millis(5);
-const LOOKS_MAX: usize = 2000;
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
+const POLLS_MAX: usize = 2000;
 
 /// A frame whose payload is on disk.
 pub(super) struct Staged {
@@ -62,7 +62,7 @@ impl Stager {
         let staged = self.write(&draft, payload).and_then(|first_block| {
             let (payload_length, payload_crc) = (payload.len() as u32, payload_crc(payload));
             let staged = Staged { number, sequence: 0, payload_length, payload_crc, first_block };
-            self.take_place(&draft, staged)
+            self.insert_segment(&draft, staged)
         });
         if !matches!(staged, Ok(true)) {
             // If this fails, the next start deletes the file.
@@ -93,7 +93,7 @@ impl Stager {
             blocks.bytes_mut()[..part.len()].copy_from_slice(part);
             file.write_all_at(blocks.bytes(), offset)?;
             offset += blocks.bytes().len() as u64;
-            thread::sleep(REST);
+            thread::sleep(WRITE_PAUSE);
         }
         assert_eq!(offset, capacity, "every block is written");
         file.sync_all()?;
@@ -102,7 +102,7 @@ impl Stager {
 
     /// Inserts the segment between the current one and the prepared one. Returns whether it
     /// succeeded.
-    fn take_place(&self, draft: &Path, mut staged: Staged) -> io::Result<bool> {
+    fn insert_segment(&self, draft: &Path, mut staged: Staged) -> io::Result<bool> {
         let Some(ready) = self.borrow_prepared() else { return Ok(false) };
         staged.sequence = ready.sequence;
         let moved = self.rename(draft, &ready);
@@ -124,7 +124,7 @@ impl Stager {
 
     /// Takes the prepared segment, waiting for one if necessary.
     fn borrow_prepared(&self) -> Option<Arc<SegmentFile>> {
-        for _ in 0..LOOKS_MAX {
+        for _ in 0..POLLS_MAX {
             {
                 let mut state = self.shared.lock();
                 if state.failure.is_some() || state.closing || state.has_staged() {
@@ -138,7 +138,7 @@ impl Stager {
                 }
                 state.want_prepared(0);
             }
-            thread::sleep(LOOK_AGAIN);
+            thread::sleep(POLL_INTERVAL);
         }
         None
     }

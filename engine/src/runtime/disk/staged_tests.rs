@@ -138,7 +138,7 @@ fn a_crash_leaves_all_of_a_staged_frame_or_nothing() {
 }
 
 #[test]
-fn segments_that_change_places_can_be_interrupted_anywhere() {
+fn segment_renames_survive_a_crash_at_any_step() {
     for step in 0..3 {
         let directory = TestDirectory::new();
         let (mut log, _) = directory.open();

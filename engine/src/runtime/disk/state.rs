@@ -21,7 +21,7 @@ use crate::limits;
 use crate::log::HardState;
 use crate::log::append::{Appender, EntryMeta, FrameMeta};
 use crate::log::frame::{BLOCK_BYTES, FrameKind, HEADER_BYTES, frame_bytes, payload_crc};
-use crate::log::replay::{Place, Reached};
+use crate::log::replay::{FramePosition, Reached};
 use crate::log::scan::{KnownEnd, LogEnd};
 use crate::log::segment::{FORMAT_VERSION, Restart, SegmentStart};
 use crate::log::terms::Terms;
@@ -97,7 +97,7 @@ impl Waiting {
 pub(super) struct Write {
     pub(super) position: u64,
     pub(super) file: Arc<SegmentFile>,
-    pub(super) place: Place,
+    pub(super) place: FramePosition,
     payload_length: usize,
     /// The frame, or only its first block if it was staged.
     pub(super) buffer: AlignedBuffer,
@@ -122,7 +122,7 @@ struct InFlight {
     segment: Arc<SegmentFile>,
     /// The append number; 0 for segment start frames.
     number: u64,
-    place: Place,
+    place: FramePosition,
     /// Set when the write completes.
     keys: Option<Vec<ChangedKey>>,
     staged: bool,
@@ -205,7 +205,7 @@ impl Shared {
     }
 
     /// Parks the calling thread. Wake-ups may be spurious.
-    pub(super) fn rest<'a>(&'a self, mut state: MutexGuard<'a, State>) -> MutexGuard<'a, State> {
+    pub(super) fn park<'a>(&'a self, mut state: MutexGuard<'a, State>) -> MutexGuard<'a, State> {
         let own = thread::current();
         state.idle.push(own.clone());
         drop(state);
@@ -222,7 +222,7 @@ impl Shared {
 
     /// Releases the lock and, if a frame is waiting, wakes the most recently active thread, whose
     /// stack is still cached.
-    pub(super) fn hand_on(mut state: MutexGuard<'_, State>) {
+    pub(super) fn unlock_and_wake_writer(mut state: MutexGuard<'_, State>) {
         let thread = if state.waiting.is_empty() { None } else { state.idle.pop() };
         drop(state);
         thread.iter().for_each(Thread::unpark);

@@ -194,7 +194,7 @@ fn directories_of_others_are_refused() {
 }
 
 #[test]
-fn a_directory_that_cannot_be_made_is_told() {
+fn uncreatable_directory_is_reported() {
     let Err(error) = DataDirectory::open(Path::new("/proc/mainstay")) else { panic!("made it") };
     let text = error.to_string();
     assert!(text.contains("/proc/mainstay") && text.contains("--data-dir"), "{text}");

@@ -7,7 +7,7 @@ use std::task::Waker;
 use std::thread::{Builder, JoinHandle};
 
 use super::error::LogFailure;
-use super::priority::prefer_this_thread;
+use super::priority::set_realtime_priority;
 use super::state::{Shared, Write};
 use crate::runtime::local::AbortOnPanic;
 use crate::runtime::timer::monotonic_us;
@@ -25,7 +25,7 @@ pub(super) fn spawn(
                 let _guard = AbortOnPanic;
                 if prefer {
                     // `Log::preferred` reports whether this is permitted.
-                    let _ = prefer_this_thread();
+                    let _ = set_realtime_priority();
                 }
                 run(&shared);
             })
@@ -53,13 +53,13 @@ fn next_write(shared: &Shared) -> Option<Write> {
     loop {
         if let Some(write) = state.next_write() {
             let wakers = std::mem::take(&mut state.placed_wakers);
-            Shared::hand_on(state);
+            Shared::unlock_and_wake_writer(state);
             wakers.into_iter().for_each(Waker::wake);
             return Some(write);
         }
         if state.failure.is_some() || (state.stopping && state.waiting.is_empty()) {
             return None;
         }
-        state = shared.rest(state);
+        state = shared.park(state);
     }
 }

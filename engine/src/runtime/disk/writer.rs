@@ -91,7 +91,7 @@ pub struct LogWriter {
     /// The newest appended or recovered hard state.
     pub(super) hard_state: HardState,
     /// Whether the WAL belongs to a current or former cluster member.
-    pub(super) has_company: bool,
+    pub(super) is_clustered: bool,
 }
 
 impl LogWriter {
@@ -159,7 +159,7 @@ impl LogWriter {
         if index <= self.newest_index {
             let cut = Cut { index: index - 1, revision: entry.revision_before };
             let history = self.shared.history.lock();
-            history.unwrap_or_else(PoisonError::into_inner).replace_behind(cut);
+            history.unwrap_or_else(PoisonError::into_inner).truncate_after(cut);
         }
         self.newest_index = index;
     }
@@ -199,7 +199,7 @@ impl LogWriter {
     pub fn append_hard_state(&mut self, state: HardState) -> Result<u64, LogFailure> {
         self.hard_state = state;
         // An empty WAL keeps the single-node format.
-        if self.has_company && !self.directory.has_members() && self.durable_now() > 0 {
+        if self.is_clustered && !self.directory.has_members() && self.durable_now() > 0 {
             self.begin_to_have_members()?;
         }
         self.submit(FrameKind::HardState, &state.encode(), None)
@@ -342,7 +342,7 @@ impl LogWriter {
         state.appended += 1;
         state.waiting.push_back(waiting);
         let number = state.appended;
-        Shared::hand_on(state);
+        Shared::unlock_and_wake_writer(state);
         Ok(number)
     }
 }

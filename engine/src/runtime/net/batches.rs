@@ -31,7 +31,7 @@ impl Side {
         self.failure.map_or(Ok(()), |error| Err(io::Error::from_raw_os_error(error)))
     }
 
-    fn pass(&mut self, bytes: usize) {
+    fn consume(&mut self, bytes: usize) {
         self.bytes.advance(bytes);
         if self.bytes.is_empty() {
             self.bytes = BytesMut::new();
@@ -108,7 +108,7 @@ impl Watched {
             side.is_stream = true;
             let bytes = side.bytes.len().min(buffer.len());
             buffer[..bytes].copy_from_slice(&side.bytes[..bytes]);
-            side.pass(bytes);
+            side.consume(bytes);
             side.check().map(|()| bytes)
         })?;
         if ahead > 0 || buffer.is_empty() {
@@ -123,10 +123,10 @@ impl Watched {
     /// Stages all of `buffers` and returns their length; `None` if they must be sent directly.
     pub(super) fn stage(&self, buffers: &[IoSlice<'_>]) -> Option<usize> {
         let bytes: usize = buffers.iter().map(|buffer| buffer.len()).sum();
-        let is_wanted = self.sockets.is_staging.get() && bytes > 0;
+        let should_stage = self.sockets.is_staging.get() && bytes > 0;
         let count = self.with(Direction::Write, |side| {
             let is_open = !side.is_exhausted && !side.has_ended && side.failure.is_none();
-            if !is_wanted || !is_open || side.bytes.len() + bytes > BATCHED_BYTES {
+            if !should_stage || !is_open || side.bytes.len() + bytes > BATCHED_BYTES {
                 return None;
             }
             let mut staged = self.sockets.staged.borrow_mut();
@@ -166,7 +166,7 @@ impl Watched {
         self.with(Direction::Write, |side| {
             if !side.bytes.is_empty() {
                 let sent = send(self.socket(), &[IoSlice::new(&side.bytes)])?;
-                side.pass(sent);
+                side.consume(sent);
             }
             Ok(())
         })

@@ -14,14 +14,14 @@ const LISTEN: u32 = 10;
 
 /// Sizes of the netlink header and the request body.
 const HEAD_BYTES: usize = 16;
-const QUESTION_BYTES: usize = 56;
+const REQUEST_BYTES: usize = 56;
 /// The largest datagram that the kernel sends.
-const ANSWER_BYTES: usize = 32 << 10;
+const RESPONSE_BYTES: usize = 32 << 10;
 /// Bound on the number of datagrams; far more than all ports need.
-const ANSWERS: usize = 10_000;
+const RESPONSES_MAX: usize = 10_000;
 
 /// All TCP listeners in this network namespace.
-pub(super) fn ask() -> io::Result<Vec<SocketAddr>> {
+pub(super) fn query() -> io::Result<Vec<SocketAddr>> {
     let mut listeners = Vec::new();
     for family in [libc::AF_INET, libc::AF_INET6] {
         let mut socket = Socket::new(
@@ -30,12 +30,12 @@ pub(super) fn ask() -> io::Result<Vec<SocketAddr>> {
             Some(Protocol::from(SOCK_DIAG)),
         )?;
         socket.set_read_timeout(Some(Duration::from_secs(1)))?;
-        socket.send(&question(family as u8))?;
-        let mut answer = vec![0; ANSWER_BYTES];
+        socket.send(&request(family as u8))?;
+        let mut response = vec![0; RESPONSE_BYTES];
         let mut is_done = false;
-        for _ in 0..ANSWERS {
-            let length = socket.read(&mut answer)?;
-            is_done = read(&answer[..length], &mut listeners)?;
+        for _ in 0..RESPONSES_MAX {
+            let length = socket.read(&mut response)?;
+            is_done = read(&response[..length], &mut listeners)?;
             if is_done {
                 break;
             }
@@ -48,31 +48,31 @@ pub(super) fn ask() -> io::Result<Vec<SocketAddr>> {
 }
 
 /// An `nlmsghdr` and an `inet_diag_req_v2` that requests all listening sockets.
-fn question(family: u8) -> [u8; HEAD_BYTES + QUESTION_BYTES] {
-    let mut question = [0; HEAD_BYTES + QUESTION_BYTES];
-    question[..4].copy_from_slice(&((HEAD_BYTES + QUESTION_BYTES) as u32).to_ne_bytes());
-    question[4..6].copy_from_slice(&SOCK_DIAG_BY_FAMILY.to_ne_bytes());
-    question[6..8].copy_from_slice(&REQUEST_DUMP.to_ne_bytes());
-    question[HEAD_BYTES] = family;
-    question[HEAD_BYTES + 1] = libc::IPPROTO_TCP as u8;
-    question[HEAD_BYTES + 4..HEAD_BYTES + 8].copy_from_slice(&(1_u32 << LISTEN).to_ne_bytes());
-    question
+fn request(family: u8) -> [u8; HEAD_BYTES + REQUEST_BYTES] {
+    let mut request = [0; HEAD_BYTES + REQUEST_BYTES];
+    request[..4].copy_from_slice(&((HEAD_BYTES + REQUEST_BYTES) as u32).to_ne_bytes());
+    request[4..6].copy_from_slice(&SOCK_DIAG_BY_FAMILY.to_ne_bytes());
+    request[6..8].copy_from_slice(&REQUEST_DUMP.to_ne_bytes());
+    request[HEAD_BYTES] = family;
+    request[HEAD_BYTES + 1] = libc::IPPROTO_TCP as u8;
+    request[HEAD_BYTES + 4..HEAD_BYTES + 8].copy_from_slice(&(1_u32 << LISTEN).to_ne_bytes());
+    request
 }
 
 /// Parses a datagram and returns whether it contained the final message.
-fn read(mut answer: &[u8], listeners: &mut Vec<SocketAddr>) -> io::Result<bool> {
+fn read(mut response: &[u8], listeners: &mut Vec<SocketAddr>) -> io::Result<bool> {
     let broken = || io::Error::other("an answer of the kernel is cut off");
-    while !answer.is_empty() {
-        let head = answer.first_chunk::<HEAD_BYTES>().ok_or_else(broken)?;
+    while !response.is_empty() {
+        let head = response.first_chunk::<HEAD_BYTES>().ok_or_else(broken)?;
         let length = u32::from_ne_bytes([head[0], head[1], head[2], head[3]]) as usize;
-        let message = answer.get(HEAD_BYTES..length).ok_or_else(broken)?;
+        let message = response.get(HEAD_BYTES..length).ok_or_else(broken)?;
         match u16::from_ne_bytes([head[4], head[5]]) {
             DONE => return Ok(true),
             SOCK_DIAG_BY_FAMILY => listeners.push(listener(message).ok_or_else(broken)?),
             _ => return Err(io::Error::other("the kernel does not tell who listens")),
         }
         // Messages are 4-byte aligned.
-        answer = answer.get(length.next_multiple_of(4)..).unwrap_or_default();
+        response = response.get(length.next_multiple_of(4)..).unwrap_or_default();
     }
     Ok(false)
 }
@@ -93,12 +93,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn listeners_are_told() {
+    fn listeners_are_reported() {
         for address in ["127.0.0.1:0", "0.0.0.0:0", "[::1]:0"] {
             // IPv6 may be unavailable.
             let Ok(listener) = std::net::TcpListener::bind(address) else { continue };
             let address = listener.local_addr().unwrap();
-            match ask() {
+            match query() {
                 Ok(listeners) => assert!(listeners.contains(&address), "{address}: {listeners:?}"),
                 Err(error) => eprintln!("NOT CHECKED: the kernel does not tell: {error}"),
             }
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn broken_answers_are_errors() {
+    fn malformed_responses_are_errors() {
         let mut listeners = Vec::new();
         let message = |length: u32, kind: u16| {
             let mut message = length.to_ne_bytes().to_vec();

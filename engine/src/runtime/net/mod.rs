@@ -117,10 +117,10 @@ impl Stream {
     }
 
     /// Connects to a host, trying its addresses in turn with `timeout` for each.
-    pub async fn connect(host: &str, port: u16, patience: Duration) -> io::Result<Stream> {
+    pub async fn connect(host: &str, port: u16, timeout: Duration) -> io::Result<Stream> {
         let mut failure = io::Error::new(io::ErrorKind::NotFound, "the name has no address");
         for address in look_up(host, port).await? {
-            failure = match timer::timeout(patience, Stream::connect_to(address)).await {
+            failure = match timer::timeout(timeout, Stream::connect_to(address)).await {
                 Some(Ok(stream)) => return Ok(stream),
                 Some(Err(error)) => error,
                 None => io::Error::new(io::ErrorKind::TimedOut, "connection timed out"),
@@ -146,8 +146,8 @@ pub async fn look_up(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
         return Ok(vec![SocketAddr::new(address, port)]);
     }
     let host = host.to_owned();
-    let ask = move || (host.as_str(), port).to_socket_addrs().map(Iterator::collect);
-    super::blocking(ask).await
+    let resolve = move || (host.as_str(), port).to_socket_addrs().map(Iterator::collect);
+    super::blocking(resolve).await
 }
 
 impl AsyncRead for Stream {

@@ -15,7 +15,7 @@ pub fn check_free(address: SocketAddr) -> io::Result<SocketAddr> {
         return reserve(address);
     }
     // The /proc fallback takes milliseconds, because the kernel walks its whole connection table.
-    let listeners = listeners::ask().unwrap_or_else(|_| listed());
+    let listeners = listeners::query().unwrap_or_else(|_| listed());
     if listeners.into_iter().any(|listener| overlap(listener, address)) {
         return Err(io::Error::from_raw_os_error(libc::EADDRINUSE));
     }

@@ -19,10 +19,10 @@ use socket2::Socket;
 
 use super::ring::Ring;
 use crate::limits::SOCKETS_AT_ONCE;
-use crate::runtime::lookout;
+use crate::runtime::poller;
 
 /// The epoll token of the wake-up eventfd.
-const BELL: u64 = u64::MAX;
+const WAKE_TOKEN: u64 = u64::MAX;
 
 /// All connections of a core.
 pub(in crate::runtime) struct Sockets {
@@ -77,14 +77,14 @@ impl Side {
 }
 
 /// Creates the epoll for [`Sockets`], with an eventfd that signals on every write.
-pub(in crate::runtime) fn epoll_with(bell: &OwnedFd) -> io::Result<OwnedFd> {
+pub(in crate::runtime) fn epoll_with(wake_fd: &OwnedFd) -> io::Result<OwnedFd> {
     let epoll = epoll::create(CreateFlags::CLOEXEC)?;
-    epoll::add(&epoll, bell, EventData::new_u64(BELL), EventFlags::IN | EventFlags::ET)?;
+    epoll::add(&epoll, wake_fd, EventData::new_u64(WAKE_TOKEN), EventFlags::IN | EventFlags::ET)?;
     Ok(epoll)
 }
 
 /// Any error but EINTR is fatal: the core could no longer serve sockets.
-fn pass_over_interruption(error: &io::Error) {
+fn ignore_interruption(error: &io::Error) {
     assert!(error.kind() == io::ErrorKind::Interrupted, "waiting for sockets: {error}");
 }
 
@@ -102,17 +102,17 @@ impl Sockets {
     /// Waits in the executor's io_uring until [`wait`](Sockets::wait) has events.
     pub(in crate::runtime) async fn any_ready(&self) {
         if let Err(error) = self.epoll.readable().await {
-            pass_over_interruption(&error.into());
+            ignore_interruption(&error.into());
         }
     }
 
     /// Wakes the tasks of ready sockets and returns whether there was any event. Blocks the core
     /// for up to `timeout_ms`, which must be below one second.
-    pub(in crate::runtime) fn wait(&self, patience_ms: u64) -> bool {
+    pub(in crate::runtime) fn wait(&self, timeout_ms: u64) -> bool {
         let mut room = [MaybeUninit::uninit(); SOCKETS_AT_ONCE];
-        let patience = Timespec { tv_sec: 0, tv_nsec: patience_ms as i64 * 1_000_000 };
-        let waited = epoll::wait(self.epoll.get_ref(), &mut room, Some(&patience));
-        let Ok((events, _)) = waited.inspect_err(|&error| pass_over_interruption(&error.into()))
+        let timeout = Timespec { tv_sec: 0, tv_nsec: timeout_ms as i64 * 1_000_000 };
+        let waited = epoll::wait(self.epoll.get_ref(), &mut room, Some(&timeout));
+        let Ok((events, _)) = waited.inspect_err(|&error| ignore_interruption(&error.into()))
         else {
             return false;
         };
@@ -120,9 +120,9 @@ impl Sockets {
         for &epoll::Event { flags, data, .. } in &*events {
             let number = data.u64() as usize;
             let is_broken = flags.intersects(EventFlags::HUP | EventFlags::ERR);
-            let is_silent = is_broken || flags.contains(EventFlags::RDHUP);
-            if is_silent || flags.contains(EventFlags::IN) {
-                self.wake(number, Direction::Read, is_silent, |side| {
+            let is_closed = is_broken || flags.contains(EventFlags::RDHUP);
+            if is_closed || flags.contains(EventFlags::IN) {
+                self.wake(number, Direction::Read, is_closed, |side| {
                     if side.is_stream && side.waker.is_some() && side.bytes.is_empty() {
                         readers.push(number);
                     }
@@ -145,10 +145,16 @@ impl Sockets {
     }
 
     /// `inspect` sees the side before the update.
-    fn wake(&self, number: usize, direction: Direction, has_ended: bool, look: impl FnOnce(&Side)) {
+    fn wake(
+        &self,
+        number: usize,
+        direction: Direction,
+        has_ended: bool,
+        inspect: impl FnOnce(&Side),
+    ) {
         let waker = self.all.borrow_mut().get_mut(number).and_then(|state| {
             let side = state.side(direction);
-            look(side);
+            inspect(side);
             side.is_exhausted = false;
             side.has_ended |= has_ended;
             side.waker.take()
@@ -167,13 +173,13 @@ pub(super) struct Watched {
 impl Watched {
     pub(super) fn new(socket: Socket) -> io::Result<Watched> {
         socket.set_nonblocking(true)?;
-        let sockets = lookout::sockets();
+        let sockets = poller::sockets();
         let state = State { socket: socket.as_raw_fd(), sides: Default::default() };
         let number = sockets.all.borrow_mut().insert(state);
         let watched = Watched { socket, sockets, number };
-        let wanted = EventFlags::IN | EventFlags::OUT | EventFlags::RDHUP | EventFlags::ET;
+        let interest = EventFlags::IN | EventFlags::OUT | EventFlags::RDHUP | EventFlags::ET;
         let name = EventData::new_u64(number as u64);
-        epoll::add(watched.sockets.epoll.get_ref(), &watched.socket, name, wanted)?;
+        epoll::add(watched.sockets.epoll.get_ref(), &watched.socket, name, interest)?;
         Ok(watched)
     }
 
@@ -203,8 +209,8 @@ impl Watched {
         Poll::Pending
     }
 
-    pub(super) fn with<T>(&self, direction: Direction, look: impl FnOnce(&mut Side) -> T) -> T {
-        look(self.sockets.all.borrow_mut()[self.number].side(direction))
+    pub(super) fn with<T>(&self, direction: Direction, inspect: impl FnOnce(&mut Side) -> T) -> T {
+        inspect(self.sockets.all.borrow_mut()[self.number].side(direction))
     }
 }
 

@@ -75,8 +75,8 @@ impl Ring {
         // Unwinding would free buffers that the ring refers to.
         let _guard = AbortOnPanic;
         let mut queue = self.0.submission();
-        for (place, transfer) in transfers.iter_mut().enumerate() {
-            let entry = transfer.entry(direction).user_data(place as u64);
+        for (index, transfer) in transfers.iter_mut().enumerate() {
+            let entry = transfer.entry(direction).user_data(index as u64);
             // SAFETY: the buffer stays borrowed and untouched until the loop below has seen its
             // completion.
             unsafe { queue.push(&entry) }.expect("the ring has room for one batch");

@@ -9,23 +9,23 @@ use futures_util::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::*;
 use crate::limits::{BATCHED_BYTES, SENDS_AT_ONCE, SOCKETS_AT_ONCE};
-use crate::runtime::run_alone;
+use crate::runtime::run_standalone;
 
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// Long enough for the core to process pending events.
-const A_WHILE: Duration = Duration::from_millis(20);
+const SETTLE_TIME: Duration = Duration::from_millis(20);
 
 fn on_a_core<F: Future<Output = ()> + 'static>(test: fn() -> F) {
     // The timer's wake-up must not mask a lost one.
     let begun = std::time::Instant::now();
-    run_alone(move || timer::timeout(PATIENCE, test())).unwrap();
-    assert!(begun.elapsed() < PATIENCE, "a wake-up was lost");
+    run_standalone(move || timer::timeout(TIMEOUT, test())).unwrap();
+    assert!(begun.elapsed() < TIMEOUT, "a wake-up was lost");
 }
 
 async fn pair() -> (Stream, TcpStream) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
-    let ours = Stream::connect("127.0.0.1", port, PATIENCE).await.unwrap();
+    let ours = Stream::connect("127.0.0.1", port, TIMEOUT).await.unwrap();
     (ours, listener.accept().unwrap().0)
 }
 
@@ -35,7 +35,7 @@ fn an_end_that_came_with_the_last_bytes_is_read() {
         let (mut ours, mut theirs) = pair().await;
         theirs.write_all(b"last words").unwrap();
         drop(theirs);
-        timer::sleep(A_WHILE).await;
+        timer::sleep(SETTLE_TIME).await;
         assert_eq!(ours.read(&mut [0; 100]).await.unwrap(), 10);
         assert_eq!(ours.read(&mut [0; 100]).await.unwrap(), 0);
     });
@@ -54,11 +54,11 @@ fn a_full_socket_is_written_to_again() {
 }
 
 #[test]
-fn who_waits_to_write_hears_that_nobody_reads_any_more() {
+fn blocked_writer_sees_peer_close() {
     on_a_core(|| async {
         let (mut ours, theirs) = pair().await;
         let leaving = async {
-            timer::sleep(A_WHILE).await;
+            timer::sleep(SETTLE_TIME).await;
             drop(theirs);
         };
         assert!(join(ours.write_all(&vec![0; 64 << 20]), leaving).await.0.is_err());
@@ -66,13 +66,13 @@ fn who_waits_to_write_hears_that_nobody_reads_any_more() {
 }
 
 #[test]
-fn more_sockets_than_one_look_tells_of_are_all_heard() {
+fn more_ready_sockets_than_one_poll_returns_are_all_served() {
     on_a_core(|| async {
         let pairs = join_all((0..SOCKETS_AT_ONCE + 10).map(|_| pair())).await;
         let (mut ours, theirs): (Vec<_>, Vec<_>) = pairs.into_iter().unzip();
         let read = async |stream: &mut Stream| stream.read_exact(&mut [0]).await.unwrap();
         let writing = async {
-            timer::sleep(A_WHILE).await;
+            timer::sleep(SETTLE_TIME).await;
             theirs.iter().for_each(|mut stream| stream.write_all(b"!").unwrap());
         };
         join(join_all(ours.iter_mut().map(read)), writing).await;
@@ -85,7 +85,7 @@ fn a_port_that_is_closed_refuses() {
         let bound = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
         bound.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();
         let port = bound.local_addr().unwrap().as_socket().unwrap().port();
-        let refusal = Stream::connect("127.0.0.1", port, PATIENCE).await.err().unwrap();
+        let refusal = Stream::connect("127.0.0.1", port, TIMEOUT).await.err().unwrap();
         assert_eq!(refusal.kind(), io::ErrorKind::ConnectionRefused);
     });
 }
@@ -111,7 +111,7 @@ fn reset(theirs: TcpStream) {
 }
 
 #[test]
-fn requests_of_many_are_read_ahead_and_their_answers_leave_unasked() {
+fn reads_are_batched_and_staged_writes_need_no_flush() {
     on_a_core(|| async {
         let pairs = join_all((0..SENDS_AT_ONCE + 10).map(|_| batching_pair())).await;
         let (mut ours, theirs): (Vec<_>, Vec<_>) = pairs.into_iter().unzip();
@@ -124,7 +124,7 @@ fn requests_of_many_are_read_ahead_and_their_answers_leave_unasked() {
             held(stream, Direction::Write)
         };
         let writing = async {
-            timer::sleep(A_WHILE).await;
+            timer::sleep(SETTLE_TIME).await;
             theirs.iter().zip(0..).for_each(|(mut to, name)| to.write_all(&[name, 7]).unwrap());
         };
         let (staged, ()) = join(join_all(ours.iter_mut().map(echo)), writing).await;
@@ -202,12 +202,12 @@ fn what_is_staged_leaves_with_a_stream_that_is_dropped_and_never_on_the_next_one
 }
 
 #[test]
-fn a_reset_that_a_batch_meets_is_no_orderly_end() {
+fn reset_in_a_batch_is_an_error() {
     on_a_core(|| async {
         let (mut ours, theirs): (Vec<_>, Vec<_>) = [pair().await, pair().await].into_iter().unzip();
         let read = async |stream: &mut Stream| stream.read(&mut [0]).await.unwrap_err().kind();
         let resetting = async {
-            timer::sleep(A_WHILE).await;
+            timer::sleep(SETTLE_TIME).await;
             theirs.into_iter().for_each(reset);
         };
         let (errors, ()) = join(join_all(ours.iter_mut().map(read)), resetting).await;

@@ -11,7 +11,7 @@ use socket2::{Domain, SockAddr, Socket, Type};
 use super::BACKLOG;
 
 /// Upper bound on the time between bind and listen.
-const MOMENT: Duration = Duration::from_millis(50);
+const BIND_GRACE: Duration = Duration::from_millis(50);
 
 /// Attempts to lock the directory: five seconds in total.
 const LOCK_ATTEMPTS: usize = 100;
@@ -31,9 +31,9 @@ impl UnixSocket {
     /// A bound socket that is not listening yet looks stale. So Mainstay processes lock the
     /// directory, and other programs get a grace period.
     pub fn bind(path: &Path, mode: u32) -> io::Result<UnixSocket> {
-        let _alone = lock_folder(path)?;
+        let _lock = lock_folder(path)?;
         if check_free(path)? == Found::Stale {
-            thread::sleep(MOMENT);
+            thread::sleep(BIND_GRACE);
             if check_free(path)? == Found::Stale {
                 fs::remove_file(path)?;
             }
@@ -73,7 +73,7 @@ fn lock_folder(path: &Path) -> io::Result<Option<File>> {
     for _ in 0..LOCK_ATTEMPTS {
         match folder.try_lock() {
             Ok(()) => return Ok(Some(folder)),
-            Err(TryLockError::WouldBlock) => thread::sleep(MOMENT),
+            Err(TryLockError::WouldBlock) => thread::sleep(BIND_GRACE),
             Err(TryLockError::Error(error)) => return Err(error),
         }
     }
@@ -149,7 +149,7 @@ mod tests {
         others.bind(&SockAddr::unix(&path).expect("an address")).expect("it is free");
         assert_eq!(check_free(&path).expect("as if it were left"), Found::Stale);
         let listening = thread::spawn(move || {
-            thread::sleep(MOMENT / 5);
+            thread::sleep(BIND_GRACE / 5);
             others.listen(BACKLOG).expect("bound");
             others
         });
@@ -162,14 +162,14 @@ mod tests {
         let folder = path.with_extension("folder");
         fs::create_dir_all(&folder).expect("a folder");
         let path = folder.join("s");
-        let alone = lock_folder(&path).expect("nobody has it").expect("we may read it");
+        let lock = lock_folder(&path).expect("nobody has it").expect("we may read it");
         let from = path.clone();
         let other = thread::spawn(move || UnixSocket::bind(&from, 0o600).map(drop));
         let first = Socket::new(Domain::UNIX, Type::STREAM, None).expect("a socket");
         first.bind(&SockAddr::unix(&path).expect("an address")).expect("it is free");
-        thread::sleep(MOMENT * 4);
+        thread::sleep(BIND_GRACE * 4);
         first.listen(BACKLOG).expect("bound");
-        drop(alone);
+        drop(lock);
         let refused = other.join().expect("no panic").expect_err("it is the first one's");
         assert_eq!(refused.kind(), io::ErrorKind::AddrInUse);
         fs::remove_dir_all(&folder).expect("it is there");

@@ -52,12 +52,12 @@ pub(super) async fn send_output(
 }
 
 /// Performs the handshake, with a timeout, and returns the peer's identity.
-pub(super) async fn shake_hands(
+pub(super) async fn handshake(
     stream: &mut BoxedStream,
     session: &mut Session,
     roster: &dyn Fn() -> Roster,
 ) -> Result<PeerFacts, Ended> {
-    let greetings = async {
+    let exchange = async {
         loop {
             send_output(stream, session).await?;
             receive(stream, session).await?;
@@ -72,16 +72,19 @@ pub(super) async fn shake_hands(
             }
         }
     };
-    let greeted = timeout(HANDSHAKE_TIMEOUT, greetings).await;
+    let greeted = timeout(HANDSHAKE_TIMEOUT, exchange).await;
     let greeted = greeted.unwrap_or(Err(Ended::TooSlow("handshake timed out")));
     if greeted.is_err() {
-        say_goodbye(stream, session).await;
+        close_gracefully(stream, session).await;
     }
     greeted
 }
 
 /// Sends any pending refusal, with a timeout, and closes.
-pub(super) async fn say_goodbye(stream: &mut (impl AsyncWrite + Unpin), session: &mut Session) {
+pub(super) async fn close_gracefully(
+    stream: &mut (impl AsyncWrite + Unpin),
+    session: &mut Session,
+) {
     let goodbye = async {
         let _gone = send_output(stream, session).await;
         let _gone = stream.close().await;

@@ -10,8 +10,8 @@ use futures_util::io::AsyncWriteExt;
 use futures_util::poll;
 
 use super::Inner;
-use super::connection::{Ended, receive, say_goodbye, send_output, shake_hands};
-use super::limits::{ACCEPT_RETRY, HANDSHAKE_TIMEOUT, IDLE_MS, PING_INTERVAL, STRANGERS};
+use super::connection::{Ended, close_gracefully, handshake, receive, send_output};
+use super::limits::{ACCEPT_RETRY, HANDSHAKE_TIMEOUT, IDLE_MS, PENDING_HANDSHAKES, PING_INTERVAL};
 use super::link::Link;
 use super::network::{BoxedStream, Incoming, PeerListener};
 use crate::error::StoreError;
@@ -22,22 +22,22 @@ use crate::runtime::spawn_local;
 use crate::runtime::timer::{monotonic_ms, sleep, timeout};
 
 /// Counts a connection as unidentified until dropped.
-struct Stranger(Rc<Inner>);
+struct PendingHandshake(Rc<Inner>);
 
-impl Stranger {
-    fn new(inner: &Rc<Inner>) -> Option<Stranger> {
-        let strangers = inner.strangers.get();
-        if strangers >= STRANGERS {
+impl PendingHandshake {
+    fn new(inner: &Rc<Inner>) -> Option<PendingHandshake> {
+        let strangers = inner.pending_handshakes.get();
+        if strangers >= PENDING_HANDSHAKES {
             return None;
         }
-        inner.strangers.set(strangers + 1);
-        Some(Stranger(Rc::clone(inner)))
+        inner.pending_handshakes.set(strangers + 1);
+        Some(PendingHandshake(Rc::clone(inner)))
     }
 }
 
-impl Drop for Stranger {
+impl Drop for PendingHandshake {
     fn drop(&mut self) {
-        self.0.strangers.set(self.0.strangers.get() - 1);
+        self.0.pending_handshakes.set(self.0.pending_handshakes.get() - 1);
     }
 }
 
@@ -50,8 +50,8 @@ impl Inner {
                 None => {}
                 Some(Ok(incoming)) => {
                     // Above the limit the connection is dropped, and the peer retries.
-                    if let Some(stranger) = Stranger::new(&self) {
-                        spawn_local(Rc::clone(&self).serve(incoming, stranger));
+                    if let Some(pending) = PendingHandshake::new(&self) {
+                        spawn_local(Rc::clone(&self).serve(incoming, pending));
                     }
                 }
                 Some(Err(error)) => {
@@ -62,10 +62,10 @@ impl Inner {
         }
     }
 
-    async fn serve(self: Rc<Self>, incoming: Incoming, stranger: Stranger) {
+    async fn serve(self: Rc<Self>, incoming: Incoming, pending: PendingHandshake) {
         let Incoming { address, stream } = incoming;
         let ended = match timeout(HANDSHAKE_TIMEOUT, stream).await {
-            Some(Ok(stream)) => self.meet(stream, stranger).await,
+            Some(Ok(stream)) => self.serve_stream(stream, pending).await,
             Some(Err(error)) => Err(error.into()),
             None => Err(Ended::TooSlow("its TLS handshake takes too long")),
         };
@@ -78,25 +78,25 @@ impl Inner {
     }
 
     /// Identifies the peer and receives its messages.
-    async fn meet(
+    async fn serve_stream(
         self: &Rc<Self>,
         mut stream: BoxedStream,
-        stranger: Stranger,
+        pending: PendingHandshake,
     ) -> Result<(), Ended> {
         let mut session = Session::accept(self.own.clone());
         let roster = || self.roster.borrow().clone();
-        let peer = shake_hands(&mut stream, &mut session, &roster).await?;
+        let peer = handshake(&mut stream, &mut session, &roster).await?;
         if peer.identity.member_id == 0 {
-            return self.answer_join(stream, session).await;
+            return self.serve_join(stream, session).await;
         }
-        drop(stranger);
+        drop(pending);
         let link = self.link_of(peer.identity.member_id, &peer.peer_urls).ok_or(Ended::Over)?;
-        let (number, lost) = link.heard();
+        let (number, lost) = link.incoming_opened();
         self.bounce(peer.identity.member_id, lost, &StoreError::LeaderChanged);
-        let ended = self.hear(&link, number, &peer, &mut stream, &mut session).await;
-        let lost = link.unheard(number);
+        let ended = self.receive_messages(&link, number, &peer, &mut stream, &mut session).await;
+        let lost = link.incoming_closed(number);
         self.bounce(peer.identity.member_id, lost, &StoreError::LeaderChanged);
-        if !link.is_heard() {
+        if !link.has_incoming() {
             self.forget_guest(&link);
         }
         if matches!(ended, Ended::Session(_) | Ended::Closed(true) | Ended::TooSlow(_)) {
@@ -105,12 +105,12 @@ impl Inner {
         if link.is_ended() && self.roster.borrow().has_removed(peer.identity.member_id) {
             session.refuse(RefusalReason::Removed, removed(peer.identity.member_id));
         }
-        say_goodbye(&mut stream, &mut session).await;
+        close_gracefully(&mut stream, &mut session).await;
         Err(ended)
     }
 
     /// Delivers messages to the handler until the connection fails.
-    async fn hear(
+    async fn receive_messages(
         &self,
         link: &Link,
         number: u64,
@@ -122,7 +122,7 @@ impl Inner {
         let watch = pin!(async {
             loop {
                 sleep(PING_INTERVAL).await;
-                if self.is_stopped.get() || link.is_ended() || !link.is_heard_by(number) {
+                if self.is_stopped.get() || link.is_ended() || !link.is_current_incoming(number) {
                     return Ended::Over;
                 }
                 if monotonic_ms().saturating_sub(received_ms.get()) > IDLE_MS {
@@ -131,7 +131,7 @@ impl Inner {
             }
         });
         let from = peer.identity.member_id;
-        let hear = pin!(async {
+        let receive_messages = pin!(async {
             let mut pacing = Pacing::begin();
             loop {
                 let messages = match self.events(link, session) {
@@ -166,7 +166,7 @@ impl Inner {
                 received_ms.set(monotonic_ms());
             }
         });
-        match select(hear, watch).await {
+        match select(receive_messages, watch).await {
             Either::Left((ended, _)) | Either::Right((ended, _)) => ended,
         }
     }
@@ -187,12 +187,8 @@ impl Inner {
     }
 
     /// Serves a non-member's request for the member list.
-    async fn answer_join(
-        &self,
-        mut stream: BoxedStream,
-        mut session: Session,
-    ) -> Result<(), Ended> {
-        let question = async {
+    async fn serve_join(&self, mut stream: BoxedStream, mut session: Session) -> Result<(), Ended> {
+        let request = async {
             loop {
                 let event = session.next_event(&self.roster.borrow())?;
                 match event {
@@ -202,14 +198,15 @@ impl Inner {
                 }
             }
         };
-        let question = timeout(HANDSHAKE_TIMEOUT, question).await;
-        let peer_urls = question.ok_or(Ended::TooSlow("timed out waiting for its join request"))??;
+        let request = timeout(HANDSHAKE_TIMEOUT, request).await;
+        let peer_urls =
+            request.ok_or(Ended::TooSlow("timed out waiting for its join request"))??;
         let version = session.peer().map_or(crate::peer::NEWEST_VERSION, |peer| peer.version);
-        let answer = self.handler.join(&peer_urls);
-        match answer.and_then(|answer| wire::join_answer(&answer, version)) {
-            Some(mut answer) => {
+        let response = self.handler.join(&peer_urls);
+        match response.and_then(|response| wire::join_response(&response, version)) {
+            Some(mut response) => {
                 let mut bytes = Vec::with_capacity(limits::FRAME_BYTES);
-                while !answer.write_frame(&mut bytes) {}
+                while !response.write_frame(&mut bytes) {}
                 let written = async {
                     stream.write_all(&bytes).await?;
                     stream.flush().await
@@ -223,7 +220,7 @@ impl Inner {
                 session.refuse(RefusalReason::NotReady, text.to_owned());
             }
         }
-        say_goodbye(&mut stream, &mut session).await;
+        close_gracefully(&mut stream, &mut session).await;
         Ok(())
     }
 }

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use futures_util::io::AsyncWriteExt;
 
-use super::connection::{Ended, receive, shake_hands};
-use super::limits::{JOIN_PATIENCE, JOIN_PAUSE, JOIN_TIMEOUT, KNOWN_TIMEOUT};
+use super::connection::{Ended, handshake, receive};
+use super::limits::{JOIN_DEADLINE, JOIN_PAUSE, JOIN_TIMEOUT, KNOWN_TIMEOUT};
 use super::network::PeerNetwork;
-use crate::peer::{Event, JoinAnswer, PeerUrl, Roster, Session, wire};
-use crate::runtime::run_alone;
+use crate::peer::{Event, JoinResponse, PeerUrl, Roster, Session, wire};
+use crate::runtime::run_standalone;
 use crate::runtime::timer::{monotonic_ms, sleep, timeout};
 
 /// Why joining failed.
@@ -27,52 +27,52 @@ pub enum JoinError {
 
 /// Gets the member list, and the id of the member with one of `own_peer_urls`, from the first peer
 /// that responds. Blocks for up to 30 seconds; call it before the cores start.
-pub fn ask_to_join(
+pub fn request_join(
     network: Arc<dyn PeerNetwork>,
     name: &str,
     peers: Vec<PeerUrl>,
     own_peer_urls: Vec<String>,
-) -> Result<JoinAnswer, JoinError> {
+) -> Result<JoinResponse, JoinError> {
     let name = name.to_owned();
-    let ask = move || async move { ask_all(&*network, &name, &peers, &own_peer_urls).await };
-    run_alone(ask).unwrap_or_else(|error| Err(JoinError::Executor(error.to_string())))
+    let query = move || async move { query_all(&*network, &name, &peers, &own_peer_urls).await };
+    run_standalone(query).unwrap_or_else(|error| Err(JoinError::Executor(error.to_string())))
 }
 
 /// Queries each of `peers` once for an existing cluster, before bootstrapping one. Blocks for one
 /// second per unresponsive peer.
-pub fn ask_whether_known(
+pub fn probe_membership(
     network: Arc<dyn PeerNetwork>,
     name: &str,
     peers: Vec<PeerUrl>,
     own_peer_urls: Vec<String>,
-) -> Result<Option<JoinAnswer>, JoinError> {
+) -> Result<Option<JoinResponse>, JoinError> {
     let name = name.to_owned();
-    let ask_each = move || async move {
+    let query_each = move || async move {
         for url in &peers {
-            let asked = timeout(KNOWN_TIMEOUT, ask(&*network, &name, url, &own_peer_urls)).await;
-            if let Some(Ok(answer)) = asked {
-                return Some(answer);
+            let result = timeout(KNOWN_TIMEOUT, query(&*network, &name, url, &own_peer_urls)).await;
+            if let Some(Ok(response)) = result {
+                return Some(response);
             }
         }
         None
     };
-    run_alone(ask_each).map_err(|error| JoinError::Executor(error.to_string()))
+    run_standalone(query_each).map_err(|error| JoinError::Executor(error.to_string()))
 }
 
-async fn ask_all(
+async fn query_all(
     network: &dyn PeerNetwork,
     name: &str,
     peers: &[PeerUrl],
     own_peer_urls: &[String],
-) -> Result<JoinAnswer, JoinError> {
-    let deadline_ms = monotonic_ms() + JOIN_PATIENCE.as_millis() as u64;
+) -> Result<JoinResponse, JoinError> {
+    let deadline_ms = monotonic_ms() + JOIN_DEADLINE.as_millis() as u64;
     loop {
         let mut reasons = Vec::new();
         let mut unknown = None;
         for url in peers {
-            let asked = timeout(JOIN_TIMEOUT, ask(network, name, url, own_peer_urls)).await;
-            match asked.unwrap_or(Err(Ended::TooSlow("it does not answer"))) {
-                Ok(answer) if answer.member_id != 0 => return Ok(answer),
+            let result = timeout(JOIN_TIMEOUT, query(network, name, url, own_peer_urls)).await;
+            match result.unwrap_or(Err(Ended::TooSlow("it does not answer"))) {
+                Ok(response) if response.member_id != 0 => return Ok(response),
                 // That peer may not have applied the addition yet.
                 Ok(_) => unknown = Some(JoinError::Unknown { own: own_peer_urls.join(",") }),
                 Err(ended) => reasons.push(format!("{url}: {ended}")),
@@ -85,24 +85,24 @@ async fn ask_all(
     }
 }
 
-async fn ask(
+async fn query(
     network: &dyn PeerNetwork,
     name: &str,
     url: &PeerUrl,
     own_peer_urls: &[String],
-) -> Result<JoinAnswer, Ended> {
+) -> Result<JoinResponse, Ended> {
     let mut stream = network.dial(url).await?;
-    let mut session = Session::ask_to_join(name);
-    let peer = shake_hands(&mut stream, &mut session, &Roster::default).await?;
-    let question = wire::join_question(own_peer_urls, peer.version);
-    let mut question = question.ok_or(Ended::TooSlow("there are too many peer URLs"))?;
+    let mut session = Session::for_join(name);
+    let peer = handshake(&mut stream, &mut session, &Roster::default).await?;
+    let request = wire::join_request(own_peer_urls, peer.version);
+    let mut request = request.ok_or(Ended::TooSlow("there are too many peer URLs"))?;
     let mut bytes = Vec::new();
-    while !question.write_frame(&mut bytes) {}
+    while !request.write_frame(&mut bytes) {}
     stream.write_all(&bytes).await?;
     stream.flush().await?;
     loop {
         match session.next_event(&Roster::default())? {
-            Some(Event::JoinAnswer(answer)) => return Ok(answer),
+            Some(Event::JoinAnswer(response)) => return Ok(response),
             Some(_) => {}
             None => drop(receive(&mut stream, &mut session).await?),
         }

@@ -32,7 +32,7 @@ pub(super) const IDLE_MS: u64 = 10_000;
 pub(super) const LINGER: Duration = Duration::from_secs(1);
 
 /// Maximum number of connections that have not completed the handshake.
-pub(super) const STRANGERS: usize = 64;
+pub(super) const PENDING_HANDSHAKES: usize = 64;
 
 /// Delay after a failed accept.
 pub(super) const ACCEPT_RETRY: Duration = Duration::from_millis(100);
@@ -42,7 +42,7 @@ pub(super) const BOUNCE_DELAY: Duration = Duration::from_millis(10);
 
 /// Timeout of one join request, including TLS, and of all attempts together.
 pub(super) const JOIN_TIMEOUT: Duration = Duration::from_secs(5);
-pub(super) const JOIN_PATIENCE: Duration = Duration::from_secs(30);
+pub(super) const JOIN_DEADLINE: Duration = Duration::from_secs(30);
 
 /// Timeout of the bootstrap probe. Short, because the peers are usually not up yet.
 pub(super) const KNOWN_TIMEOUT: Duration = Duration::from_secs(1);

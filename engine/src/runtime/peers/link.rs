@@ -10,7 +10,7 @@ use futures_util::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 use super::Inner;
 use super::backoff::Backoff;
-use super::connection::{Ended, receive, shake_hands};
+use super::connection::{Ended, handshake, receive};
 use super::limits::{DIAL_TIMEOUT, LINGER, PING_INTERVAL, REMOVED_PAUSE, SILENCE_MS, WRITE_MS};
 use super::metrics::PeerCounters;
 use super::network::BoxedStream;
@@ -33,10 +33,10 @@ pub(super) struct Link {
     /// Raised when there is output or the link ends.
     wake: Flag,
     /// Raised when the peer connects, to skip the dial backoff.
-    hurry: Flag,
+    redial: Flag,
     is_ended: Cell<bool>,
     /// The number of incoming connections so far, and whether the last is open.
-    heard: Cell<(u64, bool)>,
+    incoming_opened: Cell<(u64, bool)>,
     counters: Arc<PeerCounters>,
 }
 
@@ -47,9 +47,9 @@ impl Link {
             urls: RefCell::new(urls),
             outbox: RefCell::default(),
             wake: Flag::default(),
-            hurry: Flag::default(),
+            redial: Flag::default(),
             is_ended: Cell::new(false),
-            heard: Cell::default(),
+            incoming_opened: Cell::default(),
             counters,
         })
     }
@@ -78,39 +78,39 @@ impl Link {
     }
 
     /// Whether connections are open in both directions.
-    pub(super) fn is_whole(&self) -> bool {
-        self.outbox.borrow().is_connected() && self.heard.get().1
+    pub(super) fn is_bidirectional(&self) -> bool {
+        self.outbox.borrow().is_connected() && self.incoming_opened.get().1
     }
 
     /// Records a new incoming connection. Returns its number, and the requests whose responses were
     /// lost with the previous one.
-    pub(super) fn heard(&self) -> (u64, Vec<u64>) {
-        let (number, was_open) = self.heard.get();
-        self.heard.set((number + 1, true));
+    pub(super) fn incoming_opened(&self) -> (u64, Vec<u64>) {
+        let (number, was_open) = self.incoming_opened.get();
+        self.incoming_opened.set((number + 1, true));
         let mut outbox = self.outbox.borrow_mut();
         let lost = if was_open { outbox.set_heard(false) } else { Vec::new() };
         outbox.set_heard(true);
-        self.hurry.raise();
+        self.redial.raise();
         (number + 1, lost)
     }
 
     /// Whether an incoming connection is open.
-    pub(super) fn is_heard(&self) -> bool {
-        self.heard.get().1
+    pub(super) fn has_incoming(&self) -> bool {
+        self.incoming_opened.get().1
     }
 
     /// Whether incoming connection `number` is the newest.
-    pub(super) fn is_heard_by(&self, number: u64) -> bool {
-        self.heard.get().0 == number
+    pub(super) fn is_current_incoming(&self, number: u64) -> bool {
+        self.incoming_opened.get().0 == number
     }
 
     /// Records that incoming connection `number` closed. Returns the requests whose responses were
     /// lost.
-    pub(super) fn unheard(&self, number: u64) -> Vec<u64> {
-        if !self.is_heard_by(number) {
+    pub(super) fn incoming_closed(&self, number: u64) -> Vec<u64> {
+        if !self.is_current_incoming(number) {
             return Vec::new();
         }
-        self.heard.set((number, false));
+        self.incoming_opened.set((number, false));
         self.outbox.borrow_mut().set_heard(false)
     }
 
@@ -120,15 +120,15 @@ impl Link {
     }
 
     /// Ends the link, optionally telling the peer that it was removed.
-    pub(super) fn end(&self, why: Option<String>) {
+    pub(super) fn end(&self, reason_text: Option<String>) {
         self.is_ended.set(true);
         let mut outbox = self.outbox.borrow_mut();
-        if let (Some(text), true) = (why, outbox.is_connected()) {
+        if let (Some(text), true) = (reason_text, outbox.is_connected()) {
             let reason = RefusalReason::Removed;
             outbox.say(&wire::refusal(&Refusal { reason, text }));
         }
         self.wake.raise();
-        self.hurry.raise();
+        self.redial.raise();
     }
 
     pub(super) fn is_ended(&self) -> bool {
@@ -138,19 +138,19 @@ impl Link {
 
 /// State shared by a connection's tasks.
 struct Progress {
-    heard_ms: Cell<u64>,
+    last_pong_ms: Cell<u64>,
     /// When the current write started.
     writing_ms: Cell<Option<u64>>,
 }
 
 impl Inner {
     /// Maintains a connection to the peer until the link ends.
-    pub(super) async fn keep(self: Rc<Self>, link: Rc<Link>) {
+    pub(super) async fn maintain(self: Rc<Self>, link: Rc<Link>) {
         // A spawned task runs immediately, and a local dial can complete at once. Let the caller
         // finish updating the members first.
         yield_now().await;
         let mut backoff = Backoff::new(random().unwrap_or_default() ^ link.id);
-        let mut said = String::new();
+        let mut last_warning = String::new();
         let mut attempt = 0;
         while !link.is_ended() {
             let url = {
@@ -165,8 +165,8 @@ impl Inner {
             let (ended, was_open) = match ended {
                 Ok((stream, session)) => {
                     backoff.reset();
-                    said.clear();
-                    (self.talk(&link, stream, session).await, true)
+                    last_warning.clear();
+                    (self.run_connection(&link, stream, session).await, true)
                 }
                 Err(ended) => (ended, false),
             };
@@ -177,13 +177,13 @@ impl Inner {
             if link.is_ended() {
                 return;
             }
-            let place = url.map_or_else(String::new, |url| format!(" at {url}"));
-            let text = format!("member {:x}{place}: {ended}", link.id);
+            let location = url.map_or_else(String::new, |url| format!(" at {url}"));
+            let text = format!("member {:x}{location}: {ended}", link.id);
             // Log each distinct error once.
-            if said != text {
+            if last_warning != text {
                 let what = if was_open { "lost the connection to" } else { "can't reach" };
                 eprintln!("warning: {what} {text}");
-                said = text;
+                last_warning = text;
             }
             let removed = matches!(&ended, Ended::Session(error) if error.says_removed());
             if removed {
@@ -191,8 +191,8 @@ impl Inner {
             }
             let pause = if removed { REMOVED_PAUSE } else { backoff.next_pause() };
             // Ignore earlier incoming connections.
-            link.hurry.lower();
-            let _heard_of = timeout(pause, link.hurry.lowered()).await;
+            link.redial.lower();
+            let _woken = timeout(pause, link.redial.lowered()).await;
         }
     }
 
@@ -208,7 +208,7 @@ impl Inner {
         let mut stream = dialed.ok_or(Ended::TooSlow("it does not answer"))??;
         let own_urls = self.own_urls.borrow().clone();
         let mut session = Session::dial(self.own.clone(), own_urls, link.id);
-        let peer = shake_hands(&mut stream, &mut session, &Roster::default).await?;
+        let peer = handshake(&mut stream, &mut session, &Roster::default).await?;
         if link.is_ended() {
             return Err(Ended::Over);
         }
@@ -218,9 +218,9 @@ impl Inner {
     }
 
     /// Sends queued messages until the connection fails.
-    async fn talk(&self, link: &Link, stream: BoxedStream, session: Session) -> Ended {
+    async fn run_connection(&self, link: &Link, stream: BoxedStream, session: Session) -> Ended {
         let now_ms = monotonic_ms();
-        let progress = Progress { heard_ms: Cell::new(now_ms), writing_ms: Cell::new(None) };
+        let progress = Progress { last_pong_ms: Cell::new(now_ms), writing_ms: Cell::new(None) };
         let (reader, mut writer) = stream.split();
         let ended = {
             let write = pin!(write(link, &mut writer, &progress));
@@ -280,7 +280,7 @@ async fn listen(
         match session.next_event(&roster) {
             Ok(Some(Event::Pong(sent_us))) => {
                 let now_us = monotonic_us();
-                progress.heard_ms.set(now_us / 1000);
+                progress.last_pong_ms.set(now_us / 1000);
                 link.counters.round_trip(now_us.saturating_sub(sent_us));
             }
             Ok(Some(_)) => {}
@@ -302,7 +302,7 @@ async fn listen(
 async fn watch(link: &Link, progress: &Progress) -> Ended {
     loop {
         let now_ms = monotonic_ms();
-        if now_ms.saturating_sub(progress.heard_ms.get()) > SILENCE_MS {
+        if now_ms.saturating_sub(progress.last_pong_ms.get()) > SILENCE_MS {
             return Ended::TooSlow("it does not answer any more");
         }
         let since = progress.writing_ms.get();

@@ -21,7 +21,7 @@ use std::io;
 use std::rc::Rc;
 use std::sync::Arc;
 
-pub use join::{JoinError, ask_to_join, ask_whether_known};
+pub use join::{JoinError, probe_membership, request_join};
 use link::Link;
 pub use metrics::{PeerCounters, PeerCounts, PeerMetrics};
 pub use network::{
@@ -31,10 +31,12 @@ pub use network::{
 use super::spawn_local;
 use super::timer::sleep;
 use crate::cluster::MemberInfo;
+#[doc(hidden)]
+pub use crate::compat::runtime_peers::*;
 use crate::error::StoreError;
 use crate::peer::outbox::Pushed;
 use crate::peer::session::removed;
-use crate::peer::{Identity, JoinAnswer, PeerMessage, PeerUrl, Roster};
+use crate::peer::{Identity, JoinResponse, PeerMessage, PeerUrl, Roster};
 
 /// Receives events from peer connections.
 pub trait Handler {
@@ -44,7 +46,7 @@ pub trait Handler {
 
     /// Handles a join request from these peer URLs. Returns `None` while the membership is
     /// uncertain.
-    fn join(&self, peer_urls: &[String]) -> Option<JoinAnswer>;
+    fn join(&self, peer_urls: &[String]) -> Option<JoinResponse>;
 
     /// Member `by` reports that this member was removed.
     fn removed(&self, by: u64);
@@ -70,7 +72,7 @@ struct Inner {
     bounced: RefCell<Vec<(u64, PeerMessage)>>,
     is_bouncing: Cell<bool>,
     /// The number of connections that have not completed the handshake.
-    strangers: Cell<usize>,
+    pending_handshakes: Cell<usize>,
     is_stopped: Cell<bool>,
 }
 
@@ -97,7 +99,7 @@ impl Peers {
             links: RefCell::default(),
             bounced: RefCell::default(),
             is_bouncing: Cell::new(false),
-            strangers: Cell::new(0),
+            pending_handshakes: Cell::new(0),
             is_stopped: Cell::new(false),
         });
         for listener in listeners {
@@ -140,7 +142,7 @@ impl Peers {
             let urls = urls(member.id, &member.peer_urls);
             match inner.link(member.id) {
                 Some(link) => link.set_urls(urls),
-                None => drop(inner.dial_from_now_on(member.id, urls)),
+                None => drop(inner.add_link(member.id, urls)),
             }
         }
     }
@@ -152,7 +154,7 @@ impl Peers {
 
     /// Whether connections to and from this member are open.
     pub fn is_connected(&self, id: u64) -> bool {
-        self.0.links.borrow().get(&id).is_some_and(|link| link.is_whole())
+        self.0.links.borrow().get(&id).is_some_and(|link| link.is_bidirectional())
     }
 
     /// Closes all connections.
@@ -181,10 +183,10 @@ impl Inner {
         self.links.borrow().get(&id).cloned()
     }
 
-    fn dial_from_now_on(self: &Rc<Self>, id: u64, urls: Vec<PeerUrl>) -> Rc<Link> {
+    fn add_link(self: &Rc<Self>, id: u64, urls: Vec<PeerUrl>) -> Rc<Link> {
         let link = Link::new(id, urls, self.metrics.of(id));
         self.links.borrow_mut().insert(id, Rc::clone(&link));
-        spawn_local(Rc::clone(self).keep(Rc::clone(&link)));
+        spawn_local(Rc::clone(self).maintain(Rc::clone(&link)));
         link
     }
 
@@ -196,7 +198,7 @@ impl Inner {
             return Some(link);
         }
         let room = self.links.borrow().len() < 2 * mainstay_raft::MEMBERS;
-        room.then(|| self.dial_from_now_on(id, urls(id, peer_urls)))
+        room.then(|| self.add_link(id, urls(id, peer_urls)))
     }
 
     /// Drops the link to a disconnected peer that never became a member.
@@ -213,9 +215,10 @@ impl Inner {
     /// Fails requests that `peer` will not answer, after a delay that keeps immediate retries from
     /// spinning.
     fn bounce(self: &Rc<Self>, peer: u64, numbers: Vec<u64>, error: &StoreError) {
-        let answer = |number| PeerMessage::Answer { number, outcome: Err(error.clone()), index: 0 };
-        let answers = numbers.into_iter().map(|number| (peer, answer(number)));
-        self.bounced.borrow_mut().extend(answers);
+        let response =
+            |number| PeerMessage::Answer { number, outcome: Err(error.clone()), index: 0 };
+        let responses = numbers.into_iter().map(|number| (peer, response(number)));
+        self.bounced.borrow_mut().extend(responses);
         if !self.bounced.borrow().is_empty() && !self.is_bouncing.replace(true) {
             spawn_local(Rc::clone(self).deliver_bounced());
         }
@@ -225,11 +228,11 @@ impl Inner {
         sleep(limits::BOUNCE_DELAY).await;
         self.is_bouncing.set(false);
         let mut by_peer: BTreeMap<u64, Vec<PeerMessage>> = BTreeMap::new();
-        for (peer, answer) in std::mem::take(&mut *self.bounced.borrow_mut()) {
-            by_peer.entry(peer).or_default().push(answer);
+        for (peer, response) in std::mem::take(&mut *self.bounced.borrow_mut()) {
+            by_peer.entry(peer).or_default().push(response);
         }
-        for (peer, answers) in by_peer {
-            self.handler.messages(peer, answers);
+        for (peer, responses) in by_peer {
+            self.handler.messages(peer, responses);
         }
     }
 }

@@ -9,7 +9,7 @@ use mainstay_raft::{Body, Entry, EntryKind, Membership, Message, Snapshot, Snaps
 
 use super::*;
 use crate::cluster::MemberInfo;
-use crate::message::{Answer, Request};
+use crate::message::{Request, Response};
 use crate::peer::frame::{Kind, Reader, single};
 use crate::peer::{Hello, RefusalReason, wire};
 use crate::runtime::timer::{monotonic_ms, monotonic_us};
@@ -18,19 +18,19 @@ const CLUSTER: u64 = 9;
 
 /// A handler that records its events.
 #[derive(Default)]
-struct Told {
+struct Recorder {
     messages: RefCell<Vec<(u64, PeerMessage)>>,
     /// When the last read request arrived.
     read_us: Cell<u64>,
     /// Record only read requests.
     is_forgetful: Cell<bool>,
     removed_by: RefCell<Vec<u64>>,
-    join: RefCell<Option<JoinAnswer>>,
+    join: RefCell<Option<JoinResponse>>,
     /// If set, every request is answered with `Done`.
     peers: RefCell<Option<Peers>>,
 }
 
-impl Handler for Told {
+impl Handler for Recorder {
     fn messages(&self, from: u64, mut messages: Vec<PeerMessage>) {
         let is_read = |message: &PeerMessage| {
             matches!(message, PeerMessage::Raft(Message { body: Body::ReadRequest { .. }, .. }))
@@ -45,14 +45,14 @@ impl Handler for Told {
             if let (PeerMessage::Request { number, .. }, Some(peers)) =
                 (message, &*self.peers.borrow())
             {
-                let (number, outcome) = (*number, Ok(Answer::Done));
+                let (number, outcome) = (*number, Ok(Response::Done));
                 peers.send(from, PeerMessage::Answer { number, outcome, index: 3 });
             }
         }
         self.messages.borrow_mut().extend(messages.into_iter().map(|message| (from, message)));
     }
 
-    fn join(&self, _peer_urls: &[String]) -> Option<JoinAnswer> {
+    fn join(&self, _peer_urls: &[String]) -> Option<JoinResponse> {
         self.join.borrow().clone()
     }
 
@@ -65,7 +65,7 @@ impl Handler for Told {
 struct Member {
     info: MemberInfo,
     address: SocketAddr,
-    told: Rc<Told>,
+    recorded: Rc<Recorder>,
     metrics: Arc<PeerMetrics>,
     peers: Peers,
 }
@@ -83,11 +83,11 @@ fn info(id: u64, address: SocketAddr) -> MemberInfo {
 fn start(cluster_id: u64, id: u64, address: SocketAddr) -> Member {
     let own = Identity { cluster_id, member_id: id, incarnation: 1, name: format!("m{id}") };
     let network = Arc::new(PlainNetwork { addresses: vec![address] });
-    let (told, metrics) = (Rc::new(Told::default()), Arc::new(PeerMetrics::default()));
-    let handler: Rc<dyn Handler> = told.clone();
+    let (recorded, metrics) = (Rc::new(Recorder::default()), Arc::new(PeerMetrics::default()));
+    let handler: Rc<dyn Handler> = recorded.clone();
     let peers = Peers::start(own, network, handler, metrics.clone()).expect("a free port");
-    *told.peers.borrow_mut() = Some(peers.clone());
-    Member { info: info(id, address), address, told, metrics, peers }
+    *recorded.peers.borrow_mut() = Some(peers.clone());
+    Member { info: info(id, address), address, recorded, metrics, peers }
 }
 
 /// Members 1 to `count` that know each other and are connected.
@@ -107,7 +107,7 @@ fn stop(members: &[Member]) {
     for member in members {
         member.peers.stop();
         // Break the reference cycle with the handler.
-        *member.told.peers.borrow_mut() = None;
+        *member.recorded.peers.borrow_mut() = None;
     }
 }
 
@@ -122,7 +122,7 @@ async fn until(what: &str, mut is_so: impl FnMut() -> bool) {
 }
 
 fn run<F: Future<Output = ()> + 'static>(test: impl FnOnce() -> F + Send + 'static) {
-    crate::runtime::run_alone(test).expect("no panic");
+    crate::runtime::run_standalone(test).expect("no panic");
 }
 
 fn raft(from: u64, to: u64, body: Body) -> PeerMessage {
@@ -133,24 +133,24 @@ fn read(from: u64, to: u64, context: u64) -> PeerMessage {
     raft(from, to, Body::ReadRequest { context })
 }
 
-fn contexts(told: &Told) -> Vec<(u64, u64)> {
+fn contexts(recorded: &Recorder) -> Vec<(u64, u64)> {
     let context = |(from, message): &(u64, PeerMessage)| match message {
         PeerMessage::Raft(Message { body: Body::ReadRequest { context }, .. }) => {
             Some((*from, *context))
         }
         _ => None,
     };
-    told.messages.borrow().iter().filter_map(context).collect()
+    recorded.messages.borrow().iter().filter_map(context).collect()
 }
 
-fn answers(told: &Told) -> Vec<(u64, Result<(), StoreError>)> {
-    let answer = |(_, message): &(u64, PeerMessage)| match message {
+fn responses(recorded: &Recorder) -> Vec<(u64, Result<(), StoreError>)> {
+    let response = |(_, message): &(u64, PeerMessage)| match message {
         PeerMessage::Answer { number, outcome, .. } => {
             Some((*number, outcome.as_ref().map(|_| ()).map_err(Clone::clone)))
         }
         _ => None,
     };
-    told.messages.borrow().iter().filter_map(answer).collect()
+    recorded.messages.borrow().iter().filter_map(response).collect()
 }
 
 #[test]
@@ -165,9 +165,9 @@ fn three_members_talk_to_each_other_in_order() {
             }
         }
         for member in &members {
-            until("messages", || contexts(&member.told).len() == 200).await;
+            until("messages", || contexts(&member.recorded).len() == 200).await;
             for from in (1..=3).filter(|from| *from != member.info.id) {
-                let all = contexts(&member.told);
+                let all = contexts(&member.recorded);
                 let numbers: Vec<u64> =
                     all.iter().filter(|one| one.0 == from).map(|one| one.1).collect();
                 assert_eq!(numbers, (0..100).collect::<Vec<_>>());
@@ -196,28 +196,31 @@ fn every_request_is_answered_once() {
         for number in 0..50 {
             one.peers.send(2, request(number));
         }
-        until("answers", || answers(&one.told).len() == 50).await;
-        assert_eq!(answers(&one.told), (0..50).map(|number| (number, Ok(()))).collect::<Vec<_>>());
+        until("answers", || responses(&one.recorded).len() == 50).await;
+        assert_eq!(
+            responses(&one.recorded),
+            (0..50).map(|number| (number, Ok(()))).collect::<Vec<_>>()
+        );
         // An unsolicited response.
-        let unasked = PeerMessage::Answer { number: 7, outcome: Ok(Answer::Done), index: 1 };
+        let unasked = PeerMessage::Answer { number: 7, outcome: Ok(Response::Done), index: 1 };
         two.peers.send(1, unasked);
 
         // An unknown member id.
         one.peers.send(5, request(51));
-        until("a refusal", || answers(&one.told).len() == 51).await;
-        assert_eq!(answers(&one.told)[50], (51, Err(StoreError::NoLeader)));
+        until("a refusal", || responses(&one.recorded).len() == 51).await;
+        assert_eq!(responses(&one.recorded)[50], (51, Err(StoreError::NoLeader)));
 
         // The peer stops before it responds.
-        *two.told.peers.borrow_mut() = None;
+        *two.recorded.peers.borrow_mut() = None;
         one.peers.send(2, request(52));
-        until("the question", || two.told.messages.borrow().len() == 51).await;
+        until("the question", || two.recorded.messages.borrow().len() == 51).await;
         two.peers.stop();
-        until("the loss", || answers(&one.told).len() == 52).await;
-        assert_eq!(answers(&one.told)[51], (52, Err(StoreError::LeaderChanged)));
+        until("the loss", || responses(&one.recorded).len() == 52).await;
+        assert_eq!(responses(&one.recorded)[51], (52, Err(StoreError::LeaderChanged)));
         until("no connection", || !one.peers.is_connected(2)).await;
         one.peers.send(2, request(53));
-        until("a refusal", || answers(&one.told).len() == 53).await;
-        assert_eq!(answers(&one.told)[52], (53, Err(StoreError::NoLeader)));
+        until("a refusal", || responses(&one.recorded).len() == 53).await;
+        assert_eq!(responses(&one.recorded)[52], (53, Err(StoreError::NoLeader)));
         assert!(one.metrics.counts()[0].sent_failures >= 1);
         stop(&members);
     });
@@ -240,32 +243,32 @@ fn a_member_that_comes_back_is_found() {
         until("connections", || members[0].peers.is_connected(2) && two.peers.is_connected(1))
             .await;
         members[0].peers.send(2, read(1, 2, 7));
-        until("a message", || contexts(&two.told) == [(1, 7)]).await;
+        until("a message", || contexts(&two.recorded) == [(1, 7)]).await;
         members.push(two);
         stop(&members);
     });
 }
 
 #[test]
-fn members_that_are_removed_are_told_so() {
+fn removed_members_are_notified() {
     run(|| async {
         let members = cluster(3).await;
         let rest: Vec<MemberInfo> = members[..2].iter().map(|member| member.info.clone()).collect();
         members[0].peers.set_members(&rest);
-        until("the news", || *members[2].told.removed_by.borrow() == [1]).await;
+        until("the news", || *members[2].recorded.removed_by.borrow() == [1]).await;
         until("the end", || !members[2].peers.is_connected(1)).await;
         assert!(!members[0].peers.is_connected(3));
         assert_eq!(members[0].metrics.counts().len(), 1, "forgotten");
         // Member 2 has not applied the removal yet.
         assert!(members[2].peers.is_connected(2));
         members[1].peers.set_members(&rest);
-        until("the news", || *members[2].told.removed_by.borrow() == [1, 2]).await;
+        until("the news", || *members[2].recorded.removed_by.borrow() == [1, 2]).await;
         stop(&members);
     });
 }
 
 #[test]
-fn one_that_is_new_is_talked_to_before_it_is_known() {
+fn new_member_is_dialed_before_it_is_known() {
     run(|| async {
         let members = [start(CLUSTER, 1, free_address()), start(CLUSTER, 2, free_address())];
         let infos: Vec<MemberInfo> = members.iter().map(|member| member.info.clone()).collect();
@@ -277,7 +280,7 @@ fn one_that_is_new_is_talked_to_before_it_is_known() {
         })
         .await;
         members[0].peers.send(2, read(1, 2, 7));
-        until("a message", || contexts(&members[1].told) == [(1, 7)]).await;
+        until("a message", || contexts(&members[1].recorded) == [(1, 7)]).await;
         // A peer that leaves without becoming a member is forgotten.
         members[1].peers.stop();
         until("the end", || members[0].metrics.counts().is_empty()).await;
@@ -285,7 +288,7 @@ fn one_that_is_new_is_talked_to_before_it_is_known() {
         members[0].peers.note_removed([3]);
         let removed = start(CLUSTER, 3, free_address());
         removed.peers.set_members(&[members[0].info.clone(), removed.info.clone()]);
-        until("the news", || *removed.told.removed_by.borrow() == [1]).await;
+        until("the news", || *removed.recorded.removed_by.borrow() == [1]).await;
         assert!(members[0].metrics.counts().is_empty());
         stop(&[removed]);
         stop(&members);
@@ -301,7 +304,7 @@ fn another_cluster_is_not_talked_to() {
         sleep(Duration::from_millis(500)).await;
         members[0].peers.send(2, read(1, 2, 1));
         sleep(Duration::from_millis(100)).await;
-        assert!(members.iter().all(|member| member.told.messages.borrow().is_empty()));
+        assert!(members.iter().all(|member| member.recorded.messages.borrow().is_empty()));
         assert!(!members[0].peers.is_connected(2) && !members[1].peers.is_connected(1));
         assert!(!members[0].metrics.counts()[0].is_active);
         assert_eq!(members[0].metrics.counts()[0].sent_failures, 1);
@@ -310,24 +313,24 @@ fn another_cluster_is_not_talked_to() {
 }
 
 /// Sends raw bytes on another thread and returns what arrives before the connection closes.
-fn say(address: SocketAddr, bytes: Vec<u8>) -> std::thread::JoinHandle<Vec<u8>> {
+fn send_raw(address: SocketAddr, bytes: Vec<u8>) -> std::thread::JoinHandle<Vec<u8>> {
     std::thread::spawn(move || {
         let mut stream = TcpStream::connect(address).expect("it listens");
         stream.set_read_timeout(Some(Duration::from_secs(20))).expect("a timeout");
         let _cut_off = stream.write_all(&bytes);
         let _half = stream.shutdown(std::net::Shutdown::Write);
-        let mut told = Vec::new();
-        let _cut_off = stream.read_to_end(&mut told);
-        told
+        let mut recorded = Vec::new();
+        let _cut_off = stream.read_to_end(&mut recorded);
+        recorded
     })
 }
 
 /// The last refusal in the received bytes.
-fn refusal(told: &[u8]) -> Option<crate::peer::Refusal> {
+fn refusal(recorded: &[u8]) -> Option<crate::peer::Refusal> {
     let mut reader = Reader::default();
     reader.agree(1);
-    reader.space()[..told.len()].copy_from_slice(told);
-    reader.filled(told.len());
+    reader.space()[..recorded.len()].copy_from_slice(recorded);
+    reader.filled(recorded.len());
     let mut found = None;
     while let Ok(Some(received)) = reader.next_message() {
         if received.kind == Kind::Refused {
@@ -338,7 +341,7 @@ fn refusal(told: &[u8]) -> Option<crate::peer::Refusal> {
 }
 
 #[test]
-fn nonsense_costs_a_connection_and_nothing_else() {
+fn malformed_input_only_closes_its_connection() {
     run(|| async {
         let members = cluster(2).await;
         let hello = |id, to| {
@@ -364,21 +367,21 @@ fn nonsense_costs_a_connection_and_nothing_else() {
             (hello(2, 1)[..20].to_vec(), None),
             (Vec::new(), None),
         ] {
-            let told = say(members[0].address, bytes.clone());
-            until("an end", || told.is_finished()).await;
-            let told = refusal(&told.join().expect("no panic"));
+            let recorded = send_raw(members[0].address, bytes.clone());
+            until("an end", || recorded.is_finished()).await;
+            let recorded = refusal(&recorded.join().expect("no panic"));
             match expected {
                 Some(expected) => {
-                    let told = told.expect("told why");
-                    assert!(told.text.contains(expected), "{}, not {expected}", told.text);
+                    let recorded = recorded.expect("told why");
+                    assert!(recorded.text.contains(expected), "{}, not {expected}", recorded.text);
                     if expected.contains("damaged") {
-                        assert_eq!(told.reason, RefusalReason::Malformed);
+                        assert_eq!(recorded.reason, RefusalReason::Malformed);
                     }
                 }
-                None => assert_eq!(told, None),
+                None => assert_eq!(recorded, None),
             }
         }
-        assert!(members[0].told.messages.borrow().is_empty());
+        assert!(members[0].recorded.messages.borrow().is_empty());
         assert!(members[0].metrics.counts()[0].received_failures >= 4);
         // The real member 2 was displaced and reconnects.
         until("connections", || {
@@ -388,7 +391,7 @@ fn nonsense_costs_a_connection_and_nothing_else() {
         for context in 0.. {
             members[1].peers.send(1, read(2, 1, context));
             sleep(Duration::from_millis(100)).await;
-            if !contexts(&members[0].told).is_empty() {
+            if !contexts(&members[0].recorded).is_empty() {
                 break;
             }
             assert!(context < 100, "the true member is not heard any more");
@@ -398,10 +401,10 @@ fn nonsense_costs_a_connection_and_nothing_else() {
 }
 
 #[test]
-fn who_wants_to_join_is_told_who_is_a_member() {
+fn join_returns_the_member_list() {
     let address = free_address();
     let (started, is_started) = std::sync::mpsc::channel();
-    let (asked, is_asked) = std::sync::mpsc::channel::<()>();
+    let (requested, is_asked) = std::sync::mpsc::channel::<()>();
     let thread = std::thread::spawn(move || {
         run(move || async move {
             let member = start(CLUSTER, 1, address);
@@ -410,8 +413,8 @@ fn who_wants_to_join_is_told_who_is_a_member() {
             // The member is not ready to respond at first.
             sleep(Duration::from_millis(300)).await;
             let members = vec![member.info.clone(), MemberInfo { id: 2, ..MemberInfo::default() }];
-            let answer = JoinAnswer { cluster_id: CLUSTER, member_id: 2, members };
-            *member.told.join.borrow_mut() = Some(answer);
+            let response = JoinResponse { cluster_id: CLUSTER, member_id: 2, members };
+            *member.recorded.join.borrow_mut() = Some(response);
             until("the end", || is_asked.try_recv().is_ok()).await;
             stop(&[member]);
         });
@@ -421,13 +424,14 @@ fn who_wants_to_join_is_told_who_is_a_member() {
     let nobody = format!("http://{}", free_address()).parse().expect("a URL");
     let somebody = info.peer_urls[0].parse().expect("a URL");
     let urls = vec!["http://10.0.0.2:2380".to_owned()];
-    let answer = ask_to_join(network(), "new", vec![nobody, somebody], urls).expect("it answers");
-    assert_eq!((answer.cluster_id, answer.member_id), (CLUSTER, 2));
-    assert_eq!(answer.members[0], info);
-    asked.send(()).expect("it waits");
+    let response =
+        request_join(network(), "new", vec![nobody, somebody], urls).expect("it answers");
+    assert_eq!((response.cluster_id, response.member_id), (CLUSTER, 2));
+    assert_eq!(response.members[0], info);
+    requested.send(()).expect("it waits");
     thread.join().expect("no panic");
 
-    let error = ask_to_join(network(), "new", Vec::new(), Vec::new()).expect_err("nobody");
+    let error = request_join(network(), "new", Vec::new(), Vec::new()).expect_err("nobody");
     assert!(matches!(error, JoinError::Nobody(_)), "{error}");
 }
 
@@ -453,8 +457,8 @@ fn entries_and_snapshots_arrive_whole() {
         let data = Bytes::from(vec![5; 1 << 20]);
         let part = SnapshotPart { snapshot, offset: 0, data, done: true };
         members[0].peers.send(2, raft(1, 2, Body::SnapshotPart(part.clone())));
-        until("both", || members[1].told.messages.borrow().len() == 2).await;
-        let messages = members[1].told.messages.borrow();
+        until("both", || members[1].recorded.messages.borrow().len() == 2).await;
+        let messages = members[1].recorded.messages.borrow();
         let found = |wanted: &Body| {
             messages.iter().any(|(_, message)| match message {
                 PeerMessage::Raft(message) => message.body == *wanted,
@@ -476,7 +480,7 @@ fn urgent_messages_pass_a_snapshot() {
         for with_snapshot in [false, true] {
             let members = cluster(2).await;
             let (one, two) = (&members[0], &members[1]);
-            two.told.is_forgetful.set(true);
+            two.recorded.is_forgetful.set(true);
             let membership = Membership::of_voters(&[1, 2]);
             let snapshot = Snapshot { index: 1, term: 1, fingerprint: 1, membership };
             let data = Bytes::from(vec![5; 1 << 20]);
@@ -492,11 +496,11 @@ fn urgent_messages_pass_a_snapshot() {
                     one.peers.send(2, part(beat * 8 + offset));
                 }
                 sleep(Duration::from_millis(1)).await;
-                two.told.read_us.set(0);
+                two.recorded.read_us.set(0);
                 let sent_us = monotonic_us();
                 one.peers.send(2, read(1, 2, beat));
-                until("a message", || two.told.read_us.get() > 0).await;
-                waits_us.push(two.told.read_us.get() - sent_us);
+                until("a message", || two.recorded.read_us.get() > 0).await;
+                waits_us.push(two.recorded.read_us.get() - sent_us);
             }
             let took_ms = (monotonic_ms() - begun_ms).max(1);
             waits_us.sort_unstable();

@@ -198,7 +198,7 @@ fn restore(history: &History, snapshot: Vec<Shard>, begun: usize) -> Vec<Shard> 
         let mut restoring = Restoring::new(shard);
         for batch in &history.batches[begun..] {
             let mine = |hash| placement::shard_of(hash, count) == number;
-            restoring.follow(&raw(batch), mine);
+            restoring.replay(&raw(batch), mine);
         }
         restoring.finish()
     };

@@ -1,7 +1,7 @@
 //! Bugs planted around the members of a cluster, by altering messages, disk contents or responses.
 //! The simulation must detect each.
 
-use super::swarm::{Disasters, Swarm};
+use super::swarm::{FaultWeights, Swarm};
 
 /// A planted bug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,8 +78,8 @@ impl Bug {
     /// As on a command line: `ack-before-sync`.
     pub fn name(self) -> String {
         let mut name = String::new();
-        for (place, letter) in format!("{self:?}").char_indices() {
-            if letter.is_uppercase() && place > 0 {
+        for (position, letter) in format!("{self:?}").char_indices() {
+            if letter.is_uppercase() && position > 0 {
                 name.push('-');
             }
             name.push(letter.to_ascii_lowercase());
@@ -95,28 +95,28 @@ impl Bug {
     pub(super) fn provoke(self, swarm: &mut Swarm) {
         // Few of these bugs affect a single node.
         swarm.members = swarm.members.max(3);
-        let disasters = &mut swarm.disasters;
-        disasters.mend = 3;
+        let disasters = &mut swarm.fault_weights;
+        disasters.clear_partitions = 3;
         disasters.nothing = 1;
         match self {
             // Leaders are partitioned during writes, have their entries replaced, and crash soon
             // after.
             Bug::TruncationLost => {
-                *disasters = Disasters {
+                *disasters = FaultWeights {
                     crash: 8,
                     partition: 12,
-                    mend: 6,
+                    clear_partitions: 6,
                     transfer: 2,
-                    ..Disasters::default()
+                    ..FaultWeights::default()
                 };
                 let weather = &mut swarm.weather;
                 (weather.lost, weather.repeated, weather.slow) = (0, 0, 0);
                 weather.delay_us = 1_000;
-                swarm.calm_us = 1_000_000;
-                swarm.trouble_us = 40_000_000;
+                swarm.fault_interval_us = 1_000_000;
+                swarm.fault_phase_us = 40_000_000;
                 swarm.clients = 6;
                 swarm.think_us = 1_000;
-                swarm.patience_us = 300_000;
+                swarm.timeout_us = 300_000;
                 swarm.write_us = 1_000;
                 swarm.snapshot_bytes = 20_000;
             }
@@ -124,17 +124,22 @@ impl Bug {
                 disasters.crash_all = 4;
                 disasters.crash = 4;
                 disasters.partition = 8;
-                swarm.calm_us = 300_000;
+                swarm.fault_interval_us = 300_000;
                 swarm.think_us = 1_000;
                 swarm.write_us = 10_000;
             }
             Bug::VoteTwice => {
-                *disasters = Disasters { crash: 8, mend: 2, partition: 2, ..Disasters::default() };
+                *disasters = FaultWeights {
+                    crash: 8,
+                    clear_partitions: 2,
+                    partition: 2,
+                    ..FaultWeights::default()
+                };
                 let weather = &mut swarm.weather;
                 (weather.lost, weather.repeated, weather.slow) = (0, 0, 100);
                 (weather.delay_us, weather.slow_us) = (100_000, 1_000_000);
-                swarm.calm_us = 300_000;
-                swarm.trouble_us = 40_000_000;
+                swarm.fault_interval_us = 300_000;
+                swarm.fault_phase_us = 40_000_000;
                 swarm.think_us = 50_000;
                 swarm.write_us = 1_000;
                 swarm.pre_vote = false;
@@ -143,18 +148,18 @@ impl Bug {
                 disasters.partition = 8;
                 disasters.pause = 3;
                 disasters.cut_clients = 0;
-                swarm.calm_us = 1_000_000;
+                swarm.fault_interval_us = 1_000_000;
                 swarm.cores_max = 3;
                 swarm.clients = 6;
                 swarm.keys = swarm.keys.min(4);
-                swarm.asked[5] = 8;
+                swarm.request_weights[5] = 8;
                 swarm.lease_reads = false;
             }
             Bug::LeaseNotExtended | Bug::LeasesForgotten => {
                 disasters.crash = 5;
                 disasters.transfer = 5;
-                swarm.asked[8] = 8;
-                swarm.asked[9] = 12;
+                swarm.request_weights[8] = 8;
+                swarm.request_weights[9] = 12;
                 swarm.ttl_max = 6;
                 swarm.checkpoint_seconds = 300;
             }
@@ -164,7 +169,7 @@ impl Bug {
             Bug::SnapshotMissesKey | Bug::SnapshotTooEarly => {
                 disasters.crash = 8;
                 disasters.crash_all = 4;
-                swarm.calm_us = 300_000;
+                swarm.fault_interval_us = 300_000;
                 swarm.think_us = 1_000;
                 swarm.write_us = 10_000;
                 swarm.snapshot_bytes = 1;

@@ -2,22 +2,22 @@
 //! records the response in the history.
 
 use mainstay_engine::StoreError;
-use mainstay_engine::message::{Answer, Outcome as Told, Request as Asked};
+use mainstay_engine::message::{Outcome as Told, Request as Asked, Response};
 use mainstay_engine::request::HashKv;
 
 use super::network::End;
-use super::requests::{Wish, Wishes};
+use super::requests::{ClientRequest, RequestGenerator};
 use super::translate;
-use super::world::{Asker, Event, World};
+use super::world::{Event, Requester, World};
 use crate::linearizability::history::{Action, Operation, Outcome, Request, Transaction};
 
 /// A client's pending request.
 struct Open {
     number: u64,
-    wish: Wish,
-    asked_us: u64,
+    wish: ClientRequest,
+    sent_us: u64,
     /// Its index in the history, if it is recorded there.
-    place: Option<usize>,
+    history_index: Option<usize>,
 }
 
 pub(super) struct Client {
@@ -62,23 +62,24 @@ impl World {
     }
 
     /// A client sends a request to its current member.
-    pub(super) fn wish(&mut self, client: usize, wish: Wish) {
+    pub(super) fn wish(&mut self, client: usize, wish: ClientRequest) {
         self.next_number += 1;
         let number = self.next_number;
-        let place = match &wish {
-            Wish::Plain { request, .. } => Some(self.note(client, request.clone())),
-            Wish::Other(_) => None,
+        let history_index = match &wish {
+            ClientRequest::Plain { request, .. } => Some(self.note(client, request.clone())),
+            ClientRequest::Other(_) => None,
         };
-        if let Wish::Other(Asked::LeaseRevoke { id }) = &wish {
+        if let ClientRequest::Other(Asked::LeaseRevoke { id }) = &wish {
             self.truth.revokes.entry(*id).or_insert(self.now_us);
         }
-        self.clients[client].open = Some(Open { number, wish, asked_us: self.now_us, place });
+        self.clients[client].open =
+            Some(Open { number, wish, sent_us: self.now_us, history_index });
         let member = self.clients[client].member;
         let way = (End::Clients, End::Member(member));
         for delay_us in self.network.send(way, &mut self.random, &mut self.faults) {
             self.at(delay_us, Event::Ask { member, client, number });
         }
-        self.at(self.swarm.patience_us, Event::Impatient { client, number });
+        self.at(self.swarm.timeout_us, Event::Timeout { client, number });
     }
 
     fn note(&mut self, client: usize, request: Request) -> usize {
@@ -88,9 +89,9 @@ impl World {
         self.history.operations.len() - 1
     }
 
-    pub(super) fn wishes(&mut self) -> Wishes<'_> {
+    pub(super) fn wishes(&mut self) -> RequestGenerator<'_> {
         self.next_value += 100;
-        Wishes {
+        RequestGenerator {
             random: &mut self.random,
             swarm: &self.swarm,
             committed: self.truth.model.revision,
@@ -113,23 +114,23 @@ impl World {
         if open.number != number {
             return;
         }
-        let mut asked = open.wish.asked();
-        let plain = matches!(open.wish, Wish::Plain { .. });
+        let mut requested = open.wish.asked();
+        let plain = matches!(open.wish, ClientRequest::Plain { .. });
         let Some(cores) = self.cores(member) else {
             // The member is down: the connection is refused.
             return self.hang_up(client, number);
         };
-        if let Asked::Range(range) = &mut asked {
+        if let Asked::Range(range) = &mut requested {
             range.serializable |= self.bug == Some(super::Bug::StaleRead);
             let follower = self.members[&member].leads() != Some(true);
             self.report.read_at_followers += usize::from(follower && plain);
         }
         let core = self.random.below(cores);
-        self.ask(member, core, asked, Asker::Client { client, number });
+        self.ask(member, core, requested, Requester::Client { client, number });
     }
 
     /// Sends a member's response to a client.
-    pub(super) fn answered_by(&mut self, member: u64, asker: (usize, u64), told: Told) {
+    pub(super) fn send_response(&mut self, member: u64, asker: (usize, u64), told: Told) {
         let (client, number) = asker;
         let way = (End::Member(member), End::Clients);
         if let Some(delay_us) =
@@ -168,32 +169,35 @@ impl World {
     }
 
     /// A response reaches a client.
-    pub(super) fn answered(&mut self, client: usize, number: u64, told: Told) {
+    pub(super) fn answered(&mut self, client: usize, number: u64, reported: Told) {
         if !self.waits(client, number) {
             return;
         }
         let open = self.clients[client].open.take();
-        let Some(Open { wish, asked_us, place, .. }) = open else { return };
-        let failed = told.is_err();
+        let Some(Open { wish, sent_us, history_index, .. }) = open else { return };
+        let failed = reported.is_err();
         self.clients[client].is_served |= !failed;
-        match (wish, told) {
-            (Wish::Plain { request, previous }, Ok(answer)) => {
-                let response = translate::response(&answer, previous)
-                    .unwrap_or_else(|| panic!("{answer:?} to {request:?}"));
+        match (wish, reported) {
+            (ClientRequest::Plain { request, previous }, Ok(result)) => {
+                let response = translate::response(&result, previous)
+                    .unwrap_or_else(|| panic!("{result:?} to {request:?}"));
                 let returned = self.now_us;
-                let place = place.expect("it is part of the history");
-                self.history.operations[place].outcome = Outcome::Answered { returned, response };
+                let history_index = history_index.expect("it is part of the history");
+                self.history.operations[history_index].outcome =
+                    Outcome::Answered { returned, response };
             }
-            (Wish::Plain { request, .. }, Err(error)) => {
+            (ClientRequest::Plain { request, .. }, Err(error)) => {
                 assert!(explained(&error), "{request:?} is refused: {error}");
                 if nothing_was_done(&error) {
-                    let place = place.expect("it is part of the history");
-                    self.history.operations[place].outcome = Outcome::Refused;
+                    let history_index = history_index.expect("it is part of the history");
+                    self.history.operations[history_index].outcome = Outcome::Refused;
                 }
             }
-            (Wish::Other(asked), Ok(answer)) => self.check_other(&asked, answer, asked_us),
-            (Wish::Other(asked), Err(error)) => {
-                assert!(explained(&error), "{asked:?} is refused: {error}");
+            (ClientRequest::Other(requested), Ok(result)) => {
+                self.check_unrecorded(&requested, result, sent_us)
+            }
+            (ClientRequest::Other(requested), Err(error)) => {
+                assert!(explained(&error), "{requested:?} is refused: {error}");
             }
         }
         // After an error, usually switch to another member.
@@ -203,28 +207,31 @@ impl World {
         self.think_later(client);
     }
 
-    fn check_other(&mut self, asked: &Asked, answer: Answer, asked_us: u64) {
-        match (asked, answer) {
-            (Asked::LeaseGrant { id, ttl, .. }, Answer::LeaseGranted { id: got, ttl: granted }) => {
+    fn check_unrecorded(&mut self, requested: &Asked, response: Response, sent_us: u64) {
+        match (requested, response) {
+            (
+                Asked::LeaseGrant { id, ttl, .. },
+                Response::LeaseGranted { id: got, ttl: granted },
+            ) => {
                 // The minimum TTL covers an election.
                 assert!(*id == got && *ttl <= granted, "lease {id} of {ttl} s has {granted} s");
                 assert!(self.truth.model.leases_ever.contains(id), "granted, and not committed");
             }
-            (Asked::LeaseKeepAlive { id }, Answer::TimeToLive(ttl)) => {
-                self.truth.renewed(*id, asked_us, ttl, self.swarm.drift_ppm as u64);
+            (Asked::LeaseKeepAlive { id }, Response::TimeToLive(ttl)) => {
+                self.truth.renewed(*id, sent_us, ttl, self.swarm.drift_ppm as u64);
             }
-            (Asked::LeaseTimeToLive { id, .. }, Answer::LeaseStatus(status)) => {
+            (Asked::LeaseTimeToLive { id, .. }, Response::LeaseStatus(status)) => {
                 assert_eq!(status.id, *id);
                 // A new leader extends leases by the election timeout.
                 assert!(status.remaining_ttl <= status.granted_ttl + 2, "{status:?}");
             }
-            (Asked::LeaseRevoke { .. } | Asked::Compact { .. }, Answer::Revision(revision)) => {
+            (Asked::LeaseRevoke { .. } | Asked::Compact { .. }, Response::Revision(revision)) => {
                 assert!(revision <= self.truth.model.revision, "a revision that never was");
             }
-            (Asked::HashKv { .. }, Answer::HashKv(hash)) => self.check_hash(&hash),
-            (Asked::Confirm | Asked::MoveLeader { .. }, Answer::Done) => {}
-            (Asked::ChangeMember(_), Answer::Members(_)) => {}
-            (asked, answer) => panic!("{answer:?} to {asked:?}"),
+            (Asked::HashKv { .. }, Response::HashKv(hash)) => self.check_hash(&hash),
+            (Asked::Confirm | Asked::MoveLeader { .. }, Response::Done) => {}
+            (Asked::ChangeMember(_), Response::Members(_)) => {}
+            (requested, response) => panic!("{response:?} to {requested:?}"),
         }
     }
 

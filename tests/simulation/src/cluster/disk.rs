@@ -19,11 +19,11 @@ use mainstay_engine::log::HardState;
 use mainstay_engine::log::raw::RawBatch;
 use mainstay_engine::log::replay::{Behind, Voter};
 use mainstay_engine::sequencer::{LogEntry, LogWrite};
-use mainstay_engine::snapshot::policy::Kept;
+use mainstay_engine::snapshot::policy::RetainedSnapshot;
 use mainstay_engine::snapshot::{Header, Owner};
 use mainstay_raft::{self as raft, Damage, EntryKind, SnapshotPart};
 
-use super::super::damage::strike;
+use super::super::damage::corrupt;
 use super::super::disk::Disk as Contents;
 use super::super::random::Random;
 use super::super::recovery::Snapshot;
@@ -66,7 +66,7 @@ pub(super) struct Disk {
     in_flight: VecDeque<InFlight>,
     /// The owner of its snapshots.
     pub(super) owner: Owner,
-    pub(super) kept: Vec<Kept>,
+    pub(super) kept: Vec<RetainedSnapshot>,
     /// The part of a peer's snapshot received so far.
     pub(super) partial: Option<(raft::Snapshot, Vec<u8>)>,
     /// All entries up to here are durable and acknowledged.
@@ -74,9 +74,9 @@ pub(super) struct Disk {
     /// The log's byte count when the newest snapshot began.
     pub(super) bytes_before: u64,
     /// The member has had peers.
-    pub(super) has_company: bool,
+    pub(super) is_clustered: bool,
     /// Something was corrupted since the last start.
-    pub(super) was_struck: bool,
+    pub(super) was_corrupted: bool,
 }
 
 impl Disk {
@@ -97,9 +97,9 @@ impl Disk {
         }
         let behind = self.inform(&mut voter);
         let snapshots: Vec<Snapshot> = self.snapshots().collect();
-        let (company, end) = (self.has_company, voter.commit);
+        let (clustered, end) = (self.is_clustered, voter.commit);
         let (log, mut opened) =
-            Log::open(&mut self.contents, voter, company, behind, segment_bytes)?;
+            Log::open(&mut self.contents, voter, clustered, behind, segment_bytes)?;
         opened.snapshot = snapshots.last().cloned();
         if opened.replayed.reached.index < end {
             return Err(format!("the log ends before a snapshot that was completed at {end}"));
@@ -118,7 +118,7 @@ impl Disk {
         self.damaged = opened.replayed.damaged.iter().map(|damage| damage.index).collect();
         self.durable_index = opened.replayed.reached.index;
         self.bytes_before = 0;
-        self.was_struck = false;
+        self.was_corrupted = false;
         self.note_kept();
         Ok(opened)
     }
@@ -145,7 +145,7 @@ impl Disk {
         let range = entries.first().zip(entries.last());
         let range = range.map(|(first, last)| (first.index, last.index));
         for entry in entries {
-            self.has_company |= entry.kind == EntryKind::Membership;
+            self.is_clustered |= entry.kind == EntryKind::Membership;
             self.damaged.split_off(&entry.index);
             self.view.put(entry);
         }
@@ -178,9 +178,9 @@ impl Disk {
         }
         let first = self.in_flight.pop_front().expect("just seen");
         for copy in first.repairs {
-            log.mend(&copy, &mut self.contents, None);
+            log.repair(&copy, &mut self.contents, None);
             if self.damaged.remove(&copy.index) {
-                self.view.mend(copy);
+                self.view.repair(copy);
             }
         }
         first.parts.into_iter().for_each(|part| self.receive(part));
@@ -196,7 +196,7 @@ impl Disk {
         let mut parts_done = true;
         for write in std::mem::take(&mut self.in_flight) {
             for copy in write.repairs {
-                log.mend(&copy, &mut self.contents, Some(random.below(9)));
+                log.repair(&copy, &mut self.contents, Some(random.below(9)));
             }
             for part in write.parts {
                 if parts_done {
@@ -220,11 +220,11 @@ impl Disk {
         let mut kinds = report::Faults::default();
         // Recovery does not read entries that a snapshot covers.
         let after = self.kept.last().map_or(0, |newest| newest.index) + 1;
-        strike(&mut self.contents, after, random, &mut kinds);
+        corrupt(&mut self.contents, after, random, &mut kinds);
         faults.bits_flipped += kinds.log_bits;
         faults.misdirected += kinds.misdirected;
-        self.was_struck |= kinds.log_bits + kinds.misdirected > 0;
-        self.was_struck
+        self.was_corrupted |= kinds.log_bits + kinds.misdirected > 0;
+        self.was_corrupted
     }
 
     /// A planted bug: a corrupt byte is accepted.
@@ -237,7 +237,7 @@ impl Disk {
         let changed = LogEntry { payload: payload.into(), ..entry.clone() };
         if let Ok(read) = RawBatch::of(&changed) {
             *batch = read;
-            self.view.mend(changed);
+            self.view.repair(changed);
         }
     }
 

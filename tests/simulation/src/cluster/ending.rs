@@ -1,7 +1,7 @@
 //! The end of a history: all faults heal, the cluster must recover within a time limit, and the
 //! recorded history is checked.
 
-use super::requests::Wish;
+use super::requests::ClientRequest;
 use super::world::World;
 use crate::linearizability::history::{Action, Keys, Read, Request, Transaction};
 use crate::linearizability::{self, Verdict};
@@ -12,7 +12,7 @@ const RECOVERY_US: u64 = 60_000_000;
 
 /// The interval between recovery checks. It is not a whole second, because a leader may checkpoint
 /// its leases every second, and each check would then find that entry in flight.
-const LOOK_US: u64 = 937_000;
+const CHECK_INTERVAL_US: u64 = 937_000;
 
 /// The step limit of the search for the writers of unacknowledged revisions. The committed history
 /// is known here, so the search is small.
@@ -21,7 +21,7 @@ const STEPS_MAX: usize = 200_000;
 impl World {
     /// Runs a whole history.
     pub(super) fn run(&mut self) {
-        self.run_until(self.swarm.trouble_us);
+        self.run_until(self.swarm.fault_phase_us);
         self.heal();
         self.recover();
         self.check();
@@ -50,8 +50,8 @@ impl World {
         let until_us = self.now_us + RECOVERY_US;
         let mut complaint = "nothing happened".to_owned();
         while self.now_us < until_us {
-            self.run_until(self.now_us + LOOK_US);
-            match self.is_well() {
+            self.run_until(self.now_us + CHECK_INTERVAL_US);
+            match self.check_recovered() {
                 Ok(()) => return,
                 Err(reason) => complaint = reason,
             }
@@ -59,12 +59,15 @@ impl World {
         for id in self.up() {
             self.log(|| format!("{id}: {:?}", self.node(id)));
         }
-        panic!("Progress: not recovered {} s after the last fault: {complaint}", RECOVERY_US / 1_000_000);
+        panic!(
+            "Progress: not recovered {} s after the last fault: {complaint}",
+            RECOVERY_US / 1_000_000
+        );
     }
 
     /// Checks that there is a leader, every member has applied everything, and every final request
     /// has succeeded.
-    fn is_well(&mut self) -> Result<(), String> {
+    fn check_recovered(&mut self) -> Result<(), String> {
         let Some(leader) = self.leader() else { return Err("nobody leads".into()) };
         let membership = self.membership(leader);
         // Stop removed members and start current ones, as an operator would.
@@ -77,7 +80,7 @@ impl World {
         }
         // A learner may reject client requests.
         let voters = membership.members().into_iter().filter(|id| membership.is_voter(*id));
-        if !self.ask_everybody(&voters.collect::<Vec<u64>>()) {
+        if !self.probe_members(&voters.collect::<Vec<u64>>()) {
             return Err("not every client got a response".into());
         }
         let newest = self.truth.newest_index();
@@ -91,14 +94,14 @@ impl World {
             }
         }
         if !self.watchers_are_done() {
-            let lacking = self.complain_of_watchers();
+            let lacking = self.describe_lagging_watchers();
             return Err(format!("not every watcher has seen everything: {lacking}"));
         }
         Ok(())
     }
 
     /// Sends a write and a read to each member. Returns whether all have succeeded.
-    fn ask_everybody(&mut self, members: &[u64]) -> bool {
+    fn probe_members(&mut self, members: &[u64]) -> bool {
         if !self.last_wishes_begun {
             self.last_wishes_begun = true;
             self.clients.clear();
@@ -106,25 +109,24 @@ impl World {
                 for read in [false, true] {
                     let client = self.clients.len();
                     self.clients.push(super::clients::Client::new(member));
-                    self.last_wish(client, read);
+                    self.final_request(client, read);
                 }
             }
             return false;
         }
-        let unanswered =
-            (0..self.clients.len()).filter(|&client| !self.clients[client].is_served());
-        let unanswered: Vec<usize> = unanswered.collect();
-        for &client in &unanswered {
+        let pending = (0..self.clients.len()).filter(|&client| !self.clients[client].is_served());
+        let pending: Vec<usize> = pending.collect();
+        for &client in &pending {
             if !self.clients[client].is_waiting() {
                 let member = members[client / 2 % members.len()];
                 self.clients[client].go_to(member);
-                self.last_wish(client, client % 2 == 1);
+                self.final_request(client, client % 2 == 1);
             }
         }
-        unanswered.is_empty()
+        pending.is_empty()
     }
 
-    fn last_wish(&mut self, client: usize, read: bool) {
+    fn final_request(&mut self, client: usize, read: bool) {
         let request = match read {
             true => Request::Read(Read::of(Keys::all())),
             false => Request::Transact(Transaction::of(Action::Put {
@@ -133,7 +135,7 @@ impl World {
                 lease: 0,
             })),
         };
-        self.wish(client, Wish::Plain { request, previous: true });
+        self.wish(client, ClientRequest::Plain { request, previous: true });
     }
 
     fn check(&mut self) {
@@ -148,8 +150,8 @@ impl World {
         let history = linearizability::History { seen: self.truth.seen(), ..history };
         match linearizability::check(&history, STEPS_MAX) {
             Verdict::Linearizable => {}
-            Verdict::Undecided(why) => {
-                self.log(|| why);
+            Verdict::Undecided(reason_text) => {
+                self.log(|| reason_text);
                 self.report.undecided += 1;
             }
             Verdict::Violation(wrong) => panic!("Linearizability: {wrong}"),

@@ -19,7 +19,7 @@ impl Entries {
     }
 
     /// Replaces an entry without truncation.
-    pub(super) fn mend(&mut self, entry: LogEntry) {
+    pub(super) fn repair(&mut self, entry: LogEntry) {
         self.0.insert(entry.index, entry);
     }
 

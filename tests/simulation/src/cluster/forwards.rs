@@ -76,14 +76,14 @@ impl World {
             PeerMessage::Answer { number, .. } => {
                 // Deliver only if the sending process and its connection are still alive.
                 let life = self.members[&to].life;
-                let asked = (to, life, *number);
-                if self.forwards.0.get(&asked) != Some(&from.member) {
+                let request_key = (to, life, *number);
+                if self.forwards.0.get(&request_key) != Some(&from.member) {
                     return;
                 }
                 if cut || !up {
                     return self.break_off(Life { member: to, life }, *number, true);
                 }
-                self.forwards.0.remove(&asked);
+                self.forwards.0.remove(&request_key);
             }
         }
         self.drive(to, 0, |replica, now_ms, out| {

@@ -91,18 +91,18 @@ impl Disk {
         let layout = Layout::read(&image, self.owner, index).ok()?;
         let snapshot = Snapshot { image, layout };
         let is_announced = snapshot.name() == (announced.index, announced.fingerprint);
-        let is_whole = is_announced && load(&snapshot, 1).is_ok();
-        let entries = read_entries(rest).filter(|_| is_whole)?;
+        let is_intact = is_announced && load(&snapshot, 1).is_ok();
+        let entries = read_entries(rest).filter(|_| is_intact)?;
         Some(Incoming { announced: announced.clone(), snapshot, entries })
     }
 
     /// Checks the received transfer, and discards it if it is unusable.
     pub(super) fn check_received(&mut self) -> bool {
-        let is_whole = self.incoming().is_some();
-        if !is_whole {
+        let is_intact = self.incoming().is_some();
+        if !is_intact {
             self.partial = None;
         }
-        is_whole
+        is_intact
     }
 
     /// Replaces the disk's contents with the received snapshot. Returns the resulting state.
@@ -114,11 +114,11 @@ impl Disk {
     ) -> (State, Reached) {
         let incoming = self.incoming().expect("it was checked");
         assert_eq!(incoming.announced, install.snapshot);
-        self.give_name(&incoming);
+        self.publish_snapshot(&incoming);
         if install.keeps_tail {
-            self.mend_with(&incoming.entries);
+            self.repair_with(&incoming.entries);
         } else {
-            self.begin_anew(&incoming, incoming.entries.len(), random);
+            self.restart_log(&incoming, incoming.entries.len(), random);
             assert!(self.settle(random), "there is room");
             self.delete_all_but(&incoming);
         }
@@ -132,15 +132,15 @@ impl Disk {
     /// Performs a random prefix of an installation, before a crash.
     pub(super) fn install_in_part(&mut self, install: &Install, random: &mut Random) {
         let incoming = self.incoming().expect("it was checked");
-        self.give_name(&incoming);
+        self.publish_snapshot(&incoming);
         let entries = random.below(incoming.entries.len() + 1);
         match random.below(4) {
             0 => {}
-            _ if install.keeps_tail => self.mend_with(&incoming.entries[..entries]),
+            _ if install.keeps_tail => self.repair_with(&incoming.entries[..entries]),
             // The crash decides what of it reaches the disk.
-            1 | 2 => self.begin_anew(&incoming, entries, random),
+            1 | 2 => self.restart_log(&incoming, entries, random),
             _ => {
-                self.begin_anew(&incoming, entries, random);
+                self.restart_log(&incoming, entries, random);
                 self.settle(random);
             }
         }
@@ -177,23 +177,18 @@ impl Disk {
                 revision,
             });
         let full = std::mem::replace(&mut self.contents.full, false);
-        let company = self.has_company;
-        let (log, opened) = Log::open_whatever_is_missing(
-            &mut self.contents,
-            voter,
-            company,
-            behind,
-            segment_bytes,
-        )?;
+        let clustered = self.is_clustered;
+        let (log, opened) =
+            Log::open_allowing_gap(&mut self.contents, voter, clustered, behind, segment_bytes)?;
         self.log = Some(log);
         let sent = &incoming.announced;
         if opened.replayed.terms.at(sent.index) == Some(sent.term) {
             // The log has all entries: the snapshot was sent to repair corrupt ones.
             self.damaged = opened.replayed.damaged.iter().map(|damage| damage.index).collect();
             self.view = opened.entries;
-            self.mend_with(&incoming.entries);
+            self.repair_with(&incoming.entries);
         } else {
-            self.begin_anew(&incoming, incoming.entries.len(), random);
+            self.restart_log(&incoming, incoming.entries.len(), random);
             assert!(self.settle(random), "there is room");
             self.delete_all_but(&incoming);
         }
@@ -201,7 +196,7 @@ impl Disk {
         Ok(true)
     }
 
-    fn give_name(&mut self, incoming: &Incoming) {
+    fn publish_snapshot(&mut self, incoming: &Incoming) {
         let SnapshotImage { index, bytes } = &incoming.snapshot.image;
         self.contents.put_snapshot(*index, bytes.to_vec());
     }
@@ -212,16 +207,16 @@ impl Disk {
         before.into_iter().for_each(|index| self.contents.delete_snapshot(index));
     }
 
-    fn mend_with(&mut self, entries: &[LogEntry]) {
+    fn repair_with(&mut self, entries: &[LogEntry]) {
         let log = self.log.as_ref().expect("it is open");
         for entry in entries.iter().filter(|entry| self.damaged.remove(&entry.index)) {
-            log.mend(entry, &mut self.contents, None);
-            self.view.mend(entry.clone());
+            log.repair(entry, &mut self.contents, None);
+            self.view.repair(entry.clone());
         }
     }
 
     /// Restarts the log at the snapshot's start, with the first `entries` of the transfer.
-    fn begin_anew(&mut self, incoming: &Incoming, entries: usize, random: &mut Random) {
+    fn restart_log(&mut self, incoming: &Incoming, entries: usize, random: &mut Random) {
         let entries = &incoming.entries[..entries];
         let membership = membership_of(&incoming.snapshot);
         let log = self.log.as_mut().expect("it is open");

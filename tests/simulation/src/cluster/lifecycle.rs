@@ -19,8 +19,8 @@ use super::super::recovery::load;
 use super::Bug;
 use super::log::Opened;
 use super::machine::Machine;
-use super::stored::follow_all;
-use super::world::{Asker, Event, Life, World};
+use super::stored::apply_all;
+use super::world::{Event, Life, Requester, World};
 
 impl World {
     /// Starts a member from its disk, with a random number of cores.
@@ -59,7 +59,7 @@ impl World {
             member.disk.open(member.voter(), self.swarm.segment_bytes, self.bug, &mut self.random);
         let mut opened = match opened {
             Ok(opened) => opened,
-            Err(reason) if member.disk.was_struck => {
+            Err(reason) if member.disk.was_corrupted => {
                 self.refuse(id, &reason);
                 return None;
             }
@@ -166,8 +166,8 @@ impl World {
         self.faults.crashes_receiving += usize::from(receiving);
         self.log(|| format!("{id} crashes"));
         self.break_connections(id);
-        for asker in machine.asked.into_values() {
-            if let Asker::Client { client, number } = asker {
+        for requester in machine.asked.into_values() {
+            if let Requester::Client { client, number } = requester {
                 self.hang_up(client, number);
             }
         }
@@ -236,16 +236,16 @@ impl World {
         for member in self.members.values_mut() {
             member.lost &= !recovered(member.id, member.incarnation);
         }
-        let struck = self.members.values().filter(|member| {
+        let affected = self.members.values().filter(|member| {
             let repairing = self.node(member.id).is_some_and(|node| node.damages().count() > 0);
             member.lost || !member.disk.damaged.is_empty() || repairing
         });
-        let mut struck: BTreeSet<u64> = struck.map(|member| member.id).collect();
+        let mut affected: BTreeSet<u64> = affected.map(|member| member.id).collect();
         let voters: Vec<u64> = membership.members();
         let voters: Vec<u64> = voters.into_iter().filter(|id| membership.is_voter(*id)).collect();
         let id = voters[self.random.below(voters.len())];
-        struck.insert(id);
-        (struck.len() <= (voters.len() - 1) / 2).then_some(id)
+        affected.insert(id);
+        (affected.len() <= (voters.len() - 1) / 2).then_some(id)
     }
 }
 
@@ -255,15 +255,15 @@ fn restore(opened: Opened, cores: usize, bug: Option<Bug>) -> State {
     if bug == Some(Bug::ReplaySkipsBatch) {
         let changes = |batch: &RawBatch| batch.revision_after() > batch.revision_before();
         let third = batches.iter().enumerate().filter(|(_, batch)| changes(batch)).nth(2);
-        if let Some((place, _)) = third {
-            batches.remove(place);
+        if let Some((position, _)) = third {
+            batches.remove(position);
         }
     }
     let state = match &snapshot {
         Some(newest) => load(newest, cores).expect("it is whole"),
         None => State::new(cores),
     };
-    let mut state = follow_all(state, batches);
+    let mut state = apply_all(state, batches);
     if let Some(newest) = snapshot.filter(|newest| newest.layout.is_foreign()) {
         state.forget_history_before(newest.layout.footer.end.revision);
     }

@@ -10,7 +10,7 @@ use mainstay_engine::log::frame::{FrameKind, HEADER_BYTES, frame_bytes, payload_
 use mainstay_engine::log::outline::read_start;
 use mainstay_engine::log::raw::RawBatch;
 use mainstay_engine::log::replay::{
-    Behind, Commitment, EMPTY_BATCH, Place, Reached, Replay, Replayed, Voter, entry_of,
+    Behind, Commitment, EMPTY_BATCH, FramePosition, Reached, Replay, Replayed, Voter, entry_of,
 };
 use mainstay_engine::log::scan::{ScannedFrame, Scanner};
 use mainstay_engine::log::segment::{FORMAT_VERSION, Restart, SegmentStart};
@@ -40,7 +40,7 @@ struct InFlight {
     position: u64,
     /// The frame's number since the start; 0 for a segment's first frame.
     number: u64,
-    place: Place,
+    place: FramePosition,
     promised: Option<HardState>,
 }
 
@@ -55,12 +55,12 @@ pub(super) struct Log {
     durable: u64,
     durable_position: u64,
     /// The position of each entry.
-    places: BTreeMap<u64, Place>,
+    positions: BTreeMap<u64, FramePosition>,
     /// The live segments, each with the first index that it may hold.
     segments: VecDeque<(u64, u64)>,
     /// The newest appended hard state, and the newest durable one.
     promised: HardState,
-    durable_promise: HardState,
+    durable_hard_state: HardState,
     /// Bytes of entries that became durable since the start.
     pub(super) bytes: u64,
     /// The first segment since the start that replaced earlier entries.
@@ -83,36 +83,36 @@ impl Log {
     pub(super) fn open(
         disk: &mut Disk,
         voter: Voter,
-        company: bool,
+        clustered: bool,
         behind: Behind,
         segment_bytes: u64,
     ) -> Result<(Log, Opened), String> {
-        let (batches, replayed, begins_after) = replay(disk, voter, company, behind)?;
+        let (batches, replayed, begins_after) = replay(disk, voter, clustered, behind)?;
         if begins_after > behind.index {
             return Err(format!("the log begins after {begins_after}, the snapshot at {behind:?}"));
         }
-        Log::go_on(disk, (batches, replayed), behind, segment_bytes)
+        Log::resume(disk, (batches, replayed), behind, segment_bytes)
     }
 
     /// Like `open`, for a log that will be restarted and so need not continue any snapshot.
-    pub(super) fn open_whatever_is_missing(
+    pub(super) fn open_allowing_gap(
         disk: &mut Disk,
         voter: Voter,
-        company: bool,
+        clustered: bool,
         behind: Behind,
         segment_bytes: u64,
     ) -> Result<(Log, Opened), String> {
-        let (batches, replayed, _) = replay(disk, voter, company, behind)?;
-        Log::go_on(disk, (batches, replayed), behind, segment_bytes)
+        let (batches, replayed, _) = replay(disk, voter, clustered, behind)?;
+        Log::resume(disk, (batches, replayed), behind, segment_bytes)
     }
 
-    fn go_on(
+    fn resume(
         disk: &mut Disk,
         (batches, replayed): (Vec<RawBatch>, Replayed),
         behind: Behind,
         segment_bytes: u64,
     ) -> Result<(Log, Opened), String> {
-        let Found { entries, places, segments, void } = find_all(disk, behind)?;
+        let Found { entries, positions, segments, void } = find_all(disk, behind)?;
         void.into_iter().for_each(|segment| disk.remove_segment(segment));
         let capacity = prepare(disk, &replayed.end, None);
         let appender = Appender::new(SALT, &replayed.end, capacity, replayed.reached);
@@ -125,10 +125,10 @@ impl Log {
             placed: 0,
             durable: 0,
             durable_position: replayed.end.position,
-            places,
+            positions,
             segments,
             promised: replayed.hard_state,
-            durable_promise: replayed.hard_state,
+            durable_hard_state: replayed.hard_state,
             bytes: 0,
             replaced_from: None,
         };
@@ -204,7 +204,7 @@ impl Log {
         let segment = self.appender.segment();
         if let Some(entry) = replaced {
             self.appender.begin_replacing(&entry);
-            self.places.split_off(&entry.reached.index);
+            self.positions.split_off(&entry.reached.index);
             self.replaced_from.get_or_insert(segment);
         }
         let capacity = disk.segment(segment).expect("it was made ready").len() as u64;
@@ -231,7 +231,7 @@ impl Log {
         frame[HEADER_BYTES..][..payload.len()].copy_from_slice(&payload);
         let place = self.appender.place(&meta, self.durable_position, &mut frame);
         if place.kind.is_entry() {
-            self.places.insert(place.index, place);
+            self.positions.insert(place.index, place);
         }
         if place.kind.begins_segment() {
             self.segments.push_back((place.segment, place.index + 1));
@@ -256,7 +256,7 @@ impl Log {
         disk.finish(write.write);
         self.durable_position = write.position;
         self.durable = self.durable.max(write.number);
-        self.durable_promise = write.promised.unwrap_or(self.durable_promise);
+        self.durable_hard_state = write.promised.unwrap_or(self.durable_hard_state);
         if write.place.kind.is_entry() {
             self.bytes += write.place.end - write.place.offset;
         }
@@ -269,7 +269,7 @@ impl Log {
 
     /// The durable hard state.
     pub(super) fn hard_state(&self) -> HardState {
-        self.durable_promise
+        self.durable_hard_state
     }
 
     /// The index before the first entry in the log.
@@ -295,7 +295,7 @@ impl Log {
             released += 1;
         }
         let begins_after = self.begins_after();
-        self.places.retain(|index, _| *index > begins_after);
+        self.positions.retain(|index, _| *index > begins_after);
         released
     }
 
@@ -320,7 +320,7 @@ impl Log {
         let start = SegmentStart { format_version: FORMAT_VERSION, capacity };
         let payload = Restart { start, hard_state: self.promised, membership }.encode();
         let entry = EntryMeta { revision_before: reached.revision, reached };
-        self.places.clear();
+        self.positions.clear();
         self.begin_segment(FrameKind::Restart, &payload, Some(entry), disk);
         entries.iter().for_each(|entry| self.append_entry(entry));
         let commit = entries.last().map_or(reached.index, |last| last.index);
@@ -330,12 +330,14 @@ impl Log {
 
     /// Overwrites a corrupt entry with a copy, wholly or only its first `sectors` sectors. Does
     /// nothing if the entry has been replaced.
-    pub(super) fn mend(&self, copy: &LogEntry, disk: &mut Disk, sectors: Option<usize>) {
-        let place = self.places.get(&copy.index).filter(|place| place.term == copy.term);
-        let Some(place) = place else { return };
-        let segment = disk.segment(place.segment).expect("it holds entries");
-        let mut frame = segment[place.offset as usize..place.end as usize].to_vec();
-        let header = read_header(&frame, SALT, place.segment).expect("only its payload is damaged");
+    pub(super) fn repair(&self, copy: &LogEntry, disk: &mut Disk, sectors: Option<usize>) {
+        let position =
+            self.positions.get(&copy.index).filter(|position| position.term == copy.term);
+        let Some(position) = position else { return };
+        let segment = disk.segment(position.segment).expect("it holds entries");
+        let mut frame = segment[position.offset as usize..position.end as usize].to_vec();
+        let header =
+            read_header(&frame, SALT, position.segment).expect("only its payload is damaged");
         let payload = match copy.kind {
             EntryKind::Membership => copy.payload.clone(),
             EntryKind::Normal => content(copy),
@@ -343,7 +345,7 @@ impl Log {
         header.check_payload(&payload).expect("a copy of what was there");
         frame[HEADER_BYTES..][..payload.len()].copy_from_slice(&payload);
         let length = sectors.map_or(frame.len(), |sectors| (sectors * 512).min(frame.len()));
-        disk.put(place.segment, place.offset as usize, &frame[..length]);
+        disk.put(position.segment, position.offset as usize, &frame[..length]);
     }
 
     /// A planted bug: replacements are lost, and the replaced entries reappear.
@@ -377,14 +379,14 @@ fn segments_to_read(disk: &Disk, behind: Behind) -> Result<Vec<SegmentImage<'_>>
 fn replay(
     disk: &Disk,
     voter: Voter,
-    company: bool,
+    clustered: bool,
     behind: Behind,
 ) -> Result<(Vec<RawBatch>, Replayed, u64), String> {
     let commitment = Commitment::HardState(voter);
-    let company = company || commitment.has_company();
+    let clustered = clustered || commitment.is_clustered();
     let images = segments_to_read(disk, behind)?;
     let scanner = Scanner::new(SALT, images, None).map_err(|error| error.to_string())?;
-    let scanner = if company { scanner.put_up_with_damage() } else { scanner };
+    let scanner = if clustered { scanner.tolerate_damage() } else { scanner };
     let mut replay = Replay::new(scanner, commitment).behind(behind);
     let mut batches = Vec::new();
     while let Some(batch) = replay.next_raw().map_err(|error| error.to_string())? {
@@ -402,7 +404,7 @@ fn replay(
 #[derive(Default)]
 struct Found {
     entries: Entries,
-    places: BTreeMap<u64, Place>,
+    positions: BTreeMap<u64, FramePosition>,
     segments: VecDeque<(u64, u64)>,
     /// Segments from before the log's restart.
     void: Vec<u64>,
@@ -410,21 +412,21 @@ struct Found {
 
 fn find_all(disk: &Disk, behind: Behind) -> Result<Found, String> {
     let scanner = Scanner::new(SALT, disk.images(), None).map_err(|error| error.to_string())?;
-    let mut scanner = scanner.put_up_with_damage();
+    let mut scanner = scanner.tolerate_damage();
     let mut found = Found::default();
     while let Some(frame) = scanner.next_frame().map_err(|error| error.to_string())? {
-        let (place, index) = (place_of(&frame), frame.header.index);
-        if place.kind == FrameKind::Restart {
-            (found.entries, found.places) = (Entries::default(), BTreeMap::new());
+        let (position, index) = (position_of(&frame), frame.header.index);
+        if position.kind == FrameKind::Restart {
+            (found.entries, found.positions) = (Entries::default(), BTreeMap::new());
             found.void.extend(found.segments.drain(..).map(|(segment, _)| segment));
         }
-        if place.kind.begins_segment() {
-            found.segments.push_back((place.segment, index + 1));
+        if position.kind.begins_segment() {
+            found.segments.push_back((position.segment, index + 1));
         }
-        if place.kind.is_entry() {
+        if position.kind.is_entry() {
             found.entries.put(entry_of(&frame.header, frame.payload.into()));
-            found.places.split_off(&index);
-            found.places.insert(index, place);
+            found.positions.split_off(&index);
+            found.positions.insert(index, position);
         }
         if frame.is_damaged && index <= behind.index {
             // The snapshot covers it; earlier history is lost.
@@ -434,9 +436,9 @@ fn find_all(disk: &Disk, behind: Behind) -> Result<Found, String> {
     Ok(found)
 }
 
-fn place_of(frame: &ScannedFrame) -> Place {
+fn position_of(frame: &ScannedFrame) -> FramePosition {
     let header = &frame.header;
-    Place {
+    FramePosition {
         kind: header.kind,
         segment: header.segment,
         offset: frame.offset,

@@ -14,7 +14,7 @@ use super::Bug;
 use super::disk::Progress;
 use super::entries::batch_of;
 use super::snapshots::Draft;
-use super::world::{Asker, Event, Life, World};
+use super::world::{Event, Life, Requester, World};
 
 /// Batches in flight to the log, as in the real store.
 const DEPTH: usize = 4;
@@ -37,7 +37,7 @@ pub(super) struct Machine {
     heavy: VecDeque<Heavy>,
     /// Pending history lookups, by core and number.
     lookups: Vec<(usize, u64, Vec<Lookup>)>,
-    pub(super) asked: BTreeMap<(usize, Token), Asker>,
+    pub(super) asked: BTreeMap<(usize, Token), Requester>,
     pub(super) next_token: Token,
     /// An `Act` event is scheduled.
     acting: bool,
@@ -248,13 +248,13 @@ impl World {
                     replica.evaluated(done, now_ms, out);
                 });
             }
-            Task::LookUp(place) => self.look_up(member, place),
+            Task::LookUp(position) => self.look_up(member, position),
         }
     }
 
     /// Completes a history lookup.
-    fn look_up(&mut self, member: u64, place: usize) {
-        let (core, id, lookups) = self.machine(member).lookups.swap_remove(place);
+    fn look_up(&mut self, member: u64, position: usize) {
+        let (core, id, lookups) = self.machine(member).lookups.swap_remove(position);
         let disk = &self.members[&member].disk;
         let find = |lookup: &Lookup| disk.find(&lookup.key, lookup.revision);
         let found: Vec<Option<Record>> = lookups.iter().map(find).collect();

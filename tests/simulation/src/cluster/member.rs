@@ -94,7 +94,7 @@ impl Member {
     }
 
     /// Suspends the machine: its clock stops and is behind afterwards.
-    pub(super) fn stand_still(&mut self, now_us: u64, until_us: u64) {
+    pub(super) fn suspend(&mut self, now_us: u64, until_us: u64) {
         let (from_us, before_us) = self.clock.still;
         self.clock.still_us += now_us.clamp(from_us, before_us) - from_us;
         self.clock.still = (now_us, until_us);

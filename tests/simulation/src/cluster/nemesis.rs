@@ -4,22 +4,22 @@ use mainstay_engine::cluster::MemberChange;
 use mainstay_engine::message::Request;
 
 use super::network::End;
-use super::world::{Asker, Event, World};
+use super::world::{Event, Requester, World};
 
 impl World {
     pub(super) fn nemesis(&mut self) {
         if self.healing {
             return;
         }
-        let next_us = 1 + self.random.below(self.swarm.calm_us) as u64;
+        let next_us = 1 + self.random.below(self.swarm.fault_interval_us) as u64;
         self.at(next_us, Event::Nemesis);
-        match self.random.weighted(&self.swarm.disasters.weights()) {
+        match self.random.weighted(&self.swarm.fault_weights.weights()) {
             0 => self.crash_one(),
             1 => self.crash_all(),
             2 => self.pause_one(),
             3 => self.partition(),
             4 => self.cut_clients_off(),
-            5 => self.network.mend(),
+            5 => self.network.clear_partitions(),
             6 => self.slow_one(),
             7 => self.fill_one(),
             8 => self.transfer(),
@@ -64,7 +64,7 @@ impl World {
         member.paused_until_us = until_us;
         self.faults.pauses += 1;
         if self.random.chance(30) {
-            member.stand_still(self.now_us, until_us);
+            member.suspend(self.now_us, until_us);
             self.faults.clock_jumps += 1;
         }
         self.log(|| format!("{id} is stopped until {until_us}"));
@@ -74,8 +74,8 @@ impl World {
     fn partition(&mut self) {
         let one_way = self.random.chance(30);
         let all: Vec<u64> = self.members.keys().copied().collect();
-        let alone = self.leader().filter(|_| self.random.chance(40));
-        let mut inside = |member: &u64| match alone {
+        let isolated = self.leader().filter(|_| self.random.chance(40));
+        let mut inside = |member: &u64| match isolated {
             Some(leader) => *member == leader,
             None => self.random.chance(40),
         };
@@ -86,7 +86,7 @@ impl World {
             std::mem::swap(&mut side, &mut other);
         }
         if self.random.chance(70) {
-            self.network.mend();
+            self.network.clear_partitions();
         }
         self.network.cut(&side, &other, one_way);
         if one_way {
@@ -132,7 +132,7 @@ impl World {
         let to = all[self.random.below(all.len())];
         self.report.transfers += 1;
         self.log(|| format!("{leader} is to hand over to {to}"));
-        self.ask(leader, 0, Request::MoveLeader { to }, Asker::Operator);
+        self.ask(leader, 0, Request::MoveLeader { to }, Requester::Operator);
     }
 
     /// An operator adds, promotes or removes a member.
@@ -173,6 +173,6 @@ impl World {
         }
         let cores = self.cores(member).expect("it is up");
         let core = self.random.below(cores);
-        self.ask(member, core, Request::ChangeMember(change), Asker::Operator);
+        self.ask(member, core, Request::ChangeMember(change), Requester::Operator);
     }
 }

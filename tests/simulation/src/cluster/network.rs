@@ -30,7 +30,7 @@ pub(super) enum End {
 
 /// Loss, duplication and delay rates.
 #[derive(Debug, Clone)]
-pub(super) struct Weather {
+pub(super) struct Conditions {
     /// Per 1000 messages between members.
     pub(super) lost: usize,
     pub(super) repeated: usize,
@@ -41,15 +41,15 @@ pub(super) struct Weather {
 }
 
 pub(super) struct Network {
-    pub(super) weather: Weather,
+    pub(super) conditions: Conditions,
     /// The blocked directions: source and destination.
     cut: BTreeSet<(End, End)>,
     healed: bool,
 }
 
 impl Network {
-    pub(super) fn new(weather: Weather) -> Network {
-        Network { weather, cut: BTreeSet::new(), healed: false }
+    pub(super) fn new(conditions: Conditions) -> Network {
+        Network { conditions, cut: BTreeSet::new(), healed: false }
     }
 
     /// When the copies of a message arrive, in microseconds from now; none if it is lost.
@@ -67,11 +67,11 @@ impl Network {
         let between_members = from != End::Clients && to != End::Clients;
         let mut copies = 1;
         if between_members && !self.healed {
-            if chance(random, self.weather.lost) {
+            if chance(random, self.conditions.lost) {
                 faults.messages_lost += 1;
                 return Vec::new();
             }
-            if chance(random, self.weather.repeated) {
+            if chance(random, self.conditions.repeated) {
                 faults.messages_repeated += 1;
                 copies = 2;
             }
@@ -81,9 +81,9 @@ impl Network {
 
     /// The delay of a message that arrives.
     pub(super) fn delay_us(&mut self, random: &mut Random, faults: &mut Faults) -> u64 {
-        let slow = !self.healed && random.below(1000) < self.weather.slow;
+        let slow = !self.healed && random.below(1000) < self.conditions.slow;
         faults.messages_late += usize::from(slow);
-        let most = if slow { self.weather.slow_us } else { self.weather.delay_us };
+        let most = if slow { self.conditions.slow_us } else { self.conditions.delay_us };
         1 + random.below(most) as u64
     }
 
@@ -104,13 +104,13 @@ impl Network {
     }
 
     /// Removes all partitions.
-    pub(super) fn mend(&mut self) {
+    pub(super) fn clear_partitions(&mut self) {
         self.cut.clear();
     }
 
     /// Ends all network faults.
     pub(super) fn heal(&mut self) {
-        self.mend();
+        self.clear_partitions();
         self.healed = true;
     }
 }

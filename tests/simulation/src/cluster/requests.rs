@@ -16,24 +16,24 @@ const LEASES: i64 = 4;
 
 /// A request of a simulated client.
 #[derive(Debug, Clone)]
-pub(super) enum Wish {
+pub(super) enum ClientRequest {
     /// Part of the history that must be linearizable. `previous` requests the previous values.
     Plain { request: Request, previous: bool },
     /// Everything else.
     Other(Asked),
 }
 
-impl Wish {
+impl ClientRequest {
     pub(super) fn asked(&self) -> Asked {
         match self {
-            Wish::Plain { request, previous } => to_engine(request, *previous),
-            Wish::Other(asked) => asked.clone(),
+            ClientRequest::Plain { request, previous } => to_engine(request, *previous),
+            ClientRequest::Other(requested) => requested.clone(),
         }
     }
 }
 
 /// Draws requests, given the state that clients know.
-pub(super) struct Wishes<'a> {
+pub(super) struct RequestGenerator<'a> {
     pub(super) random: &'a mut Random,
     pub(super) swarm: &'a Swarm,
     pub(super) committed: Revision,
@@ -44,14 +44,14 @@ pub(super) struct Wishes<'a> {
     pub(super) newest_lease: &'a mut i64,
 }
 
-impl Wishes<'_> {
-    pub(super) fn draw(&mut self) -> Wish {
-        match self.random.weighted(&self.swarm.asked) {
+impl RequestGenerator<'_> {
+    pub(super) fn draw(&mut self) -> ClientRequest {
+        match self.random.weighted(&self.swarm.request_weights) {
             0 => self.transact(|wishes| Transaction::of(wishes.put())),
             1 => self.transact(|wishes| Transaction::of(Action::Delete(Keys::One(wishes.key())))),
             2 => self.transact(|wishes| Transaction::of(Action::Delete(wishes.keys()))),
-            3 => self.transact(Wishes::compare_and_put),
-            4 => self.transact(Wishes::many),
+            3 => self.transact(RequestGenerator::compare_and_put),
+            4 => self.transact(RequestGenerator::many),
             5 => {
                 let read = Read::of(Keys::One(self.key()));
                 self.read(read)
@@ -66,12 +66,12 @@ impl Wishes<'_> {
                 self.read(read)
             }
             8 => self.lease(),
-            9 => Wish::Other(Asked::LeaseKeepAlive { id: self.lease_id() }),
-            10 => Wish::Other(Asked::Compact {
+            9 => ClientRequest::Other(Asked::LeaseKeepAlive { id: self.lease_id() }),
+            10 => ClientRequest::Other(Asked::Compact {
                 revision: (self.committed - self.random.below(20) as i64).max(1),
                 physical: self.random.chance(30),
             }),
-            _ => Wish::Other(Asked::HashKv { revision: self.old_revision() }),
+            _ => ClientRequest::Other(Asked::HashKv { revision: self.old_revision() }),
         }
     }
 
@@ -90,20 +90,20 @@ impl Wishes<'_> {
         (self.committed - self.random.below(span.min(30) + 1) as i64).max(1)
     }
 
-    fn transact(&mut self, make: impl FnOnce(&mut Self) -> Transaction) -> Wish {
+    fn transact(&mut self, make: impl FnOnce(&mut Self) -> Transaction) -> ClientRequest {
         let request = Request::Transact(make(self));
-        Wish::Plain { request, previous: self.random.chance(50) }
+        ClientRequest::Plain { request, previous: self.random.chance(50) }
     }
 
-    fn read(&mut self, read: Read) -> Wish {
+    fn read(&mut self, read: Read) -> ClientRequest {
         let serializable = self.random.chance(25);
         let count_only = self.random.chance(10);
         let request = Request::Read(Read { serializable, count_only, ..read });
-        Wish::Plain { request, previous: false }
+        ClientRequest::Plain { request, previous: false }
     }
 
-    fn lease(&mut self) -> Wish {
-        Wish::Other(match self.random.below(6) {
+    fn lease(&mut self) -> ClientRequest {
+        ClientRequest::Other(match self.random.below(6) {
             0 => Asked::LeaseRevoke { id: self.lease_id() },
             1 => Asked::LeaseTimeToLive { id: self.lease_id(), keys: false },
             _ => {

@@ -4,7 +4,7 @@
 //! The engine decides what is written and when. `installing` has the disk steps of an installation.
 
 use bytes::Bytes;
-use mainstay_engine::message::{Answer, Outcome, Request};
+use mainstay_engine::message::{Outcome, Request, Response};
 use mainstay_engine::replica::Installed;
 use mainstay_engine::snapshot::policy::Retention;
 use mainstay_engine::snapshot::{Encoder, Header, Part, Slice, Step, Taking};
@@ -14,10 +14,10 @@ use super::super::random::Random;
 use super::super::recovery::Snapshot;
 use super::Bug;
 use super::stored::CLUSTER;
-use super::world::{Asker, Event, Life, World};
+use super::world::{Event, Life, Requester, World};
 
 /// The interval between checks whether a snapshot is due.
-const LOOK_US: usize = 200_000;
+const CHECK_INTERVAL_US: usize = 200_000;
 
 /// A snapshot in progress.
 pub(super) struct Draft {
@@ -36,15 +36,15 @@ impl World {
         if !self.is_up(life.member, life.life) {
             return;
         }
-        let busy = self.go_on_keeping(life.member);
-        let most = if busy { 2_000 } else { LOOK_US };
+        let busy = self.advance_snapshot(life.member);
+        let most = if busy { 2_000 } else { CHECK_INTERVAL_US };
         let next_us = 1 + self.random.below(most) as u64;
         self.at(next_us, Event::Keep(life));
     }
 
     /// Returns whether more work is pending.
-    fn go_on_keeping(&mut self, id: u64) -> bool {
-        self.give_up_what_is_old(id);
+    fn advance_snapshot(&mut self, id: u64) -> bool {
+        self.release_old_data(id);
         let durable_index = match self.bug {
             Some(Bug::SnapshotTooEarly) => u64::MAX,
             _ => self.members[&id].disk.durable_index(),
@@ -59,7 +59,7 @@ impl World {
                 if let Part::Entries { shard, .. } = &part {
                     draft.run = *shard as u32;
                 }
-                let asker = Asker::Keeper { draft: draft.number };
+                let asker = Requester::Keeper { draft: draft.number };
                 self.ask(id, 0, Request::SnapshotSlice(part), asker);
             }
             Step::End => {
@@ -113,11 +113,11 @@ impl World {
     }
 
     /// Handles a snapshot slice.
-    pub(super) fn slice_taken(&mut self, id: u64, number: u64, told: Outcome) {
+    pub(super) fn slice_taken(&mut self, id: u64, number: u64, outcome: Outcome) {
         let missing = self.bug == Some(Bug::SnapshotMissesKey);
         let draft = self.machine(id).draft.as_mut().filter(|draft| draft.number == number);
         let Some(draft) = draft else { return };
-        let Ok(Answer::SnapshotSlice(slice)) = told else { panic!("no slice: {told:?}") };
+        let Ok(Response::SnapshotSlice(slice)) = outcome else { panic!("no slice: {outcome:?}") };
         draft.waiting = false;
         draft.taking.took(&slice);
         match slice {
@@ -137,7 +137,7 @@ impl World {
 
     /// Releases the snapshots and entries that this member no longer needs. Peers that need them
     /// get a snapshot instead; the real store retains some entries for them.
-    fn give_up_what_is_old(&mut self, id: u64) {
+    fn release_old_data(&mut self, id: u64) {
         let compacted = self.machine(id).shared.compacted_revision();
         let Retention { mut delete, base } = Retention::of(&self.members[&id].disk.kept, compacted);
         if let Some(base) = base.filter(|base| *base > self.members[&id].disk.begins_after()) {
@@ -165,8 +165,8 @@ impl World {
             });
         };
         let known = wanted.snapshot.as_ref();
-        let goes_on = known.is_some_and(|known| (known.index, known.fingerprint) == name);
-        let from = if goes_on { (wanted.offset as usize).min(bytes.len()) } else { 0 };
+        let resumes = known.is_some_and(|known| (known.index, known.fingerprint) == name);
+        let from = if resumes { (wanted.offset as usize).min(bytes.len()) } else { 0 };
         let end = (from + wanted.max_bytes).min(bytes.len());
         let (data, done) = (bytes.slice(from..end), end == bytes.len());
         self.drive(life.member, 0, |replica, now_ms, out| {

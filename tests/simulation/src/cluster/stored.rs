@@ -95,11 +95,11 @@ pub(super) fn reached_by(begins_with: Reached, entries: &[LogEntry]) -> Reached 
 pub(super) fn state_of(snapshot: &Snapshot, entries: &[LogEntry], cores: usize) -> State {
     let state = load(snapshot, cores).expect("it is whole");
     let batches = entries.iter().filter(|entry| entry.kind == EntryKind::Normal);
-    follow_all(state, batches.map(|entry| RawBatch::of(entry).expect("it was encoded")).collect())
+    apply_all(state, batches.map(|entry| RawBatch::of(entry).expect("it was encoded")).collect())
 }
 
 /// A state with these batches applied.
-pub(super) fn follow_all(mut state: State, batches: Vec<RawBatch>) -> State {
+pub(super) fn apply_all(mut state: State, batches: Vec<RawBatch>) -> State {
     batches.iter().for_each(|batch| state.rest.follow_batch(batch));
     let (batches, cores) = (Arc::new(batches), state.shards.len());
     for (number, shard) in state.shards.iter_mut().enumerate() {

@@ -3,17 +3,17 @@
 
 use super::super::random::Random;
 use super::bugs::Bug;
-use super::network::Weather;
+use super::network::Conditions;
 
 /// The weight of each nemesis action; 0 disables it.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Disasters {
+pub(super) struct FaultWeights {
     pub(super) crash: usize,
     pub(super) crash_all: usize,
     pub(super) pause: usize,
     pub(super) partition: usize,
     pub(super) cut_clients: usize,
-    pub(super) mend: usize,
+    pub(super) clear_partitions: usize,
     pub(super) slow_disk: usize,
     pub(super) full_disk: usize,
     pub(super) transfer: usize,
@@ -23,7 +23,7 @@ pub(super) struct Disasters {
     pub(super) nothing: usize,
 }
 
-impl Disasters {
+impl FaultWeights {
     pub(super) fn weights(&self) -> [usize; 13] {
         [
             self.crash,
@@ -31,7 +31,7 @@ impl Disasters {
             self.pause,
             self.partition,
             self.cut_clients,
-            self.mend,
+            self.clear_partitions,
             self.slow_disk,
             self.full_disk,
             self.transfer,
@@ -52,19 +52,19 @@ pub(super) struct Swarm {
     /// Additional members that may join.
     pub(super) spares: usize,
     pub(super) cores_max: usize,
-    pub(super) weather: Weather,
-    pub(super) disasters: Disasters,
+    pub(super) weather: Conditions,
+    pub(super) fault_weights: FaultWeights,
     /// The longest time between two faults.
-    pub(super) calm_us: usize,
+    pub(super) fault_interval_us: usize,
     /// The length of the fault phase.
-    pub(super) trouble_us: u64,
+    pub(super) fault_phase_us: u64,
     pub(super) clients: usize,
     pub(super) watchers: usize,
     /// The longest time between a response and the next request.
     pub(super) think_us: usize,
-    pub(super) patience_us: u64,
+    pub(super) timeout_us: u64,
     /// The weight of each request kind; see `requests`.
-    pub(super) asked: [usize; KINDS],
+    pub(super) request_weights: [usize; KINDS],
     pub(super) keys: usize,
     pub(super) value_bytes: usize,
     pub(super) ttl_max: usize,
@@ -93,11 +93,11 @@ pub(super) struct Swarm {
 impl Swarm {
     /// Draws the parameters. `members` fixes the member count.
     pub(super) fn draw(random: &mut Random, members: Option<usize>, bug: Option<Bug>) -> Swarm {
-        let mut asked = [0; KINDS];
-        for weight in &mut asked {
+        let mut request_weights = [0; KINDS];
+        for weight in &mut request_weights {
             *weight = [0, 1, 1, 3, 8][random.below(5)];
         }
-        asked[0] = asked[0].max(3);
+        request_weights[0] = request_weights[0].max(3);
         let drawn = [1, 3, 3, 3, 3, 5][random.below(6)];
         let members = members.unwrap_or(drawn);
         let lease_reads = random.chance(25);
@@ -105,21 +105,21 @@ impl Swarm {
             members,
             spares: random.below(3),
             cores_max: random.between(1, 3),
-            weather: Weather {
+            weather: Conditions {
                 lost: [0, 0, 5, 30, 120][random.below(5)],
                 repeated: [0, 0, 20, 100][random.below(4)],
                 slow: [0, 5, 30][random.below(3)],
                 delay_us: [200, 1_000, 10_000, 60_000][random.below(4)],
                 slow_us: [100_000, 1_000_000, 4_000_000][random.below(3)],
             },
-            disasters: disasters(random),
-            calm_us: [300_000, 1_000_000, 3_000_000, 8_000_000][random.below(4)],
-            trouble_us: [10, 20, 40][random.below(3)] * 1_000_000,
+            fault_weights: fault_weights(random),
+            fault_interval_us: [300_000, 1_000_000, 3_000_000, 8_000_000][random.below(4)],
+            fault_phase_us: [10, 20, 40][random.below(3)] * 1_000_000,
             clients: random.between(1, 6),
             watchers: random.below(5),
             think_us: [1_000, 50_000, 400_000][random.below(3)],
-            patience_us: [300_000, 2_000_000, 8_000_000][random.below(3)],
-            asked,
+            timeout_us: [300_000, 2_000_000, 8_000_000][random.below(3)],
+            request_weights,
             keys: [1, 2, 4, 12][random.below(4)],
             value_bytes: [8, 40, 300, 3000][random.below(4)],
             ttl_max: [2, 6, 60][random.below(3)],
@@ -143,21 +143,21 @@ impl Swarm {
         }
         if swarm.lease_reads {
             // Leader leases assume that processes and clocks keep running.
-            swarm.disasters.pause = 0;
+            swarm.fault_weights.pause = 0;
         }
         swarm
     }
 }
 
-fn disasters(random: &mut Random) -> Disasters {
+fn fault_weights(random: &mut Random) -> FaultWeights {
     let mut weight = |most: usize| if random.chance(40) { 0 } else { 1 + random.below(most) };
-    Disasters {
+    FaultWeights {
         crash: weight(6),
         crash_all: weight(2),
         pause: weight(4),
         partition: weight(6),
         cut_clients: weight(3),
-        mend: 3,
+        clear_partitions: 3,
         slow_disk: weight(3),
         full_disk: weight(2),
         transfer: weight(3),

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use mainstay_engine::Record;
 use mainstay_engine::effect::Change;
-use mainstay_engine::message::{Answer, Request as Asked};
+use mainstay_engine::message::{Request as Asked, Response as Answer};
 use mainstay_engine::request::{
     self, CompareTarget, Comparison, DeleteRange, KeyRange, Operation as Step, OperationResponse,
     Put, RangeRequest,
@@ -86,8 +86,8 @@ fn compare(compare: &Compare) -> request::Compare {
 }
 
 /// Converts the response to a request from [`to_engine`]. Returns `None` for other responses.
-pub(super) fn response(answer: &Answer, previous: bool) -> Option<Response> {
-    match answer {
+pub(super) fn response(engine_response: &Answer, previous: bool) -> Option<Response> {
+    match engine_response {
         Answer::Range(found) => Some(Response::Read(Found {
             revision: found.revision,
             versions: versions(&found.records),

@@ -151,8 +151,8 @@ impl Truth {
     }
 
     /// Records a keep-alive: the lease lasts at least `ttl` from when it was sent.
-    pub(super) fn renewed(&mut self, id: LeaseId, asked_us: u64, ttl: i64, drift_ppm: u64) {
-        let renewed = asked_us + lasting_us(ttl, drift_ppm);
+    pub(super) fn renewed(&mut self, id: LeaseId, sent_us: u64, ttl: i64, drift_ppm: u64) {
+        let renewed = sent_us + lasting_us(ttl, drift_ppm);
         if let Some(deadline) = self.deadlines.get_mut(&id) {
             *deadline = renewed.max(*deadline);
         }
@@ -161,7 +161,7 @@ impl Truth {
     fn lease_ended(&mut self, id: LeaseId, now_us: u64) {
         let deadline = self.deadlines.remove(&id).unwrap_or_default();
         let since_us = match self.revokes.get(&id) {
-            Some(&asked_us) => asked_us,
+            Some(&sent_us) => sent_us,
             None => {
                 assert!(
                     now_us >= deadline,

@@ -8,7 +8,7 @@ use mainstay_engine::watch::{FromLog, Step, WatcherId};
 use super::world::{Event, World};
 use super::{Bug, translate};
 use crate::linearizability::history::Revision;
-use crate::watch_history::{Event as Seen, Told, Watch};
+use crate::watch_history::{Event as Seen, Watch, WatchMessage};
 
 /// Batches read from the log at once.
 const BATCHES: usize = 5;
@@ -18,7 +18,7 @@ const POLLS_MAX: usize = 20;
 
 /// Where a watcher is served.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Place {
+struct Subscription {
     member: u64,
     life: u32,
     core: usize,
@@ -27,7 +27,7 @@ struct Place {
 
 pub(super) struct Watcher {
     watch: Watch,
-    place: Option<Place>,
+    subscription: Option<Subscription>,
     /// The first revision that it has not received.
     next: Revision,
     /// It may have events to poll.
@@ -47,7 +47,7 @@ impl World {
                 no_delete: self.random.chance(10),
                 told: Vec::new(),
             };
-            let watcher = Watcher { watch, place: None, next: 2, awake: true, ended: false };
+            let watcher = Watcher { watch, subscription: None, next: 2, awake: true, ended: false };
             self.watchers.push(watcher);
             let delay_us = self.random.below(3_000_000) as u64;
             self.at(delay_us, Event::Watch { watcher: self.watchers.len() - 1 });
@@ -61,30 +61,34 @@ impl World {
         }
         let next_us = 1 + self.random.below(100_000) as u64;
         self.at(next_us, Event::Watch { watcher });
-        let place = self.watchers[watcher].place;
-        let alive = place.filter(|place| self.is_up(place.member, place.life));
+        let subscription = self.watchers[watcher].subscription;
+        let alive =
+            subscription.filter(|subscription| self.is_up(subscription.member, subscription.life));
         if alive.is_none() || self.random.below(200) == 0 {
             return self.subscribe(watcher, alive);
         }
-        let Some(place) = alive.filter(|place| !self.is_paused(place.member)) else { return };
+        let Some(subscription) = alive.filter(|subscription| !self.is_paused(subscription.member))
+        else {
+            return;
+        };
         for _ in 0..POLLS_MAX {
             if !self.watchers[watcher].awake || self.watchers[watcher].ended {
                 break;
             }
-            self.poll(watcher, place);
+            self.poll(watcher, subscription);
         }
         // Filtered events do not wake it, so it requests progress.
         if !self.watchers[watcher].ended {
-            self.take_progress(watcher, place);
+            self.take_progress(watcher, subscription);
         }
     }
 
     /// Starts or resumes the watch on a random member.
-    fn subscribe(&mut self, number: usize, old: Option<Place>) {
-        if let Some(Place { member, core, id, .. }) = old {
+    fn subscribe(&mut self, number: usize, old: Option<Subscription>) {
+        if let Some(Subscription { member, core, id, .. }) = old {
             self.machine(member).replicas[core].unsubscribe(id);
         }
-        self.watchers[number].place = None;
+        self.watchers[number].subscription = None;
         let up = self.up();
         if up.is_empty() {
             return;
@@ -92,7 +96,7 @@ impl World {
         let member = up[self.random.below(up.len())];
         let watcher = &mut self.watchers[number];
         if !watcher.watch.told.is_empty() {
-            watcher.watch.told.push(Told::Again { from: watcher.next });
+            watcher.watch.told.push(WatchMessage::Again { from: watcher.next });
             self.report.resumed += 1;
         }
         let request = WatchRequest {
@@ -111,11 +115,11 @@ impl World {
         let watcher = &mut self.watchers[number];
         match result {
             Ok(id) => {
-                watcher.place = Some(Place { member, life, core, id });
+                watcher.subscription = Some(Subscription { member, life, core, id });
                 watcher.awake = true;
             }
             Err(StoreError::Compacted { compacted, .. }) => {
-                watcher.watch.told.push(Told::Compacted(compacted));
+                watcher.watch.told.push(WatchMessage::Compacted(compacted));
                 watcher.ended = true;
             }
             Err(error) => panic!("{request:?} is refused: {error}"),
@@ -123,9 +127,9 @@ impl World {
     }
 
     /// Polls a watcher's next message.
-    fn poll(&mut self, number: usize, place: Place) {
+    fn poll(&mut self, number: usize, subscription: Subscription) {
         let max_bytes = [1, 300, 100_000][self.random.below(3)];
-        let Place { member, core, id, .. } = place;
+        let Subscription { member, core, id, .. } = subscription;
         match self.machine(member).replicas[core].hub().next(id, max_bytes) {
             Step::Batch(batch) => self.take_events(number, batch),
             Step::Wait => self.watchers[number].awake = false,
@@ -144,7 +148,7 @@ impl World {
             Step::Compacted { compacted } => {
                 self.machine(member).replicas[core].unsubscribe(id);
                 let watcher = &mut self.watchers[number];
-                watcher.watch.told.push(Told::Compacted(compacted));
+                watcher.watch.told.push(WatchMessage::Compacted(compacted));
                 watcher.ended = true;
             }
         }
@@ -188,15 +192,15 @@ impl World {
         self.report.watch_events += events.len();
         let watcher = &mut self.watchers[number];
         if !events.is_empty() {
-            watcher.watch.told.push(Told::Events(events));
+            watcher.watch.told.push(WatchMessage::Events(events));
         }
-        watcher.watch.told.push(Told::Progress(batch.revision));
+        watcher.watch.told.push(WatchMessage::Progress(batch.revision));
         watcher.next = watcher.next.max(batch.revision + 1);
     }
 
     /// Records a progress notification.
-    fn take_progress(&mut self, number: usize, place: Place) {
-        let Place { member, core, id, .. } = place;
+    fn take_progress(&mut self, number: usize, subscription: Subscription) {
+        let Subscription { member, core, id, .. } = subscription;
         let Some(mut synced) = self.machine(member).replicas[core].hub().synced_revision(id) else {
             return;
         };
@@ -205,32 +209,34 @@ impl World {
         }
         assert!(synced <= self.truth.revision(), "progress to what is not committed");
         let watcher = &mut self.watchers[number];
-        if watcher.watch.told.last() != Some(&Told::Progress(synced)) {
-            watcher.watch.told.push(Told::Progress(synced));
+        if watcher.watch.told.last() != Some(&WatchMessage::Progress(synced)) {
+            watcher.watch.told.push(WatchMessage::Progress(synced));
         }
         watcher.next = watcher.next.max(synced + 1);
     }
 
     pub(super) fn woken(&mut self, member: u64, core: usize, id: WatcherId) {
         let life = self.members[&member].life;
-        let place = Some(Place { member, life, core, id });
-        if let Some(watcher) = self.watchers.iter_mut().find(|watcher| watcher.place == place) {
+        let subscription = Some(Subscription { member, life, core, id });
+        if let Some(watcher) =
+            self.watchers.iter_mut().find(|watcher| watcher.subscription == subscription)
+        {
             watcher.awake = true;
         }
     }
 
     /// Describes the watchers that lag behind.
-    pub(super) fn complain_of_watchers(&mut self) -> String {
+    pub(super) fn describe_lagging_watchers(&mut self) -> String {
         let newest = self.truth.revision();
         let behind = self.watchers.iter().filter(|one| !one.ended && one.next <= newest);
-        let tell = |one: &Watcher| {
-            let told = one.watch.told.last();
+        let describe = |one: &Watcher| {
+            let reported = one.watch.told.last();
             format!(
-                "next {} of {newest}, awake: {}, {:?}, {told:?}",
-                one.next, one.awake, one.place
+                "next {} of {newest}, awake: {}, {:?}, {reported:?}",
+                one.next, one.awake, one.subscription
             )
         };
-        behind.map(tell).collect::<Vec<String>>().join("; ")
+        behind.map(describe).collect::<Vec<String>>().join("; ")
     }
 
     /// Whether all watchers have received all events.

@@ -67,7 +67,7 @@ pub(super) enum Event {
         number: u64,
         told: Box<Outcome>,
     },
-    Impatient {
+    Timeout {
         client: usize,
         number: u64,
     },
@@ -99,7 +99,7 @@ impl Event {
 
 /// The sender of a request to a core.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Asker {
+pub(super) enum Requester {
     Client {
         client: usize,
         number: u64,
@@ -235,31 +235,33 @@ impl World {
             Event::Think { client } => self.think(client),
             Event::Ask { member, client, number } => self.asked(member, client, number),
             Event::Answered { client, number, told } => self.answered(client, number, *told),
-            Event::Impatient { client, number } => self.impatient(client, number),
+            Event::Timeout { client, number } => self.impatient(client, number),
             Event::Watch { watcher } => self.watch(watcher),
             Event::Nemesis => self.nemesis(),
         }
     }
 
     /// Routes a core's response to its requester.
-    pub(super) fn answer(&mut self, member: u64, core: usize, token: Token, told: Outcome) {
-        let asker = self.machine(member).asked.remove(&(core, token));
-        match asker {
-            Some(Asker::Client { client, number }) => {
-                self.answered_by(member, (client, number), told);
+    pub(super) fn answer(&mut self, member: u64, core: usize, token: Token, reported: Outcome) {
+        let requester = self.machine(member).asked.remove(&(core, token));
+        match requester {
+            Some(Requester::Client { client, number }) => {
+                self.send_response(member, (client, number), reported);
             }
-            Some(Asker::Keeper { draft }) => self.slice_taken(member, draft, told),
-            Some(Asker::Operator) => self.log(|| format!("{member} answers an operator: {told:?}")),
-            None => panic!("response without a request: {told:?}"),
+            Some(Requester::Keeper { draft }) => self.slice_taken(member, draft, reported),
+            Some(Requester::Operator) => {
+                self.log(|| format!("{member} answers an operator: {reported:?}"))
+            }
+            None => panic!("response without a request: {reported:?}"),
         }
     }
 
     /// Sends a request to a core of a running member.
-    pub(super) fn ask(&mut self, member: u64, core: usize, request: Request, asker: Asker) {
+    pub(super) fn ask(&mut self, member: u64, core: usize, request: Request, requester: Requester) {
         let machine = self.machine(member);
         let token = machine.next_token;
         machine.next_token += 1;
-        machine.asked.insert((core, token), asker);
+        machine.asked.insert((core, token), requester);
         self.drive(member, core, |replica, now_ms, out| {
             replica.request(token, request, now_ms, out);
         });

@@ -13,7 +13,7 @@ use super::state::State;
 pub(super) struct Evidence {
     changes: BTreeMap<Revision, Vec<Seen>>,
     /// Per key, the ranges `(from, to]` of revisions in which it did not change.
-    quiet: HashMap<Bytes, Vec<(Revision, Revision)>>,
+    unchanged: HashMap<Bytes, Vec<(Revision, Revision)>>,
 }
 
 impl Evidence {
@@ -24,13 +24,13 @@ impl Evidence {
         }
         for operation in &history.operations {
             if let Outcome::Answered { response, .. } = &operation.outcome {
-                evidence.answer(&operation.request, response);
+                evidence.add_response(&operation.request, response);
             }
         }
         evidence
     }
 
-    fn answer(&mut self, request: &Request, response: &Response) {
+    fn add_response(&mut self, request: &Request, response: &Response) {
         match (request, response) {
             (Request::Read(read), Response::Read(found)) => {
                 let at = if read.revision > 0 { read.revision } else { found.revision };
@@ -54,11 +54,11 @@ impl Evidence {
     /// Records that this version was live at revision `at`.
     fn lived(&mut self, version: &Version, at: Revision) {
         self.change(version.mod_revision, Seen::Put(version.clone()));
-        let quiet = self.quiet.entry(version.key.clone()).or_default();
+        let unchanged = self.unchanged.entry(version.key.clone()).or_default();
         let (from, to) = (version.mod_revision, at);
-        match quiet.iter_mut().find(|(known, _)| *known == from) {
+        match unchanged.iter_mut().find(|(known, _)| *known == from) {
             Some((_, until)) => *until = to.max(*until),
-            None => quiet.push((from, to)),
+            None => unchanged.push((from, to)),
         }
     }
 
@@ -96,9 +96,9 @@ impl Evidence {
             }
         }
         for key in changed {
-            let quiet = self.quiet.get(key).map_or(&[][..], Vec::as_slice);
+            let unchanged = self.unchanged.get(key).map_or(&[][..], Vec::as_slice);
             if let Some((from, to)) =
-                quiet.iter().find(|(from, to)| *from < revision && revision <= *to)
+                unchanged.iter().find(|(from, to)| *from < revision && revision <= *to)
             {
                 return Err(format!(
                     "{key:?} is changed at {revision}, and somebody saw at {to} that {from} was the \

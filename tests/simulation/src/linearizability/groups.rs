@@ -23,12 +23,12 @@ pub(super) struct Group {
 }
 
 /// Disjoint sets of keys: each key maps to another of its set, or to itself.
-struct Joined {
+struct UnionFind {
     of: BTreeMap<Bytes, Bytes>,
 }
 
-impl Joined {
-    fn first_of(&self, key: &Bytes) -> Bytes {
+impl UnionFind {
+    fn root_of(&self, key: &Bytes) -> Bytes {
         let mut key = key;
         while self.of[key] != *key {
             key = &self.of[key];
@@ -37,9 +37,9 @@ impl Joined {
     }
 
     fn join(&mut self, keys: &BTreeSet<Bytes>) {
-        let Some(first) = keys.first().map(|key| self.first_of(key)) else { return };
+        let Some(first) = keys.first().map(|key| self.root_of(key)) else { return };
         for key in keys {
-            let other = self.first_of(key);
+            let other = self.root_of(key);
             self.of.insert(other, first.clone());
         }
     }
@@ -87,13 +87,13 @@ fn touched(transaction: &Transaction, known: &BTreeMap<Bytes, BTreeSet<i64>>) ->
     let mut touched: BTreeSet<Bytes> =
         transaction.compares.iter().map(|compare| compare.key.clone()).collect();
     for action in transaction.success.iter().chain(&transaction.failure) {
-        let is_meant = |key: &Bytes, leases: &BTreeSet<i64>| match action {
+        let is_affected = |key: &Bytes, leases: &BTreeSet<i64>| match action {
             Action::Get(keys) | Action::Delete(keys) => keys.contains(key),
             Action::Put { key: put, .. } => put == key,
             Action::EndLease(lease) => leases.contains(lease),
         };
-        let meant = known.iter().filter(|(key, leases)| is_meant(key, leases));
-        touched.extend(meant.map(|(key, _)| key.clone()));
+        let affected = known.iter().filter(|(key, leases)| is_affected(key, leases));
+        touched.extend(affected.map(|(key, _)| key.clone()));
     }
     touched
 }
@@ -116,7 +116,7 @@ fn part(operation: &Operation, read: &Read, keys: &BTreeSet<Bytes>) -> Option<Op
 /// Splits a history. `floors`: see [`super::order::floors`].
 pub(super) fn groups(history: &History, floors: &[Revision]) -> Vec<Group> {
     let known = known_keys(history);
-    let mut joined = Joined { of: known.keys().map(|key| (key.clone(), key.clone())).collect() };
+    let mut joined = UnionFind { of: known.keys().map(|key| (key.clone(), key.clone())).collect() };
     let transactions = history.operations.iter().map(|operation| match &operation.request {
         Request::Transact(transaction) => touched(transaction, &known),
         Request::Read(_) => BTreeSet::new(),
@@ -125,7 +125,7 @@ pub(super) fn groups(history: &History, floors: &[Revision]) -> Vec<Group> {
     touched.iter().for_each(|keys| joined.join(keys));
     let mut groups: BTreeMap<Bytes, Group> = BTreeMap::new();
     for key in known.keys() {
-        groups.entry(joined.first_of(key)).or_default().keys.insert(key.clone());
+        groups.entry(joined.root_of(key)).or_default().keys.insert(key.clone());
     }
     for group in groups.values_mut() {
         let keys = &group.keys;

@@ -40,13 +40,17 @@ pub fn check(history: &History, steps_max: usize) -> Verdict {
         Err(wrong) => return Verdict::Violation(wrong),
     };
     match Replay::new(history, &floors, steps_max).run() {
-        Verdict::Undecided(why) => wrong_in_a_group(history, &floors, steps_max)
-            .map_or(Verdict::Undecided(why), Verdict::Violation),
+        Verdict::Undecided(reason) => violation_in_a_group(history, &floors, steps_max)
+            .map_or(Verdict::Undecided(reason), Verdict::Violation),
         verdict => verdict,
     }
 }
 
-fn wrong_in_a_group(history: &History, floors: &[Revision], steps_max: usize) -> Option<String> {
+fn violation_in_a_group(
+    history: &History,
+    floors: &[Revision],
+    steps_max: usize,
+) -> Option<String> {
     let claimed = groups::claimed(history);
     groups::groups(history, floors).iter().find_map(|group| {
         let replay = Replay::new(&group.history, &group.floors, steps_max).among_others(&claimed);

@@ -21,27 +21,30 @@ pub(super) fn floors(history: &History) -> Result<Vec<Revision>, String> {
     let mut order: Vec<usize> = (0..operations.len()).collect();
     order.sort_by_key(|&number| operations[number].invoked);
     let mut floors = vec![history.start_revision; operations.len()];
-    let (mut floor, mut told) = (history.start_revision, returns.into_iter().peekable());
+    let (mut floor, mut returned_revisions) =
+        (history.start_revision, returns.into_iter().peekable());
     for number in order {
         let invoked = operations[number].invoked;
-        while let Some((_, revision)) = told.next_if(|(returned, _)| *returned < invoked) {
+        while let Some((_, revision)) =
+            returned_revisions.next_if(|(returned, _)| *returned < invoked)
+        {
             floor = floor.max(revision);
         }
         floors[number] = floor;
-        behind(&operations[number], floor)?;
+        check_floor(&operations[number], floor)?;
     }
     Ok(floors)
 }
 
-fn behind(operation: &Operation, floor: Revision) -> Result<(), String> {
+fn check_floor(operation: &Operation, floor: Revision) -> Result<(), String> {
     let Outcome::Answered { returned, response } = &operation.outcome else { return Ok(()) };
     if *returned < operation.invoked {
         return Err(format!("answered before it was asked: {operation:?}"));
     }
     let (revision, wrote) = (response.revision(), response.wrote());
-    let stale_is_well = matches!(&operation.request, Request::Read(read) if read.serializable);
+    let may_be_stale = matches!(&operation.request, Request::Read(read) if read.serializable);
     match revision < floor {
-        true if !stale_is_well => {
+        true if !may_be_stale => {
             Err(format!("stale: revision {floor} was known when this was asked: {operation:?}"))
         }
         _ if wrote && revision == floor => {

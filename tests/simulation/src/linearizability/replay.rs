@@ -61,7 +61,7 @@ pub(super) struct Replay<'a> {
     failed: HashSet<(Revision, Used, State)>,
     steps_left: usize,
     /// The newest revision that could not be explained, and why.
-    complaint: (Revision, String),
+    deepest_failure: (Revision, String),
 }
 
 impl<'a> Replay<'a> {
@@ -103,7 +103,7 @@ impl<'a> Replay<'a> {
             choices: Vec::new(),
             failed: HashSet::new(),
             steps_left: steps_max,
-            complaint: (0, String::new()),
+            deepest_failure: (0, String::new()),
         }
     }
 
@@ -123,8 +123,10 @@ impl<'a> Replay<'a> {
         let mut revision = start + 1;
         while revision <= newest {
             let Some(steps) = self.steps_left.checked_sub(1) else {
-                let (at, why) = self.complaint;
-                return Verdict::Undecided(format!("too many ways; the best ends at {at}: {why}"));
+                let (at, reason) = self.deepest_failure;
+                return Verdict::Undecided(format!(
+                    "too many ways; the best ends at {at}: {reason}"
+                ));
             };
             self.steps_left = steps;
             let write = self.slots.get(&revision).and_then(|slot| slot.write);
@@ -138,12 +140,12 @@ impl<'a> Replay<'a> {
             match made.and_then(|()| self.check_reads(revision)) {
                 Ok(()) => revision += 1,
                 Err(wrong) => {
-                    if revision >= self.complaint.0 {
-                        self.complaint = (revision, wrong);
+                    if revision >= self.deepest_failure.0 {
+                        self.deepest_failure = (revision, wrong);
                     }
-                    match self.back() {
+                    match self.backtrack() {
                         Some(next) => revision = next,
-                        None => return Verdict::Violation(self.complaint.1),
+                        None => return Verdict::Violation(self.deepest_failure.1),
                     }
                 }
             }
@@ -170,7 +172,7 @@ impl<'a> Replay<'a> {
     fn choose(&mut self, revision: Revision) -> Result<(), String> {
         let key = (revision, self.used.clone(), self.state.clone());
         if self.failed.contains(&key) {
-            return Err(self.complaint.1.clone());
+            return Err(self.deepest_failure.1.clone());
         }
         let (_, used, before) = key;
         let could = |&number: &usize| self.floors[number] < revision && !used.contains(number);
@@ -191,7 +193,7 @@ impl<'a> Replay<'a> {
             self.used = choice.used.clone();
             return Ok(());
         }
-        let mut why = format!("nobody made revision {revision}");
+        let mut reason = format!("nobody made revision {revision}");
         while let Some(number) = choice.left.pop() {
             self.steps_left = self.steps_left.saturating_sub(1);
             let Request::Transact(transaction) = &self.history.operations[number].request else {
@@ -209,20 +211,22 @@ impl<'a> Replay<'a> {
                     self.used.insert(number);
                     return Ok(());
                 }
-                Err(wrong) => why = format!("nobody made revision {revision}: {wrong}"),
+                Err(wrong) => reason = format!("nobody made revision {revision}: {wrong}"),
             }
         }
-        Err(why)
+        Err(reason)
     }
 
     /// Backtracks to the newest choice with an alternative. Returns the revision to continue at.
-    fn back(&mut self) -> Option<Revision> {
+    fn backtrack(&mut self) -> Option<Revision> {
         while let Some(choice) = self.choices.last() {
             let revision = choice.revision;
             let made = self.next_choice().and_then(|()| self.check_reads(revision));
             match made {
                 Ok(()) => return Some(revision + 1),
-                Err(wrong) if revision >= self.complaint.0 => self.complaint = (revision, wrong),
+                Err(wrong) if revision >= self.deepest_failure.0 => {
+                    self.deepest_failure = (revision, wrong)
+                }
                 Err(_) => {}
             }
             let spent = self.choices.last().is_some_and(|choice| choice.left.is_empty());

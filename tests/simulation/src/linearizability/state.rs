@@ -202,9 +202,9 @@ fn same_done(done: &Done, expected: &Done) -> Result<(), String> {
                 found.is_none() || found == previous
             }
             (
-                Effect::Deleted { count: found, previous: told },
+                Effect::Deleted { count: found, previous: reported },
                 Effect::Deleted { count, previous },
-            ) => found == count && (told.is_none() || told == previous),
+            ) => found == count && (reported.is_none() || reported == previous),
             _ => false,
         };
         if !same {

@@ -25,7 +25,7 @@ struct Store {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Mistake {
+enum Anomaly {
     None,
     StaleRead,
     /// A stale read with the newest revision in its header.
@@ -196,48 +196,48 @@ impl Store {
         self.note(self.now, request, outcome);
     }
 
-    fn plant(&mut self, mistake: Mistake) {
+    fn plant(&mut self, anomaly: Anomaly) {
         self.pause();
         let (request, response) = self.put_now("one");
         let outcome = self.answered(response.clone());
         let invoked = self.now;
-        match mistake {
-            Mistake::None => self.note(invoked, request, outcome),
-            Mistake::StaleRead | Mistake::ForgedRead => {
+        match anomaly {
+            Anomaly::None => self.note(invoked, request, outcome),
+            Anomaly::StaleRead | Anomaly::ForgedRead => {
                 self.note(invoked, request, outcome);
                 self.pause();
                 let before = self.revision() - 1;
                 let versions = self.states[before as usize].find(&Keys::all());
-                let forged = mistake == Mistake::ForgedRead;
+                let forged = anomaly == Anomaly::ForgedRead;
                 let (revision, count) = (before + i64::from(forged), versions.len());
                 let found = Response::Read(Found { revision, versions, count });
                 let outcome = self.answered(found);
                 self.note(self.now, Request::Read(Read::of(Keys::all())), outcome);
             }
-            Mistake::LostWrite => {
+            Anomaly::LostWrite => {
                 self.note(invoked, request, outcome);
                 self.undo();
             }
-            Mistake::SameRevision => {
+            Anomaly::SameRevision => {
                 self.note(invoked, request, outcome);
                 self.undo();
                 let (request, response) = self.put_now("two");
                 let outcome = self.answered(response);
                 self.note(invoked, request, outcome);
             }
-            Mistake::SeenAndGone => {
+            Anomaly::SeenAndGone => {
                 self.note(invoked, request, Outcome::Unknown);
                 self.read_all();
                 self.undo();
             }
-            Mistake::DoneTwice => {
+            Anomaly::DoneTwice => {
                 self.note(invoked, request.clone(), Outcome::Unknown);
                 self.read_all();
                 self.pause();
                 self.act(&request);
             }
-            Mistake::RefusedAndDone => self.note(invoked, request, Outcome::Refused),
-            Mistake::CompareIgnored => {
+            Anomaly::RefusedAndDone => self.note(invoked, request, Outcome::Refused),
+            Anomaly::CompareIgnored => {
                 self.note(invoked, request, outcome);
                 self.pause();
                 let target = Target::Value(Bytes::from("another"));
@@ -249,7 +249,7 @@ impl Store {
                 let outcome = self.answered(response);
                 self.note(self.now, Request::Transact(transaction), outcome);
             }
-            Mistake::RevisionSkipped => {
+            Anomaly::RevisionSkipped => {
                 self.note(invoked, request, outcome);
                 self.states.push(self.state.clone());
             }
@@ -259,12 +259,12 @@ impl Store {
     }
 }
 
-fn history(seed: u64, mistake: Mistake, seen: bool) -> History {
+fn history(seed: u64, anomaly: Anomaly, seen: bool) -> History {
     let mut store = Store::new(seed);
     for _ in 0..20 {
         store.step();
     }
-    store.plant(mistake);
+    store.plant(anomaly);
     for _ in 0..20 {
         store.step();
     }
@@ -277,47 +277,47 @@ fn history(seed: u64, mistake: Mistake, seen: bool) -> History {
 }
 
 #[test]
-fn what_a_right_store_does_is_linearizable() {
+fn correct_store_is_linearizable() {
     for seed in 0..300 {
         for seen in [false, true] {
-            let verdict = check(&history(seed, Mistake::None, seen), STEPS_MAX);
+            let verdict = check(&history(seed, Anomaly::None, seen), STEPS_MAX);
             assert_eq!(verdict, Verdict::Linearizable, "seed {seed}, watched: {seen}");
         }
     }
 }
 
 #[test]
-fn every_kind_of_mistake_is_found() {
+fn every_anomaly_is_detected() {
     let certain = [
-        Mistake::StaleRead,
-        Mistake::ForgedRead,
-        Mistake::LostWrite,
-        Mistake::SameRevision,
-        Mistake::CompareIgnored,
+        Anomaly::StaleRead,
+        Anomaly::ForgedRead,
+        Anomaly::LostWrite,
+        Anomaly::SameRevision,
+        Anomaly::CompareIgnored,
     ];
     // Another operation without a response can sometimes explain these.
     let mostly = [
-        (Mistake::SeenAndGone, 90),
-        (Mistake::DoneTwice, 90),
-        (Mistake::RefusedAndDone, 90),
-        (Mistake::RevisionSkipped, 50),
+        (Anomaly::SeenAndGone, 90),
+        (Anomaly::DoneTwice, 90),
+        (Anomaly::RefusedAndDone, 90),
+        (Anomaly::RevisionSkipped, 50),
     ];
-    let found = |mistake| {
-        let verdicts = (0..100).map(|seed| check(&history(seed, mistake, false), STEPS_MAX));
+    let found = |anomaly| {
+        let verdicts = (0..100).map(|seed| check(&history(seed, anomaly, false), STEPS_MAX));
         verdicts.filter(|verdict| matches!(verdict, Verdict::Violation(_))).count()
     };
-    for mistake in certain {
-        assert_eq!(found(mistake), 100, "{mistake:?}");
+    for anomaly in certain {
+        assert_eq!(found(anomaly), 100, "{anomaly:?}");
     }
-    for (mistake, least) in mostly {
-        let found = found(mistake);
-        println!("{mistake:?}: in {found} of 100 histories");
-        assert!(found >= least, "{mistake:?}: found {found} times");
+    for (anomaly, least) in mostly {
+        let found = found(anomaly);
+        println!("{anomaly:?}: in {found} of 100 histories");
+        assert!(found >= least, "{anomaly:?}: found {found} times");
     }
 }
 
 #[test]
-fn a_search_is_given_up_when_it_takes_too_long() {
+fn search_stops_at_the_step_limit() {
     let put = |key: usize, outcome| {
         let (key, value) = (Bytes::from(format!("k{key}")), Bytes::from("v"));
         let request = Request::Transact(Transaction::of(Action::Put { key, value, lease: 0 }));
@@ -337,7 +337,7 @@ fn a_search_is_given_up_when_it_takes_too_long() {
 }
 
 #[test]
-fn what_watchers_saw_decides_what_answers_leave_open() {
+fn watch_events_resolve_ambiguous_histories() {
     let put = |value: &str, outcome| {
         let (key, value) = (Bytes::from("k"), Bytes::from(value.to_owned()));
         let request = Request::Transact(Transaction::of(Action::Put { key, value, lease: 0 }));
@@ -411,11 +411,11 @@ fn half_a_transaction_is_found_across_two_keys() {
 }
 
 #[test]
-fn what_is_right_as_a_whole_is_right_in_each_group() {
+fn groups_of_a_linearizable_history_are_linearizable() {
     for seed in 0..200 {
-        let history = history(seed, Mistake::None, seed % 2 == 0);
+        let history = history(seed, Anomaly::None, seed % 2 == 0);
         let floors = super::order::floors(&history).expect("revisions fit");
-        let wrong = super::wrong_in_a_group(&history, &floors, STEPS_MAX);
+        let wrong = super::violation_in_a_group(&history, &floors, STEPS_MAX);
         assert_eq!(wrong, None, "seed {seed}");
     }
 }

@@ -9,6 +9,8 @@ use std::collections::{BTreeMap, HashMap};
 
 use bytes::Bytes;
 
+#[doc(hidden)]
+pub use crate::compat::watch_history::*;
 use crate::linearizability::history::{Keys, Revision, Seen, Version};
 
 /// The changes at each revision, from the most trusted source: a log, or a watcher of all keys.
@@ -32,12 +34,12 @@ pub struct Watch {
     pub previous: bool,
     pub no_put: bool,
     pub no_delete: bool,
-    pub told: Vec<Told>,
+    pub told: Vec<WatchMessage>,
 }
 
 /// One message of a watch stream.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Told {
+pub enum WatchMessage {
     Events(Vec<Event>),
     /// It has seen everything up to this revision.
     Progress(Revision),
@@ -119,16 +121,16 @@ struct Cursor<'a> {
 
 impl Cursor<'_> {
     fn run(&mut self, until: Option<Revision>) -> Result<(), String> {
-        for (number, told) in self.watch.told.iter().enumerate() {
-            match told {
-                Told::Events(events) => self.events(events)?,
-                Told::Progress(revision) => self.progress(*revision)?,
-                Told::Again { from } if *from > self.next => {
+        for (number, reported) in self.watch.told.iter().enumerate() {
+            match reported {
+                WatchMessage::Events(events) => self.events(events)?,
+                WatchMessage::Progress(revision) => self.progress(*revision)?,
+                WatchMessage::Again { from } if *from > self.next => {
                     return Err(format!("the client left out {} to {from}", self.next));
                 }
                 // A client may resume at an earlier revision and receive events again.
-                Told::Again { from } => self.next = *from,
-                Told::Compacted(compacted) => {
+                WatchMessage::Again { from } => self.next = *from,
+                WatchMessage::Compacted(compacted) => {
                     let last = number + 1 == self.watch.told.len();
                     return self.compacted(*compacted, last);
                 }

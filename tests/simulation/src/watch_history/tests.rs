@@ -24,12 +24,12 @@ fn truth() -> Truth {
     Truth { changes: changes.into(), start: Vec::new(), compacted: 0 }
 }
 
-fn event(truth: &Truth, revision: Revision, place: usize) -> Event {
-    let seen = truth.changes[&revision][place].clone();
+fn event(truth: &Truth, revision: Revision, position: usize) -> Event {
+    let seen = truth.changes[&revision][position].clone();
     Event { revision, seen, previous: None }
 }
 
-fn watch(told: Vec<Told>) -> Watch {
+fn watch(told: Vec<WatchMessage>) -> Watch {
     Watch {
         keys: Keys::all(),
         start_revision: 2,
@@ -41,68 +41,102 @@ fn watch(told: Vec<Told>) -> Watch {
 }
 
 #[test]
-fn what_a_watcher_may_be_told() {
+fn valid_and_invalid_streams() {
     let truth = truth();
-    let at = |revision, place| event(&truth, revision, place);
+    let at = |revision, position| event(&truth, revision, position);
     let four = || vec![at(4, 0), at(4, 1)];
     let all = || vec![at(2, 0), at(3, 0), at(4, 0), at(4, 1), at(5, 0), at(6, 0)];
-    for (told, until, right) in [
-        (vec![Told::Events(all())], Some(6), true),
-        (vec![Told::Events(all()[..2].to_vec()), Told::Events(all()[2..].to_vec())], Some(6), true),
-        (vec![Told::Events(all()[..4].to_vec())], None, true),
-        (vec![Told::Events(all()[..4].to_vec())], Some(5), false),
-        // Something is left out.
-        (vec![Told::Events(vec![at(2, 0), at(4, 0), at(4, 1)])], None, false),
-        (vec![Told::Events(vec![at(2, 0), at(3, 0), at(4, 0)])], None, false),
-        (vec![Told::Events(vec![at(2, 0), at(3, 0), at(4, 1)])], None, false),
-        // Reordered, duplicated, split or invented events.
-        (vec![Told::Events(vec![at(3, 0), at(2, 0)])], None, false),
-        (vec![Told::Events(vec![at(2, 0), at(2, 0)])], None, false),
-        (vec![Told::Events(vec![at(2, 0)]), Told::Events(vec![at(2, 0)])], None, false),
+    for (reported, until, right) in [
+        (vec![WatchMessage::Events(all())], Some(6), true),
         (
-            vec![Told::Events(vec![at(2, 0), at(3, 0), at(4, 0)]), Told::Events(vec![at(4, 1)])],
+            vec![
+                WatchMessage::Events(all()[..2].to_vec()),
+                WatchMessage::Events(all()[2..].to_vec()),
+            ],
+            Some(6),
+            true,
+        ),
+        (vec![WatchMessage::Events(all()[..4].to_vec())], None, true),
+        (vec![WatchMessage::Events(all()[..4].to_vec())], Some(5), false),
+        // Something is left out.
+        (vec![WatchMessage::Events(vec![at(2, 0), at(4, 0), at(4, 1)])], None, false),
+        (vec![WatchMessage::Events(vec![at(2, 0), at(3, 0), at(4, 0)])], None, false),
+        (vec![WatchMessage::Events(vec![at(2, 0), at(3, 0), at(4, 1)])], None, false),
+        // Reordered, duplicated, split or invented events.
+        (vec![WatchMessage::Events(vec![at(3, 0), at(2, 0)])], None, false),
+        (vec![WatchMessage::Events(vec![at(2, 0), at(2, 0)])], None, false),
+        (
+            vec![WatchMessage::Events(vec![at(2, 0)]), WatchMessage::Events(vec![at(2, 0)])],
             None,
             false,
         ),
-        (vec![Told::Events(vec![Event { seen: put("a", 2, 2, 9), ..at(2, 0) }])], None, false),
+        (
+            vec![
+                WatchMessage::Events(vec![at(2, 0), at(3, 0), at(4, 0)]),
+                WatchMessage::Events(vec![at(4, 1)]),
+            ],
+            None,
+            false,
+        ),
+        (
+            vec![WatchMessage::Events(vec![Event { seen: put("a", 2, 2, 9), ..at(2, 0) }])],
+            None,
+            false,
+        ),
         // Progress may be behind or even, never ahead.
-        (vec![Told::Progress(1), Told::Events(all())], Some(6), true),
-        (vec![Told::Events(all()[..2].to_vec()), Told::Progress(3)], None, true),
-        (vec![Told::Events(all()[..2].to_vec()), Told::Progress(4)], None, false),
-        (vec![Told::Events(all()), Told::Progress(9), Told::Progress(6)], None, true),
+        (vec![WatchMessage::Progress(1), WatchMessage::Events(all())], Some(6), true),
+        (vec![WatchMessage::Events(all()[..2].to_vec()), WatchMessage::Progress(3)], None, true),
+        (vec![WatchMessage::Events(all()[..2].to_vec()), WatchMessage::Progress(4)], None, false),
+        (
+            vec![WatchMessage::Events(all()), WatchMessage::Progress(9), WatchMessage::Progress(6)],
+            None,
+            true,
+        ),
         // A client may resume at or before its position, never after it.
         (
             vec![
-                Told::Events(all()[..2].to_vec()),
-                Told::Again { from: 4 },
-                Told::Events(all()[2..].to_vec()),
+                WatchMessage::Events(all()[..2].to_vec()),
+                WatchMessage::Again { from: 4 },
+                WatchMessage::Events(all()[2..].to_vec()),
             ],
             Some(6),
             true,
         ),
         (
-            vec![Told::Events(all()[..4].to_vec()), Told::Again { from: 4 }, Told::Events(four())],
+            vec![
+                WatchMessage::Events(all()[..4].to_vec()),
+                WatchMessage::Again { from: 4 },
+                WatchMessage::Events(four()),
+            ],
             None,
             true,
         ),
         (
-            vec![Told::Events(all()[..4].to_vec()), Told::Again { from: 3 }, Told::Events(four())],
+            vec![
+                WatchMessage::Events(all()[..4].to_vec()),
+                WatchMessage::Again { from: 3 },
+                WatchMessage::Events(four()),
+            ],
             None,
             false,
         ),
-        (vec![Told::Events(all()[..2].to_vec()), Told::Again { from: 5 }], None, false),
+        (
+            vec![WatchMessage::Events(all()[..2].to_vec()), WatchMessage::Again { from: 5 }],
+            None,
+            false,
+        ),
         // Nothing was compacted.
-        (vec![Told::Compacted(3)], None, false),
+        (vec![WatchMessage::Compacted(3)], None, false),
     ] {
-        let result = check(&watch(told.clone()), &truth, until);
-        assert_eq!(result.is_ok(), right, "{told:?} until {until:?}: {result:?}");
+        let result = check(&watch(reported.clone()), &truth, until);
+        assert_eq!(result.is_ok(), right, "{reported:?} until {until:?}: {result:?}");
     }
 }
 
 #[test]
-fn a_watcher_sees_what_it_asked_for() {
+fn filters_are_checked() {
     let truth = truth();
-    let at = |revision, place| event(&truth, revision, place);
+    let at = |revision, position| event(&truth, revision, position);
     let b = Keys::One("b".into());
     for (no_put, no_delete, events, right) in [
         (false, false, vec![at(3, 0), at(4, 1), at(5, 0)], true),
@@ -111,8 +145,8 @@ fn a_watcher_sees_what_it_asked_for() {
         (true, false, vec![at(3, 0), at(4, 1), at(5, 0)], false),
         (false, false, vec![at(2, 0), at(3, 0), at(4, 1), at(5, 0)], false),
     ] {
-        let told = vec![Told::Events(events)];
-        let watch = Watch { keys: b.clone(), no_put, no_delete, ..watch(told) };
+        let reported = vec![WatchMessage::Events(events)];
+        let watch = Watch { keys: b.clone(), no_put, no_delete, ..watch(reported) };
         let result = check(&watch, &truth, Some(6));
         assert_eq!(result.is_ok(), right, "{watch:?}: {result:?}");
     }
@@ -121,7 +155,7 @@ fn a_watcher_sees_what_it_asked_for() {
 #[test]
 fn the_version_before_is_as_it_was_or_compacted() {
     let before = version("b", 3, 4, 2);
-    for (wanted, previous, compacted, right) in [
+    for (with_previous, previous, compacted, right) in [
         (true, Some(before.clone()), 0, true),
         (true, None, 0, false),
         (true, None, 4, false),
@@ -132,9 +166,9 @@ fn the_version_before_is_as_it_was_or_compacted() {
     ] {
         let truth = Truth { compacted, ..truth() };
         let deleted = Event { previous: previous.clone(), ..event(&truth, 5, 0) };
-        let told = vec![Told::Events(vec![deleted])];
+        let reported = vec![WatchMessage::Events(vec![deleted])];
         let keys = Keys::One("b".into());
-        let watch = Watch { keys, start_revision: 5, previous: wanted, ..watch(told) };
+        let watch = Watch { keys, start_revision: 5, previous: with_previous, ..watch(reported) };
         let result = check(&watch, &truth, None);
         assert_eq!(result.is_ok(), right, "{previous:?}, compacted to {compacted}: {result:?}");
     }
@@ -143,15 +177,15 @@ fn the_version_before_is_as_it_was_or_compacted() {
 #[test]
 fn compaction_ends_only_watches_that_lag_behind_it() {
     let truth = Truth { compacted: 4, ..truth() };
-    let at = |revision, place| event(&truth, revision, place);
-    for (told, right) in [
-        (vec![Told::Compacted(4)], true),
-        (vec![Told::Events(vec![at(2, 0)]), Told::Compacted(4)], true),
-        (vec![Told::Events(vec![at(2, 0), at(3, 0)]), Told::Compacted(4)], false),
-        (vec![Told::Compacted(5)], false),
-        (vec![Told::Compacted(4), Told::Events(vec![at(2, 0)])], false),
+    let at = |revision, position| event(&truth, revision, position);
+    for (reported, right) in [
+        (vec![WatchMessage::Compacted(4)], true),
+        (vec![WatchMessage::Events(vec![at(2, 0)]), WatchMessage::Compacted(4)], true),
+        (vec![WatchMessage::Events(vec![at(2, 0), at(3, 0)]), WatchMessage::Compacted(4)], false),
+        (vec![WatchMessage::Compacted(5)], false),
+        (vec![WatchMessage::Compacted(4), WatchMessage::Events(vec![at(2, 0)])], false),
     ] {
-        let result = check(&watch(told.clone()), &truth, Some(6));
-        assert_eq!(result.is_ok(), right, "{told:?}: {result:?}");
+        let result = check(&watch(reported.clone()), &truth, Some(6));
+        assert_eq!(result.is_ok(), right, "{reported:?}: {result:?}");
     }
 }

@@ -10,7 +10,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use serde::{Deserialize, Serialize};
 
-use super::Shown;
+use super::TokenClaims;
 use super::keys::Keys;
 use crate::errors;
 use crate::errors::EtcdError;
@@ -72,7 +72,7 @@ impl Jwt {
         Ok(format!("{signed}.{}", BASE64.encode(signature)))
     }
 
-    pub(super) fn find(&self, token: &str, now_s: u64) -> Option<Shown> {
+    pub(super) fn find(&self, token: &str, now_s: u64) -> Option<TokenClaims> {
         if token.len() > TOKEN_BYTES {
             return None;
         }
@@ -88,8 +88,9 @@ impl Jwt {
         }
         let claims: Claims = serde_json::from_slice(&BASE64.decode(claims).ok()?).ok()?;
         let user = claims.username.into();
-        let shown = Shown { user, made_at: claims.revision, speaks_for_now: false };
-        (now_s < claims.exp).then_some(shown)
+        let token_claims =
+            TokenClaims { user, made_at: claims.revision, tracks_permissions: false };
+        (now_s < claims.exp).then_some(token_claims)
     }
 }
 
@@ -129,7 +130,8 @@ mod tests {
                 };
                 let maker = keys(None, Some(private));
                 let token = maker.make("u", 7, 100).expect(method);
-                let expected = Shown { user: "u".into(), made_at: 7, speaks_for_now: false };
+                let expected =
+                    TokenClaims { user: "u".into(), made_at: 7, tracks_permissions: false };
                 for checker in
                     [&maker, &keys(Some(public), None), &keys(Some(public), Some(private))]
                 {

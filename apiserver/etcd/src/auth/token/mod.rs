@@ -27,13 +27,13 @@ const JWT_TTL: Duration = Duration::from_secs(300);
 
 /// The identity in a valid token.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Shown {
+pub(super) struct TokenClaims {
     pub(super) user: Arc<str>,
     /// The auth revision at issuance.
     pub(super) made_at: u64,
     /// The token stays valid across permission changes. Otherwise, as in etcd, the client needs a
     /// new one after each.
-    pub(super) speaks_for_now: bool,
+    pub(super) tracks_permissions: bool,
 }
 
 /// The token provider, shared by all cores.
@@ -72,7 +72,7 @@ impl Tokens {
         }
     }
 
-    pub(super) fn find(&self, token: &str) -> Option<Shown> {
+    pub(super) fn find(&self, token: &str) -> Option<TokenClaims> {
         match self {
             Tokens::Simple(tokens) => {
                 let now_ms = timer::monotonic_ms();

@@ -12,7 +12,7 @@ pub(in crate::auth) const SECRET_BYTES: usize = 32;
 
 /// The content of a sealed token.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Said {
+pub(super) struct SealedClaims {
     pub(super) user: Arc<str>,
     /// The auth revision at issuance.
     pub(super) made_at: u64,
@@ -35,9 +35,9 @@ impl Seal {
     }
 
     /// Builds a token from the unique `number` and the claims; `None` without a secret.
-    pub(super) fn seal(&self, number: &str, said: &Said) -> Option<String> {
+    pub(super) fn seal(&self, number: &str, claims: &SealedClaims) -> Option<String> {
         let key = self.0.get()?;
-        let Said { user, made_at, issued_s } = said;
+        let SealedClaims { user, made_at, issued_s } = claims;
         let mut facts = made_at.to_le_bytes().to_vec();
         facts.extend_from_slice(&issued_s.to_le_bytes());
         facts.extend_from_slice(user.as_bytes());
@@ -47,7 +47,7 @@ impl Seal {
     }
 
     /// The claims of a token with a valid HMAC.
-    pub(super) fn open(&self, token: &str) -> Option<Said> {
+    pub(super) fn open(&self, token: &str) -> Option<SealedClaims> {
         let key = self.0.get()?;
         let (head, seal) = token.rsplit_once('.')?;
         hmac::verify(key, head.as_bytes(), &BASE64.decode(seal).ok()?).ok()?;
@@ -55,7 +55,7 @@ impl Seal {
         let facts = BASE64.decode(facts).ok()?;
         let (made_at, rest) = facts.split_first_chunk()?;
         let (issued_s, user) = rest.split_first_chunk()?;
-        Some(Said {
+        Some(SealedClaims {
             user: std::str::from_utf8(user).ok()?.into(),
             made_at: u64::from_le_bytes(*made_at),
             issued_s: u64::from_le_bytes(*issued_s),
@@ -70,15 +70,15 @@ mod tests {
     #[test]
     fn whoever_has_the_secret_knows_the_token() {
         let (one, two, other) = (Seal::default(), Seal::default(), Seal::default());
-        let said = Said { user: "alice".into(), made_at: 7, issued_s: 1_000 };
-        assert_eq!(one.seal("x.1", &said), None, "no secret");
+        let claims = SealedClaims { user: "alice".into(), made_at: 7, issued_s: 1_000 };
+        assert_eq!(one.seal("x.1", &claims), None, "no secret");
         one.set(&[1; SECRET_BYTES]);
         two.set(&[1; SECRET_BYTES]);
         two.set(&[9; SECRET_BYTES]);
         other.set(&[2; SECRET_BYTES]);
-        let token = one.seal("x.1", &said).expect("sealed");
+        let token = one.seal("x.1", &claims).expect("sealed");
         assert!(token.starts_with("x.1."), "{token}");
-        assert_eq!(two.open(&token), Some(said.clone()));
+        assert_eq!(two.open(&token), Some(claims.clone()));
         assert_eq!(other.open(&token), None);
         for position in 0..token.len() {
             let mut bytes = token.clone().into_bytes();

@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use super::Shown;
-use super::sealed::{Said, Seal};
+use super::TokenClaims;
+use super::sealed::{Seal, SealedClaims};
 
 /// The random letters in a token: 91 bits.
 pub(super) const LETTERS: usize = 16;
@@ -46,25 +46,29 @@ impl SimpleTokens {
         &self.seal
     }
 
-    pub(super) fn find(&self, token: &str, now_ms: u64) -> Option<Shown> {
+    pub(super) fn find(&self, token: &str, now_ms: u64) -> Option<TokenClaims> {
         let table = self.table.read().unwrap_or_else(PoisonError::into_inner);
         let entry = table.get(token)?;
         if entry.expires_ms.load(Ordering::Relaxed) <= now_ms {
             return None;
         }
         entry.expires_ms.store(now_ms.saturating_add(self.ttl_ms), Ordering::Relaxed);
-        Some(Shown { user: entry.user.clone(), made_at: entry.made_at, speaks_for_now: true })
+        Some(TokenClaims {
+            user: entry.user.clone(),
+            made_at: entry.made_at,
+            tracks_permissions: true,
+        })
     }
 
     /// Like [`find`](SimpleTokens::find), for a token from another member. It is accepted for one
     /// TTL after issuance, because its uses elsewhere are unknown.
-    pub(super) fn adopt(&self, token: &str, now_ms: u64, now_s: u64) -> Option<Shown> {
-        let Said { user, made_at, issued_s } = self.seal.open(token)?;
+    pub(super) fn adopt(&self, token: &str, now_ms: u64, now_s: u64) -> Option<TokenClaims> {
+        let SealedClaims { user, made_at, issued_s } = self.seal.open(token)?;
         if now_s.saturating_sub(issued_s).saturating_mul(1_000) >= self.ttl_ms {
             return None;
         }
         self.remember(token.to_owned(), user.clone(), made_at, now_ms);
-        Some(Shown { user, made_at, speaks_for_now: true })
+        Some(TokenClaims { user, made_at, tracks_permissions: true })
     }
 
     pub(super) fn make(
@@ -78,9 +82,9 @@ impl SimpleTokens {
         let letters = random.map(|byte| ALPHABET[usize::from(byte) % ALPHABET.len()]);
         let number = self.made.fetch_add(1, Ordering::Relaxed);
         let token = format!("{}.{number}", String::from_utf8_lossy(&letters));
-        let said = Said { user: user.into(), made_at: revision, issued_s: now_s };
-        let token = self.seal.seal(&token, &said).unwrap_or(token);
-        self.remember(token.clone(), said.user, revision, now_ms);
+        let sealed_claims = SealedClaims { user: user.into(), made_at: revision, issued_s: now_s };
+        let token = self.seal.seal(&token, &sealed_claims).unwrap_or(token);
+        self.remember(token.clone(), sealed_claims.user, revision, now_ms);
         token
     }
 
@@ -89,7 +93,7 @@ impl SimpleTokens {
         let entry = Entry { user, made_at, expires_ms };
         let mut table = self.table.write().unwrap_or_else(PoisonError::into_inner);
         if table.len() >= self.most {
-            make_room(&mut table, now_ms);
+            evict(&mut table, now_ms);
         }
         table.insert(token, entry);
     }
@@ -97,7 +101,7 @@ impl SimpleTokens {
 
 /// Evicts expired tokens. If there are none, evicts the least recently used sixteenth, to amortize
 /// the cost.
-fn make_room(table: &mut HashMap<String, Entry>, now_ms: u64) {
+fn evict(table: &mut HashMap<String, Entry>, now_ms: u64) {
     let before = table.len();
     table.retain(|_, entry| *entry.expires_ms.get_mut() > now_ms);
     if table.len() < before {
@@ -117,7 +121,7 @@ mod tests {
     use super::*;
 
     fn random(seed: u8) -> [u8; LETTERS] {
-        std::array::from_fn(|place| seed.wrapping_mul(31).wrapping_add(place as u8))
+        std::array::from_fn(|index| seed.wrapping_mul(31).wrapping_add(index as u8))
     }
 
     #[test]
@@ -125,9 +129,9 @@ mod tests {
         let tokens = SimpleTokens::new(Duration::from_millis(100), 10);
         let token = tokens.make("u", 7, random(1), (0, 0));
         assert!(token.ends_with(".0") && token.len() == LETTERS + 2, "{token}");
-        let shown = Shown { user: "u".into(), made_at: 7, speaks_for_now: true };
+        let claims = TokenClaims { user: "u".into(), made_at: 7, tracks_permissions: true };
         for now_ms in [0, 99, 198, 297] {
-            assert_eq!(tokens.find(&token, now_ms), Some(shown.clone()), "at {now_ms}");
+            assert_eq!(tokens.find(&token, now_ms), Some(claims.clone()), "at {now_ms}");
         }
         assert_eq!(tokens.find(&token, 397), None);
         assert_eq!(tokens.find("", 0), None);
@@ -152,14 +156,14 @@ mod tests {
         };
         let (one, two) = (member(), member());
         let token = one.make("u", 7, random(1), (5, 1_000));
-        let shown = Shown { user: "u".into(), made_at: 7, speaks_for_now: true };
+        let claims = TokenClaims { user: "u".into(), made_at: 7, tracks_permissions: true };
         assert_eq!(two.find(&token, 9), None, "never seen");
         assert_eq!(two.adopt(&token, 9, 1_300), None, "too old to be known by its seal");
         // Members' clocks differ.
         for now_s in [1_299, 1_000, 900] {
-            assert_eq!(two.adopt(&token, 9, now_s), Some(shown.clone()), "at {now_s}");
+            assert_eq!(two.adopt(&token, 9, now_s), Some(claims.clone()), "at {now_s}");
         }
-        assert_eq!(two.find(&token, 300_000), Some(shown), "remembered, and used");
+        assert_eq!(two.find(&token, 300_000), Some(claims), "remembered, and used");
         assert_eq!(two.find(&token, 600_000), None, "not used for long");
     }
 

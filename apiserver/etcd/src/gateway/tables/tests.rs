@@ -40,14 +40,14 @@ fn check<M: Message + Default + std::fmt::Debug>(shape: &Shape) {
     for choice in 0..5 {
         let bytes = sample(shape, choice, 0);
         let decoded = M::decode(&bytes[..]).expect("the type knows the fields");
-        let shown = format!("{decoded:?}");
+        let debug_text = format!("{decoded:?}");
         for missing in [": None", ": 0,", ": 0 ", ": \"\"", ": b\"\"", ": []", ": false"] {
-            assert!(!shown.contains(missing), "a field is not in the table: {shown}");
+            assert!(!debug_text.contains(missing), "a field is not in the table: {debug_text}");
         }
         // prost packs repeated numbers, so those bytes differ.
-        if !shown.contains("filters") {
+        if !debug_text.contains("filters") {
             let again = decoded.encode_to_vec();
-            assert_eq!(again, bytes, "a field is not in the type: {shown}");
+            assert_eq!(again, bytes, "a field is not in the type: {debug_text}");
         }
     }
 }

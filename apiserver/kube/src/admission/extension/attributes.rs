@@ -67,7 +67,7 @@ pub struct Objects<'a> {
 
 /// The objects converted to the version that a webhook or policy matches.
 #[derive(Clone)]
-pub struct Shown {
+pub struct VersionedObjects {
     pub entry: Rc<Entry>,
     pub new: Option<Object>,
     pub old: Option<Object>,
@@ -128,7 +128,7 @@ impl<'a> Attributes<'a> {
     }
 
     /// The name used in errors: the object's name, or else its `generateName`.
-    pub fn shown_name(&self, new: Option<&Object>) -> String {
+    pub fn display_name(&self, new: Option<&Object>) -> String {
         let own = new.map_or("", object::name);
         let prefix = new.map_or("", |new| object::meta_text(new, "generateName"));
         let names = [self.name.as_str(), own, prefix, "Unknown"];
@@ -173,13 +173,17 @@ impl<'a> Attributes<'a> {
     }
 
     /// Converts the request's objects to the version of `entry`.
-    pub async fn show(&self, entry: &Rc<Entry>, objects: Objects<'_>) -> Result<Shown, ApiError> {
-        let shown = async |object: Option<&Object>| match object {
+    pub async fn to_version(
+        &self,
+        entry: &Rc<Entry>,
+        objects: Objects<'_>,
+    ) -> Result<VersionedObjects, ApiError> {
+        let convert_object = async |object: Option<&Object>| match object {
             Some(object) => self.convert(&self.target.entry, entry, object.clone()).await.map(Some),
             None => Ok(None),
         };
-        let (new, old) = (shown(objects.new).await?, shown(objects.old).await?);
-        Ok(Shown { entry: entry.clone(), new, old })
+        let (new, old) = (convert_object(objects.new).await?, convert_object(objects.old).await?);
+        Ok(VersionedObjects { entry: entry.clone(), new, old })
     }
 
     /// Converts an object between versions. A subresource's own kind is the same in all versions.
@@ -208,10 +212,10 @@ impl<'a> Attributes<'a> {
         }
         let decoded = entry.decode_tree(&changed)?;
         let mut changed = entry.completed(into_object(decoded.value));
-        if let Err(why) = check_managed_fields(&changed) {
+        if let Err(reason) = check_managed_fields(&changed) {
             let (from, to) = (object::metadata(before), object::metadata_mut(&mut changed));
             object::copy_field(from.unwrap_or(&Object::new()), to, "managedFields");
-            self.notes.add(format!("{BAD_MANAGERS}{why}"));
+            self.notes.add(format!("{BAD_MANAGERS}{reason}"));
         }
         Ok(changed)
     }

@@ -2,9 +2,9 @@
 
 use mainstay_cel::{Budget, Value, limits};
 use mainstay_json::Value as Json;
-use mainstay_resources::expressions::{Expression, Language, Problem, Wanted};
+use mainstay_resources::expressions::{CelEnvironment, Expression, ExpressionError, ResultType};
 
-use super::scene::{Facts, Scene};
+use super::activation::{Activation, Inputs};
 
 /// The conditions of one webhook or policy.
 #[derive(Debug, Default)]
@@ -15,9 +15,9 @@ pub struct Conditions {
 }
 
 impl Conditions {
-    pub fn read(language: &Language, conditions: &[Json], fails: bool) -> Conditions {
+    pub fn read(language: &CelEnvironment, conditions: &[Json], fails: bool) -> Conditions {
         let texts = conditions.iter().filter_map(|one| one.get("expression")?.as_str());
-        let expressions = texts.map(|text| language.compile(text, Wanted::Bool)).collect();
+        let expressions = texts.map(|text| language.compile(text, ResultType::Bool)).collect();
         Conditions { expressions, fails }
     }
 
@@ -31,13 +31,13 @@ impl Conditions {
     /// A condition cannot be evaluated, none is false, and the failure policy is `Fail`.
     pub fn hold(
         &self,
-        facts: &Facts<'_>,
+        facts: &Inputs<'_>,
         variables: &[(String, Expression)],
     ) -> Result<bool, String> {
         if self.is_empty() {
             return Ok(true);
         }
-        let scene = Scene::new(facts, variables);
+        let scene = Activation::new(facts, variables);
         let mut budget = Budget::new(limits::COST_OF_MATCH_CONDITIONS);
         let mut problems: Vec<String> = Vec::new();
         for expression in &self.expressions {
@@ -45,11 +45,11 @@ impl Conditions {
                 Ok(Value::Bool(false)) => return Ok(false),
                 Ok(_) => {}
                 Err(problem) => {
-                    let why = problem.to_string();
-                    if !problems.contains(&why) {
-                        problems.push(why);
+                    let reason = problem.to_string();
+                    if !problems.contains(&reason) {
+                        problems.push(reason);
                     }
-                    if problem == Problem::OutOfBudget {
+                    if problem == ExpressionError::OutOfBudget {
                         problems = problems.split_off(problems.len() - 1);
                         break;
                     }

@@ -1,21 +1,21 @@
 //! Dynamic admission: webhooks and policies. Each core caches their configuration; this module
 //! calls them in order.
 
+pub mod activation;
 pub mod attributes;
+mod authorizer;
+mod cache;
 pub mod conditions;
-pub mod follow;
-mod known;
 pub mod matching;
 pub mod options;
 pub mod reinvocation;
-mod rights;
-pub mod scene;
+pub mod sync;
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
 use self::attributes::{Attributes, Objects};
-use self::known::{Known, Policies};
+use self::cache::{ConfigCache, Policies};
 use self::reinvocation::Rounds;
 use super::plugins::Plugin;
 use super::webhook::hook::Hook;
@@ -27,9 +27,9 @@ pub const GROUP: &str = "admissionregistration.k8s.io";
 #[derive(Debug, Default)]
 pub struct Extensions {
     mutating_policies: Policies,
-    mutating_webhooks: Known<Hook>,
+    mutating_webhooks: ConfigCache<Hook>,
     validating_policies: Policies,
-    validating_webhooks: Known<Hook>,
+    validating_webhooks: ConfigCache<Hook>,
 }
 
 impl Extensions {

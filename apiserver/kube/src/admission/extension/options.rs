@@ -62,28 +62,28 @@ pub fn of_deletion(options: &DeleteOptions) -> Value {
 /// The options of a CONNECT request, as an object of the subresource's kind, such as
 /// `PodExecOptions`.
 pub fn of_connection(kind: &str, subresource: &str, query: &Query, path: &str) -> Object {
-    let mut wish = into_object(json!({"kind": kind, "apiVersion": "v1"}));
+    let mut options = into_object(json!({"kind": kind, "apiVersion": "v1"}));
     let (flags, texts): (&[&str], &[&str]) = match subresource {
         "attach" | "exec" => (&["stdin", "stdout", "stderr", "tty"], &["container"]),
         _ => (&[], &[]),
     };
     for flag in flags.iter().filter(|flag| query.boolean(flag) == Some(true)) {
-        wish.insert((*flag).to_owned(), true.into());
+        options.insert((*flag).to_owned(), true.into());
     }
     for field in texts.iter().filter(|field| !query.text(field).is_empty()) {
-        wish.insert((*field).to_owned(), query.text(field).into());
+        options.insert((*field).to_owned(), query.text(field).into());
     }
     let commands: Vec<&str> = query.all("command").collect();
     if subresource == "exec" && !commands.is_empty() {
-        wish.insert("command", json!(commands));
+        options.insert("command", json!(commands));
     }
     let ports = query.all("ports").flat_map(|ports| ports.split(','));
     let ports: Vec<i64> = ports.filter_map(|port| port.parse().ok()).collect();
     if subresource == "portforward" && !ports.is_empty() {
-        wish.insert("ports", json!(ports));
+        options.insert("ports", json!(ports));
     }
     if subresource == "proxy" && !path.is_empty() {
-        wish.insert("path", path.into());
+        options.insert("path", path.into());
     }
-    wish
+    options
 }

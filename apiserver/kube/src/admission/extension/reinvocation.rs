@@ -22,13 +22,13 @@ pub struct Reinvocation {
     /// To be reinvoked, because the object changed after their call.
     due: BTreeSet<String>,
     /// The object at the end of the plugin's round.
-    left: Option<Object>,
+    last_output: Option<Object>,
 }
 
 impl Reinvocation {
     /// Begins the second round. Other plugins may have changed the object since the first.
     pub fn begin_second(&mut self, object: Option<&Object>) {
-        if self.left.as_ref() != object {
+        if self.last_output.as_ref() != object {
             self.changed();
         }
     }
@@ -49,7 +49,7 @@ impl Reinvocation {
     /// Ends a round.
     pub fn end(&mut self, object: Option<&Object>) {
         if !self.called.is_empty() {
-            self.left = object.cloned();
+            self.last_output = object.cloned();
         }
     }
 }
@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn those_who_saw_an_older_object_are_called_again() {
+    fn earlier_mutators_are_reinvoked_after_a_change() {
         let (first, second) = (into_object(json!({"a": 1})), into_object(json!({"a": 2})));
         let mut calls = Reinvocation::default();
         calls.called("a".to_owned());

@@ -9,7 +9,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::super::attempt::Attempt;
+use super::super::attempt::WriteRequest;
 
 /// The default and the maximum `cacheSize` of a limit.
 const BUCKETS: usize = 4096;
@@ -42,7 +42,7 @@ struct Limit {
 /// The tokens of one key at a point in time.
 #[derive(Debug, Clone, Copy)]
 struct Bucket {
-    left: f64,
+    tokens: f64,
     at_ms: u64,
 }
 
@@ -57,14 +57,14 @@ pub(crate) struct EventRates {
 impl EventRates {
     pub(crate) fn read(document: &Object) -> Result<EventRates, String> {
         let read = |(index, one): (usize, &mainstay_json::Value)| {
-            let wrong = |field: &str, why: &str| format!("limits[{index}].{field}: {why}");
+            let invalid = |field: &str, reason: &str| format!("limits[{index}].{field}: {reason}");
             let number = |field: &str| one[field].as_f64().filter(|number| *number > 0.0);
             Ok(Limit {
                 kind: Kind::read(one["type"].as_str().unwrap_or("")).ok_or_else(|| {
-                    wrong("type", "must be Server, Namespace, User or SourceAndObject")
+                    invalid("type", "must be Server, Namespace, User or SourceAndObject")
                 })?,
-                per_second: number("qps").ok_or_else(|| wrong("qps", "must be positive"))?,
-                burst: number("burst").ok_or_else(|| wrong("burst", "must be positive"))?,
+                per_second: number("qps").ok_or_else(|| invalid("qps", "must be positive"))?,
+                burst: number("burst").ok_or_else(|| invalid("burst", "must be positive"))?,
                 buckets: number("cacheSize").map_or(BUCKETS, |size| size as usize).min(BUCKETS_MAX),
             })
         };
@@ -86,7 +86,7 @@ impl EventRates {
         let buckets = &mut all[index];
         let full = |one: &Bucket| {
             let seconds = now_ms.saturating_sub(one.at_ms) as f64 / 1000.0;
-            (one.left + seconds * limit.per_second).min(limit.burst)
+            (one.tokens + seconds * limit.per_second).min(limit.burst)
         };
         if !buckets.contains_key(key) && buckets.len() >= limit.buckets {
             // Full buckets carry no information. If none is full, all are reset.
@@ -96,16 +96,17 @@ impl EventRates {
             }
         }
         let bucket =
-            buckets.entry(key.to_owned()).or_insert(Bucket { left: limit.burst, at_ms: now_ms });
-        let left = full(bucket);
-        let is_there = left >= 1.0;
-        *bucket = Bucket { left: if is_there { left - 1.0 } else { left }, at_ms: now_ms };
-        is_there
+            buckets.entry(key.to_owned()).or_insert(Bucket { tokens: limit.burst, at_ms: now_ms });
+        let tokens = full(bucket);
+        let has_token = tokens >= 1.0;
+        *bucket = Bucket { tokens: if has_token { tokens - 1.0 } else { tokens }, at_ms: now_ms };
+        has_token
     }
 }
 
-pub(in super::super) fn check(attempt: Attempt<'_>, event: &Object) -> Result<(), ApiError> {
-    let is_event = attempt.is_of("", "events") || attempt.is_of("events.k8s.io", "events");
+pub(in super::super) fn check(attempt: WriteRequest<'_>, event: &Object) -> Result<(), ApiError> {
+    let is_event =
+        attempt.is_resource("", "events") || attempt.is_resource("events.k8s.io", "events");
     if !is_event || attempt.context.options.dry_run {
         return Ok(());
     }

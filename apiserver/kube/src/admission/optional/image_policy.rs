@@ -10,21 +10,21 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::super::attempt::Attempt;
+use super::super::attempt::WriteRequest;
 use crate::authz::configuration;
-use crate::outside::{Remembered, Reviewer};
+use crate::external::{ReviewCache, Reviewer};
 
 /// The request timeout, as in kube-apiserver.
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// Entries in each of the cache's two generations.
-const ANSWERS: usize = 1024;
+const CACHE_ENTRIES: usize = 1024;
 /// Only annotations that contain this are sent to the backend.
 const ANNOTATIONS: &str = ".image-policy.k8s.io/";
 const AUDITED: &str = "imagepolicywebhook.image-policy.k8s.io";
 
 /// A review's status and its expiry.
 #[derive(Clone)]
-struct Told {
+struct CachedReview {
     status: Value,
     until_ms: u64,
 }
@@ -37,7 +37,7 @@ pub(crate) struct ImagePolicy {
     refused_for: Duration,
     /// `defaultAllow`: admit the pod when the backend fails.
     fails_open: bool,
-    answers: Arc<Mutex<Remembered<Told>>>,
+    cache: Arc<Mutex<ReviewCache<CachedReview>>>,
 }
 
 impl std::fmt::Debug for ImagePolicy {
@@ -51,12 +51,12 @@ fn duration(
     config: &Value,
     name: &str,
     unit: Duration,
-    usual: Duration,
+    default: Duration,
     longest: Duration,
 ) -> Result<Duration, String> {
     let given = config[name].as_i64().unwrap_or(0);
     let time = match given {
-        0 => return Ok(usual),
+        0 => return Ok(default),
         -1 => return Ok(Duration::ZERO),
         _ => u32::try_from(given).ok().and_then(|given| unit.checked_mul(given)),
     };
@@ -76,28 +76,28 @@ impl ImagePolicy {
         }
         let pause = duration(config, "retryBackoff", MILLISECOND, MILLISECOND * 500, MINUTE * 5)?;
         let server = configuration::reviewer(Path::new(kubeconfig), TIMEOUT)
-            .map_err(|why| format!("imagePolicy.kubeConfigFile: {why}"))?;
+            .map_err(|reason| format!("imagePolicy.kubeConfigFile: {reason}"))?;
         Ok(Some(ImagePolicy {
             server: server.with_first_delay(pause),
             allowed_for: duration(config, "allowTTL", SECOND, MINUTE * 5, MINUTE * 30)?,
             refused_for: duration(config, "denyTTL", SECOND, SECOND * 30, MINUTE * 30)?,
             fails_open: config["defaultAllow"] == true,
-            answers: Arc::new(Mutex::new(Remembered::new(ANSWERS))),
+            cache: Arc::new(Mutex::new(ReviewCache::new(CACHE_ENTRIES))),
         }))
     }
 
-    fn known(&self, key: &str) -> Option<Value> {
-        let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
-        let told = answers.get(key)?;
-        (timer::monotonic_ms() < told.until_ms).then_some(told.status)
+    fn cached(&self, key: &str) -> Option<Value> {
+        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        let review = cache.get(key)?;
+        (timer::monotonic_ms() < review.until_ms).then_some(review.status)
     }
 
     fn remember(&self, key: &str, status: &Value) {
         let counts_for =
             if status["allowed"] == true { self.allowed_for } else { self.refused_for };
         let until_ms = timer::monotonic_ms() + counts_for.as_millis() as u64;
-        let told = Told { status: status.clone(), until_ms };
-        self.answers.lock().unwrap_or_else(PoisonError::into_inner).put(key, told);
+        let review = CachedReview { status: status.clone(), until_ms };
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner).put(key, review);
     }
 }
 
@@ -117,32 +117,35 @@ fn spec(pod: &Object, namespace: &str, of_ephemeral: bool) -> Value {
     spec
 }
 
-pub(in super::super) async fn check(attempt: Attempt<'_>, pod: &Object) -> Result<(), ApiError> {
-    let of_ephemeral = attempt.is_part_of("", "pods", "ephemeralcontainers");
+pub(in super::super) async fn check(
+    attempt: WriteRequest<'_>,
+    pod: &Object,
+) -> Result<(), ApiError> {
+    let of_ephemeral = attempt.is_subresource("", "pods", "ephemeralcontainers");
     let Some(policy) = attempt.registry.admission.image_policy.as_ref() else { return Ok(()) };
-    if !of_ephemeral && !attempt.is_of("", "pods") {
+    if !of_ephemeral && !attempt.is_resource("", "pods") {
         return Ok(());
     }
     let spec = spec(pod, &attempt.target.namespace, of_ephemeral);
     let key = spec.to_string();
     let notes = &attempt.context.warnings;
-    let status = match policy.known(&key) {
+    let status = match policy.cached(&key) {
         Some(status) => status,
         None => {
             let review = json!({
                 "apiVersion": "imagepolicy.k8s.io/v1alpha1", "kind": "ImageReview",
                 "metadata": {}, "spec": spec, "status": {"allowed": false},
             });
-            match policy.server.ask(&attempt.registry.client, &review).await {
-                Ok(answer) => {
-                    policy.remember(&key, &answer["status"]);
-                    answer["status"].clone()
+            match policy.server.review(&attempt.registry.client, &review).await {
+                Ok(response) => {
+                    policy.remember(&key, &response["status"]);
+                    response["status"].clone()
                 }
                 Err(_) if policy.fails_open => {
                     notes.annotate(format!("{AUDITED}/failed-open"), "true");
                     return Ok(());
                 }
-                Err(why) => return Err(attempt.forbidden(pod, &why)),
+                Err(cause) => return Err(attempt.forbidden(pod, &cause)),
             }
         }
     };
@@ -155,8 +158,8 @@ pub(in super::super) async fn check(attempt: Attempt<'_>, pod: &Object) -> Resul
             Err(attempt.forbidden(pod, "one or more images rejected by webhook backend"))
         }
         (false, reason) => {
-            let why = format!("image policy webhook backend denied one or more images: {reason}");
-            Err(attempt.forbidden(pod, &why))
+            let cause = format!("image policy webhook backend denied one or more images: {reason}");
+            Err(attempt.forbidden(pod, &cause))
         }
     }
 }
@@ -168,7 +171,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_server_sees_images_and_what_is_meant_for_it() {
+    fn review_has_images_and_policy_annotations() {
         let pod = into_object(json!({
             "metadata": {"annotations": {"a": "b", "my.image-policy.k8s.io/ticket": "1"}},
             "spec": {

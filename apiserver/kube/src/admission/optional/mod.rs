@@ -5,4 +5,4 @@ pub(super) mod image_policy;
 pub(super) mod node_selector;
 pub(super) mod owners;
 pub(super) mod pods;
-pub(super) mod refusals;
+pub(super) mod simple;

@@ -7,7 +7,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::super::attempt::Attempt;
+use super::super::attempt::WriteRequest;
 
 const ANNOTATION: &str = "scheduler.alpha.kubernetes.io/node-selector";
 const DEFAULT: &str = "clusterDefaultNodeSelector";
@@ -42,26 +42,26 @@ fn labels(text: &str) -> Result<BTreeMap<String, String>, String> {
 }
 
 pub(in super::super) async fn select(
-    attempt: Attempt<'_>,
+    attempt: WriteRequest<'_>,
     pod: &mut Object,
 ) -> Result<(), ApiError> {
-    if !attempt.is_of("", "pods") || attempt.old.is_some() {
+    if !attempt.is_resource("", "pods") || attempt.old.is_some() {
         return Ok(());
     }
     let settings = &attempt.registry.admission.node_selectors;
     let namespace = &attempt.target.namespace;
     let found = attempt.find("", "namespaces", "", namespace).await?.unwrap_or_default();
     let annotation = object::at(&found, &["metadata", "annotations", ANNOTATION]);
-    let wanted = match annotation.and_then(Value::as_str) {
+    let required = match annotation.and_then(Value::as_str) {
         Some(text) => labels(text).map_err(ApiError::internal)?,
         None => settings.of(DEFAULT),
     };
     let selector = object::map_mut(object::map_mut(pod, "spec"), "nodeSelector");
     let differs =
         |(key, value): (&String, &String)| selector.get(key).is_some_and(|own| own != value);
-    let conflicts = wanted.iter().any(differs);
+    let conflicts = required.iter().any(differs);
     if !conflicts {
-        selector.extend(wanted.into_iter().map(|(key, value)| (key.into(), value.into())));
+        selector.extend(required.into_iter().map(|(key, value)| (key.into(), value.into())));
     }
     let allowed = settings.of(namespace);
     let is_allowed =
@@ -70,12 +70,12 @@ pub(in super::super) async fn select(
     if selector.is_empty() {
         object::map_mut(pod, "spec").remove("nodeSelector");
     }
-    let why = match (conflicts, fits) {
+    let reason = match (conflicts, fits) {
         (true, _) => "pod node label selector conflicts with its namespace node label selector",
         (_, false) => "pod node label selector labels conflict with its namespace whitelist",
         _ => return Ok(()),
     };
-    Err(attempt.forbidden(pod, why))
+    Err(attempt.forbidden(pod, reason))
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::super::attempt::Attempt;
+use super::super::attempt::WriteRequest;
 use crate::authz::Attributes;
 use crate::authz::authorizers::decide;
 
@@ -14,13 +14,16 @@ fn owners(object: &Object) -> &[Value] {
     object::list_at(object, &["metadata", "ownerReferences"])
 }
 
-async fn may(attempt: Attempt<'_>, asked: Attributes<'_>) -> bool {
-    decide(attempt.registry, &attempt.context.user, &asked).await.is_allowed()
+async fn is_authorized(attempt: WriteRequest<'_>, attributes: Attributes<'_>) -> bool {
+    decide(attempt.registry, &attempt.context.user, &attributes).await.is_allowed()
 }
 
-pub(in super::super) async fn check(attempt: Attempt<'_>, new: &Object) -> Result<(), ApiError> {
+pub(in super::super) async fn check(
+    attempt: WriteRequest<'_>,
+    new: &Object,
+) -> Result<(), ApiError> {
     let before = attempt.old.map(owners).unwrap_or_default();
-    if owners(new) == before || attempt.is_part_of("", "pods", "status") {
+    if owners(new) == before || attempt.is_subresource("", "pods", "status") {
         return Ok(());
     }
     let (registry, target) = (attempt.registry, attempt.target);
@@ -35,9 +38,9 @@ pub(in super::super) async fn check(attempt: Attempt<'_>, new: &Object) -> Resul
             namespace: &target.namespace,
             ..Attributes::default()
         };
-        if !may(attempt, deletion).await {
-            let why = "cannot set an ownerRef on a resource you can't delete: , <nil>";
-            return Err(attempt.forbidden(new, why));
+        if !is_authorized(attempt, deletion).await {
+            let reason = "cannot set an ownerRef on a resource you can't delete: , <nil>";
+            return Err(attempt.forbidden(new, reason));
         }
     }
     let blocks = |owner: &&Value| owner["blockOwnerDeletion"] == true;
@@ -47,7 +50,7 @@ pub(in super::super) async fn check(attempt: Attempt<'_>, new: &Object) -> Resul
         Attributes { verb: "update", subresource: "finalizers", ..Attributes::default() };
     let anything = Attributes { group: "*", resource: "*", name: "*", ..finalize };
     let mut blocking = owners(new).iter().filter(blocks).filter(is_new).peekable();
-    if blocking.peek().is_none() || may(attempt, anything).await {
+    if blocking.peek().is_none() || is_authorized(attempt, anything).await {
         return Ok(());
     }
     let all = registry.catalog.all();
@@ -57,22 +60,22 @@ pub(in super::super) async fn check(attempt: Attempt<'_>, new: &Object) -> Resul
         let found = all.iter().find(|one| is_it(&one.resource.kind, &one.api_version));
         let Some(found) = found else {
             let (version, kind) = (version.unwrap_or(""), kind.unwrap_or(""));
-            let why = format!(
+            let reason = format!(
                 "cannot set blockOwnerDeletion in this case because cannot find RESTMapping for APIVersion {version} Kind {kind}: no matches for kind \"{kind}\" in version \"{version}\""
             );
-            return Err(attempt.forbidden(new, &why));
+            return Err(attempt.forbidden(new, &reason));
         };
         let row = &found.resource;
-        let asked = Attributes {
+        let attributes = Attributes {
             group: &row.group,
             resource: &row.plural,
             name: owner["name"].as_str().unwrap_or(""),
             namespace: if row.namespaced { &target.namespace } else { "" },
             ..finalize
         };
-        if !may(attempt, asked).await {
-            let why = "cannot set blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on: , <nil>";
-            return Err(attempt.forbidden(new, why));
+        if !is_authorized(attempt, attributes).await {
+            let reason = "cannot set blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on: , <nil>";
+            return Err(attempt.forbidden(new, reason));
         }
     }
     Ok(())

@@ -8,7 +8,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_resources::quality_of_service;
 
-use super::super::attempt::Attempt;
+use super::super::attempt::WriteRequest;
 use super::super::tolerations;
 
 const HOST: &str = "kubernetes.io/hostname";
@@ -35,12 +35,12 @@ fn containers(pod: &Object) -> impl Iterator<Item = &Value> {
 }
 
 /// AlwaysPullImages: a pod must not use a cached image that it has no credentials to pull.
-pub(in super::super) fn pull_always(attempt: Attempt<'_>, pod: &mut Object) {
+pub(in super::super) fn pull_always(attempt: WriteRequest<'_>, pod: &mut Object) {
     let images = |pod: &Object| -> BTreeSet<String> {
         containers(pod).map(|one| one["image"].as_str().unwrap_or("").to_owned()).collect()
     };
     let has_new = attempt.old.is_none_or(|old| !images(pod).is_subset(&images(old)));
-    if !attempt.is_of("", "pods") || !has_new {
+    if !attempt.is_resource("", "pods") || !has_new {
         return;
     }
     let spec = object::map_mut(pod, "spec");
@@ -57,16 +57,16 @@ pub(in super::super) fn pull_always(attempt: Attempt<'_>, pod: &mut Object) {
 }
 
 /// ExtendedResourceToleration: a pod tolerates the taint of each extended resource it requests.
-pub(in super::super) fn tolerate_devices(attempt: Attempt<'_>, pod: &mut Object) {
-    if !attempt.is_of("", "pods") {
+pub(in super::super) fn tolerate_devices(attempt: WriteRequest<'_>, pod: &mut Object) {
+    if !attempt.is_resource("", "pods") {
         return;
     }
-    let asked = containers(pod).filter_map(|one| one["resources"]["requests"].as_object());
+    let requested = containers(pod).filter_map(|one| one["resources"]["requests"].as_object());
     let is_extended = |name: &&Text| {
         name.contains('/') && !name.contains("kubernetes.io/") && !name.starts_with("requests.")
     };
     let names: BTreeSet<Text> =
-        asked.flat_map(|requests| requests.keys()).filter(is_extended).cloned().collect();
+        requested.flat_map(|requests| requests.keys()).filter(is_extended).cloned().collect();
     if names.is_empty() {
         return;
     }
@@ -82,10 +82,13 @@ pub(in super::super) fn tolerate_devices(attempt: Attempt<'_>, pod: &mut Object)
 }
 
 /// LimitPodHardAntiAffinityTopology: required anti-affinity may only use the hostname key.
-pub(in super::super) fn check_affinity(attempt: Attempt<'_>, pod: &Object) -> Result<(), ApiError> {
+pub(in super::super) fn check_affinity(
+    attempt: WriteRequest<'_>,
+    pod: &Object,
+) -> Result<(), ApiError> {
     const TERMS: [&str; 4] =
         ["spec", "affinity", "podAntiAffinity", "requiredDuringSchedulingIgnoredDuringExecution"];
-    let terms = object::list_at(pod, &TERMS).iter().filter(|_| attempt.is_of("", "pods"));
+    let terms = object::list_at(pod, &TERMS).iter().filter(|_| attempt.is_resource("", "pods"));
     let mut keys = terms.map(|term| term["topologyKey"].as_str().unwrap_or(""));
     match keys.find(|key| *key != HOST) {
         Some(key) => Err(attempt.forbidden(
@@ -113,10 +116,10 @@ fn annotated(namespace: &Object, name: &str) -> Result<Option<Vec<Value>>, ApiEr
 
 /// PodTolerationRestriction: adds the namespace's default tolerations and enforces its allow list.
 pub(in super::super) async fn restrict_tolerations(
-    attempt: Attempt<'_>,
+    attempt: WriteRequest<'_>,
     pod: &mut Object,
 ) -> Result<(), ApiError> {
-    if !attempt.is_of("", "pods") {
+    if !attempt.is_resource("", "pods") {
         return Ok(());
     }
     let settings = &attempt.registry.admission.tolerations;

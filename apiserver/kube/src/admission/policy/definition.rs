@@ -5,7 +5,7 @@ use std::rc::Rc;
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_resources::expressions::{Expression, Language, Wanted};
+use mainstay_resources::expressions::{CelEnvironment, Expression, ResultType};
 
 use crate::admission::extension::conditions::Conditions;
 use crate::admission::extension::matching::Matching;
@@ -104,19 +104,19 @@ impl Policy {
             api_version: object::text(kind, "apiVersion").to_owned(),
             kind: object::text(kind, "kind").to_owned(),
         });
-        let mut language = Language::of_policy(params.is_some());
+        let mut language = CelEnvironment::of_policy(params.is_some());
         let mut variables = Vec::new();
         for variable in objects(spec, "variables") {
             let name = object::text(variable, "name").to_owned();
             let text = object::text(variable, "expression");
-            let expression = language.compile(text, Wanted::Anything);
+            let expression = language.compile(text, ResultType::Anything);
             language.add_variable(&name, &expression);
             variables.push((name, expression));
         }
         let conditions = object::list(spec, "matchConditions");
         let annotations = objects(spec, "auditAnnotations").map(|annotation| {
             let text = object::text(annotation, "valueExpression");
-            let expression = language.compile(text, Wanted::TextOrNull);
+            let expression = language.compile(text, ResultType::TextOrNull);
             (object::text(annotation, "key").to_owned(), expression)
         });
         let annotations = annotations.collect();
@@ -144,30 +144,30 @@ fn objects<'a>(object: &'a Object, field: &str) -> impl Iterator<Item = &'a Obje
 }
 
 impl Validation {
-    fn read(language: &Language, validation: &Object) -> Validation {
+    fn read(language: &CelEnvironment, validation: &Object) -> Validation {
         let text = |field: &str| object::text(validation, field);
         let message = text("messageExpression");
         Validation {
-            rule: language.compile(text("expression"), Wanted::Bool),
+            rule: language.compile(text("expression"), ResultType::Bool),
             message: text("message").trim().to_owned(),
             message_expression: (!message.is_empty())
-                .then(|| language.without_authorizer().compile(message, Wanted::Text)),
+                .then(|| language.without_authorizer().compile(message, ResultType::Text)),
             reason: text("reason").to_owned(),
         }
     }
 }
 
 impl Mutation {
-    fn read(language: &Language, mutation: &Object) -> Option<Mutation> {
+    fn read(language: &CelEnvironment, mutation: &Object) -> Option<Mutation> {
         let text = |field: &str| object::text_at(mutation, &[field, "expression"]);
         let language = language.with_patches();
         match object::text(mutation, "patchType") {
             "ApplyConfiguration" => {
                 let text = text("applyConfiguration");
-                Some(Mutation::Apply(language.compile(text, Wanted::Object)))
+                Some(Mutation::Apply(language.compile(text, ResultType::Object)))
             }
             "JSONPatch" => {
-                Some(Mutation::JsonPatch(language.compile(text("jsonPatch"), Wanted::Patches)))
+                Some(Mutation::JsonPatch(language.compile(text("jsonPatch"), ResultType::Patches)))
             }
             _ => None,
         }

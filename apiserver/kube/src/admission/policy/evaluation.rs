@@ -1,10 +1,10 @@
 //! Evaluates a validating policy against one object.
 
 use mainstay_cel::{Budget, Value, limits};
-use mainstay_resources::expressions::Problem;
+use mainstay_resources::expressions::ExpressionError;
 
 use super::definition::{Policy, Validation};
-use crate::admission::extension::scene::{Facts, Scene};
+use crate::admission::extension::activation::{Activation, Inputs};
 
 /// The maximum length of an evaluated message, in bytes.
 const MESSAGE_BYTES: usize = 5 * 1024;
@@ -36,33 +36,33 @@ pub(super) struct Results {
 
 impl Results {
     /// The results when the policy as a whole could not be evaluated.
-    fn failed(policy: &Policy, why: String) -> Results {
-        Results { decisions: vec![broken(policy, why)], annotations: Vec::new() }
+    fn failed(policy: &Policy, reason: String) -> Results {
+        Results { decisions: vec![error_decision(policy, reason)], annotations: Vec::new() }
     }
 }
 
 /// The decision for an evaluation error, according to the failure policy.
-fn broken(policy: &Policy, why: String) -> Decision {
+fn error_decision(policy: &Policy, cause: String) -> Decision {
     match policy.fails_open {
         true => Decision::Allowed,
-        false => Decision::Denied { message: why, reason: String::new() },
+        false => Decision::Denied { message: cause, reason: String::new() },
     }
 }
 
 /// Evaluates a validating policy.
-pub(super) fn evaluate(policy: &Policy, facts: &Facts<'_>) -> Results {
+pub(super) fn evaluate(policy: &Policy, facts: &Inputs<'_>) -> Results {
     match policy.conditions.hold(facts, &policy.variables) {
         Ok(true) => {}
         Ok(false) => return Results::default(),
-        Err(why) => return Results::failed(policy, why),
+        Err(cause) => return Results::failed(policy, cause),
     }
-    let scene = Scene::new(facts, &policy.variables);
+    let scene = Activation::new(facts, &policy.variables);
     let mut budget = Budget::new(limits::COST_PER_OBJECT);
     let mut outcomes = Vec::with_capacity(policy.validations.len());
     for validation in &policy.validations {
         match scene.evaluate(&validation.rule, &mut budget) {
-            Err(Problem::OutOfBudget) => {
-                return Results::failed(policy, Problem::OutOfBudget.to_string());
+            Err(ExpressionError::OutOfBudget) => {
+                return Results::failed(policy, ExpressionError::OutOfBudget.to_string());
             }
             outcome => outcomes.push(outcome),
         }
@@ -73,39 +73,42 @@ pub(super) fn evaluate(policy: &Policy, facts: &Facts<'_>) -> Results {
     let mut is_out_of_budget = false;
     for validation in &policy.validations {
         let message = validation.message_expression.as_ref();
-        let made = message.filter(|_| !is_out_of_budget);
-        let made = made.map(|message| scene.evaluate(message, &mut budget));
-        is_out_of_budget |= matches!(made, Some(Err(Problem::OutOfBudget)));
-        messages.push(made.and_then(Result::ok));
+        let evaluated = message.filter(|_| !is_out_of_budget);
+        let evaluated = evaluated.map(|message| scene.evaluate(message, &mut budget));
+        is_out_of_budget |= matches!(evaluated, Some(Err(ExpressionError::OutOfBudget)));
+        messages.push(evaluated.and_then(Result::ok));
     }
-    let decide =
-        |((validation, outcome), message): ((&Validation, Result<Value<'_>, Problem>), _)| {
-            match outcome {
-                Err(problem) => broken(policy, problem.to_string()),
-                Ok(_) if is_out_of_budget => {
-                    broken(policy, format!("failed messageExpression: {}", Problem::OutOfBudget))
-                }
-                Ok(value) if value.as_bool() == Some(true) => Decision::Allowed,
-                Ok(_) => Decision::Denied {
-                    message: message_of(validation, message),
-                    reason: match validation.reason.as_str() {
-                        "" => "Invalid".to_owned(),
-                        reason => reason.to_owned(),
-                    },
+    let decide = |((validation, outcome), message): (
+        (&Validation, Result<Value<'_>, ExpressionError>),
+        _,
+    )| {
+        match outcome {
+            Err(problem) => error_decision(policy, problem.to_string()),
+            Ok(_) if is_out_of_budget => error_decision(
+                policy,
+                format!("failed messageExpression: {}", ExpressionError::OutOfBudget),
+            ),
+            Ok(value) if value.as_bool() == Some(true) => Decision::Allowed,
+            Ok(_) => Decision::Denied {
+                message: message_of(validation, message),
+                reason: match validation.reason.as_str() {
+                    "" => "Invalid".to_owned(),
+                    reason => reason.to_owned(),
                 },
-            }
-        };
+            },
+        }
+    };
     let decisions = policy.validations.iter().zip(outcomes).zip(messages).map(decide).collect();
     annotate(policy, &scene, decisions)
 }
 
-fn annotate<'a>(policy: &'a Policy, scene: &Scene<'a>, decisions: Vec<Decision>) -> Results {
+fn annotate<'a>(policy: &'a Policy, scene: &Activation<'a>, decisions: Vec<Decision>) -> Results {
     let mut budget = Budget::new(limits::COST_PER_OBJECT);
     let mut annotations = Vec::with_capacity(policy.annotations.len());
     for (key, expression) in &policy.annotations {
         let annotation = match scene.evaluate(expression, &mut budget) {
-            Err(Problem::OutOfBudget) => {
-                return Results::failed(policy, Problem::OutOfBudget.to_string());
+            Err(ExpressionError::OutOfBudget) => {
+                return Results::failed(policy, ExpressionError::OutOfBudget.to_string());
             }
             Err(_) if policy.fails_open => Annotation::Nothing,
             Err(problem) => Annotation::Failed(problem.to_string()),
@@ -121,10 +124,10 @@ fn annotate<'a>(policy: &'a Policy, scene: &Scene<'a>, decisions: Vec<Decision>)
 
 /// The message of a failed validation: its message expression's result, its message, or the
 /// expression itself.
-fn message_of(validation: &Validation, made: Option<Value<'_>>) -> String {
-    let made = made.as_ref().and_then(Value::as_str).map(str::trim).unwrap_or_default();
-    if !made.is_empty() && made.len() <= MESSAGE_BYTES && !made.contains('\n') {
-        return made.to_owned();
+fn message_of(validation: &Validation, evaluated: Option<Value<'_>>) -> String {
+    let evaluated = evaluated.as_ref().and_then(Value::as_str).map(str::trim).unwrap_or_default();
+    if !evaluated.is_empty() && evaluated.len() <= MESSAGE_BYTES && !evaluated.contains('\n') {
+        return evaluated.to_owned();
     }
     match validation.message.as_str() {
         "" => format!("failed expression: {}", validation.rule.text().trim()),

@@ -7,12 +7,12 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, quoted};
 
-use super::change::{Refusal, change};
 use super::definition::{Binding, Bound, Policy};
-use super::params::{self, Concern};
+use super::mutation::{MutationError, change};
+use super::params::{self, PolicyMatch};
+use crate::admission::extension::activation::Inputs;
 use crate::admission::extension::attributes::{Attributes, Objects};
 use crate::admission::extension::reinvocation::Rounds;
-use crate::admission::extension::scene::Facts;
 use crate::registry::catalog::Entry;
 
 /// One policy with one binding and one parameter object.
@@ -54,13 +54,13 @@ pub async fn run(
             rounds.policies.begin_second(object.as_ref());
         }
         for invocation in &invocations {
-            has_changed |= one(invocation, request, object, old, rounds, &mut failures).await?;
+            has_changed |= invoke(invocation, request, object, old, rounds, &mut failures).await?;
         }
         rounds.policies.end(object.as_ref());
     }
     match failures.is_empty() {
         true => Ok(has_changed),
-        false => Err(refusal(request, object.as_ref(), &failures)),
+        false => Err(rejection(request, object.as_ref(), &failures)),
     }
 }
 
@@ -74,7 +74,7 @@ struct Failure {
 fn failed(
     policy: &Policy,
     binding: Option<&Binding>,
-    why: &str,
+    cause: &str,
     reason: &'static str,
     failures: &mut Vec<Failure>,
 ) {
@@ -84,9 +84,9 @@ fn failed(
     let name = &policy.name;
     let message = match binding {
         Some(binding) => {
-            format!("policy '{name}' with binding '{}' denied request: {why}", binding.name)
+            format!("policy '{name}' with binding '{}' denied request: {cause}", binding.name)
         }
-        None => format!("policy {} denied request: {why}", quoted(name)),
+        None => format!("policy {} denied request: {cause}", quoted(name)),
     };
     failures.push(Failure { message, reason });
 }
@@ -100,11 +100,11 @@ async fn invocations<'a>(
     let mut found = Vec::new();
     for Bound { policy, bindings } in policies {
         let Some(entry) = policy.matching.entry(request) else { continue };
-        let source = match params::concern(policy, request, objects).await {
-            Ok(Concern::Business(source)) => source,
-            Ok(Concern::Nothing) => continue,
-            Err(why) => {
-                failed(policy, None, &why, "Forbidden", failures);
+        let source = match params::match_policy(policy, request, objects).await {
+            Ok(PolicyMatch::Matched(source)) => source,
+            Ok(PolicyMatch::Unmatched) => continue,
+            Err(message) => {
+                failed(policy, None, &message, "Forbidden", failures);
                 continue;
             }
         };
@@ -116,14 +116,14 @@ async fn invocations<'a>(
                     entry: entry.clone(),
                     param,
                 })),
-                Err(why) => failed(policy, Some(binding), &why, "Forbidden", failures),
+                Err(message) => failed(policy, Some(binding), &message, "Forbidden", failures),
             }
         }
     }
     found
 }
 
-async fn one(
+async fn invoke(
     invocation: &Invocation<'_>,
     request: &Attributes<'_>,
     object: &mut Option<Object>,
@@ -132,14 +132,14 @@ async fn one(
     failures: &mut Vec<Failure>,
 ) -> Result<bool, ApiError> {
     let Invocation { policy, binding, entry, param } = invocation;
-    let mut shown = request.show(entry, Objects { new: object.as_ref(), old }).await?;
+    let mut versioned = request.to_version(entry, Objects { new: object.as_ref(), old }).await?;
     let namespace = request.namespace_object().await?;
-    let facts = Facts::new(request, &shown, namespace.as_deref(), param.as_ref());
+    let facts = Inputs::new(request, &versioned, namespace.as_deref(), param.as_ref());
     match facts.settle(|| policy.conditions.hold(&facts, &policy.variables)).await {
         Ok(true) => {}
         Ok(false) => return Ok(false),
-        Err(why) => {
-            failed(policy, Some(binding), &why, "Invalid", failures);
+        Err(message) => {
+            failed(policy, Some(binding), &message, "Invalid", failures);
             return Ok(false);
         }
     }
@@ -148,18 +148,20 @@ async fn one(
     }
     let mut has_changed = false;
     for mutation in &policy.mutations {
-        let facts = Facts::new(request, &shown, namespace.as_deref(), param.as_ref());
+        let facts = Inputs::new(request, &versioned, namespace.as_deref(), param.as_ref());
         match facts.settle(|| change(policy, mutation, &facts, request, entry)).await {
             Ok(Some(changed)) => {
-                shown.new = Some(changed);
+                versioned.new = Some(changed);
                 has_changed = true;
             }
             Ok(None) => {}
-            Err(Refusal::Failed(why)) => failed(policy, Some(binding), &why, "Invalid", failures),
-            Err(Refusal::Rejected(error)) => return Err(error),
+            Err(MutationError::Failed(message)) => {
+                failed(policy, Some(binding), &message, "Invalid", failures)
+            }
+            Err(MutationError::Rejected(error)) => return Err(error),
         }
     }
-    if has_changed && let Some(changed) = shown.new {
+    if has_changed && let Some(changed) = versioned.new {
         *object = Some(request.convert(entry, &request.target.entry, changed).await?);
         rounds.policies.changed();
         rounds.wants_second = true;
@@ -170,8 +172,8 @@ async fn one(
     Ok(has_changed)
 }
 
-fn refusal(request: &Attributes<'_>, object: Option<&Object>, failures: &[Failure]) -> ApiError {
-    let name = request.shown_name(object);
+fn rejection(request: &Attributes<'_>, object: Option<&Object>, failures: &[Failure]) -> ApiError {
+    let name = request.display_name(object);
     let error = ApiError::forbidden(request.target.resource(), &name, "");
     let mut details = error.status().details.clone().unwrap_or_default();
     let causes: Vec<_> =

@@ -13,33 +13,33 @@ use crate::registry::catalog::Entry;
 use crate::registry::{Registry, Target, storage_error};
 
 /// The most parameter objects that one binding may select. Each costs one evaluation.
-const MOST_PARAMS: usize = 1000;
+const MAX_PARAMS: usize = 1000;
 /// Objects read per page.
 const CHUNK: usize = 500;
 
 /// Whether a policy applies to a request.
-pub(super) enum Concern {
-    Nothing,
+pub(super) enum PolicyMatch {
+    Unmatched,
     /// It applies. Holds the resource of its parameters, if it takes any.
-    Business(Option<Rc<Entry>>),
+    Matched(Option<Rc<Entry>>),
 }
 
 /// Checks the selectors of a policy whose rules match the request.
 ///
 /// # Errors
 /// The policy is misconfigured.
-pub(super) async fn concern(
+pub(super) async fn match_policy(
     policy: &Policy,
     request: &Attributes<'_>,
     objects: Objects<'_>,
-) -> Result<Concern, String> {
-    let configured = |why: String| format!("failed to configure policy: {why}");
+) -> Result<PolicyMatch, String> {
+    let configured = |reason: String| format!("failed to configure policy: {reason}");
     let selected = policy.matching.selects(request, objects).await;
     if !selected.map_err(|error| configured(error.to_string()))? {
-        return Ok(Concern::Nothing);
+        return Ok(PolicyMatch::Unmatched);
     }
     let source = policy.params.as_ref().map(|kind| resource(request.registry, kind));
-    Ok(Concern::Business(source.transpose().map_err(configured)?))
+    Ok(PolicyMatch::Matched(source.transpose().map_err(configured)?))
 }
 
 /// The resource that serves a `paramKind`.
@@ -68,7 +68,7 @@ pub(super) async fn of_binding(
     objects: Objects<'_>,
     source: Option<&Rc<Entry>>,
 ) -> Result<Vec<Option<Object>>, String> {
-    let configured = |why: String| format!("failed to configure binding: {why}");
+    let configured = |reason: String| format!("failed to configure binding: {reason}");
     if let Some(matching) = &binding.matching {
         if matching.entry(request).is_none() {
             return Ok(Vec::new());
@@ -96,14 +96,14 @@ async fn collect(
         subresource: "".into(),
     };
     if !entry.resource.namespaced && !target.namespace.is_empty() {
-        let why = "paramRef.namespace must not be provided for a cluster-scoped `paramKind`";
-        return Err(why.to_owned());
+        let reason = "paramRef.namespace must not be provided for a cluster-scoped `paramKind`";
+        return Err(reason.to_owned());
     }
     if entry.resource.namespaced && target.namespace.is_empty() {
         target.namespace = request.namespace().into();
         if target.namespace.is_empty() {
-            let why = "cannot use namespaced paramRef in policy binding that matches cluster-scoped resources";
-            return Err(why.to_owned());
+            let reason = "cannot use namespaced paramRef in policy binding that matches cluster-scoped resources";
+            return Err(reason.to_owned());
         }
     }
     let registry = request.registry;
@@ -115,8 +115,8 @@ async fn collect(
         Some(selector) => select(registry, &target, selector).await?,
     };
     if found.is_empty() && reference.denies_without {
-        let why = "no params found for policy binding with `Deny` parameterNotFoundAction";
-        return Err(why.to_owned());
+        let reason = "no params found for policy binding with `Deny` parameterNotFoundAction";
+        return Err(reason.to_owned());
     }
     Ok(found)
 }
@@ -143,8 +143,8 @@ async fn select(
                 found.push(Some(object));
             }
         }
-        if found.len() > MOST_PARAMS {
-            return Err(format!("the paramRef selects more than {MOST_PARAMS} objects"));
+        if found.len() > MAX_PARAMS {
+            return Err(format!("the paramRef selects more than {MAX_PARAMS} objects"));
         }
         let Some(last) = page.items.last().filter(|_| page.remaining > 0) else { break };
         start = last.key.to_vec();

@@ -10,12 +10,12 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::{FieldKind, Schema, TypeId};
-use mainstay_resources::expressions::{Language, Wanted};
+use mainstay_resources::expressions::{CelEnvironment, ResultType};
 
 use crate::registry::catalog::{Catalog, Entry};
 
 /// The most kinds that one policy is checked against.
-const MOST_KINDS: usize = 10;
+const MAX_KINDS: usize = 10;
 const OBJECT_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 
 /// `status.typeChecking.expressionWarnings`.
@@ -29,13 +29,13 @@ pub fn warnings(catalog: &Catalog, policy: &Object) -> Vec<Value> {
         };
         catalog.all().iter().find(is_it).and_then(|entry| declared(entry))
     });
-    let kinds: Vec<(String, Language)> = kinds(catalog, spec)
+    let kinds: Vec<(String, CelEnvironment)> = kinds(catalog, spec)
         .iter()
         .filter_map(|entry| {
             let row = &entry.resource;
             let group = if row.group.is_empty() { "" } else { row.group.as_str() };
             let name = format!("{group}/{}, Kind={}", row.version, row.kind);
-            let language = Language::typed(declared(entry)?, params.clone());
+            let language = CelEnvironment::typed(declared(entry)?, params.clone());
             Some((name, with_variables(language, spec)))
         })
         .collect();
@@ -45,29 +45,29 @@ pub fn warnings(catalog: &Catalog, policy: &Object) -> Vec<Value> {
             let text = validation.get(field).and_then(Value::as_str).unwrap_or_default();
             let problems = problems(&kinds, text);
             if !text.is_empty() && !problems.is_empty() {
-                let place = format!("spec.validations[{index}].{field}");
-                warnings.push(json!({"fieldRef": place, "warning": problems.join("\n")}));
+                let field_ref = format!("spec.validations[{index}].{field}");
+                warnings.push(json!({"fieldRef": field_ref, "warning": problems.join("\n")}));
             }
         }
     }
     warnings
 }
 
-fn problems(kinds: &[(String, Language)], text: &str) -> Vec<String> {
-    let problem = |(name, language): &(String, Language)| {
-        let expression = language.compile(text, Wanted::Anything);
-        let why = expression.problem()?;
-        let why = why.strip_prefix("compilation failed: ").unwrap_or(why);
+fn problems(kinds: &[(String, CelEnvironment)], text: &str) -> Vec<String> {
+    let problem = |(name, language): &(String, CelEnvironment)| {
+        let expression = language.compile(text, ResultType::Anything);
+        let message = expression.problem()?;
+        let message = message.strip_prefix("compilation failed: ").unwrap_or(message);
         // The core group has no name.
-        Some(format!("{}: {why}\n", name.trim_start_matches('/')))
+        Some(format!("{}: {message}\n", name.trim_start_matches('/')))
     };
     kinds.iter().filter_map(problem).collect()
 }
 
-fn with_variables(mut language: Language, spec: &Object) -> Language {
+fn with_variables(mut language: CelEnvironment, spec: &Object) -> CelEnvironment {
     for variable in object::list(spec, "variables").iter().filter_map(Value::as_object) {
         let text = object::text(variable, "expression");
-        let expression = language.compile(text, Wanted::Anything);
+        let expression = language.compile(text, ResultType::Anything);
         language.add_variable(object::text(variable, "name"), &expression);
     }
     language
@@ -99,7 +99,7 @@ fn kinds(catalog: &Catalog, spec: &Object) -> Vec<Rc<Entry>> {
             }
         }
     }
-    found.into_values().take(MOST_KINDS).collect()
+    found.into_values().take(MAX_KINDS).collect()
 }
 
 /// The CEL type of a resource's objects.
@@ -126,20 +126,20 @@ fn anything() -> Value {
 
 /// Converts a type of the schema table to an OpenAPI schema. A type that recurs in `ancestors`
 /// becomes dynamic.
-fn of_type(schema: &Schema, id: TypeId, above: &mut Vec<TypeId>) -> Value {
-    if above.contains(&id) {
+fn of_type(schema: &Schema, id: TypeId, ancestors: &mut Vec<TypeId>) -> Value {
+    if ancestors.contains(&id) {
         return anything();
     }
-    above.push(id);
+    ancestors.push(id);
     let fields = schema.type_def(id).fields.iter();
     let properties: Object = fields
-        .map(|field| (field.json_name.clone(), of_kind(schema, &field.kind, above)))
+        .map(|field| (field.json_name.clone(), of_kind(schema, &field.kind, ancestors)))
         .collect();
-    above.pop();
+    ancestors.pop();
     json!({"type": "object", "properties": properties})
 }
 
-fn of_kind(schema: &Schema, kind: &FieldKind, above: &mut Vec<TypeId>) -> Value {
+fn of_kind(schema: &Schema, kind: &FieldKind, ancestors: &mut Vec<TypeId>) -> Value {
     match kind {
         FieldKind::Boolean => json!({"type": "boolean"}),
         FieldKind::Int32 | FieldKind::Int64 => json!({"type": "integer"}),
@@ -148,12 +148,12 @@ fn of_kind(schema: &Schema, kind: &FieldKind, above: &mut Vec<TypeId>) -> Value 
         FieldKind::Bytes => json!({"type": "string", "format": "byte"}),
         FieldKind::Time | FieldKind::MicroTime => json!({"type": "string", "format": "date-time"}),
         FieldKind::IntOrString | FieldKind::Any | FieldKind::SchemaOr(..) => anything(),
-        FieldKind::Struct(id) => of_type(schema, *id, above),
+        FieldKind::Struct(id) => of_type(schema, *id, ancestors),
         FieldKind::List(_, element) => {
-            json!({"type": "array", "items": of_kind(schema, element, above)})
+            json!({"type": "array", "items": of_kind(schema, element, ancestors)})
         }
         FieldKind::Map { value, .. } => {
-            json!({"type": "object", "additionalProperties": of_kind(schema, value, above)})
+            json!({"type": "object", "additionalProperties": of_kind(schema, value, ancestors)})
         }
     }
 }
@@ -165,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn fields_that_are_not_there_are_told() {
+    fn undefined_fields_are_reported() {
         let catalog = Catalog::new(Schema::builtin());
         let rule = json!({
             "apiGroups": ["apps"], "apiVersions": ["v1"], "operations": ["*"],

@@ -7,9 +7,9 @@ use mainstay_machinery::status::ApiError;
 
 use super::definition::{Action, Binding, Bound, Policy};
 use super::evaluation::{Annotation, Decision, evaluate};
-use super::params::{self, Concern};
+use super::params::{self, PolicyMatch};
+use crate::admission::extension::activation::Inputs;
 use crate::admission::extension::attributes::{Attributes, Objects};
-use crate::admission::extension::scene::Facts;
 
 /// The maximum length of an audit annotation, in bytes.
 const ANNOTATION_BYTES: usize = 10 * 1024;
@@ -29,15 +29,15 @@ pub async fn run(
 ) -> Result<(), ApiError> {
     let mut denials = Vec::new();
     for bound in policies {
-        one(bound, request, objects, &mut denials).await?;
+        run_policy(bound, request, objects, &mut denials).await?;
     }
     match denials.into_iter().next() {
-        Some(denial) => Err(refusal(request, objects, &denial)),
+        Some(denial) => Err(rejection(request, objects, &denial)),
         None => Ok(()),
     }
 }
 
-async fn one(
+async fn run_policy(
     bound: &Bound,
     request: &Attributes<'_>,
     objects: Objects<'_>,
@@ -45,40 +45,40 @@ async fn one(
 ) -> Result<(), ApiError> {
     let policy = &*bound.policy;
     let Some(entry) = policy.matching.entry(request) else { return Ok(()) };
-    let source = match params::concern(policy, request, objects).await {
-        Ok(Concern::Business(source)) => source,
-        Ok(Concern::Nothing) => return Ok(()),
-        Err(why) => {
-            misconfigured(policy, None, &why, denials);
+    let source = match params::match_policy(policy, request, objects).await {
+        Ok(PolicyMatch::Matched(source)) => source,
+        Ok(PolicyMatch::Unmatched) => return Ok(()),
+        Err(message_text) => {
+            misconfigured(policy, None, &message_text, denials);
             return Ok(());
         }
     };
-    let mut shown = None;
+    let mut versioned = None;
     let mut annotations: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for binding in bound.bindings.iter() {
         let params = match params::of_binding(binding, request, objects, source.as_ref()).await {
             Ok(params) if params.is_empty() => continue,
             Ok(params) => params,
-            Err(why) => {
-                misconfigured(policy, Some(binding), &why, denials);
+            Err(message_text) => {
+                misconfigured(policy, Some(binding), &message_text, denials);
                 continue;
             }
         };
-        if shown.is_none() {
-            match request.show(&entry, objects).await {
-                Ok(converted) => shown = Some(converted),
+        if versioned.is_none() {
+            match request.to_version(&entry, objects).await {
+                Ok(converted) => versioned = Some(converted),
                 Err(error) => {
-                    let why = format!(
+                    let message_text = format!(
                         "failed to configure binding: failed to convert object version: {error}"
                     );
-                    misconfigured(policy, Some(binding), &why, denials);
+                    misconfigured(policy, Some(binding), &message_text, denials);
                 }
             }
         }
-        let Some(shown) = &shown else { continue };
+        let Some(versioned) = &versioned else { continue };
         let namespace = request.namespace_object().await?;
         for param in &params {
-            let facts = Facts::new(request, shown, namespace.as_deref(), param.as_ref());
+            let facts = Inputs::new(request, versioned, namespace.as_deref(), param.as_ref());
             let results = facts.settle(|| evaluate(policy, &facts)).await;
             for (index, decision) in results.decisions.into_iter().enumerate() {
                 if let Decision::Denied { message, reason } = decision {
@@ -90,12 +90,14 @@ async fn one(
                     Annotation::Nothing => {}
                     Annotation::Value(value) => {
                         let known = annotations.entry(key).or_default();
-                        let value = cut(value);
+                        let value = truncate(value);
                         if !known.contains(&value) {
                             known.push(value);
                         }
                     }
-                    Annotation::Failed(why) => misconfigured(policy, Some(binding), &why, denials),
+                    Annotation::Failed(message_text) => {
+                        misconfigured(policy, Some(binding), &message_text, denials)
+                    }
                 }
             }
         }
@@ -107,21 +109,26 @@ async fn one(
 }
 
 /// Applies the failure policy to a misconfigured policy or binding.
-fn misconfigured(policy: &Policy, binding: Option<&Binding>, why: &str, denials: &mut Vec<Denial>) {
+fn misconfigured(
+    policy: &Policy,
+    binding: Option<&Binding>,
+    message_text: &str,
+    denials: &mut Vec<Denial>,
+) {
     if !policy.fails_open {
-        let message = denied_by(policy, binding, why);
+        let message = denied_by(policy, binding, message_text);
         denials.push(Denial { message, reason: String::new() });
     }
 }
 
-fn denied_by(policy: &Policy, binding: Option<&Binding>, why: &str) -> String {
+fn denied_by(policy: &Policy, binding: Option<&Binding>, message_text: &str) -> String {
     let name = &policy.name;
     match binding {
         Some(binding) => format!(
-            "ValidatingAdmissionPolicy '{name}' with binding '{}' denied request: {why}",
+            "ValidatingAdmissionPolicy '{name}' with binding '{}' denied request: {message_text}",
             binding.name
         ),
-        None => format!("ValidatingAdmissionPolicy '{name}' denied request: {why}"),
+        None => format!("ValidatingAdmissionPolicy '{name}' denied request: {message_text}"),
     }
 }
 
@@ -131,24 +138,24 @@ fn act(
     binding: &Binding,
     request: &Attributes<'_>,
     index: usize,
-    why: String,
+    message_text: String,
     reason: String,
     denials: &mut Vec<Denial>,
 ) {
     for action in &binding.actions {
         match action {
             Action::Deny => denials.push(Denial {
-                message: denied_by(policy, Some(binding), &why),
+                message: denied_by(policy, Some(binding), &message_text),
                 reason: reason.clone(),
             }),
             Action::Warn => request.notes.add(format!(
-                "Validation failed for ValidatingAdmissionPolicy '{}' with binding '{}': {why}",
+                "Validation failed for ValidatingAdmissionPolicy '{}' with binding '{}': {message_text}",
                 policy.name, binding.name
             )),
             Action::Audit => {
-                let actions: Vec<&str> = binding.actions.iter().map(|one| one.name()).collect();
+                let actions: Vec<&str> = binding.actions.iter().map(|run_policy| run_policy.name()).collect();
                 let failure = json!([{
-                    "message": why, "policy": policy.name, "binding": binding.name,
+                    "message": message_text, "policy": policy.name, "binding": binding.name,
                     "expressionIndex": index, "validationActions": actions,
                 }]);
                 let key = "validation.policy.admission.k8s.io/validation_failure";
@@ -158,7 +165,7 @@ fn act(
     }
 }
 
-fn cut(mut value: String) -> String {
+fn truncate(mut value: String) -> String {
     let mut end = value.len().min(ANNOTATION_BYTES);
     while !value.is_char_boundary(end) {
         end -= 1;
@@ -167,8 +174,8 @@ fn cut(mut value: String) -> String {
     value
 }
 
-fn refusal(request: &Attributes<'_>, objects: Objects<'_>, denial: &Denial) -> ApiError {
-    let name = request.shown_name(objects.new);
+fn rejection(request: &Attributes<'_>, objects: Objects<'_>, denial: &Denial) -> ApiError {
+    let name = request.display_name(objects.new);
     let reason = if denial.reason.is_empty() { "Invalid" } else { denial.reason.as_str() };
     let code = match reason {
         "Forbidden" => 403,

@@ -13,21 +13,21 @@ use mainstay_machinery::status::ApiError;
 
 /// The interval and number of polls for other charges to settle. A longer write is waiting for more
 /// than the disk.
-const LOOK_INTERVAL: Duration = Duration::from_millis(1);
-const LOOKS: usize = 5000;
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
+const MAX_POLLS: usize = 5000;
 
 /// The grace period for another process to store the object that it charged.
 const OTHERS_MS: u64 = 5000;
 
 /// The most quotas whose last writer is tracked. An untracked revision is assumed to be foreign.
-const REMEMBERED: usize = 10_000;
+const MAX_TRACKED_QUOTAS: usize = 10_000;
 
 /// The pending charges of all cores, by quota key.
 #[derive(Debug, Clone, Default)]
-pub struct Charges(Arc<Mutex<Open>>);
+pub struct Charges(Arc<Mutex<Pending>>);
 
 #[derive(Debug, Default)]
-struct Open {
+struct Pending {
     next_number: u64,
     of_quotas: HashMap<String, BTreeSet<u64>>,
     /// Other processes charge the same quotas.
@@ -42,7 +42,7 @@ struct Writers {
     own: i64,
     /// The last foreign revision, and when it was first observed.
     others: i64,
-    seen_ms: u64,
+    observed_ms: u64,
 }
 
 /// A pending charge. Dropping it settles it, after its object was stored or rejected.
@@ -55,7 +55,7 @@ pub struct Charge {
 }
 
 impl Charges {
-    fn open(&self) -> MutexGuard<'_, Open> {
+    fn open(&self) -> MutexGuard<'_, Pending> {
         // No operation under the lock can leave the state inconsistent.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -81,14 +81,14 @@ impl Charges {
         if !open.has_others {
             return true;
         }
-        if open.writers.len() >= REMEMBERED && !open.writers.contains_key(quota) {
+        if open.writers.len() >= MAX_TRACKED_QUOTAS && !open.writers.contains_key(quota) {
             open.writers.clear();
         }
         let writers = open.writers.entry(quota.to_owned()).or_default();
         if revision > writers.own && revision > writers.others {
-            (writers.others, writers.seen_ms) = (revision, now_ms);
+            (writers.others, writers.observed_ms) = (revision, now_ms);
         }
-        now_ms >= writers.seen_ms + OTHERS_MS
+        now_ms >= writers.observed_ms + OTHERS_MS
     }
 
     /// Registers a charge. Call this before the quota is written.
@@ -110,11 +110,11 @@ impl Charges {
             let first = open.of_quotas.get(quota).and_then(|numbers| numbers.first().copied());
             first.is_some_and(|number| number < before)
         };
-        for _ in 0..LOOKS {
+        for _ in 0..MAX_POLLS {
             if !has_older() {
                 return Ok(());
             }
-            timer::sleep(LOOK_INTERVAL).await;
+            timer::sleep(POLL_INTERVAL).await;
         }
         Err(ApiError::too_many_requests("other writes that a quota counts are under way", 1))
     }
@@ -141,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn others_have_their_time() {
+    fn foreign_writes_delay_a_recount() {
         let charges = Charges::default();
         assert!(charges.is_quiet("q", 1, 0), "nobody else is there");
         charges.expect_others();

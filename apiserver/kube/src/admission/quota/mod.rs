@@ -20,7 +20,7 @@ use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::status::ApiError;
 
 use self::charges::Charge;
-use self::usage::{Amounts, add, has_scopes, is_in_scope, unsaid, usage};
+use self::usage::{Amounts, add, has_scopes, is_in_scope, missing_resources, usage};
 use super::is_pod;
 use crate::authn::User;
 use crate::registry::context::WriteContext;
@@ -53,12 +53,12 @@ pub(super) async fn charge(
     let directory = directory.as_bytes();
     let page = registry.storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
     let all: Result<Vec<Rc<Object>>, ApiError> =
-        page.items.iter().map(|stored| registry.look_at(quotas, stored)).collect();
+        page.items.iter().map(|stored| registry.decode_cached(quotas, stored)).collect();
     let all = all?;
     for quota in all.iter().filter(|quota| is_pod(target) && counts(target, quota, new)) {
-        if let Some(missing) = unsaid(&hard_of(quota), new) {
-            let why = format!("failed quota: {}: must specify {missing}", object::name(quota));
-            return Err(ApiError::forbidden(target.resource(), object::name(new), &why));
+        if let Some(missing) = missing_resources(&hard_of(quota), new) {
+            let reason = format!("failed quota: {}: must specify {missing}", object::name(quota));
+            return Err(ApiError::forbidden(target.resource(), object::name(new), &reason));
         }
     }
     for quota in &all {
@@ -169,8 +169,8 @@ async fn charge_one(
         }
         let exceeded = exceeded_of(&delta, &used, &hard);
         if !exceeded.is_empty() {
-            let why = refusal(&of_quota.name, &exceeded, &delta, &used, &hard);
-            return Err(ApiError::forbidden(target.resource(), object::name(new), &why));
+            let reason = exceeded_message(&of_quota.name, &exceeded, &delta, &used, &hard);
+            return Err(ApiError::forbidden(target.resource(), object::name(new), &reason));
         }
         if context.options.dry_run {
             return Ok(None);
@@ -198,7 +198,7 @@ fn exceeded_of(delta: &Amounts, used: &Amounts, hard: &Amounts) -> Vec<String> {
     delta.iter().filter(exceeds).map(|(name, _)| name.clone()).collect()
 }
 
-fn refusal(
+fn exceeded_message(
     quota: &str,
     exceeded: &[String],
     delta: &Amounts,
@@ -319,13 +319,13 @@ mod tests {
     }
 
     #[test]
-    fn refusals_tell_what_is_exceeded() {
+    fn error_names_the_exceeded_resources() {
         let delta = amounts(&[("services", "1"), ("services.nodeports", "1")]);
         let used = amounts(&[("services", "1"), ("services.nodeports", "1")]);
         let hard = amounts(&[("services", "2"), ("services.nodeports", "1")]);
         let exceeded = exceeded_of(&delta, &used, &hard);
         assert_eq!(
-            refusal("q", &exceeded, &delta, &used, &hard),
+            exceeded_message("q", &exceeded, &delta, &used, &hard),
             "exceeded quota: q, requested: services.nodeports=1, used: services.nodeports=1, limited: services.nodeports=1"
         );
         assert!(exceeded_of(&amounts(&[("cpu", "1")]), &used, &hard).is_empty());

@@ -63,7 +63,7 @@ fn pod(pod: &Object, amounts: &mut Amounts) {
 
 /// The limited resources that containers do not specify, with the containers' names. As in
 /// kube-apiserver, this applies to CPU and memory only.
-pub(super) fn unsaid(hard: &Amounts, pod: &Object) -> Option<String> {
+pub(super) fn missing_resources(hard: &Amounts, pod: &Object) -> Option<String> {
     let of_all = object::at(pod, &["spec", "resources"]);
     if !object::same(of_all, None) {
         return None;
@@ -75,10 +75,10 @@ pub(super) fn unsaid(hard: &Amounts, pod: &Object) -> Option<String> {
         }
         let containers = ["initContainers", "containers"].into_iter();
         let containers = containers.flat_map(|field| object::list_at(pod, &["spec", field]));
-        let silent = containers.filter(|one| one["resources"][kind][name].is_null());
-        let mut silent: Vec<&str> = silent.filter_map(|one| one["name"].as_str()).collect();
-        silent.sort_unstable();
-        (!silent.is_empty()).then(|| format!("{resource} for: {}", silent.join(",")))
+        let unset = containers.filter(|one| one["resources"][kind][name].is_null());
+        let mut unset: Vec<&str> = unset.filter_map(|one| one["name"].as_str()).collect();
+        unset.sort_unstable();
+        (!unset.is_empty()).then(|| format!("{resource} for: {}", unset.join(",")))
     });
     let missing: Vec<String> = missing.collect();
     (!missing.is_empty()).then(|| missing.join("; "))
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn containers_must_say_what_is_counted() {
+    fn containers_must_specify_limited_resources() {
         let hard = ["cpu", "limits.memory", "pods", "requests.storage"];
         let hard = hard.into_iter().map(|name| (name.to_owned(), one())).collect();
         let container =
@@ -195,7 +195,7 @@ mod tests {
             "containers": [container("b", json!({"requests": {"cpu": "1"}})), container("a", json!({}))],
             "initContainers": [container("i", json!({"limits": {"memory": "1"}}))],
         }});
-        let missing = unsaid(&hard, &into_object(pod));
+        let missing = missing_resources(&hard, &into_object(pod));
         assert_eq!(missing.as_deref(), Some("cpu for: a,i; limits.memory for: a,b"));
     }
 

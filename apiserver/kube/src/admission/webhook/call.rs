@@ -4,96 +4,97 @@ use mainstay_engine::runtime::timer;
 use mainstay_machinery::status::{ApiError, quoted};
 
 use super::hook::{Hook, Kind};
-use super::measures::{self, End};
+use super::metrics;
+use super::metrics::Outcome;
 use super::review::{self, Verdict};
-use crate::admission::extension::attributes::{Attributes, Objects, Shown};
-use crate::admission::extension::scene::Facts;
+use crate::admission::extension::activation::Inputs;
+use crate::admission::extension::attributes::{Attributes, Objects, VersionedObjects};
 
 /// Why a webhook did not admit a request.
 #[derive(Debug)]
-pub(super) enum Refusal {
+pub(super) enum CallError {
     /// The call failed or its response was invalid. The failure policy decides the outcome.
     Failed(String),
     /// The webhook denied the request, or does not support dry runs.
     Rejected(ApiError),
 }
 
-impl Refusal {
-    pub(super) fn failed(hook: &Hook, why: impl std::fmt::Display) -> Refusal {
-        Refusal::Failed(format!("failed calling webhook {}: {why}", quoted(&hook.name)))
+impl CallError {
+    pub(super) fn failed(hook: &Hook, reason: impl std::fmt::Display) -> CallError {
+        CallError::Failed(format!("failed calling webhook {}: {reason}", quoted(&hook.name)))
     }
 }
 
 /// The objects in the version that the webhook matches; `None` if it does not match.
-pub(super) async fn shown_to(
+pub(super) async fn match_hook(
     hook: &Hook,
     request: &Attributes<'_>,
     objects: Objects<'_>,
-) -> Result<Option<Shown>, ApiError> {
+) -> Result<Option<VersionedObjects>, ApiError> {
     let Some(entry) = hook.matching.entry(request) else { return Ok(None) };
     if !hook.matching.selects(request, objects).await? {
         return Ok(None);
     }
-    let shown = request.show(&entry, objects).await?;
+    let versioned = request.to_version(&entry, objects).await?;
     if hook.conditions.is_empty() {
-        return Ok(Some(shown));
+        return Ok(Some(versioned));
     }
     // A webhook's conditions have no parameters, variables or namespace object.
-    let facts = Facts::new(request, &shown, None, None);
+    let facts = Inputs::new(request, &versioned, None, None);
     match facts.settle(|| hook.conditions.hold(&facts, &[])).await {
-        Ok(true) => Ok(Some(shown)),
+        Ok(true) => Ok(Some(versioned)),
         Ok(false) => Ok(None),
-        Err(why) => {
+        Err(reason) => {
             let resource = request.target.resource();
-            Err(ApiError::forbidden(resource, &request.name, &why))
+            Err(ApiError::forbidden(resource, &request.name, &reason))
         }
     }
 }
 
 /// Calls a webhook. `Ok` means that it allowed the request.
-pub(super) async fn ask(
+pub(super) async fn call(
     hook: &Hook,
     kind: Kind,
     request: &Attributes<'_>,
-    shown: &Shown,
-) -> Result<Verdict, Refusal> {
+    versioned: &VersionedObjects,
+) -> Result<Verdict, CallError> {
     let begun_us = timer::monotonic_us();
-    let verdict = question(hook, kind, request, shown).await;
+    let verdict = send_review(hook, kind, request, versioned).await;
     let end = match &verdict {
-        Ok(_) => End::Allowed,
-        Err(Refusal::Rejected(error)) => End::Rejected(error.status().code),
-        Err(Refusal::Failed(_)) => End::Failed,
+        Ok(_) => Outcome::Allowed,
+        Err(CallError::Rejected(error)) => Outcome::Rejected(error.status().code),
+        Err(CallError::Failed(_)) => Outcome::Failed,
     };
     let took_us = timer::monotonic_us().saturating_sub(begun_us);
-    measures::asked(hook, kind, request.operation.name(), end, took_us);
+    metrics::record(hook, kind, request.operation.name(), end, took_us);
     verdict
 }
 
-async fn question(
+async fn send_review(
     hook: &Hook,
     kind: Kind,
     request: &Attributes<'_>,
-    shown: &Shown,
-) -> Result<Verdict, Refusal> {
+    versioned: &VersionedObjects,
+) -> Result<Verdict, CallError> {
     if request.dry_run && !hook.takes_dry_runs {
-        let why = format!("admission webhook {} does not support dry run", quoted(&hook.name));
-        return Err(Refusal::Rejected(ApiError::bad_request(why)));
+        let reason = format!("admission webhook {} does not support dry run", quoted(&hook.name));
+        return Err(CallError::Rejected(ApiError::bad_request(reason)));
     }
     let Some(version) = hook.version else {
-        let why = "could not create admission objects: webhook does not accept known AdmissionReview versions (v1, v1beta1)";
-        return Err(Refusal::failed(hook, why));
+        let reason = "could not create admission objects: webhook does not accept known AdmissionReview versions (v1, v1beta1)";
+        return Err(CallError::failed(hook, reason));
     };
     let uid = request.registry.random.uuid();
-    let question = review::question(version, &uid, request, shown);
-    let answer = hook.callee.ask(request.registry, &question, hook.timeout, true).await;
-    let answer = answer.and_then(|answer| match review::unreadable(version, &answer) {
-        Some(why) => Err(why),
-        None => Ok(answer),
+    let send_review = review::review_request(version, &uid, request, versioned);
+    let response = hook.callee.call(request.registry, &send_review, hook.timeout, true).await;
+    let response = response.and_then(|response| match review::unreadable(version, &response) {
+        Some(reason) => Err(reason),
+        None => Ok(response),
     });
-    let answer =
-        answer.map_err(|why| Refusal::failed(hook, format!("failed to call webhook: {why}")))?;
-    let verdict = review::verdict(kind, version, &uid, &answer).map_err(|why| {
-        Refusal::failed(hook, format!("received invalid webhook response: {why}"))
+    let response = response
+        .map_err(|reason| CallError::failed(hook, format!("failed to call webhook: {reason}")))?;
+    let verdict = review::verdict(kind, version, &uid, &response).map_err(|reason| {
+        CallError::failed(hook, format!("received invalid webhook response: {reason}"))
     })?;
     for (key, value) in &verdict.annotations {
         request.notes.annotate(format!("{}/{key}", hook.name), value.as_str());
@@ -101,6 +102,6 @@ async fn question(
     verdict.warnings.iter().for_each(|warning| request.notes.add(warning.as_str()));
     match verdict.allowed {
         true => Ok(verdict),
-        false => Err(Refusal::Rejected(review::denial(&hook.name, verdict.result.as_ref()))),
+        false => Err(CallError::Rejected(review::denial(&hook.name, verdict.result.as_ref()))),
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_resources::expressions::Language;
+use mainstay_resources::expressions::CelEnvironment;
 
 use crate::admission::extension::conditions::Conditions;
 use crate::admission::extension::matching::Matching;
@@ -72,7 +72,7 @@ impl Hook {
             callee: Callee::read(&config),
             matching: Matching::of_webhook(hook),
             conditions: Conditions::read(
-                &Language::of_webhook(),
+                &CelEnvironment::of_webhook(),
                 object::list(hook, "matchConditions"),
                 !fails_open,
             ),

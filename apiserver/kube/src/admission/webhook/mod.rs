@@ -2,7 +2,7 @@
 
 mod call;
 pub mod hook;
-pub mod measures;
+pub mod metrics;
 pub mod mutating;
 mod review;
 pub mod validating;

@@ -8,10 +8,10 @@ use mainstay_machinery::status::{ApiError, quoted};
 use mainstay_net::log;
 use mainstay_net::log::LogLevel;
 
-use super::call::{Refusal, ask, shown_to};
+use super::call::{CallError, call, match_hook};
 use super::hook::{Hook, Kind};
 use super::review::Patch;
-use crate::admission::extension::attributes::{Attributes, Objects, Shown};
+use crate::admission::extension::attributes::{Attributes, Objects, VersionedObjects};
 use crate::admission::extension::reinvocation::Rounds;
 
 /// Calls every matching webhook. Returns whether the object changed. `object` is `None` for a
@@ -29,21 +29,21 @@ pub async fn run(
     let mut has_changed = false;
     for (index, hook) in hooks.iter().enumerate() {
         let objects = Objects { new: object.as_ref(), old };
-        let Some(shown) = shown_to(hook, request, objects).await? else { continue };
+        let Some(versioned) = match_hook(hook, request, objects).await? else { continue };
         if rounds.is_second && !rounds.webhooks.is_due(&hook.id) {
             continue;
         }
-        let place = format!("round_{}_index_{index}", u8::from(rounds.is_second));
-        let changed = one(hook, request, &shown, &place).await?;
+        let position = format!("round_{}_index_{index}", u8::from(rounds.is_second));
+        let changed = invoke(hook, request, &versioned, &position).await?;
         let note = json!({
             "configuration": hook.configuration, "webhook": hook.name,
             "mutated": changed.is_some(),
         });
-        let key = format!("mutation.webhook.admission.k8s.io/{place}");
+        let key = format!("mutation.webhook.admission.k8s.io/{position}");
         request.notes.annotate(key, note.to_string());
         if let Some(changed) = changed {
             let own = &request.target.entry;
-            *object = Some(request.convert(&shown.entry, own, changed).await?);
+            *object = Some(request.convert(&versioned.entry, own, changed).await?);
             rounds.webhooks.changed();
             rounds.wants_second = true;
             has_changed = true;
@@ -57,40 +57,40 @@ pub async fn run(
 }
 
 /// Calls one webhook. Returns the patched object if it differs.
-async fn one(
+async fn invoke(
     hook: &Hook,
     request: &Attributes<'_>,
-    shown: &Shown,
-    place: &str,
+    versioned: &VersionedObjects,
+    position: &str,
 ) -> Result<Option<Object>, ApiError> {
     // Boxed because the call's future is large.
-    let answer = Box::pin(ask(hook, Kind::Mutating, request, shown)).await;
-    let patched = answer.and_then(|verdict| match verdict.patch {
-        Some(patch) => patched(hook, request, shown, &patch, place),
+    let result = Box::pin(call(hook, Kind::Mutating, request, versioned)).await;
+    let patched = result.and_then(|verdict| match verdict.patch {
+        Some(patch) => patched(hook, request, versioned, &patch, position),
         None => Ok(None),
     });
     match patched {
         Ok(changed) => Ok(changed),
-        Err(Refusal::Rejected(error)) => Err(error),
-        Err(Refusal::Failed(why)) if hook.fails_open => {
-            log::write(LogLevel::Warn, format_args!("{why}; failing open"));
-            let key = format!("failed-open.mutation.webhook.admission.k8s.io/{place}");
+        Err(CallError::Rejected(error)) => Err(error),
+        Err(CallError::Failed(reason)) if hook.fails_open => {
+            log::write(LogLevel::Warn, format_args!("{reason}; failing open"));
+            let key = format!("failed-open.mutation.webhook.admission.k8s.io/{position}");
             request.notes.annotate(key, hook.name.as_str());
             Ok(None)
         }
-        Err(Refusal::Failed(why)) => Err(ApiError::internal_error(&why)),
+        Err(CallError::Failed(reason)) => Err(ApiError::internal_error(&reason)),
     }
 }
 
 fn patched(
     hook: &Hook,
     request: &Attributes<'_>,
-    shown: &Shown,
+    versioned: &VersionedObjects,
     patch: &Patch,
-    place: &str,
-) -> Result<Option<Object>, Refusal> {
-    let undecodable = |why: String| {
-        Refusal::failed(hook, format!("received undecodable patch in webhook response: {why}"))
+    position: &str,
+) -> Result<Option<Object>, CallError> {
+    let undecodable = |reason: String| {
+        CallError::failed(hook, format!("received undecodable patch in webhook response: {reason}"))
     };
     let operations = mainstay_json::parser::parse(&patch.bytes)
         .map_err(|error| undecodable(error.to_string()))?;
@@ -100,30 +100,31 @@ fn patched(
     }
     if !operations.is_array() {
         let word = mainstay_json::node::Node::from_value(&operations).word();
-        let why = format!("json: cannot unmarshal {word} into Go value of type jsonpatch.Patch");
-        return Err(undecodable(why));
+        let reason = format!("json: cannot unmarshal {word} into Go value of type jsonpatch.Patch");
+        return Err(undecodable(reason));
     }
-    let internal = |why: &str| Refusal::Rejected(ApiError::internal_error(why));
-    let Some(object) = &shown.new else {
-        let why = format!(
+    let internal = |reason: &str| CallError::Rejected(ApiError::internal_error(reason));
+    let Some(object) = &versioned.new else {
+        let reason = format!(
             "admission webhook {} attempted to modify the object, which is not supported for this operation",
             quoted(&hook.name)
         );
-        return Err(internal(&why));
+        return Err(internal(&reason));
     };
     if patch.kind != "JSONPatch" {
-        return Err(Refusal::failed(
+        return Err(CallError::failed(
             hook,
             format!("unsupported patch type {}", quoted(&patch.kind)),
         ));
     }
     let document = Value::Object(object.clone());
     let changed = json_patch::apply(&document, &operations).map_err(|error| match error {
-        json_patch::JsonPatchError::Decode(why) => undecodable(why),
+        json_patch::JsonPatchError::Decode(reason) => undecodable(reason),
         other => internal(&other.to_string()),
     })?;
-    let changed =
-        request.read_changed(&shown.entry, object, changed).map_err(|why| internal(&why))?;
+    let changed = request
+        .read_changed(&versioned.entry, object, changed)
+        .map_err(|reason| internal(&reason))?;
     let note = json!({
         "configuration": hook.configuration, "webhook": hook.name, "patch": operations,
         "patchType": patch.kind,
@@ -131,6 +132,6 @@ fn patched(
     // Logged only at the Request audit level and above, because a patch may contain secrets.
     request
         .notes
-        .annotate_request(format!("patch.webhook.admission.k8s.io/{place}"), note.to_string());
+        .annotate_request(format!("patch.webhook.admission.k8s.io/{position}"), note.to_string());
     Ok((changed != *object).then_some(changed))
 }

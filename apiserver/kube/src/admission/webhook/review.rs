@@ -10,7 +10,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, quoted};
 
 use super::hook::{Kind, ReviewVersion};
-use crate::admission::extension::attributes::{Attributes, Shown};
+use crate::admission::extension::attributes::{Attributes, VersionedObjects};
 
 const KIND: &str = "AdmissionReview";
 /// The name of the scheme in kube-apiserver's decoding errors.
@@ -45,19 +45,19 @@ impl ReviewVersion {
 }
 
 /// The review to send. The response must repeat `uid`.
-pub(super) fn question(
+pub(super) fn review_request(
     version: ReviewVersion,
     uid: &str,
     request: &Attributes<'_>,
-    shown: &Shown,
+    versioned: &VersionedObjects,
 ) -> Value {
-    let mut asked = request.request(&shown.entry);
-    asked.insert("uid", uid.into());
-    for (field, object) in [("object", &shown.new), ("oldObject", &shown.old)] {
+    let mut sent = request.request(&versioned.entry);
+    sent.insert("uid", uid.into());
+    for (field, object) in [("object", &versioned.new), ("oldObject", &versioned.old)] {
         let value = object.as_ref().map_or(Value::Null, |object| Value::Object(object.clone()));
-        asked.insert(field, value);
+        sent.insert(field, value);
     }
-    json!({"kind": KIND, "apiVersion": version.text(), "request": asked})
+    json!({"kind": KIND, "apiVersion": version.text(), "request": sent})
 }
 
 /// The error that Go's client would report when decoding this response, if any.
@@ -72,8 +72,8 @@ pub(super) fn unreadable(version: ReviewVersion, review: &Value) -> Option<Strin
         let is_review = kind == KIND && own.starts_with("admission.k8s.io/v1");
         return Some(match is_review {
             true => {
-                let (own, asked) = (short(&own), short(version.text()));
-                format!("converting ({own}.{KIND}) to ({asked}.{KIND}): unknown conversion")
+                let (own, sent) = (short(&own), short(version.text()));
+                format!("converting ({own}.{KIND}) to ({sent}.{KIND}): unknown conversion")
             }
             false => format!(
                 "no kind {} is registered for version {} in scheme {SCHEME}",
@@ -83,12 +83,12 @@ pub(super) fn unreadable(version: ReviewVersion, review: &Value) -> Option<Strin
         });
     }
     let patch = text(&review["response"], "patch");
-    let place = match STANDARD.decode(&patch).err()? {
-        DecodeError::InvalidByte(place, _) => place,
+    let position = match STANDARD.decode(&patch).err()? {
+        DecodeError::InvalidByte(position, _) => position,
         DecodeError::InvalidLastSymbol { offset, .. } => offset,
         DecodeError::InvalidLength(_) | DecodeError::InvalidPadding => patch.len() / 4 * 4,
     };
-    Some(format!("illegal base64 data at input byte {place}"))
+    Some(format!("illegal base64 data at input byte {position}"))
 }
 
 /// Validates and reads a response.
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_are_checked() {
+    fn responses_are_validated() {
         for (kind, more, expected) in [
             (Kind::Mutating, json!({}), ""),
             (Kind::Mutating, json!({"uid": "x"}), "expected response.uid=\"u\", got \"x\""),
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_to_another_question_is_none() {
+    fn v1_response_must_identify_itself() {
         let review = json!({"response": {"uid": "u", "allowed": true}});
         let v1 = verdict(Kind::Mutating, ReviewVersion::V1, "u", &review);
         assert_eq!(

@@ -5,9 +5,9 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::log;
 use mainstay_net::log::LogLevel;
 
-use super::call::{Refusal, ask, shown_to};
+use super::call::{CallError, call, match_hook};
 use super::hook::{Hook, Kind};
-use crate::admission::extension::attributes::{Attributes, Objects, Shown};
+use crate::admission::extension::attributes::{Attributes, Objects, VersionedObjects};
 
 /// Calls every matching webhook.
 pub async fn run(
@@ -15,35 +15,35 @@ pub async fn run(
     request: &Attributes<'_>,
     objects: Objects<'_>,
 ) -> Result<(), ApiError> {
-    let mut asked = Vec::new();
+    let mut matched = Vec::new();
     for hook in hooks {
-        if let Some(shown) = shown_to(hook, request, objects).await? {
-            asked.push((hook, shown));
+        if let Some(versioned) = match_hook(hook, request, objects).await? {
+            matched.push((hook, versioned));
         }
     }
-    let asking = asked.iter().enumerate().map(|(index, (hook, shown))| {
+    let calls = matched.iter().enumerate().map(|(index, (hook, versioned))| {
         // Boxed because the call's future is large.
-        Box::pin(one(index, hook, request, shown))
+        Box::pin(invoke(index, hook, request, versioned))
     });
-    join_all(asking).await.into_iter().collect()
+    join_all(calls).await.into_iter().collect()
 }
 
-async fn one(
+async fn invoke(
     index: usize,
     hook: &Hook,
     request: &Attributes<'_>,
-    shown: &Shown,
+    versioned: &VersionedObjects,
 ) -> Result<(), ApiError> {
-    match ask(hook, Kind::Validating, request, shown).await {
+    match call(hook, Kind::Validating, request, versioned).await {
         Ok(_) => Ok(()),
-        Err(Refusal::Rejected(error)) => Err(error),
-        Err(Refusal::Failed(why)) if hook.fails_open => {
-            log::write(LogLevel::Warn, format_args!("{why}; failing open"));
+        Err(CallError::Rejected(error)) => Err(error),
+        Err(CallError::Failed(reason)) if hook.fails_open => {
+            log::write(LogLevel::Warn, format_args!("{reason}; failing open"));
             let key =
                 format!("failed-open.validating.webhook.admission.k8s.io/round_0_index_{index}");
             request.notes.annotate(key, hook.name.as_str());
             Ok(())
         }
-        Err(Refusal::Failed(why)) => Err(ApiError::internal_error(&why)),
+        Err(CallError::Failed(reason)) => Err(ApiError::internal_error(&reason)),
     }
 }

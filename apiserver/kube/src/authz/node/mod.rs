@@ -31,8 +31,8 @@ enum First {
     ByRole,
 }
 
-fn refuse(why: impl Into<String>) -> First {
-    First::Refuse(why.into())
+fn refuse(reason: impl Into<String>) -> First {
+    First::Refuse(reason.into())
 }
 
 /// Whether a node may do something; an error tells why not, an empty text that nothing is known of
@@ -40,17 +40,17 @@ fn refuse(why: impl Into<String>) -> First {
 pub async fn authorize(
     registry: &Registry,
     node: &str,
-    asked: &Attributes<'_>,
+    requested: &Attributes<'_>,
 ) -> Result<(), String> {
     if node.is_empty() {
         return Err(format!("unknown node for user {NODE_PREFIX:?}"));
     }
-    match first(node, asked) {
+    match first(node, requested) {
         First::Allow => Ok(()),
-        First::Refuse(why) => Err(why),
-        First::ByRole => by_role(registry, asked),
-        First::Related if asked.name.is_empty() => Err("No Object name found".to_owned()),
-        First::Related => match relations::is_related(registry, node, asked).await {
+        First::Refuse(reason) => Err(reason),
+        First::ByRole => by_role(registry, requested),
+        First::Related if requested.name.is_empty() => Err("No Object name found".to_owned()),
+        First::Related => match relations::is_related(registry, node, requested).await {
             Ok(true) => Ok(()),
             Ok(false) => {
                 Err(format!("no relationship found between node '{node}' and this object"))
@@ -60,71 +60,72 @@ pub async fn authorize(
     }
 }
 
-fn first(node: &str, asked: &Attributes<'_>) -> First {
-    match (asked.group, asked.resource) {
-        ("", "secrets" | "configmaps") => read(asked),
-        ("", "persistentvolumeclaims") if asked.subresource == "status" => match asked.verb {
+fn first(node: &str, requested: &Attributes<'_>) -> First {
+    match (requested.group, requested.resource) {
+        ("", "secrets" | "configmaps") => read(requested),
+        ("", "persistentvolumeclaims") if requested.subresource == "status" => match requested.verb
+        {
             "update" | "patch" => First::Related,
             _ => refuse("can only get/update/patch this type"),
         },
         ("", "persistentvolumeclaims" | "persistentvolumes")
         | ("resource.k8s.io", "resourceclaims")
-        | ("storage.k8s.io", "volumeattachments") => get(asked),
-        ("", "serviceaccounts") => match (asked.verb, asked.subresource) {
-            ("get", "") => read(asked),
-            ("create", "token") if !asked.name.is_empty() => First::Related,
-            ("create", _) if !asked.name.is_empty() => {
+        | ("storage.k8s.io", "volumeattachments") => get(requested),
+        ("", "serviceaccounts") => match (requested.verb, requested.subresource) {
+            ("get", "") => read(requested),
+            ("create", "token") if !requested.name.is_empty() => First::Related,
+            ("create", _) if !requested.name.is_empty() => {
                 refuse("can only create token subresource of serviceaccount")
             }
             _ => refuse("can only create tokens for individual service accounts"),
         },
-        ("", "nodes") => own_node(node, asked),
-        ("", "pods") => pods(node, asked),
+        ("", "nodes") => own_node(node, requested),
+        ("", "pods") => pods(node, requested),
         ("coordination.k8s.io", "leases") => {
-            if !OWN.contains(&asked.verb) {
+            if !OWN.contains(&requested.verb) {
                 refuse("can only get, create, update, patch, or delete a node lease")
-            } else if asked.namespace != LEASE_NAMESPACE {
+            } else if requested.namespace != LEASE_NAMESPACE {
                 refuse(format!(
                     "can only access leases in the \"{LEASE_NAMESPACE}\" system namespace"
                 ))
-            } else if asked.verb != "create" && asked.name != node {
+            } else if requested.verb != "create" && requested.name != node {
                 refuse("can only access node lease with the same name as the requesting node")
             } else {
                 First::Allow
             }
         }
         ("storage.k8s.io", "csinodes") => {
-            if !OWN.contains(&asked.verb) {
+            if !OWN.contains(&requested.verb) {
                 refuse("can only get, create, update, patch, or delete a CSINode")
-            } else if !asked.subresource.is_empty() {
+            } else if !requested.subresource.is_empty() {
                 refuse("cannot authorize CSINode subresources")
-            } else if asked.verb != "create" && asked.name != node {
+            } else if requested.verb != "create" && requested.name != node {
                 refuse("can only access CSINode with the same name as the requesting node")
             } else {
                 First::Allow
             }
         }
-        ("resource.k8s.io", "resourceslices") => slices(node, asked),
+        ("resource.k8s.io", "resourceslices") => slices(node, requested),
         _ => First::ByRole,
     }
 }
 
-fn read(asked: &Attributes<'_>) -> First {
-    if !READS.contains(&asked.verb) {
+fn read(requested: &Attributes<'_>) -> First {
+    if !READS.contains(&requested.verb) {
         refuse("can only read resources of this type")
-    } else if !asked.subresource.is_empty() {
+    } else if !requested.subresource.is_empty() {
         refuse("cannot read subresource")
-    } else if asked.namespace.is_empty() {
+    } else if requested.namespace.is_empty() {
         refuse("can only read namespaced object of this type")
     } else {
         First::Related
     }
 }
 
-fn get(asked: &Attributes<'_>) -> First {
-    if asked.verb != "get" {
+fn get(requested: &Attributes<'_>) -> First {
+    if requested.verb != "get" {
         refuse("can only get individual resources of this type")
-    } else if !asked.subresource.is_empty() {
+    } else if !requested.subresource.is_empty() {
         refuse("cannot get subresource")
     } else {
         First::Related
@@ -132,26 +133,27 @@ fn get(asked: &Attributes<'_>) -> First {
 }
 
 /// Which nodes may be changed is up to admission.
-fn own_node(node: &str, asked: &Attributes<'_>) -> First {
-    match (asked.subresource, asked.verb) {
+fn own_node(node: &str, requested: &Attributes<'_>) -> First {
+    match (requested.subresource, requested.verb) {
         ("", "create" | "update" | "patch") | ("status", "update" | "patch") => First::Allow,
-        ("", "get" | "list" | "watch") if asked.name == node => First::Allow,
-        ("", "get" | "list" | "watch") if asked.name.is_empty() => {
+        ("", "get" | "list" | "watch") if requested.name == node => First::Allow,
+        ("", "get" | "list" | "watch") if requested.name.is_empty() => {
             refuse(format!("node '{node}' cannot read all nodes, only its own Node object"))
         }
-        ("", "get" | "list" | "watch") => {
-            refuse(format!("node '{node}' cannot read '{}', only its own Node object", asked.name))
-        }
+        ("", "get" | "list" | "watch") => refuse(format!(
+            "node '{node}' cannot read '{}', only its own Node object",
+            requested.name
+        )),
         _ => refuse(""),
     }
 }
 
 /// Which pods may be made and deleted is up to admission.
-fn pods(node: &str, asked: &Attributes<'_>) -> First {
-    match (asked.subresource, asked.verb) {
+fn pods(node: &str, requested: &Attributes<'_>) -> First {
+    match (requested.subresource, requested.verb) {
         ("", "get") => First::Related,
-        ("", "list" | "watch") if selects_node(asked.fields, node) => First::Allow,
-        ("", "list" | "watch") if !asked.name.is_empty() => First::Related,
+        ("", "list" | "watch") if selects_node(requested.fields, node) => First::Allow,
+        ("", "list" | "watch") if !requested.name.is_empty() => First::Related,
         ("", "list" | "watch") => {
             refuse("can only list/watch pods with spec.nodeName field selector")
         }
@@ -162,12 +164,16 @@ fn pods(node: &str, asked: &Attributes<'_>) -> First {
     }
 }
 
-fn slices(node: &str, asked: &Attributes<'_>) -> First {
-    match asked.verb {
-        _ if !asked.subresource.is_empty() => refuse("cannot authorize ResourceSlice subresources"),
+fn slices(node: &str, requested: &Attributes<'_>) -> First {
+    match requested.verb {
+        _ if !requested.subresource.is_empty() => {
+            refuse("cannot authorize ResourceSlice subresources")
+        }
         "create" => First::Allow,
         "get" | "update" | "patch" | "delete" => First::Related,
-        "watch" | "list" | "deletecollection" if selects_node(asked.fields, node) => First::Allow,
+        "watch" | "list" | "deletecollection" if selects_node(requested.fields, node) => {
+            First::Allow
+        }
         "watch" | "list" | "deletecollection" => refuse(
             "can only list/watch/deletecollection resourceslices with nodeName field selector",
         ),
@@ -184,9 +190,9 @@ fn selects_node(fields: &str, node: &str) -> bool {
 }
 
 /// Everything else is what the role for nodes says.
-fn by_role(registry: &Registry, asked: &Attributes<'_>) -> Result<(), String> {
+fn by_role(registry: &Registry, requested: &Attributes<'_>) -> Result<(), String> {
     let rules = registry.policy.rules_of_role("ClusterRole", "", "system:node");
-    match rules.iter().flat_map(|rules| rules.iter()).any(|rule| rule.allows(asked)) {
+    match rules.iter().flat_map(|rules| rules.iter()).any(|rule| rule.allows(requested)) {
         true => Ok(()),
         false => Err(String::new()),
     }
@@ -213,7 +219,7 @@ mod tests {
         let base = Attributes { verb: "get", namespace: "n", name: "x", ..Attributes::default() };
         let of = |group, resource| Attributes { group, resource, ..base };
         let selected = "spec.nodeName=a";
-        for (asked, expected) in [
+        for (requested, expected) in [
             (of("", "secrets"), First::Related),
             (
                 Attributes { verb: "update", ..of("", "secrets") },
@@ -233,7 +239,7 @@ mod tests {
             (Attributes { verb: "list", ..of("", "pods") }, First::Related),
             (of("apps", "deployments"), First::ByRole),
         ] {
-            assert_eq!(first("a", &asked), expected, "{asked:?}");
+            assert_eq!(first("a", &requested), expected, "{requested:?}");
         }
     }
 }

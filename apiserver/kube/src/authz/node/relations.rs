@@ -27,9 +27,9 @@ pub(crate) struct Related {
 pub(super) async fn is_related(
     registry: &Registry,
     node: &str,
-    asked: &Attributes<'_>,
+    requested: &Attributes<'_>,
 ) -> Result<bool, ApiError> {
-    let Attributes { namespace, resource, name, group, .. } = *asked;
+    let Attributes { namespace, resource, name, group, .. } = *requested;
     match resource {
         "pods" => match find(registry, "", "pods", namespace, name).await? {
             Some(pod) => Ok(object::text_at(&pod, &["spec", "nodeName"]) == node),
@@ -202,9 +202,9 @@ fn uses(pod: &Object, resource: &str, name: &str) -> bool {
             named(&["spec", "resourceClaims"]) || named(&["status", "resourceClaimStatuses"])
         }
         "secrets" => {
-            let places =
+            let positions =
                 ["secret", "secretRef", "secretKeyRef", "imagePullSecrets", "nodePublishSecretRef"];
-            names(spec, &places, name)
+            names(spec, &positions, name)
         }
         "configmaps" => names(spec, &["configMap", "configMapRef", "configMapKeyRef"], name),
         "persistentvolumeclaims" => {

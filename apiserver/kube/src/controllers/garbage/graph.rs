@@ -5,11 +5,11 @@ use std::rc::Rc;
 
 use mainstay_machinery::metadata::{FOREGROUND_FINALIZER, ORPHAN_FINALIZER};
 
-use super::super::seen::{Metadata, OwnerReference};
+use super::super::event::{Metadata, OwnerReference};
 
 /// A check that a change makes necessary.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Look {
+pub enum Check {
     /// Whether the owner with this uid exists.
     Owner(String),
     /// Whether the object with this key still has an owner.
@@ -50,13 +50,13 @@ impl Graph {
     }
 
     /// Records a new or changed object.
-    pub fn put(&mut self, key: &str, namespace: &str, metadata: &Metadata) -> Vec<Look> {
-        let mut looks = Vec::new();
+    pub fn put(&mut self, key: &str, namespace: &str, metadata: &Metadata) -> Vec<Check> {
+        let mut checks = Vec::new();
         let key: Rc<str> = key.into();
         let known = self.dependents.remove(&key).unwrap_or_default();
         let owners = metadata.owners();
         for uid in known.iter().filter(|uid| !owners.iter().any(|one| *one.uid == ***uid)) {
-            self.part(uid, &key, &mut looks);
+            self.unlink(uid, &key, &mut checks);
         }
         for reference in owners {
             let uid = self.owner_uid(&reference.uid);
@@ -72,9 +72,9 @@ impl Graph {
                 && owner.reference.kind == reference.kind
                 && owner.reference.api_version == reference.api_version;
             match before {
-                None if is_alike => looks.push(Look::Owner(uid.to_string())),
-                None => looks.push(Look::Dependent(key.to_string())),
-                Some(true) if !blocks => self.tell_waiting(&uid, &mut looks),
+                None if is_alike => checks.push(Check::Owner(uid.to_string())),
+                None => checks.push(Check::Dependent(key.to_string())),
+                Some(true) if !blocks => self.wake_waiting_owner(&uid, &mut checks),
                 Some(_) => {}
             }
         }
@@ -82,47 +82,47 @@ impl Graph {
             let uids = owners.iter().map(|one| self.owner_uid(&one.uid)).collect();
             self.dependents.insert(key.clone(), uids);
         }
-        if metadata.is_leaving() {
-            self.put_leaving(&key, metadata, &mut looks);
+        if metadata.is_terminating() {
+            self.put_leaving(&key, metadata, &mut checks);
         }
-        looks
+        checks
     }
 
-    fn put_leaving(&mut self, key: &Rc<str>, metadata: &Metadata, looks: &mut Vec<Look>) {
+    fn put_leaving(&mut self, key: &Rc<str>, metadata: &Metadata, checks: &mut Vec<Check>) {
         let uid = metadata.uid.as_deref().unwrap_or("");
         if metadata.has_finalizer(ORPHAN_FINALIZER) {
-            looks.push(Look::Leaving(key.to_string()));
+            checks.push(Check::Leaving(key.to_string()));
         } else if metadata.has_finalizer(FOREGROUND_FINALIZER)
             && self.waiting.insert(self.owner_uid(uid), key.clone()).is_none()
         {
-            looks.push(Look::Leaving(key.to_string()));
-            looks.extend(self.dependents_of(uid).into_iter().map(Look::Dependent));
+            checks.push(Check::Leaving(key.to_string()));
+            checks.extend(self.dependents_of(uid).into_iter().map(Check::Dependent));
         }
     }
 
     /// An object is gone.
-    pub fn remove(&mut self, key: &str, uid: &str) -> Vec<Look> {
-        let mut looks = Vec::new();
+    pub fn remove(&mut self, key: &str, uid: &str) -> Vec<Check> {
+        let mut checks = Vec::new();
         for owner in self.dependents.remove(key).unwrap_or_default() {
-            self.part(&owner, key, &mut looks);
+            self.unlink(&owner, key, &mut checks);
         }
         self.waiting.remove(uid);
-        looks.extend(self.dependents_of(uid).into_iter().map(Look::Dependent));
-        looks
+        checks.extend(self.dependents_of(uid).into_iter().map(Check::Dependent));
+        checks
     }
 
     /// Removes the edge between an owner and a dependent.
-    fn part(&mut self, uid: &str, key: &str, looks: &mut Vec<Look>) {
+    fn unlink(&mut self, uid: &str, key: &str, checks: &mut Vec<Check>) {
         let Some(owner) = self.owners.get_mut(uid) else { return };
         owner.dependents.remove(key);
         if owner.dependents.is_empty() {
             self.owners.remove(uid);
         }
-        self.tell_waiting(uid, looks);
+        self.wake_waiting_owner(uid, checks);
     }
 
-    fn tell_waiting(&self, uid: &str, looks: &mut Vec<Look>) {
-        looks.extend(self.waiting.get(uid).map(|key| Look::Leaving(key.to_string())));
+    fn wake_waiting_owner(&self, uid: &str, checks: &mut Vec<Check>) {
+        checks.extend(self.waiting.get(uid).map(|key| Check::Leaving(key.to_string())));
     }
 
     /// Interns a UID.
@@ -162,11 +162,11 @@ mod tests {
 
     use super::*;
 
-    fn put(graph: &mut Graph, key: &str, metadata: Value) -> Vec<Look> {
+    fn put(graph: &mut Graph, key: &str, metadata: Value) -> Vec<Check> {
         let metadata = mainstay_json::from_value(metadata).expect("metadata");
-        let mut looks = graph.put(key, "ns", &metadata);
-        looks.sort();
-        looks
+        let mut checks = graph.put(key, "ns", &metadata);
+        checks.sort();
+        checks
     }
 
     fn owned_by(uid: &str, blocks: bool) -> Value {
@@ -179,12 +179,12 @@ mod tests {
         let mut graph = Graph::default();
         assert!(put(&mut graph, "o", json!({"uid": "o"})).is_empty());
         assert!(graph.is_empty());
-        assert_eq!(put(&mut graph, "a", owned_by("o", false)), [Look::Owner("o".into())]);
+        assert_eq!(put(&mut graph, "a", owned_by("o", false)), [Check::Owner("o".into())]);
         assert!(put(&mut graph, "a", owned_by("o", false)).is_empty(), "nothing new");
         put(&mut graph, "b", owned_by("o", false));
         assert_eq!(
             graph.remove("o", "o"),
-            [Look::Dependent("a".into()), Look::Dependent("b".into())]
+            [Check::Dependent("a".into()), Check::Dependent("b".into())]
         );
         assert!(graph.remove("a", "d").is_empty());
         assert!(put(&mut graph, "b", json!({"uid": "d"})).is_empty());
@@ -192,12 +192,12 @@ mod tests {
     }
 
     #[test]
-    fn who_speaks_otherwise_of_an_owner_is_looked_at() {
+    fn dependent_with_a_different_reference_is_checked() {
         let mut graph = Graph::default();
         put(&mut graph, "a", owned_by("o", false));
         let mut other = owned_by("o", false);
         other["ownerReferences"][0]["name"] = "x".into();
-        assert_eq!(put(&mut graph, "b", other), [Look::Dependent("b".into())]);
+        assert_eq!(put(&mut graph, "b", other), [Check::Dependent("b".into())]);
     }
 
     #[test]
@@ -207,12 +207,12 @@ mod tests {
         put(&mut graph, "b", owned_by("o", false));
         let leaving =
             json!({"uid": "o", "deletionTimestamp": "t", "finalizers": ["foregroundDeletion"]});
-        let looks = put(&mut graph, "o", leaving.clone());
-        let dependents = [Look::Dependent("a".into()), Look::Dependent("b".into())];
-        assert_eq!(looks, [&dependents[..], &[Look::Leaving("o".into())]].concat());
+        let checks = put(&mut graph, "o", leaving.clone());
+        let dependents = [Check::Dependent("a".into()), Check::Dependent("b".into())];
+        assert_eq!(checks, [&dependents[..], &[Check::Leaving("o".into())]].concat());
         assert!(put(&mut graph, "o", leaving).is_empty(), "known");
         assert_eq!(graph.blocking("o"), ["a"]);
-        assert_eq!(graph.remove("a", "d"), [Look::Leaving("o".into())]);
+        assert_eq!(graph.remove("a", "d"), [Check::Leaving("o".into())]);
         assert!(graph.blocking("o").is_empty());
     }
 
@@ -223,8 +223,8 @@ mod tests {
         let leaving =
             json!({"uid": "o", "deletionTimestamp": "t", "finalizers": ["foregroundDeletion"]});
         put(&mut graph, "o", leaving);
-        assert_eq!(put(&mut graph, "a", owned_by("o", false)), [Look::Leaving("o".into())]);
-        assert_eq!(put(&mut graph, "a", json!({"uid": "d"})), [Look::Leaving("o".into())]);
+        assert_eq!(put(&mut graph, "a", owned_by("o", false)), [Check::Leaving("o".into())]);
+        assert_eq!(put(&mut graph, "a", json!({"uid": "d"})), [Check::Leaving("o".into())]);
     }
 
     #[test]
@@ -232,7 +232,7 @@ mod tests {
         let mut graph = Graph::default();
         put(&mut graph, "a", owned_by("o", true));
         let leaving = json!({"uid": "o", "deletionTimestamp": "t", "finalizers": ["orphan"]});
-        assert_eq!(put(&mut graph, "o", leaving), [Look::Leaving("o".into())]);
+        assert_eq!(put(&mut graph, "o", leaving), [Check::Leaving("o".into())]);
         assert_eq!(graph.dependents_of("o"), ["a"]);
     }
 }

@@ -10,59 +10,59 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::{DeleteOptions, Propagation};
 use mainstay_machinery::status::ApiError;
 
-use self::graph::Look;
-use super::desk::{Desk, Next};
+use self::graph::Check;
+use super::event::{Metadata, OwnerReference, WatchEvent, may_have};
+use super::manager::{ControllerManager, Next};
 use super::names::Controller;
 use super::queue::Task;
-use super::seen::{Metadata, OwnerReference, Seen, may_have};
 use super::write;
 use crate::registry::{Registry, Target};
 
 /// Updates the graph and returns the resulting tasks.
-pub(super) fn notice(desk: &Desk, seen: &Seen<'_>) -> Vec<Task> {
-    let mut graph = desk.graph.borrow_mut();
-    let looks = match seen.new {
+pub(super) fn notice(manager: &ControllerManager, event: &WatchEvent<'_>) -> Vec<Task> {
+    let mut graph = manager.graph.borrow_mut();
+    let checks = match event.new {
         Some(bytes) => {
-            let matters = graph.knows(seen.key)
+            let matters = graph.knows(event.key)
                 || may_have(bytes, "ownerReferences")
                 || may_have(bytes, "deletionTimestamp");
-            let metadata = matters.then(|| Metadata::read(seen.key, bytes)).flatten();
-            metadata.map(|metadata| graph.put(seen.key, namespace_of(seen), &metadata))
+            let metadata = matters.then(|| Metadata::read(event.key, bytes)).flatten();
+            metadata.map(|metadata| graph.put(event.key, namespace_of(event), &metadata))
         }
         None if graph.is_empty() => None,
         None => {
-            let metadata = seen.old.and_then(|bytes| Metadata::read(seen.key, bytes));
-            metadata.map(|one| graph.remove(seen.key, one.uid.as_deref().unwrap_or("")))
+            let metadata = event.old.and_then(|bytes| Metadata::read(event.key, bytes));
+            metadata.map(|one| graph.remove(event.key, one.uid.as_deref().unwrap_or("")))
         }
     };
-    looks.unwrap_or_default().into_iter().map(task).collect()
+    checks.unwrap_or_default().into_iter().map(task).collect()
 }
 
 /// The namespace in a key. Those of custom resources have the resource's name before it.
-fn namespace_of<'a>(seen: &Seen<'a>) -> &'a str {
-    let is_custom = seen.resource.contains('.') || matches!(seen.resource, "services");
+fn namespace_of<'a>(event: &WatchEvent<'a>) -> &'a str {
+    let is_custom = event.resource.contains('.') || matches!(event.resource, "services");
     let about = if is_custom {
-        seen.about.split_once('/').map_or("", |(_, rest)| rest)
+        event.about.split_once('/').map_or("", |(_, rest)| rest)
     } else {
-        seen.about
+        event.about
     };
     about.split_once('/').map_or("", |(namespace, _)| namespace)
 }
 
-fn task(look: Look) -> Task {
-    let about = match look {
-        Look::Owner(uid) => format!("owner {uid}"),
-        Look::Dependent(key) => format!("dependent {key}"),
-        Look::Leaving(key) => format!("leaving {key}"),
+fn task(check: Check) -> Task {
+    let about = match check {
+        Check::Owner(uid) => format!("owner {uid}"),
+        Check::Dependent(key) => format!("dependent {key}"),
+        Check::Leaving(key) => format!("leaving {key}"),
     };
     Task::new(Controller::GarbageCollector, about)
 }
 
-pub(super) async fn work(desk: &Desk, about: &str) -> Result<Next, ApiError> {
+pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
     match about.split_once(' ') {
-        Some(("owner", uid)) => look_for_owner(desk, uid).await,
-        Some(("dependent", key)) => look_at_dependent(desk, key).await,
-        Some(("leaving", key)) => look_at_leaving(desk, key).await,
+        Some(("owner", uid)) => check_owner(manager, uid).await,
+        Some(("dependent", key)) => check_dependent(manager, key).await,
+        Some(("leaving", key)) => check_terminating(manager, key).await,
         _ => Ok(Next::Done),
     }
 }
@@ -115,22 +115,22 @@ async fn find_owner(
 }
 
 /// Queues all dependents of an absent or waiting owner.
-async fn look_for_owner(desk: &Desk, uid: &str) -> Result<Next, ApiError> {
-    let known = desk.graph.borrow().owner(uid);
+async fn check_owner(manager: &ControllerManager, uid: &str) -> Result<Next, ApiError> {
+    let known = manager.graph.borrow().owner(uid);
     let Some((reference, namespace)) = known else { return Ok(Next::Done) };
-    if find_owner(&desk.registry, &reference, &namespace).await? != Owner::There {
-        let dependents = desk.graph.borrow().dependents_of(uid);
-        desk.add(dependents.into_iter().map(|key| task(Look::Dependent(key))));
+    if find_owner(&manager.registry, &reference, &namespace).await? != Owner::There {
+        let dependents = manager.graph.borrow().dependents_of(uid);
+        manager.add(dependents.into_iter().map(|key| task(Check::Dependent(key))));
     }
     Ok(Next::Done)
 }
 
 /// Deletes an object whose owners are all gone, or else removes its dangling references.
-async fn look_at_dependent(desk: &Desk, key: &str) -> Result<Next, ApiError> {
-    let registry = &desk.registry;
+async fn check_dependent(manager: &ControllerManager, key: &str) -> Result<Next, ApiError> {
+    let registry = &manager.registry;
     let Some((target, object)) = load(registry, key).await? else { return Ok(Next::Done) };
     let metadata = Metadata::of(&object).unwrap_or_default();
-    if metadata.is_leaving() || metadata.owners().is_empty() {
+    if metadata.is_terminating() || metadata.owners().is_empty() {
         return Ok(Next::Done);
     }
     let (mut solid, mut gone, mut waiting) = (0, Vec::new(), 0);
@@ -150,9 +150,9 @@ async fn look_at_dependent(desk: &Desk, key: &str) -> Result<Next, ApiError> {
             false => save_owners(registry, &target, object, |owner| !names(owner, &gone)).await,
         };
     }
-    let own = desk.graph.borrow().dependents_of(object::uid(&object));
+    let own = manager.graph.borrow().dependents_of(object::uid(&object));
     let has_waiting_dependents = waiting > 0 && !own.is_empty();
-    if has_waiting_dependents && desk.graph.borrow().any_waits(&own) && blocks(&object) {
+    if has_waiting_dependents && manager.graph.borrow().any_waits(&own) && blocks(&object) {
         // Break the cycle, or each would wait for the other forever.
         return release_owners(registry, &target, object).await;
     }
@@ -173,16 +173,16 @@ async fn look_at_dependent(desk: &Desk, key: &str) -> Result<Next, ApiError> {
 }
 
 /// Orphans or deletes a terminating object's dependents, then removes its finalizer.
-async fn look_at_leaving(desk: &Desk, key: &str) -> Result<Next, ApiError> {
-    let registry = &desk.registry;
+async fn check_terminating(manager: &ControllerManager, key: &str) -> Result<Next, ApiError> {
+    let registry = &manager.registry;
     let Some((target, object)) = load(registry, key).await? else { return Ok(Next::Done) };
     let metadata = Metadata::of(&object).unwrap_or_default();
-    if !metadata.is_leaving() {
+    if !metadata.is_terminating() {
         return Ok(Next::Done);
     }
     let uid = object::uid(&object).to_owned();
     if metadata.has_finalizer(ORPHAN_FINALIZER) {
-        let dependents = desk.graph.borrow().dependents_of(&uid);
+        let dependents = manager.graph.borrow().dependents_of(&uid);
         for key in dependents {
             if let Some((target, dependent)) = load(registry, &key).await? {
                 save_owners(registry, &target, dependent, |owner| !names(owner, &[&uid])).await?;
@@ -193,11 +193,11 @@ async fn look_at_leaving(desk: &Desk, key: &str) -> Result<Next, ApiError> {
     if !metadata.has_finalizer(FOREGROUND_FINALIZER) {
         return Ok(Next::Done);
     }
-    let blocking = desk.graph.borrow().blocking(&uid);
+    let blocking = manager.graph.borrow().blocking(&uid);
     if blocking.is_empty() {
         return remove_finalizer(registry, &target, object, FOREGROUND_FINALIZER).await;
     }
-    desk.add(blocking.into_iter().map(|key| task(Look::Dependent(key))));
+    manager.add(blocking.into_iter().map(|key| task(Check::Dependent(key))));
     Ok(Next::Done)
 }
 

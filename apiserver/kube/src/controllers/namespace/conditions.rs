@@ -94,7 +94,7 @@ impl Remaining {
     }
 
     /// Sets a namespace's conditions and returns whether they changed.
-    pub fn tell(&self, namespace: &mut Object, now: &str) -> bool {
+    pub fn update_conditions(&self, namespace: &mut Object, now: &str) -> bool {
         let status = object::map_mut(namespace, "status");
         let before = object::list(status, "conditions").to_vec();
         let mut conditions = before.clone();
@@ -125,29 +125,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_left_is_told_once() {
+    fn unchanged_conditions_are_not_rewritten() {
         let mut remaining = Remaining::default();
         remaining.objects.insert("configmaps.".to_owned(), 1);
         remaining.finalizers.insert("example.com/f".to_owned(), 1);
         let mut namespace = Object::new();
-        assert!(remaining.tell(&mut namespace, "a"));
-        assert!(!remaining.tell(&mut namespace, "b"));
-        let told = |namespace: &Object, index: usize| {
+        assert!(remaining.update_conditions(&mut namespace, "a"));
+        assert!(!remaining.update_conditions(&mut namespace, "b"));
+        let describe = |namespace: &Object, index: usize| {
             let one = &namespace["status"]["conditions"][index];
             format!("{} {} {}", one["status"], one["message"], one["lastTransitionTime"])
         };
         assert_eq!(
-            told(&namespace, 3),
+            describe(&namespace, 3),
             "\"True\" \"Some resources are remaining: configmaps. has 1 resource instances\" \"a\""
         );
         assert_eq!(
-            told(&namespace, 4),
+            describe(&namespace, 4),
             "\"True\" \"Some content in the namespace has finalizers remaining: example.com/f in 1 resource instances\" \"a\""
         );
-        assert!(Remaining::default().tell(&mut namespace, "c"));
-        assert_eq!(told(&namespace, 3), "\"False\" \"All content successfully removed\" \"c\"");
+        assert!(Remaining::default().update_conditions(&mut namespace, "c"));
+        assert_eq!(describe(&namespace, 3), "\"False\" \"All content successfully removed\" \"c\"");
         assert_eq!(
-            told(&namespace, 0),
+            describe(&namespace, 0),
             "\"False\" \"All resources successfully discovered\" \"a\""
         );
     }

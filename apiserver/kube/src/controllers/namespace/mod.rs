@@ -11,10 +11,10 @@ use mainstay_machinery::request::options::{DeleteOptions, ListOptions, Propagati
 use mainstay_machinery::status::ApiError;
 
 use self::conditions::Remaining;
-use super::desk::{Desk, Next};
+use super::event::{Metadata, WatchEvent};
+use super::manager::{ControllerManager, Next};
 use super::names::Controller;
 use super::queue::Task;
-use super::seen::{Metadata, Seen};
 use super::write;
 use crate::admission::Deletion;
 use crate::authn::User;
@@ -29,16 +29,16 @@ const RETRY_MS: u64 = 1000;
 /// deletion can take.
 const EMPTY_FOR_MS: u64 = 2000;
 /// Remaining objects of one kind whose finalizers are counted.
-const LOOKED_AT: usize = 500;
+const SAMPLED_OBJECTS: usize = 500;
 
-pub(super) fn notice(seen: &Seen<'_>) -> Option<Task> {
-    let is_leaving = seen.resource == "namespaces" && seen.may_be_leaving();
-    is_leaving.then(|| Task::new(Controller::Namespace, seen.about))
+pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
+    let is_leaving = event.resource == "namespaces" && event.may_be_terminating();
+    is_leaving.then(|| Task::new(Controller::Namespace, event.about))
 }
 
 /// Deletes a namespace's contents, then, when there were none for a while, its finalizer.
-pub(super) async fn work(desk: &Desk, name: &str) -> Result<Next, ApiError> {
-    let registry = &desk.registry;
+pub(super) async fn work(manager: &ControllerManager, name: &str) -> Result<Next, ApiError> {
+    let registry = &manager.registry;
     let target = write::target(registry, "", "namespaces", name)?;
     let Some((namespace, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
     let finalizers = object::list_at(&namespace, &["spec", "finalizers"]);
@@ -46,18 +46,18 @@ pub(super) async fn work(desk: &Desk, name: &str) -> Result<Next, ApiError> {
         return Ok(Next::Done);
     }
     let remaining = empty(registry, name).await;
-    tell(registry, &target, &namespace, &remaining).await?;
+    update_conditions(registry, &target, &namespace, &remaining).await?;
     let (uid, now_ms) = (object::uid(&namespace), timer::monotonic_ms());
     if !remaining.is_nothing() {
-        desk.empty_since_ms.borrow_mut().remove(uid);
+        manager.empty_since_ms.borrow_mut().remove(uid);
         return Ok(Next::Again { after_ms: RETRY_MS });
     }
-    let since_ms = *desk.empty_since_ms.borrow_mut().entry(uid.to_owned()).or_insert(now_ms);
+    let since_ms = *manager.empty_since_ms.borrow_mut().entry(uid.to_owned()).or_insert(now_ms);
     if let left_ms @ 1.. = (since_ms + EMPTY_FOR_MS).saturating_sub(now_ms) {
         return Ok(Next::Again { after_ms: left_ms.min(RETRY_MS) });
     }
     finalize(registry, &target).await?;
-    desk.empty_since_ms.borrow_mut().remove(uid);
+    manager.empty_since_ms.borrow_mut().remove(uid);
     Ok(Next::Done)
 }
 
@@ -103,7 +103,7 @@ async fn empty_of(
     let deletion = Deletion { user: &user, notes: &notes, of_collection: true };
     let (list, now) = (ListOptions::default(), write::now());
     registry.delete_collection(&target, list, &options, deletion, now, &mut drop).await?;
-    let page = range(LOOKED_AT).await.map_err(storage_error)?;
+    let page = range(SAMPLED_OBJECTS).await.map_err(storage_error)?;
     let count = page.items.len() + page.remaining;
     if count == 0 {
         return Ok(());
@@ -121,14 +121,14 @@ async fn empty_of(
 }
 
 /// Writes into the status what is left, when that has changed.
-async fn tell(
+async fn update_conditions(
     registry: &Registry,
     target: &Target,
     namespace: &Object,
     remaining: &Remaining,
 ) -> Result<(), ApiError> {
     let mut new = namespace.clone();
-    if !remaining.tell(&mut new, &write::now().seconds()) {
+    if !remaining.update_conditions(&mut new, &write::now().seconds()) {
         return Ok(());
     }
     object::metadata_mut(&mut new).remove("resourceVersion");

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use mainstay_cel::Declared;
 use mainstay_json::Value;
 use mainstay_machinery::status::FieldError;
-use mainstay_resources::rules::place::{Errors, Place};
+use mainstay_resources::validation::field_ref::{Errors, FieldRef};
 
 use super::{ROOT_TYPE, Rule, field_path};
-use crate::crd::{flag, word};
+use crate::crd::{flag, str_field};
 
 /// The limit on the estimated cost of one rule over a whole object.
 const COST_PER_RULE: u64 = 10_000_000;
@@ -22,10 +22,10 @@ const REASONS: [&str; 4] =
     ["FieldValueDuplicate", "FieldValueForbidden", "FieldValueInvalid", "FieldValueRequired"];
 
 /// Validates the fields of each rule without compiling its expressions.
-pub fn texts(schema: &Place<'_>, errors: &mut Errors) {
+pub fn texts(schema: &FieldRef<'_>, errors: &mut Errors) {
     for rule in schema.child("x-kubernetes-validations").items() {
         let (text, message) = (rule.child("rule"), rule.child("message"));
-        let has_lines = |place: &Place<'_>| place.text().trim().contains(['\n', '\r']);
+        let has_lines = |position: &FieldRef<'_>| position.text().trim().contains(['\n', '\r']);
         if text.text().trim().is_empty() {
             errors.push(text.required("rule is not specified"));
         } else if !message.is_empty() && message.text().trim().is_empty() {
@@ -33,8 +33,8 @@ pub fn texts(schema: &Place<'_>, errors: &mut Errors) {
         } else if has_lines(&message) {
             errors.push(message.invalid("must not contain line breaks"));
         } else if has_lines(&text) && message.is_empty() {
-            let why = "message must be specified if rule contains line breaks";
-            errors.push(message.required(why));
+            let detail = "message must be specified if rule contains line breaks";
+            errors.push(message.required(detail));
         }
         let expression = rule.child("messageExpression");
         if !expression.is_empty() && expression.text().trim().is_empty() {
@@ -61,21 +61,21 @@ pub fn texts(schema: &Place<'_>, errors: &mut Errors) {
 }
 
 /// Compiles all rules of an otherwise valid schema and checks their estimated cost.
-pub fn expressions(schema: &Place<'_>, errors: &mut Errors) {
+pub fn expressions(schema: &FieldRef<'_>, errors: &mut Errors) {
     if !super::has_rules(schema.value()) {
         return;
     }
     let mut checks = Checks { errors, total: 0, expensive: Vec::new() };
     let declared = Declared::from_schema(schema.value(), ROOT_TYPE, true);
-    checks.node(schema, declared.as_ref(), &Surroundings { count: Some(1), uncorrelated: None });
+    checks.node(schema, declared.as_ref(), &Scope { count: Some(1), uncorrelated: None });
     if checks.total <= COST_PER_SCHEMA {
         return;
     }
     let Checks { total, mut expensive, .. } = checks;
     expensive.sort_by_key(|(cost, _)| std::cmp::Reverse(*cost));
     for (_, path) in expensive.iter().take(NAMED_RULES) {
-        let why = "contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema";
-        errors.push(FieldError::forbidden(path, why));
+        let detail = "contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema";
+        errors.push(FieldError::forbidden(path, detail));
     }
     let what = "x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema";
     errors.push(schema.forbidden(too_expensive(what, total, COST_PER_SCHEMA)));
@@ -83,7 +83,7 @@ pub fn expressions(schema: &Place<'_>, errors: &mut Errors) {
 
 /// What a schema node inherits from its ancestors.
 #[derive(Clone)]
-struct Surroundings {
+struct Scope {
     /// The maximum number of such values in one object; `None` if only the request size bounds it.
     count: Option<u64>,
     /// The path of the outermost enclosing list without keys, whose items cannot be correlated with
@@ -98,17 +98,17 @@ struct Checks<'e> {
 }
 
 impl Checks<'_> {
-    fn node(&mut self, schema: &Place<'_>, declared: Option<&Declared>, around: &Surroundings) {
+    fn node(&mut self, schema: &FieldRef<'_>, declared: Option<&Declared>, scope: &Scope) {
         let value = schema.value();
         let bound = |name: &str| value[name].as_i64().map(|max| u64::try_from(max).unwrap_or(0));
         let has_values = value["additionalProperties"].is_object();
-        let elements = match word(value, "type") {
+        let elements = match str_field(value, "type") {
             "object" if has_values => bound("maxProperties"),
             "array" => bound("maxItems"),
             _ => Some(1),
         };
-        let count = around.count.zip(elements).map(|(own, below)| own.saturating_mul(below));
-        let below = Surroundings { count, ..around.clone() };
+        let count = scope.count.zip(elements).map(|(own, below)| own.saturating_mul(below));
+        let below = Scope { count, ..scope.clone() };
         let additional = schema.child("additionalProperties");
         if has_values {
             self.child(&additional, declared.and_then(Declared::elements), &below);
@@ -118,85 +118,85 @@ impl Checks<'_> {
         }
         let items = schema.child("items");
         if items.map().is_some() {
-            let has_keys = word(value, "x-kubernetes-list-type") == "map";
+            let has_keys = str_field(value, "x-kubernetes-list-type") == "map";
             let list = (!has_keys).then(|| schema.path().to_owned());
-            let uncorrelated = around.uncorrelated.clone().or(list);
-            let below = Surroundings { uncorrelated, ..below };
+            let uncorrelated = scope.uncorrelated.clone().or(list);
+            let below = Scope { uncorrelated, ..below };
             self.child(&items, declared.and_then(Declared::elements), &below);
         }
-        self.rules(schema, declared, around);
+        self.rules(schema, declared, scope);
     }
 
     /// Checks a child node. Its CEL type is derived from its own schema if the parent's type omits
     /// it.
-    fn child(&mut self, schema: &Place<'_>, known: Option<&Declared>, around: &Surroundings) {
+    fn child(&mut self, schema: &FieldRef<'_>, known: Option<&Declared>, scope: &Scope) {
         if !super::has_rules(schema.value()) {
             return;
         }
         if known.is_some() {
-            return self.node(schema, known, around);
+            return self.node(schema, known, scope);
         }
         let is_object = flag(schema.value(), "x-kubernetes-embedded-resource");
         let declared = Declared::from_schema(schema.value(), ROOT_TYPE, is_object);
-        self.node(schema, declared.as_ref(), around);
+        self.node(schema, declared.as_ref(), scope);
     }
 
-    fn rules(&mut self, schema: &Place<'_>, declared: Option<&Declared>, around: &Surroundings) {
+    fn rules(&mut self, schema: &FieldRef<'_>, declared: Option<&Declared>, scope: &Scope) {
         let rules = schema.child("x-kubernetes-validations");
         let Some(declared) = declared else {
             if !rules.is_empty() {
-                let why = "internal error: failed to construct type information for x-kubernetes-validations rules: unable to convert structural schema to CEL declarations";
-                self.errors.push(FieldError::internal(rules.path(), why));
+                let detail = "internal error: failed to construct type information for x-kubernetes-validations rules: unable to convert structural schema to CEL declarations";
+                self.errors.push(FieldError::internal(rules.path(), detail));
             }
             return;
         };
         let declared = Arc::new(declared.clone());
-        let count = around.count.unwrap_or_else(|| declared.max_count());
-        for place in rules.items() {
-            let rule = Rule::compile(place.value(), schema.value(), &declared);
-            let text = place.child("rule");
+        let count = scope.count.unwrap_or_else(|| declared.max_count());
+        for position in rules.items() {
+            let rule = Rule::compile(position.value(), schema.value(), &declared);
+            let text = position.child("rule");
             match &rule.program {
                 Ok(program) => {
                     let cost = program.max_cost().saturating_mul(count);
                     self.cost(&text, "estimated rule cost", cost);
                 }
-                Err(why) => {
-                    let shown = shown(place.value());
-                    self.errors.push(FieldError::invalid_raw(text.path(), &shown, why));
+                Err(detail) => {
+                    let go_json = go_json(position.value());
+                    self.errors.push(FieldError::invalid_raw(text.path(), &go_json, detail));
                 }
             }
-            let message = place.child("messageExpression");
+            let message = position.child("messageExpression");
             match &rule.message_expression {
                 Some(Ok(program)) => {
                     self.cost(&message, "estimated messageExpression cost", program.max_cost());
                 }
-                Some(Err(why)) => {
-                    let shown = shown(place.value());
-                    self.errors.push(FieldError::invalid_raw(message.path(), &shown, why));
+                Some(Err(detail)) => {
+                    let go_json = go_json(position.value());
+                    self.errors.push(FieldError::invalid_raw(message.path(), &go_json, detail));
                 }
                 None => {}
             }
-            let optional = place.child("optionalOldSelf");
-            if let (true, Some(list)) = (rule.uses_old, &around.uncorrelated) {
-                let why = format!(
+            let optional = position.child("optionalOldSelf");
+            if let (true, Some(list)) = (rule.uses_old, &scope.uncorrelated) {
+                let detail = format!(
                     "oldSelf cannot be used on the uncorrelatable portion of the schema within {list}"
                 );
-                self.errors.push(text.invalid(why));
+                self.errors.push(text.invalid(detail));
             } else if !rule.uses_old && optional.is_set() {
-                let why = "may not be set if oldSelf is not used in rule";
-                self.errors.push(optional.invalid(why));
+                let detail = "may not be set if oldSelf is not used in rule";
+                self.errors.push(optional.invalid(detail));
             }
         }
     }
 
-    fn cost(&mut self, place: &Place<'_>, what: &str, cost: u64) {
+    fn cost(&mut self, position: &FieldRef<'_>, what: &str, cost: u64) {
         if cost > COST_PER_RULE {
-            self.errors.push(place.forbidden(too_expensive(what, cost, COST_PER_RULE)));
+            self.errors.push(position.forbidden(too_expensive(what, cost, COST_PER_RULE)));
         }
         self.total = self.total.saturating_add(cost);
         // Rules below 1% of the schema's limit are not reported as contributors.
         if cost >= COST_PER_SCHEMA / 100 {
-            self.expensive.push((cost, place.path().to_owned()));
+            self.expensive.push((cost, position.path().to_owned()));
         }
     }
 }
@@ -214,10 +214,10 @@ fn too_expensive(what: &str, cost: u64, limit: u64) -> String {
 }
 
 /// Formats a rule as JSON with Go's field names, as upstream's messages do.
-fn shown(rule: &Value) -> String {
-    let text = |name: &str| Value::from(word(rule, name));
+fn go_json(rule: &Value) -> String {
+    let text = |name: &str| Value::from(str_field(rule, name));
     let or_null = |name: &str| rule.get(name).unwrap_or(&Value::Null);
-    let shown = format!(
+    let go_json = format!(
         "{{\"Rule\":{},\"Message\":{},\"MessageExpression\":{},\"Reason\":{},\"FieldPath\":{},\"OptionalOldSelf\":{}}}",
         text("rule"),
         text("message"),
@@ -227,5 +227,5 @@ fn shown(rule: &Value) -> String {
         or_null("optionalOldSelf"),
     );
     // Go's JSON encoder escapes HTML characters.
-    shown.replace('<', "\\u003c").replace('>', "\\u003e").replace('&', "\\u0026")
+    go_json.replace('<', "\\u003c").replace('>', "\\u003e").replace('&', "\\u0026")
 }

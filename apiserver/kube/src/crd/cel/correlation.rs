@@ -5,7 +5,7 @@ use std::collections::HashMap;
 
 use mainstay_json::{Text, Value};
 
-use crate::crd::word;
+use crate::crd::str_field;
 
 /// A new value and the old value it corresponds to.
 #[derive(Debug, Clone, Copy)]
@@ -59,7 +59,7 @@ pub struct OldElements<'a> {
 
 impl<'a> OldElements<'a> {
     pub fn new(old: &'a [Value], schema: &'a Value) -> OldElements<'a> {
-        let is_map = word(schema, "x-kubernetes-list-type") == "map";
+        let is_map = str_field(schema, "x-kubernetes-list-type") == "map";
         let keys = schema["x-kubernetes-list-map-keys"].as_array().filter(|_| is_map);
         let keys: Vec<&str> = keys.into_iter().flatten().filter_map(Value::as_str).collect();
         let mut elements = HashMap::new();
@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_belongs_together() {
+    fn correlates_by_field_name_and_list_key() {
         let schema = json!({"properties": {
             "list": {"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["n"],
                 "items": {"properties": {"n": {}, "v": {}}}},

@@ -25,9 +25,9 @@ pub fn evaluate(rules: &Rules, schema: &Json, new: &Json, old: Option<&Json>) ->
     let budget = Budget::new(limits::COST_PER_OBJECT);
     let mut evaluation = Evaluation { outcome: Outcome::default(), budget };
     let change = Change { pair: old.map(|old| Pair { new, old, schema }), parent: None };
-    let place = Place { path: "", schema, new, old };
+    let position = Position { path: "", schema, new, old };
     // The reason for a stop is already in the outcome.
-    let _ = evaluation.value(rules, place, change);
+    let _ = evaluation.value(rules, position, change);
     evaluation.outcome
 }
 
@@ -40,7 +40,7 @@ struct Evaluation {
 }
 
 #[derive(Clone, Copy)]
-struct Place<'a> {
+struct Position<'a> {
     /// Empty at the root.
     path: &'a str,
     schema: &'a Json,
@@ -71,43 +71,56 @@ impl<'a> Change<'a> {
 }
 
 impl Evaluation {
-    fn value(&mut self, rules: &Rules, place: Place<'_>, change: Change<'_>) -> Result<(), Stop> {
-        if place.new.is_null() {
+    fn value(
+        &mut self,
+        rules: &Rules,
+        position: Position<'_>,
+        change: Change<'_>,
+    ) -> Result<(), Stop> {
+        if position.new.is_null() {
             return Ok(());
         }
-        self.own(rules, place, change)?;
-        let below = |name: &str| match place.path {
+        self.own(rules, position, change)?;
+        let below = |name: &str| match position.path {
             "" => name.to_owned(),
             path => format!("{path}.{name}"),
         };
-        match place.new {
+        match position.new {
             Json::Object(new) => {
                 for (key, value) in new {
-                    let old = place.old.and_then(|old| old.get(key));
+                    let old = position.old.and_then(|old| old.get(key));
                     let change = change.below(|pair| pair.field(key));
                     if let Some(rules) = &rules.elements {
-                        let path = format!("{}[{key}]", place.path);
-                        let schema = &place.schema["additionalProperties"];
-                        self.value(rules, Place { path: &path, schema, new: value, old }, change)?;
+                        let path = format!("{}[{key}]", position.path);
+                        let schema = &position.schema["additionalProperties"];
+                        self.value(
+                            rules,
+                            Position { path: &path, schema, new: value, old },
+                            change,
+                        )?;
                     }
                     let own = rules.properties.iter().find(|(own, _)| own == key);
                     if let Some((_, rules)) = own {
-                        let schema = &place.schema["properties"][key];
+                        let schema = &position.schema["properties"][key];
                         let path = below(key);
-                        self.value(rules, Place { path: &path, schema, new: value, old }, change)?;
+                        self.value(
+                            rules,
+                            Position { path: &path, schema, new: value, old },
+                            change,
+                        )?;
                     }
                 }
             }
             Json::Array(new) => {
                 let Some(rules) = &rules.elements else { return Ok(()) };
-                let old = place.old.and_then(Json::as_array).map_or(&[][..], Vec::as_slice);
-                let old = OldElements::new(old, place.schema);
+                let old = position.old.and_then(Json::as_array).map_or(&[][..], Vec::as_slice);
+                let old = OldElements::new(old, position.schema);
                 for (index, value) in new.iter().enumerate() {
-                    let path = format!("{}[{index}]", place.path);
+                    let path = format!("{}[{index}]", position.path);
                     let change = change.below(|pair| pair.element(index, &old));
-                    let schema = &place.schema["items"];
-                    let place = Place { path: &path, schema, new: value, old: old.of(value) };
-                    self.value(rules, place, change)?;
+                    let schema = &position.schema["items"];
+                    let position = Position { path: &path, schema, new: value, old: old.of(value) };
+                    self.value(rules, position, change)?;
                 }
             }
             _ => {}
@@ -116,17 +129,22 @@ impl Evaluation {
     }
 
     /// Evaluates the rules declared on this node.
-    fn own(&mut self, rules: &Rules, place: Place<'_>, change: Change<'_>) -> Result<(), Stop> {
+    fn own(
+        &mut self,
+        rules: &Rules,
+        position: Position<'_>,
+        change: Change<'_>,
+    ) -> Result<(), Stop> {
         if rules.own.is_empty() {
             return Ok(());
         }
-        let old = place.old.filter(|old| !old.is_null());
-        let new = value::typed(place.new, &rules.declared);
+        let old = position.old.filter(|old| !old.is_null());
+        let new = value::typed(position.new, &rules.declared);
         let old_value = old.map(|old| value::typed(old, &rules.declared)).transpose();
         let (new, old_value) = match (new, old_value) {
             (Ok(new), Ok(old)) => (new, old),
             (Err(error), _) | (_, Err(error)) => {
-                self.failed(rules, place, error.to_string());
+                self.failed(rules, position, error.to_string());
                 return Ok(());
             }
         };
@@ -139,7 +157,7 @@ impl Evaluation {
                 false => old_value.clone().unwrap_or(Value::Null),
             };
             let variables = Variables::new().with("self", new.clone()).with("oldSelf", old);
-            self.rule(rules, rule, place, change, &variables)?;
+            self.rule(rules, rule, position, change, &variables)?;
         }
         Ok(())
     }
@@ -148,46 +166,47 @@ impl Evaluation {
         &mut self,
         rules: &Rules,
         rule: &'a Rule,
-        place: Place<'_>,
+        position: Position<'_>,
         change: Change<'_>,
         variables: &Variables<'a>,
     ) -> Result<(), Stop> {
         let program = match &rule.program {
             Ok(program) => program,
-            Err(why) => {
-                self.failed(rules, place, format!("rule compile error: {why}"));
+            Err(detail) => {
+                self.failed(rules, position, format!("rule compile error: {detail}"));
                 return Ok(());
             }
         };
         if self.budget.left() == 0 {
-            self.failed(rules, place, NO_BUDGET.to_owned());
+            self.failed(rules, position, NO_BUDGET.to_owned());
             return Err(Stop);
         }
-        let shown = rule.shown();
+        let formatted = rule.label();
         match program.evaluate(variables, &mut self.budget) {
             Ok(Value::Bool(true)) => return Ok(()),
             Ok(_) => {}
             Err(EvaluationError::BudgetExceeded) => {
-                self.failed(rules, place, NO_BUDGET.to_owned());
+                self.failed(rules, position, NO_BUDGET.to_owned());
                 return Err(Stop);
             }
             Err(error @ EvaluationError::CostExceeded) => {
-                let why = "no further validation rules will be run due to call cost exceeds limit";
-                self.failed(rules, place, format!("'{error}': {why} for rule: {shown}"));
+                let detail =
+                    "no further validation rules will be run due to call cost exceeds limit";
+                self.failed(rules, position, format!("'{error}': {detail} for rule: {formatted}"));
                 return Err(Stop);
             }
             Err(EvaluationError::Failed(error)) => {
-                let why = match error.starts_with("no such overload") {
+                let detail = match error.starts_with("no such overload") {
                     true => format!(
-                        "'{error}': call arguments did not match a supported operator, function or macro signature for rule: {shown}"
+                        "'{error}': call arguments did not match a supported operator, function or macro signature for rule: {formatted}"
                     ),
-                    false => format!("{error} evaluating rule: {shown}"),
+                    false => format!("{error} evaluating rule: {formatted}"),
                 };
-                self.failed(rules, place, why);
+                self.failed(rules, position, detail);
                 return Ok(());
             }
         }
-        let path = match (&rule.field_path, place.path) {
+        let path = match (&rule.field_path, position.path) {
             (Some(below), "") => below.clone(),
             (Some(below), path) => format!("{path}.{below}"),
             (None, "") => "<nil>".to_owned(),
@@ -195,11 +214,11 @@ impl Evaluation {
         };
         let (message, stops) = match self.message(rule, variables) {
             Ok(message) => (message, false),
-            Err(why) => (why, true),
+            Err(detail) => (detail, true),
         };
         let error = match stops {
             true => FieldError::invalid(path, rules.type_name.as_str(), message),
-            false => broken(&path, place.new, &message, rule.reason.as_deref()),
+            false => violation(&path, position.new, &message, rule.reason.as_deref()),
         };
         if !rule.uses_old && change.is_none() {
             self.outcome.warnings.push(format!("{}: {}", error.field, error.message()));
@@ -212,8 +231,8 @@ impl Evaluation {
     /// The message of a violated rule. An error stops the evaluation.
     fn message<'a>(&mut self, rule: &'a Rule, variables: &Variables<'a>) -> Result<String, String> {
         let otherwise = || match rule.message.is_empty() {
-            true => format!("failed rule: {}", rule.shown()),
-            false => rule.shown().to_owned(),
+            true => format!("failed rule: {}", rule.label()),
+            false => rule.label().to_owned(),
         };
         let Some(Ok(program)) = &rule.message_expression else { return Ok(otherwise()) };
         match program.evaluate(variables, &mut self.budget) {
@@ -233,21 +252,21 @@ impl Evaluation {
     }
 
     /// Records that a rule could not be evaluated.
-    fn failed(&mut self, rules: &Rules, place: Place<'_>, why: String) {
-        let path = if place.path.is_empty() { "<nil>" } else { place.path };
-        self.outcome.errors.push(FieldError::invalid(path, rules.type_name.as_str(), why));
+    fn failed(&mut self, rules: &Rules, position: Position<'_>, detail: String) {
+        let path = if position.path.is_empty() { "<nil>" } else { position.path };
+        self.outcome.errors.push(FieldError::invalid(path, rules.type_name.as_str(), detail));
     }
 }
 
 /// The field error of a violated rule. Objects and lists are omitted from it.
-fn broken(path: &str, value: &Json, message: &str, reason: Option<&str>) -> FieldError {
-    let is_shown = !value.is_object() && !value.is_array();
+fn violation(path: &str, value: &Json, message: &str, reason: Option<&str>) -> FieldError {
+    let has_value = !value.is_object() && !value.is_array();
     match reason {
         Some("FieldValueForbidden") => FieldError::forbidden(path, message),
         Some("FieldValueRequired") => FieldError::required(path, message),
-        Some("FieldValueDuplicate") if is_shown => FieldError::duplicate(path, value.clone()),
+        Some("FieldValueDuplicate") if has_value => FieldError::duplicate(path, value.clone()),
         Some("FieldValueDuplicate") => FieldError::duplicate_raw(path, "", ""),
-        _ if is_shown => FieldError::invalid(path, value.clone(), message),
-        _ => FieldError::invalid_unshown(path, message),
+        _ if has_value => FieldError::invalid(path, value.clone(), message),
+        _ => FieldError::invalid_without_value(path, message),
     }
 }

@@ -4,31 +4,31 @@ use mainstay_json::Value;
 
 /// Formats the path for field errors. Fails if the schema has no such field.
 pub(super) fn normalized(path: &str, schema: &Value) -> Result<String, ()> {
-    let mut shown = String::new();
+    let mut formatted = String::new();
     let (mut rest, mut schema) = (path, schema);
     while !rest.is_empty() {
-        let (name, behind) = step(rest)?;
+        let (name, remainder) = step(rest)?;
         if let Some(properties) = schema["properties"].as_object() {
             schema = properties.get(&name).ok_or(())?;
-            if !shown.is_empty() {
-                shown.push('.');
+            if !formatted.is_empty() {
+                formatted.push('.');
             }
-            shown.push_str(&name);
+            formatted.push_str(&name);
         } else {
             schema = schema.get("additionalProperties").ok_or(())?;
-            shown.push_str(&format!("[{name}]"));
+            formatted.push_str(&format!("[{name}]"));
         }
-        rest = behind;
+        rest = remainder;
     }
-    if shown.is_empty() { Err(()) } else { Ok(shown) }
+    if formatted.is_empty() { Err(()) } else { Ok(formatted) }
 }
 
 /// Splits off the first field name.
 fn step(path: &str) -> Result<(String, &str), ()> {
     if let Some(rest) = path.strip_prefix('.') {
         let end = rest.find(['.', '[', ']']).unwrap_or(rest.len());
-        let (name, behind) = rest.split_at(end);
-        return if name.is_empty() { Err(()) } else { Ok((name.to_owned(), behind)) };
+        let (name, remainder) = rest.split_at(end);
+        return if name.is_empty() { Err(()) } else { Ok((name.to_owned(), remainder)) };
     }
     let rest = path.strip_prefix("['").ok_or(())?;
     let mut name = String::new();
@@ -36,8 +36,8 @@ fn step(path: &str) -> Result<(String, &str), ()> {
     while let Some((at, character)) = characters.next() {
         match character {
             '\'' => {
-                let behind = rest[at + 1..].strip_prefix(']').ok_or(())?;
-                return Ok((name, behind));
+                let remainder = rest[at + 1..].strip_prefix(']').ok_or(())?;
+                return Ok((name, remainder));
             }
             '\\' => match characters.next().map(|(_, escaped)| escaped) {
                 Some(escaped @ ('\'' | '\\')) => name.push(escaped),

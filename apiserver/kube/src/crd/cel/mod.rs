@@ -11,7 +11,7 @@ use std::sync::Arc;
 use mainstay_cel::{Declared, Environment, Program, Type, compile};
 use mainstay_json::{Text, Value};
 
-use super::{flag, word};
+use super::{flag, str_field};
 
 /// The compiled rules of a schema node and its descendants.
 #[derive(Debug)]
@@ -82,7 +82,7 @@ fn of_schema(schema: &Value, declared: &Declared) -> Option<Rules> {
         let below = schema.get(*name).filter(|below| below.is_object())?;
         of_schema(below, declared.elements()?)
     });
-    let (type_name, elements) = (word(schema, "type").to_owned(), elements.map(Box::new));
+    let (type_name, elements) = (str_field(schema, "type").to_owned(), elements.map(Box::new));
     Some(Rules { declared, type_name, own, properties, elements })
 }
 
@@ -94,15 +94,15 @@ impl Rule {
             true => environment.declared_optional("oldSelf", declared),
             false => environment.declared("oldSelf", declared),
         };
-        let program = program(word(rule, "rule"), &environment, &Type::Bool, &RULE);
-        let message = word(rule, "messageExpression");
+        let program = program(str_field(rule, "rule"), &environment, &Type::Bool, &RULE);
+        let message = str_field(rule, "messageExpression");
         let message_expression = (!message.is_empty() && program.is_ok())
             .then(|| self::program(message, &environment, &Type::String, &MESSAGE));
         Rule {
-            text: word(rule, "rule").to_owned(),
-            message: word(rule, "message").to_owned(),
+            text: str_field(rule, "rule").to_owned(),
+            message: str_field(rule, "message").to_owned(),
             reason: rule["reason"].as_str().map(str::to_owned),
-            field_path: field_path::normalized(word(rule, "fieldPath"), node).ok(),
+            field_path: field_path::normalized(str_field(rule, "fieldPath"), node).ok(),
             is_old_optional,
             uses_old: program.as_ref().is_ok_and(|program| program.uses("oldSelf")),
             program,
@@ -111,7 +111,7 @@ impl Rule {
     }
 
     /// The text that identifies the rule in errors: its message, or else its expression.
-    fn shown(&self) -> &str {
+    fn label(&self) -> &str {
         match self.message.is_empty() {
             true => self.text.trim(),
             false => self.message.trim(),
@@ -121,18 +121,18 @@ impl Rule {
 
 /// The error texts for an expression that does not compile, has a failing constant, or has the
 /// wrong result type.
-struct Words {
+struct ErrorTexts {
     compilation: &'static str,
     instantiation: &'static str,
     wrong_type: &'static str,
 }
 
-const RULE: Words = Words {
+const RULE: ErrorTexts = ErrorTexts {
     compilation: "compilation failed",
     instantiation: "program instantiation failed",
     wrong_type: "cel expression must evaluate to a bool",
 };
-const MESSAGE: Words = Words {
+const MESSAGE: ErrorTexts = ErrorTexts {
     compilation: "messageExpression compilation failed",
     instantiation: "messageExpression instantiation failed",
     wrong_type: "messageExpression must evaluate to a string",
@@ -141,14 +141,14 @@ const MESSAGE: Words = Words {
 fn program(
     text: &str,
     environment: &Environment,
-    wanted: &Type,
-    words: &Words,
+    expected: &Type,
+    texts: &ErrorTexts,
 ) -> Result<Program, String> {
     match compile(text, environment) {
-        Ok(program) if program.of() == wanted => Ok(program),
-        Ok(_) => Err(words.wrong_type.to_owned()),
-        Err(errors) if errors.is_of_constant() => Err(format!("{}: {errors}", words.instantiation)),
-        Err(errors) => Err(format!("{}: {errors}", words.compilation)),
+        Ok(program) if program.of() == expected => Ok(program),
+        Ok(_) => Err(texts.wrong_type.to_owned()),
+        Err(errors) if errors.is_of_constant() => Err(format!("{}: {errors}", texts.instantiation)),
+        Err(errors) => Err(format!("{}: {errors}", texts.compilation)),
     }
 }
 

@@ -5,7 +5,7 @@ use mainstay_json::Value;
 use super::{evaluate, rules};
 
 /// All errors and warnings of a case. The recordings were made without ratcheting.
-fn told(case: &Value) -> Vec<String> {
+fn messages(case: &Value) -> Vec<String> {
     let schema = &case["schema"];
     let Some(rules) = rules(schema) else { return Vec::new() };
     let outcome = evaluate::evaluate(&rules, schema, &case["object"], case.get("old"));
@@ -26,7 +26,7 @@ fn errors_are_those_of_the_real_server() {
         let texts = case["errors"].as_array().expect("a list of errors");
         let mut expected: Vec<&str> = texts.iter().filter_map(Value::as_str).collect();
         expected.sort_unstable();
-        let found = told(case);
+        let found = messages(case);
         if found != expected {
             wrong.push(format!("{case}\n  found {found:?}"));
         }
@@ -36,7 +36,7 @@ fn errors_are_those_of_the_real_server() {
 }
 
 #[test]
-fn what_stays_as_it_is_only_warns() {
+fn unchanged_violations_are_warnings() {
     let schema = mainstay_json::json!({"type": "object", "properties": {"spec": {
         "type": "object",
         "properties": {"a": {"type": "integer"}, "b": {"type": "integer"}},

@@ -4,7 +4,7 @@
 use mainstay_json::{Value, json};
 use mainstay_machinery::schema::{Resource, Subresource};
 
-use super::paths::{ANSWER_TYPES, Names, answer, capital, query};
+use super::paths::{Names, RESPONSE_TYPES, capital, query, response};
 
 /// Whether a subresource is a connect endpoint, whose kind is an options type.
 pub(super) fn is_connection(sub: &Subresource) -> bool {
@@ -41,7 +41,7 @@ fn operations(row: &Resource, sub: &Subresource, names: &Names, suffix: &str) ->
             "operationId": name,
             "tags": [names.tag],
             "responses": {
-                "200": answer("OK", Some(&json!({"type": "string"})), &["*/*"]),
+                "200": response("OK", Some(&json!({"type": "string"})), &["*/*"]),
                 "401": {"description": "Unauthorized"},
             },
             "x-kubernetes-action": "connect",
@@ -89,13 +89,13 @@ pub(super) fn log(row: &Resource, names: &Names) -> Value {
         "tailLines",
         "timestamps",
     ];
-    let media_types = [&["text/plain"], &ANSWER_TYPES[..]].concat();
+    let media_types = [&["text/plain"], &RESPONSE_TYPES[..]].concat();
     json!({
         "get": {
             "operationId": format!("read{}{}{}Log", names.operation, scope(row), row.kind),
             "tags": [names.tag],
             "responses": {
-                "200": answer("OK", Some(&json!({"type": "string"})), &media_types),
+                "200": response("OK", Some(&json!({"type": "string"})), &media_types),
                 "401": {"description": "Unauthorized"},
             },
             "x-kubernetes-action": "get",

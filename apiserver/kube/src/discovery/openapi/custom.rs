@@ -24,15 +24,15 @@ use crate::crd::schema::Packed;
 pub struct CustomOpenApi {
     /// By path, such as `apis/example.com/v1` and `apis/example.com`.
     entries: BTreeMap<String, Rc<Entry>>,
-    swagger: Making,
-    swagger_protobuf: Making,
+    swagger: LazyDocument,
+    swagger_protobuf: LazyDocument,
 }
 
 /// A document built on first request. Concurrent requests share one build.
 #[derive(Default)]
-struct Making(RefCell<Option<Shared<LocalBoxFuture<'static, Arc<Document>>>>>);
+struct LazyDocument(RefCell<Option<Shared<LocalBoxFuture<'static, Arc<Document>>>>>);
 
-impl std::fmt::Debug for Making {
+impl std::fmt::Debug for LazyDocument {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         formatter.debug_struct("Making").finish_non_exhaustive()
     }
@@ -136,12 +136,12 @@ impl CustomOpenApi {
 
     /// The document of OpenAPI v2, with the built-in types.
     pub async fn swagger(&self, builtin: &'static OpenApi, form: Form) -> Arc<Document> {
-        let kept = match form {
+        let cached = match form {
             Form::Json => &self.swagger,
             Form::Protobuf => &self.swagger_protobuf,
         };
-        let making = kept.0.borrow_mut().get_or_insert_with(|| self.make(builtin, form)).clone();
-        making.await
+        let pending = cached.0.borrow_mut().get_or_insert_with(|| self.make(builtin, form)).clone();
+        pending.await
     }
 
     fn make(
@@ -287,7 +287,7 @@ fn without_what_v2_lacks(schema: &Value) -> Value {
     let Value::Object(members) = schema else { return schema.clone() };
     let is = |name: &str| members.get(name) == Some(&Value::Bool(true));
     let is_any = is("nullable") || is("x-kubernetes-int-or-string");
-    let mut kept = Map::new();
+    let mut cached = Map::new();
     for (key, value) in members {
         let value = match key.as_str() {
             key if LACKING.contains(&key) => continue,
@@ -303,9 +303,9 @@ fn without_what_v2_lacks(schema: &Value) -> Value {
             "items" | "additionalProperties" => without_what_v2_lacks(value),
             _ => value.clone(),
         };
-        kept.insert(key.clone(), value);
+        cached.insert(key.clone(), value);
     }
-    kept.into()
+    cached.into()
 }
 
 #[cfg(test)]

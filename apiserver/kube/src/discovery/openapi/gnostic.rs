@@ -181,8 +181,8 @@ fn put_inside(numbers: &[u32], out: &mut Vec<u8>, write: impl FnOnce(&mut Vec<u8
     }
     let mut message = Vec::new();
     write(&mut message);
-    for (place, number) in numbers.iter().enumerate().rev() {
-        if place == 0 {
+    for (position, number) in numbers.iter().enumerate().rev() {
+        if position == 0 {
             return put_bytes(out, *number, &message);
         }
         let inner = std::mem::take(&mut message);
@@ -266,15 +266,15 @@ mod tests {
     }
 
     #[test]
-    fn parameters_by_their_place() {
-        for (place, expected) in [
+    fn parameters_by_location() {
+        for (position, expected) in [
             ("body", &b"\x4a\x0a\x0a\x08\x0a\x06\x1a\x04body"[..]),
             ("path", b"\x4a\x0c\x0a\x0a\x12\x08\x22\x06\x12\x04path"),
             ("query", b"\x4a\x0d\x0a\x0b\x12\x09\x1a\x07\x12\x05query"),
         ] {
             let mut out = Vec::new();
-            put_message(&PATH, &json!({"parameters": [{"in": place}]}), &mut out);
-            assert_eq!(out, expected, "{place}");
+            put_message(&PATH, &json!({"parameters": [{"in": position}]}), &mut out);
+            assert_eq!(out, expected, "{position}");
         }
     }
 

@@ -135,11 +135,11 @@ impl OpenApi {
 
     /// The document of OpenAPI v2 at `/openapi/v2`.
     pub fn swagger(&self, form: Form) -> &Document {
-        let kept = match form {
+        let cached = match form {
             Form::Json => &self.swagger,
             Form::Protobuf => &self.swagger_protobuf,
         };
-        kept.get_or_init(|| Document::new(Bytes::from(form.write(self.documents()))))
+        cached.get_or_init(|| Document::new(Bytes::from(form.write(self.documents()))))
     }
 
     /// All documents of v3.
@@ -161,8 +161,9 @@ impl OpenApi {
             "Info" => "io.k8s.apimachinery.pkg.version.Info".to_owned(),
             name => format!("{META}.{name}"),
         };
-        let answer = self.schema.type_named(&full_name).map(|_| full_name);
-        let paths = json!({path: {"get": paths::plain_get(operation, tag, answer.as_deref())}});
+        let response_type = self.schema.type_named(&full_name).map(|_| full_name);
+        let paths =
+            json!({path: {"get": paths::plain_get(operation, tag, response_type.as_deref())}});
         self.with_schemas(paths)
     }
 

@@ -9,7 +9,7 @@ use mainstay_machinery::schema::{GroupVersionKind, Resource, Schema, Subresource
 use super::schemas::{collect_references, reference};
 use super::{META, connect};
 
-pub(super) const ANSWER_TYPES: [&str; 3] =
+pub(super) const RESPONSE_TYPES: [&str; 3] =
     ["application/json", "application/vnd.kubernetes.protobuf", "application/yaml"];
 const PATCH_TYPES: [&str; 4] = [
     "application/apply-patch+yaml",
@@ -45,7 +45,7 @@ pub(super) fn plain_get(operation: &str, tag: &str, type_name: Option<&str>) -> 
     json!({
         "operationId": operation, "tags": [tag],
         "responses": {
-            "200": answer("OK", type_name.map(reference).as_ref(), &ANSWER_TYPES),
+            "200": response("OK", type_name.map(reference).as_ref(), &RESPONSE_TYPES),
             "401": {"description": "Unauthorized"},
         },
     })
@@ -134,7 +134,7 @@ struct Operation<'a> {
     suffix: &'a str,
     kind: &'a GroupVersionKind,
     parameters: &'a [&'a str],
-    answer: Option<Value>,
+    response: Option<Value>,
     body: Option<Value>,
     statuses: &'a [(&'a str, &'a str)],
 }
@@ -186,7 +186,7 @@ impl Writer<'_> {
 
     /// The deprecated paths that do nothing but watch.
     fn add_watches(&self, paths: [Option<String>; 3], add: &mut impl FnMut(String, Value)) {
-        let [everywhere, collection, item] = paths;
+        let [all_namespaces, collection, item] = paths;
         let kind = self.row.gvk();
         let operation = |action: &'static str, suffix: &str| {
             self.operation(Operation {
@@ -195,12 +195,12 @@ impl Writer<'_> {
                 suffix,
                 kind: &kind,
                 parameters: LIST_PARAMETERS,
-                answer: Some(reference(&format!("{META}.WatchEvent"))),
+                response: Some(reference(&format!("{META}.WatchEvent"))),
                 body: None,
                 statuses: READ,
             })
         };
-        if let Some(path) = everywhere {
+        if let Some(path) = all_namespaces {
             let mut watch = operation("watchlist", "");
             let name =
                 format!("watch{}{}ListForAllNamespaces", self.names.operation, self.row.kind);
@@ -235,7 +235,7 @@ impl Writer<'_> {
                 suffix: "",
                 kind: &kind,
                 parameters: &[DELETE_PARAMETERS, LIST_PARAMETERS].concat(),
-                answer: Some(reference(&format!("{META}.Status"))),
+                response: Some(reference(&format!("{META}.Status"))),
                 body: Some(delete_body()),
                 statuses: READ,
             });
@@ -253,7 +253,7 @@ impl Writer<'_> {
                 suffix: "",
                 kind: &kind,
                 parameters: DELETE_PARAMETERS,
-                answer: Some(reference(&format!("{META}.Status"))),
+                response: Some(reference(&format!("{META}.Status"))),
                 body: Some(delete_body()),
                 statuses: DELETED,
             });
@@ -273,17 +273,17 @@ impl Writer<'_> {
     /// GET, PUT and PATCH, those that are among the verbs.
     fn read_write(&self, kind: &GroupVersionKind, suffix: &str, verbs: &[String]) -> Value {
         let has = |verb: &str| verbs.iter().any(|known| known == verb);
-        let answer = (self.type_name)(kind);
+        let response = (self.type_name)(kind);
         let mut operations = json!({});
         let operation = |verb, action, parameters, body, statuses| {
-            let answer = answer.as_deref().map(reference);
+            let response = response.as_deref().map(reference);
             self.operation(Operation {
                 verb,
                 action,
                 suffix,
                 kind,
                 parameters,
-                answer,
+                response,
                 body,
                 statuses,
             })
@@ -292,7 +292,7 @@ impl Writer<'_> {
             operations["get"] = operation("read", "get", &[], None, READ);
         }
         if has("update") {
-            let body = answer.as_deref().map(any_body);
+            let body = response.as_deref().map(any_body);
             operations["put"] = operation("replace", "put", WRITE_PARAMETERS, body, UPDATED);
         }
         if has("patch") {
@@ -304,15 +304,15 @@ impl Writer<'_> {
     }
 
     fn create(&self, kind: &GroupVersionKind, suffix: &str) -> Value {
-        let answer = (self.type_name)(kind);
-        let body = answer.as_deref().map(any_body);
+        let response = (self.type_name)(kind);
+        let body = response.as_deref().map(any_body);
         self.operation(Operation {
             verb: "create",
             action: "post",
             suffix,
             kind,
             parameters: WRITE_PARAMETERS,
-            answer: answer.as_deref().map(reference),
+            response: response.as_deref().map(reference),
             body,
             statuses: CREATED,
         })
@@ -327,7 +327,7 @@ impl Writer<'_> {
             suffix: "",
             kind: &self.row.gvk(),
             parameters: LIST_PARAMETERS,
-            answer: (self.type_name)(&list_kind).as_deref().map(reference),
+            response: (self.type_name)(&list_kind).as_deref().map(reference),
             body: None,
             statuses: READ,
         })
@@ -345,7 +345,7 @@ impl Writer<'_> {
         );
         let mut responses = json!({"401": {"description": "Unauthorized"}});
         for (status, text) in operation.statuses {
-            responses[status] = answer(text, operation.answer.as_ref(), &ANSWER_TYPES);
+            responses[status] = response(text, operation.response.as_ref(), &RESPONSE_TYPES);
         }
         let GroupVersionKind { group, version, kind } = operation.kind;
         let mut value = json!({
@@ -367,18 +367,18 @@ impl Writer<'_> {
 
 /// Watches of all namespaces, of a collection and of one object.
 fn watch_paths(root: &str, row: &Resource) -> [Option<String>; 3] {
-    let everywhere = format!("{root}/watch/{}", row.plural);
+    let all_namespaces = format!("{root}/watch/{}", row.plural);
     if !row.namespaced {
-        let item = format!("{everywhere}/{{name}}");
-        return [None, Some(everywhere), Some(item)];
+        let item = format!("{all_namespaces}/{{name}}");
+        return [None, Some(all_namespaces), Some(item)];
     }
     let collection = format!("{root}/watch/namespaces/{{namespace}}/{}", row.plural);
     let item = format!("{collection}/{{name}}");
-    [Some(everywhere), Some(collection), Some(item)]
+    [Some(all_namespaces), Some(collection), Some(item)]
 }
 
 /// A response with content of this schema.
-pub(super) fn answer(text: &str, schema: Option<&Value>, media_types: &[&str]) -> Value {
+pub(super) fn response(text: &str, schema: Option<&Value>, media_types: &[&str]) -> Value {
     let mut value = json!({"description": text});
     if let Some(schema) = schema {
         let content =

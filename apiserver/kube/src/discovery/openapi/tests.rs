@@ -147,7 +147,7 @@ fn schemas_are_those_of_kubernetes() {
     let known = "io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceSpec: \
                  caBundle.x-kubernetes-list-type: lacks \"atomic\"";
     assert_eq!(differences, [known]);
-    recordings::say("schemas", compared, 1_000);
+    recordings::report("schemas", compared, 1_000);
 }
 
 #[test]
@@ -181,7 +181,7 @@ fn structures_held_by_value_are_those_of_kubernetes() {
     different.sort();
     different.dedup();
     assert_eq!(different, Vec::<String>::new());
-    recordings::say("fields that refer to a structure", compared, 500);
+    recordings::report("fields that refer to a structure", compared, 500);
 }
 
 #[test]
@@ -198,7 +198,7 @@ fn recorded_index() {
             }
         }
     }
-    recordings::say("paths of the recorded index", compared, 40);
+    recordings::report("paths of the recorded index", compared, 40);
 }
 
 #[test]
@@ -214,7 +214,7 @@ fn paths_are_those_of_kubernetes() {
         for (path, operations) in mine["paths"].as_object().unwrap() {
             for (verb, operation) in operations.as_object().unwrap() {
                 let expected = &theirs["paths"][path][verb];
-                let told = |key: &str| (operation[key].clone(), expected[key].clone());
+                let pair = |key: &str| (operation[key].clone(), expected[key].clone());
                 let keys = [
                     "operationId",
                     "tags",
@@ -222,7 +222,7 @@ fn paths_are_those_of_kubernetes() {
                     "x-kubernetes-group-version-kind",
                 ];
                 for (mine, theirs) in
-                    keys.iter().map(|key| told(key)).filter(|_| verb != "parameters")
+                    keys.iter().map(|key| pair(key)).filter(|_| verb != "parameters")
                 {
                     compared += 1;
                     if mine != theirs {
@@ -244,7 +244,7 @@ fn paths_are_those_of_kubernetes() {
         }
     }
     assert_eq!(different, Vec::<String>::new());
-    recordings::say("operations", compared, 1_000);
+    recordings::report("operations", compared, 1_000);
 }
 
 #[test]
@@ -288,7 +288,7 @@ fn swagger_has_the_definitions_and_paths_of_kubernetes() {
     let unknown: Vec<&Text> =
         paths.keys().filter(|path| theirs["paths"].get(path.as_str()).is_none()).collect();
     assert_eq!(unknown, Vec::<&Text>::new());
-    recordings::say("definitions", compared, 500);
+    recordings::report("definitions", compared, 500);
 }
 
 #[test]
@@ -310,5 +310,5 @@ fn recorded_swagger() {
         }
     }
     assert_eq!(missing, Vec::<String>::new());
-    recordings::say("paths and definitions of the recorded document", compared, 400);
+    recordings::report("paths and definitions of the recorded document", compared, 400);
 }

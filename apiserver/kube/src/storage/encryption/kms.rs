@@ -11,9 +11,9 @@ use mainstay_duration as duration;
 use mainstay_encryption::CipherError;
 use mainstay_encryption::config::Service;
 use mainstay_encryption::envelope::check_key_id;
-use mainstay_encryption::kms::{Encrypted, Question};
+use mainstay_encryption::kms::{DecryptRequest as Question, Encrypted};
 use mainstay_engine::runtime::{blocking, timer};
-use mainstay_net::grpc::ask_unix;
+use mainstay_net::grpc::call_unix;
 use prost::Message;
 
 use crate::random::Random;
@@ -69,53 +69,54 @@ struct EncryptResponse {
     annotations: BTreeMap<String, Vec<u8>>,
 }
 
-async fn ask<A: Message + Default>(
+async fn call<A: Message + Default>(
     service: &Service,
     method: &'static str,
-    question: &impl Message,
+    request: &impl Message,
 ) -> Result<A, CipherError> {
     let path = PathBuf::from(&service.path);
     let timeout = service.timeout.as_deref().and_then(|text| duration::parse(text).ok());
     let timeout = timeout.filter(|timeout| !timeout.is_zero()).unwrap_or(TIMEOUT);
-    let question = question.encode_to_vec();
+    let request = request.encode_to_vec();
     let method = format!("/v2.KeyManagementService/{method}");
-    let answer = blocking(move || ask_unix(&path, &method, &question, timeout)).await;
-    let failed = |why: String| CipherError(format!("KMS provider {}: {why}", service.kms.name));
-    A::decode(&answer.map_err(failed)?[..]).map_err(|error| failed(error.to_string()))
+    let response = blocking(move || call_unix(&path, &method, &request, timeout)).await;
+    let failed =
+        |reason: String| CipherError(format!("KMS provider {}: {reason}", service.kms.name));
+    A::decode(&response.map_err(failed)?[..]).map_err(|error| failed(error.to_string()))
 }
 
 /// Has the plugin decrypt a value's data encryption key.
 pub(super) async fn learn(
     service: &Service,
-    question: Question,
+    query: Question,
     random: &Random,
 ) -> Result<(), CipherError> {
     let request = DecryptRequest {
-        ciphertext: question.ciphertext.clone(),
+        ciphertext: query.ciphertext.clone(),
         uid: random.uuid(),
-        key_id: question.key_id.clone(),
-        annotations: question.annotations.clone(),
+        key_id: query.key_id.clone(),
+        annotations: query.annotations.clone(),
     };
-    let answer: DecryptResponse = ask(service, "Decrypt", &request)
+    let response: DecryptResponse = call(service, "Decrypt", &request)
         .await
         .map_err(|error| CipherError(format!("failed to decrypt DEK, error: {error}")))?;
-    service.kms.learn(question, &answer.plaintext)
+    service.kms.learn(query, &response.plaintext)
 }
 
 /// A plugin's health. Probes it unless a recent result is cached.
 pub(super) async fn health(service: &Service, random: &Random) -> Result<(), CipherError> {
-    let patience_ms = 2 * TIMEOUT.as_millis() as u64;
-    match service.kms.health(timer::monotonic_ms(), patience_ms) {
+    let timeout_ms = 2 * TIMEOUT.as_millis() as u64;
+    match service.kms.health(timer::monotonic_ms(), timeout_ms) {
         Some(known) => known,
-        None => look_after(service, random).await,
+        None => probe(service, random).await,
     }
 }
 
 /// Probes a plugin, and has it encrypt a new seed if its key ID has changed.
-pub(super) async fn look_after(service: &Service, random: &Random) -> Result<(), CipherError> {
+pub(super) async fn probe(service: &Service, random: &Random) -> Result<(), CipherError> {
     let name = &service.kms.name;
-    let result = match ask(service, "Status", &StatusRequest {}).await {
-        Ok(status) => heed(service, status, random).await.map_err(|error| {
+    let result = match call(service, "Status", &StatusRequest {}).await {
+        Ok(status) => apply_status(service, status, random).await.map_err(|error| {
             CipherError(format!("kmsv2 Provider {name} is not healthy, error: {error}"))
         }),
         Err(error) => Err(CipherError(format!(
@@ -126,30 +127,31 @@ pub(super) async fn look_after(service: &Service, random: &Random) -> Result<(),
     result
 }
 
-async fn heed(
+async fn apply_status(
     service: &Service,
     status: StatusResponse,
     random: &Random,
 ) -> Result<(), CipherError> {
     if status.healthz != "ok" {
-        let why = format!("got unexpected healthz status: {}", status.healthz);
-        return Err(CipherError(why));
+        let reason = format!("got unexpected healthz status: {}", status.healthz);
+        return Err(CipherError(reason));
     }
     if !matches!(status.version.as_str(), "v2" | "v2beta1") {
-        let why = format!("expected KMSv2 API version v2, got {}", status.version);
-        return Err(CipherError(why));
+        let reason = format!("expected KMSv2 API version v2, got {}", status.version);
+        return Err(CipherError(reason));
     }
     check_key_id(&status.key_id).map_err(CipherError)?;
-    let chance = |bytes: &mut [u8]| random.fill(bytes);
-    let Some(seed) = service.kms.confirm(&status.key_id, timer::monotonic_ms(), &chance) else {
+    let fill_random = |bytes: &mut [u8]| random.fill(bytes);
+    let Some(seed) = service.kms.confirm(&status.key_id, timer::monotonic_ms(), &fill_random)
+    else {
         return Ok(());
     };
     let request = EncryptRequest { plaintext: seed.clone(), uid: random.uuid() };
-    let answer: EncryptResponse = ask(service, "Encrypt", &request).await?;
-    if answer.key_id != status.key_id {
+    let response: EncryptResponse = call(service, "Encrypt", &request).await?;
+    if response.key_id != status.key_id {
         return Err(CipherError("the key changed while a seed was encrypted".to_owned()));
     }
-    let EncryptResponse { ciphertext, key_id, annotations } = answer;
+    let EncryptResponse { ciphertext, key_id, annotations } = response;
     let encrypted = Encrypted { ciphertext, key_id, annotations };
     service.kms.renew(&seed, encrypted, timer::monotonic_ms())
 }

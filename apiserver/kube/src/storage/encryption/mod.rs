@@ -24,7 +24,7 @@ use super::{
 use crate::random::Random;
 
 /// Attempts to decrypt a value. The first may have to fetch its key from the KMS plugin.
-const QUESTIONS: usize = 2;
+const DECRYPT_ATTEMPTS: usize = 2;
 
 /// The current encryption plan. Shared by all cores and replaced when the file changes.
 #[derive(Debug, Default)]
@@ -80,11 +80,11 @@ impl Folders {
 /// Wraps a storage and encrypts its values.
 pub struct Encrypted {
     inner: Rc<dyn Storage>,
-    vault: Rc<Vault>,
+    transformer: Rc<Transformer>,
 }
 
 /// Encrypts and decrypts values on one core.
-struct Vault {
+struct Transformer {
     encryption: Arc<Encryption>,
     folders: Folders,
     random: Random,
@@ -96,23 +96,24 @@ impl Encrypted {
         (mut stored, revision): (Option<Stored>, i64),
     ) -> Result<(Option<Stored>, i64), StorageError> {
         if let Some(stored) = &mut stored {
-            self.vault.open_stored(stored).await?;
+            self.transformer.open_stored(stored).await?;
         }
         Ok((stored, revision))
     }
 
     pub fn new(inner: Rc<dyn Storage>, encryption: Arc<Encryption>, schema: &Schema) -> Encrypted {
-        let vault = Vault { encryption, folders: Folders::new(schema), random: Random::default() };
-        Encrypted { inner, vault: Rc::new(vault) }
+        let transformer =
+            Transformer { encryption, folders: Folders::new(schema), random: Random::default() };
+        Encrypted { inner, transformer: Rc::new(transformer) }
     }
 }
 
-fn refusal(key: &[u8], error: &CipherError) -> StorageError {
+fn transform_error(key: &[u8], error: &CipherError) -> StorageError {
     let key = String::from_utf8_lossy(key);
     StorageError::Unavailable(format!("unable to transform key {key:?}: {error}"))
 }
 
-impl Vault {
+impl Transformer {
     fn providers(&self, plan: &Plan, key: &[u8]) -> Option<Arc<Providers>> {
         let (group, resource) = self.folders.resource(std::str::from_utf8(key).ok()?)?;
         plan.providers(group, resource).cloned()
@@ -121,9 +122,9 @@ impl Vault {
     fn seal(&self, key: &[u8], value: Bytes) -> Result<Bytes, StorageError> {
         let plan = self.encryption.plan();
         let Some(providers) = self.providers(&plan, key) else { return Ok(value) };
-        let chance = |bytes: &mut [u8]| self.random.fill(bytes);
-        let sealed = providers.seal(&value, key, timer::monotonic_ms(), &chance);
-        let sealed = sealed.map_err(|error| refusal(key, &error))?;
+        let fill_random = |bytes: &mut [u8]| self.random.fill(bytes);
+        let sealed = providers.seal(&value, key, timer::monotonic_ms(), &fill_random);
+        let sealed = sealed.map_err(|error| transform_error(key, &error))?;
         Ok(sealed.map_or(value, Bytes::from))
     }
 
@@ -131,23 +132,25 @@ impl Vault {
     async fn open(&self, key: &[u8], stored: Bytes) -> Result<(Bytes, bool), StorageError> {
         let plan = self.encryption.plan();
         let providers = self.providers(&plan, key).unwrap_or_default();
-        for _ in 0..QUESTIONS {
-            match providers.open(&stored, key).map_err(|error| refusal(key, &error))? {
+        for _ in 0..DECRYPT_ATTEMPTS {
+            match providers.open(&stored, key).map_err(|error| transform_error(key, &error))? {
                 Opened::AsStored { stale } => return Ok((stored, stale)),
                 Opened::Value { value, stale } => return Ok((value.into(), stale)),
-                Opened::Asks(question) => {
+                Opened::Asks(request) => {
                     let kms = providers.kms(&stored).expect("only a KMS provider requests a key");
                     let is_it = |service: &&Service| Arc::ptr_eq(&service.kms, kms);
                     let service = plan.services.iter().find(is_it).expect("it is configured");
-                    kms::learn(service, question, &self.random)
+                    kms::learn(service, request, &self.random)
                         .await
-                        .map_err(|error| refusal(key, &error))?;
+                        .map_err(|error| transform_error(key, &error))?;
                 }
             }
         }
-        let error =
-            CipherError("the value's data encryption key was evicted from the cache before it could be used".to_owned());
-        Err(refusal(key, &error))
+        let error = CipherError(
+            "the value's data encryption key was evicted from the cache before it could be used"
+                .to_owned(),
+        );
+        Err(transform_error(key, &error))
     }
 
     async fn open_stored(&self, stored: &mut Stored) -> Result<(), StorageError> {
@@ -189,7 +192,7 @@ impl Storage for Encrypted {
         Box::pin(async move {
             let mut page = self.inner.range(prefix, start, limit, revision).await?;
             for stored in &mut page.items {
-                self.vault.open_stored(stored).await?;
+                self.transformer.open_stored(stored).await?;
             }
             Ok(page)
         })
@@ -197,10 +200,11 @@ impl Storage for Encrypted {
 
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
         Box::pin(async move {
-            let sealed = write.value.map(|value| self.vault.seal(&write.key, value)).transpose()?;
+            let sealed =
+                write.value.map(|value| self.transformer.seal(&write.key, value)).transpose()?;
             let mut written = self.inner.write(Write { value: sealed, ..write }).await?;
             if let Written::Lost(Some(stored)) = &mut written {
-                self.vault.open_stored(stored).await?;
+                self.transformer.open_stored(stored).await?;
             }
             Ok(written)
         })
@@ -214,8 +218,8 @@ impl Storage for Encrypted {
     ) -> LocalFuture<'a, Result<Box<dyn ChangeStream>, StorageError>> {
         Box::pin(async move {
             let inner = self.inner.watch(prefix, single, start_revision).await?;
-            let vault = self.vault.clone();
-            let opened = OpenedChanges { inner, vault, batch: None, opened: 0 };
+            let transformer = self.transformer.clone();
+            let opened = OpenedChanges { inner, transformer, batch: None, opened: 0 };
             Ok(Box::new(opened) as Box<dyn ChangeStream>)
         })
     }
@@ -236,7 +240,7 @@ impl Storage for Encrypted {
 /// A stream that decrypts changes one by one. A cancelled call resumes where it stopped.
 struct OpenedChanges {
     inner: Box<dyn ChangeStream>,
-    vault: Rc<Vault>,
+    transformer: Rc<Transformer>,
     batch: Option<Changes>,
     /// How many changes of the batch are decrypted.
     opened: usize,
@@ -252,7 +256,7 @@ impl ChangeStream for OpenedChanges {
             let batch = self.batch.as_mut().expect("it is there since just now");
             while let Some(change) = batch.changes.get_mut(self.opened) {
                 let mut opened = change.clone();
-                self.vault.open_change(&mut opened).await?;
+                self.transformer.open_change(&mut opened).await?;
                 *change = opened;
                 self.opened += 1;
             }
@@ -322,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_tell_their_resource() {
+    fn keys_map_to_their_resource() {
         let folders = Folders::new(Schema::builtin());
         for (key, expected) in [
             ("/registry/secrets/n/s", Some(("", "secrets"))),

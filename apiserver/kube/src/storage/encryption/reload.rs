@@ -18,7 +18,7 @@ use crate::random::Random;
 const HEALTHY_INTERVAL_MS: u64 = 60_000;
 const UNHEALTHY_INTERVAL_MS: u64 = 10_000;
 /// How often the file is read. It is small and in the page cache.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A configuration that is in use, and its file.
 #[derive(Debug, Clone)]
@@ -42,25 +42,25 @@ impl Configured {
     /// otherwise one each.
     pub async fn health(&self, random: &Random) -> Vec<(String, Result<(), String>)> {
         let plan = self.encryption.plan();
-        let asked = plan.services.iter().map(|service| kms::health(service, random));
-        let told = join_all(asked).await.into_iter().map(|one| one.map_err(|error| error.0));
+        let probes = plan.services.iter().map(|service| kms::health(service, random));
+        let reported = join_all(probes).await.into_iter().map(|one| one.map_err(|error| error.0));
         if self.reloads {
-            let problems: Vec<String> = told.filter_map(Result::err).collect();
+            let problems: Vec<String> = reported.filter_map(Result::err).collect();
             let all = if problems.is_empty() { Ok(()) } else { Err(problems.join(", ")) };
             return vec![("kms-providers".to_owned(), all)];
         }
-        let named = told.enumerate().map(|(at, one)| (format!("kms-provider-{at}"), one));
+        let named = reported.enumerate().map(|(at, one)| (format!("kms-provider-{at}"), one));
         named.collect()
     }
 }
 
 fn read(path: &Path) -> Result<(Plan, String), String> {
-    let shown = path.display();
+    let display = path.display();
     let text = std::fs::read_to_string(path)
-        .map_err(|error| format!("--encryption-provider-config: {shown}: {error}"))?;
+        .map_err(|error| format!("--encryption-provider-config: {display}: {error}"))?;
     parse(&text)
         .map(|plan| (plan, text))
-        .map_err(|why| format!("--encryption-provider-config: {shown}: {why}"))
+        .map_err(|reason| format!("--encryption-provider-config: {display}: {reason}"))
 }
 
 fn parse(text: &str) -> Result<Plan, String> {
@@ -70,15 +70,15 @@ fn parse(text: &str) -> Result<Plan, String> {
 }
 
 /// Probes all plugins, which also prepares their keys for writing.
-async fn look_after_all(plan: &Plan, random: &Random) -> bool {
-    let looked = plan.services.iter().map(|service| async move {
-        let result = kms::look_after(service, random).await;
+async fn probe_all(plan: &Plan, random: &Random) -> bool {
+    let probes_running = plan.services.iter().map(|service| async move {
+        let result = kms::probe(service, random).await;
         if let Err(error) = &result {
             log::write(LogLevel::Warn, format_args!("{error}"));
         }
         result.is_ok()
     });
-    join_all(looked).await.into_iter().all(|works| works)
+    join_all(probes_running).await.into_iter().all(|works| works)
 }
 
 /// Probes the plugins and, if enabled, reloads the file until shutdown. Runs on one core.
@@ -86,9 +86,9 @@ pub async fn run(configured: &Configured, shutdown: &Shutdown) {
     let Configured { encryption, path, text, reloads } = configured;
     let mut known = text.clone();
     let random = Random::default();
-    let (mut ask_at_ms, mut replace_at_ms) = (0, 0);
+    let (mut probe_at_ms, mut replace_at_ms) = (0, 0);
     // The last error logged, so that it is logged once.
-    let mut told = String::new();
+    let mut reported = String::new();
     loop {
         let now_ms = timer::monotonic_ms();
         if *reloads && now_ms >= replace_at_ms {
@@ -96,9 +96,9 @@ pub async fn run(configured: &Configured, shutdown: &Shutdown) {
             match blocking(move || read(&file)).await {
                 Ok((plan, text)) if text != known => {
                     // New plugins must be healthy first, or writes would fail.
-                    if look_after_all(&plan, &random).await {
+                    if probe_all(&plan, &random).await {
                         known = text;
-                        told.clear();
+                        reported.clear();
                         encryption.replace(plan);
                         let path = path.display();
                         log::write(
@@ -109,22 +109,22 @@ pub async fn run(configured: &Configured, shutdown: &Shutdown) {
                         replace_at_ms = now_ms + UNHEALTHY_INTERVAL_MS;
                     }
                 }
-                Ok(_) => told.clear(),
-                Err(why) if why != told => {
+                Ok(_) => reported.clear(),
+                Err(reason) if reason != reported => {
                     log::write(
                         LogLevel::Error,
-                        format_args!("{why}; reload failed, keeping the previous configuration"),
+                        format_args!("{reason}; reload failed, keeping the previous configuration"),
                     );
-                    told = why;
+                    reported = reason;
                 }
                 Err(_) => {}
             }
         }
-        if now_ms >= ask_at_ms {
-            let works = look_after_all(&encryption.plan(), &random).await;
-            ask_at_ms = now_ms + if works { HEALTHY_INTERVAL_MS } else { UNHEALTHY_INTERVAL_MS };
+        if now_ms >= probe_at_ms {
+            let works = probe_all(&encryption.plan(), &random).await;
+            probe_at_ms = now_ms + if works { HEALTHY_INTERVAL_MS } else { UNHEALTHY_INTERVAL_MS };
         }
-        if timer::timeout(LOOK_INTERVAL, shutdown.requested()).await.is_some() {
+        if timer::timeout(RELOAD_INTERVAL, shutdown.requested()).await.is_some() {
             return;
         }
     }

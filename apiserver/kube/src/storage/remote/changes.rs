@@ -18,7 +18,7 @@ use mainstay_proto::watch::{
 use mainstay_proto::{Event, EventType};
 use prost::Message as _;
 
-use super::{passes, refusal, see};
+use super::{is_transient, observe_revision, to_storage_error};
 use crate::storage::{Change, ChangeStream, Changes, LocalFuture, StorageError};
 
 /// One key or a key range.
@@ -32,7 +32,7 @@ pub(super) struct Watched {
 pub(super) struct RemoteChanges {
     calls: Calls,
     /// The latest revision reported by any response.
-    seen: Rc<Cell<i64>>,
+    latest_revision: Rc<Cell<i64>>,
     watched: Watched,
     /// The first revision not yet delivered.
     next: i64,
@@ -46,13 +46,14 @@ impl RemoteChanges {
     /// Starts at `start_revision`, or at the next revision if that is 0.
     pub(super) async fn open(
         calls: Calls,
-        seen: Rc<Cell<i64>>,
+        latest_revision: Rc<Cell<i64>>,
         watched: Watched,
         start_revision: i64,
     ) -> Result<RemoteChanges, StorageError> {
         let (replies, partial, synced) = (None, Vec::new(), None);
         let next = start_revision;
-        let mut changes = RemoteChanges { calls, seen, watched, next, replies, partial, synced };
+        let mut changes =
+            RemoteChanges { calls, latest_revision, watched, next, replies, partial, synced };
         changes.begin().await?;
         Ok(changes)
     }
@@ -67,10 +68,10 @@ impl RemoteChanges {
                     self.replies = Some(replies);
                     return Ok(());
                 }
-                Err(status) if passes(&status) && tries < REMOTE_WATCH_TRIES => {
+                Err(status) if is_transient(&status) && tries < REMOTE_WATCH_TRIES => {
                     timer::sleep(REMOTE_RETRY_INTERVAL).await;
                 }
-                Err(status) => return Err(refusal(&status, self.next, 0)),
+                Err(status) => return Err(to_storage_error(&status, self.next, 0)),
             }
         }
     }
@@ -84,7 +85,7 @@ impl RemoteChanges {
             fragment: true,
             ..Default::default()
         };
-        let mut replies = self.calls.stream("/etcdserverpb.Watch/Watch", questions(create)).await?;
+        let mut replies = self.calls.stream("/etcdserverpb.Watch/Watch", requests(create)).await?;
         let first = replies.next().await?;
         let first = first.ok_or_else(|| Status::new(Code::Unavailable, "the watch ended"))?;
         let first = decode(first)?;
@@ -98,7 +99,7 @@ impl RemoteChanges {
     /// Processes one message. Returns `None` for a fragment or a progress notification.
     fn take(&mut self, message: WatchResponse) -> Result<Option<Changes>, Status> {
         check(&message)?;
-        let revision = see(&self.seen, message.header.as_ref());
+        let revision = observe_revision(&self.latest_revision, message.header.as_ref());
         if message.events.is_empty() {
             // Progress: everything up to there has been sent.
             self.next = self.next.max(revision + 1);
@@ -135,13 +136,13 @@ impl ChangeStream for RemoteChanges {
                 match message.and_then(|message| self.take(message)) {
                     Ok(Some(changes)) => return Ok(changes),
                     Ok(None) => {}
-                    Err(status) if passes(&status) => {
+                    Err(status) if is_transient(&status) => {
                         // Resume after the last delivered revision, so that nothing is lost or
                         // repeated.
                         self.replies = None;
                         self.partial.clear();
                     }
-                    Err(status) => return Err(refusal(&status, self.next, 0)),
+                    Err(status) => return Err(to_storage_error(&status, self.next, 0)),
                 }
             }
         })
@@ -153,7 +154,7 @@ impl ChangeStream for RemoteChanges {
 }
 
 /// The watch's request stream: its creation, then periodic progress requests for bookmarks.
-fn questions(create: WatchCreateRequest) -> BoxedBody {
+fn requests(create: WatchCreateRequest) -> BoxedBody {
     let messages = stream::unfold(Some(create), |create| async move {
         let union = match create {
             Some(create) => WatchRequestUnion::Create(create),

@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use mainstay_engine::runtime::timer;
-use mainstay_machinery::limits::{REMOTE_PATIENCE, REMOTE_READ_TRIES, REMOTE_RETRY_INTERVAL};
+use mainstay_machinery::limits::{REMOTE_READ_TRIES, REMOTE_RETRY_INTERVAL, REMOTE_TIMEOUT};
 use mainstay_net::client::Calls;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_proto::kv::{
@@ -32,34 +32,40 @@ const LEASE_NOT_FOUND: &str = "etcdserver: requested lease not found";
 pub struct Remote {
     calls: Calls,
     /// The latest revision reported by any response, including those of watches.
-    seen: Rc<Cell<i64>>,
+    latest_revision: Rc<Cell<i64>>,
     shared_lease: RefCell<SharedLease>,
 }
 
 impl Remote {
     pub fn new(calls: Calls) -> Remote {
-        Remote { calls, seen: Rc::default(), shared_lease: RefCell::default() }
+        Remote { calls, latest_revision: Rc::default(), shared_lease: RefCell::default() }
     }
 
-    fn saw(&self, header: Option<&ResponseHeader>) -> i64 {
-        see(&self.seen, header)
+    fn observe(&self, header: Option<&ResponseHeader>) -> i64 {
+        observe_revision(&self.latest_revision, header)
     }
 
     /// Reads a range, retrying while a member is unreachable or there is no leader.
     async fn read(&self, request: &RangeRequest) -> Result<RangeResponse, StorageError> {
         let mut tries = 0;
         loop {
-            let asked = self.calls.ask("/etcdserverpb.KV/Range", request, REMOTE_PATIENCE).await;
+            let result = self.calls.unary("/etcdserverpb.KV/Range", request, REMOTE_TIMEOUT).await;
             tries += 1;
-            match asked {
-                Err(status) if passes(&status) && tries < REMOTE_READ_TRIES => {
+            match result {
+                Err(status) if is_transient(&status) && tries < REMOTE_READ_TRIES => {
                     timer::sleep(REMOTE_RETRY_INTERVAL).await;
                 }
-                Err(status) => return Err(refusal(&status, request.revision, self.seen.get())),
-                Ok(answer) => {
-                    let answer: RangeResponse = answer;
-                    self.saw(answer.header.as_ref());
-                    return Ok(answer);
+                Err(status) => {
+                    return Err(to_storage_error(
+                        &status,
+                        request.revision,
+                        self.latest_revision.get(),
+                    ));
+                }
+                Ok(response) => {
+                    let response: RangeResponse = response;
+                    self.observe(response.header.as_ref());
+                    return Ok(response);
                 }
             }
         }
@@ -73,7 +79,7 @@ impl Remote {
         }
         let request = LeaseGrantRequest { ttl: granted_seconds(ttl_seconds), id: 0 };
         let path = "/etcdserverpb.Lease/LeaseGrant";
-        let granted: LeaseGrantResponse = self.calls.ask(path, &request, REMOTE_PATIENCE).await?;
+        let granted: LeaseGrantResponse = self.calls.unary(path, &request, REMOTE_TIMEOUT).await?;
         self.shared_lease.borrow_mut().granted(granted.id, ttl_seconds, now_ms);
         Ok(granted.id)
     }
@@ -84,14 +90,14 @@ impl Remote {
         let mut tries = 0;
         loop {
             let request = transaction(write, lease);
-            let asked = self.calls.ask("/etcdserverpb.KV/Txn", &request, REMOTE_PATIENCE).await;
+            let result = self.calls.unary("/etcdserverpb.KV/Txn", &request, REMOTE_TIMEOUT).await;
             tries += 1;
-            match asked {
+            match result {
                 // No member was reached, so the write had no effect.
-                Err(status) if was_not_asked(&status) && tries < REMOTE_READ_TRIES => {
+                Err(status) if was_not_sent(&status) && tries < REMOTE_READ_TRIES => {
                     timer::sleep(REMOTE_RETRY_INTERVAL).await;
                 }
-                answer => return answer,
+                response => return response,
             }
         }
     }
@@ -108,7 +114,7 @@ impl Remote {
                 let lease = self.lease_for(write.ttl_seconds).await?;
                 self.transact(write, lease).await
             }
-            answer => answer,
+            response => response,
         }
     }
 }
@@ -120,9 +126,9 @@ impl Storage for Remote {
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
         Box::pin(async move {
             let request = RangeRequest { key: Bytes::copy_from_slice(key), ..Default::default() };
-            let answer = self.read(&request).await?;
-            let revision = answer.header.map_or(0, |header| header.revision);
-            Ok((answer.kvs.into_iter().next().map(stored), revision))
+            let response = self.read(&request).await?;
+            let revision = response.header.map_or(0, |header| header.revision);
+            Ok((response.kvs.into_iter().next().map(stored), revision))
         })
     }
 
@@ -141,20 +147,21 @@ impl Storage for Remote {
                 revision,
                 ..Default::default()
             };
-            let answer = self.read(&request).await?;
-            let newest = answer.header.as_ref().map_or(0, |header| header.revision);
-            let items: Vec<Stored> = answer.kvs.into_iter().map(stored).collect();
-            let count = usize::try_from(answer.count).unwrap_or(0);
+            let response = self.read(&request).await?;
+            let newest = response.header.as_ref().map_or(0, |header| header.revision);
+            let items: Vec<Stored> = response.kvs.into_iter().map(stored).collect();
+            let count = usize::try_from(response.count).unwrap_or(0);
             Ok(Page { revision: newest, remaining: count.saturating_sub(items.len()), items })
         })
     }
 
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
         Box::pin(async move {
-            let answer = self.write_leased(&write).await;
-            let answer = answer.map_err(|status| refusal(&status, 0, self.seen.get()))?;
-            let revision = self.saw(answer.header.as_ref());
-            Ok(written(answer, revision))
+            let response = self.write_leased(&write).await;
+            let response = response
+                .map_err(|status| to_storage_error(&status, 0, self.latest_revision.get()))?;
+            let revision = self.observe(response.header.as_ref());
+            Ok(written(response, revision))
         })
     }
 
@@ -167,16 +174,17 @@ impl Storage for Remote {
         Box::pin(async move {
             let end = if single { Bytes::new() } else { end_of(prefix) };
             let key = Bytes::copy_from_slice(prefix);
-            let seen = self.seen.clone();
+            let latest_revision = self.latest_revision.clone();
             let watched = Watched { key, range_end: end };
             let changes =
-                RemoteChanges::open(self.calls.clone(), seen, watched, start_revision).await?;
+                RemoteChanges::open(self.calls.clone(), latest_revision, watched, start_revision)
+                    .await?;
             Ok(Box::new(changes) as Box<dyn ChangeStream>)
         })
     }
 
     fn revision(&self, _key: &[u8]) -> i64 {
-        self.seen.get()
+        self.latest_revision.get()
     }
 
     fn newest_revision<'a>(&'a self, _key: &'a [u8]) -> LocalFuture<'a, Result<i64, StorageError>> {
@@ -187,19 +195,20 @@ impl Storage for Remote {
         Box::pin(async move {
             let request = CompactionRequest { revision, physical: false };
             let path = "/etcdserverpb.KV/Compact";
-            let asked = self.calls.ask::<CompactionResponse>(path, &request, REMOTE_PATIENCE).await;
-            match asked {
+            let result =
+                self.calls.unary::<CompactionResponse>(path, &request, REMOTE_TIMEOUT).await;
+            match result {
                 Ok(_) => Ok(()),
-                Err(status) => Err(refusal(&status, revision, self.seen.get())),
+                Err(status) => Err(to_storage_error(&status, revision, self.latest_revision.get())),
             }
         })
     }
 }
 
 /// Records a header's revision and returns it.
-fn see(seen: &Cell<i64>, header: Option<&ResponseHeader>) -> i64 {
+fn observe_revision(latest_revision: &Cell<i64>, header: Option<&ResponseHeader>) -> i64 {
     let revision = header.map_or(0, |header| header.revision);
-    seen.set(seen.get().max(revision));
+    latest_revision.set(latest_revision.get().max(revision));
     revision
 }
 
@@ -252,11 +261,11 @@ fn transaction(write: &Write, lease: i64) -> TxnRequest {
     }
 }
 
-fn written(answer: TxnResponse, revision: i64) -> Written {
-    if answer.succeeded {
+fn written(response: TxnResponse, revision: i64) -> Written {
+    if response.succeeded {
         return Written::Done(revision);
     }
-    let found = answer.responses.into_iter().find_map(|one| match one.response {
+    let found = response.responses.into_iter().find_map(|one| match one.response {
         Some(Response::Range(range)) => range.kvs.into_iter().next().map(stored),
         _ => None,
     });
@@ -264,17 +273,17 @@ fn written(answer: TxnResponse, revision: i64) -> Written {
 }
 
 /// Whether a retry may succeed: a member failed, or the cluster has no leader.
-fn passes(status: &Status) -> bool {
+fn is_transient(status: &Status) -> bool {
     use Code::{Canceled, DeadlineExceeded, Unavailable, Unknown};
     matches!(status.code, Canceled | DeadlineExceeded | Unavailable | Unknown)
 }
 
 /// Whether the request certainly had no effect, because no server was reached.
-fn was_not_asked(status: &Status) -> bool {
+fn was_not_sent(status: &Status) -> bool {
     status.code == Code::Unavailable && status.message.starts_with("connection error: ")
 }
 
-fn refusal(status: &Status, requested: i64, current: i64) -> StorageError {
+fn to_storage_error(status: &Status, requested: i64, current: i64) -> StorageError {
     match (status.code, status.message.as_str()) {
         (_, COMPACTED) => StorageError::Compacted { oldest: 0 },
         (_, FUTURE) => StorageError::Future { requested, current },

@@ -176,13 +176,13 @@ impl Decoder<'_> {
         let schema = FieldKind::Struct(id);
         let mut allows = false;
         let mut list = Vec::new();
-        let mut alone = None;
+        let mut single = None;
         for field in fields("JSONSchemaPropsOr", message) {
             match (or, field?) {
                 (SchemaOr::Boolean, (special::ALLOWS, wire)) => allows = wire.varint()? != 0,
                 (SchemaOr::Boolean, (special::ALLOWED_SCHEMA, wire))
                 | (SchemaOr::Array | SchemaOr::Strings, (special::SCHEMA, wire)) => {
-                    alone = Some(self.value(&schema, wire)?);
+                    single = Some(self.value(&schema, wire)?);
                 }
                 (SchemaOr::Array, (special::ALTERNATIVES, wire)) => {
                     list.push(self.value(&schema, wire)?);
@@ -193,7 +193,7 @@ impl Decoder<'_> {
                 _ => {}
             }
         }
-        Ok(match (alone, or) {
+        Ok(match (single, or) {
             (Some(schema), _) => schema,
             (None, SchemaOr::Boolean) => Value::Bool(allows),
             (None, _) if list.is_empty() => Value::Null,

@@ -44,15 +44,15 @@ impl Sent<'_> {
     /// The object with a new `managedFields` time and a re-encoded renew time. `None` if either
     /// would change its length.
     pub fn echo(&self, managed: Timestamp) -> Option<Echo> {
-        let place = |part: &[u8]| {
+        let range_of = |part: &[u8]| {
             let start = part.as_ptr().addr() - self.body.as_ptr().addr();
             start..start + part.len()
         };
         let mut body = self.body.to_vec();
         for (part, time) in [self.renewed, (self.managed?, managed)] {
-            replace(&mut body[place(part)], moment_message(time.writable()).bytes())?;
+            replace(&mut body[range_of(part)], moment_message(time.writable()).bytes())?;
         }
-        Some(Echo { body, revision: place(self.revision) })
+        Some(Echo { body, revision: range_of(self.revision) })
     }
 }
 
@@ -76,9 +76,9 @@ pub fn parts<'a>(
     mut rest: impl FnMut(&'a [u8]),
 ) -> Option<Parts<'a>> {
     let mut part_of = |message: &'a [u8], number: u32| {
-        let [before, part, behind] = around(message, number)?;
+        let [before, part, after_part] = around(message, number)?;
         rest(before);
-        Some((part, behind))
+        Some((part, after_part))
     };
     let (object, after_object) = part_of(body.strip_prefix(PREFIX)?, unknown::RAW)?;
     let (metadata, after_metadata) = part_of(object, METADATA)?;

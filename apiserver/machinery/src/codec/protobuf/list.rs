@@ -3,7 +3,7 @@
 use bytes::BytesMut;
 use mainstay_json::Value;
 
-use super::{TypeMeta, encode_message, put_before_message, put_behind_message, wire};
+use super::{TypeMeta, encode_message, put_after_message, put_before_message, wire};
 use crate::schema::{Schema, TypeId};
 
 /// Field numbers shared by all list types.
@@ -45,7 +45,7 @@ impl ListEncoder<'_> {
         let length = wire::bytes_width(METADATA, metadata.len()) + bytes;
         put_before_message(&mut head, &self.type_meta, length);
         wire::put_bytes(&mut head, METADATA, &metadata);
-        put_behind_message(&mut tail);
+        put_after_message(&mut tail);
         [head, tail]
     }
 }

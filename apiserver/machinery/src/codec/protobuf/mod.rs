@@ -11,7 +11,7 @@ mod tests;
 pub mod wire;
 
 pub use decode::decode_message;
-pub use direct::{Stencils, transcode};
+pub use direct::{EncodingTemplates, transcode};
 pub use encode::encode_message;
 pub use list::ListEncoder;
 use mainstay_json::{DecodeError, Value};
@@ -85,7 +85,7 @@ pub fn enclose(type_meta: &TypeMeta, message: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(message.len() + 96);
     put_before_message(&mut bytes, type_meta, message.len());
     bytes.extend_from_slice(message);
-    put_behind_message(&mut bytes);
+    put_after_message(&mut bytes);
     bytes
 }
 
@@ -99,7 +99,7 @@ fn put_before_message(out: &mut Vec<u8>, type_meta: &TypeMeta, length: usize) {
     wire::put_head(out, unknown::RAW, length);
 }
 
-fn put_behind_message(out: &mut Vec<u8>) {
+fn put_after_message(out: &mut Vec<u8>) {
     wire::put_bytes(out, unknown::CONTENT_ENCODING, b"");
     wire::put_bytes(out, unknown::CONTENT_TYPE, b"");
 }

@@ -72,7 +72,7 @@ fn objects_of_every_type_survive() {
 }
 
 #[test]
-fn recorded_answers_have_the_same_bytes() {
+fn recorded_responses_have_the_same_bytes() {
     let (mut compared, mut different) = (0, Vec::new());
     for exchange in recordings::exchanges(&["protobuf"]) {
         let Some(text) = exchange.recorded_base64.as_ref() else { continue };
@@ -88,7 +88,7 @@ fn recorded_answers_have_the_same_bytes() {
         }
     }
     assert_eq!(different, Vec::<String>::new());
-    recordings::say("recorded protobuf responses", compared, 20);
+    recordings::report("recorded protobuf responses", compared, 20);
 }
 
 #[test]

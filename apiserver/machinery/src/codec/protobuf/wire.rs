@@ -84,9 +84,9 @@ impl<'a> Iterator for Fields<'a> {
             return None;
         }
         // Fast path: a short string with a small field number.
-        if let [tag @ 8..0x80, length @ ..0x80, behind @ ..] = self.rest
+        if let [tag @ 8..0x80, length @ ..0x80, tail @ ..] = self.rest
             && tag & 7 == 2
-            && let Some((bytes, rest)) = behind.split_at_checked(usize::from(*length))
+            && let Some((bytes, rest)) = tail.split_at_checked(usize::from(*length))
         {
             self.rest = rest;
             return Some(Ok((u32::from(tag >> 3), Wire::Bytes(bytes))));

@@ -16,7 +16,7 @@ fn decode(type_name: &str, text: &str) -> Result<Decoded, DecodeError> {
 }
 
 #[test]
-fn unknown_and_duplicate_fields_are_told_and_dropped() {
+fn unknown_and_duplicate_fields_are_reported_and_dropped() {
     let text = r#"{"metadata":{"name":"x","name":"y","labels":{"a":"1","a":"2"},"x":1},
         "spec":{"containers":[{"name":"c","ports":[{"containerPort":1,"y":{}}]}]},"Spec":{}}"#;
     let decoded = decode("io.k8s.api.core.v1.Pod", text).unwrap();
@@ -34,7 +34,7 @@ fn unknown_and_duplicate_fields_are_told_and_dropped() {
 }
 
 #[test]
-fn values_get_their_one_form() {
+fn values_are_canonicalized() {
     for (type_name, text, expected) in [
         (
             "core.v1.ResourceRequirements",
@@ -85,7 +85,7 @@ fn schemas_of_custom_resources() {
 }
 
 #[test]
-fn wrong_types_are_told_as_go_tells_them() {
+fn type_errors_match_go() {
     for (type_name, text, message) in [
         ("core.v1.Pod", r#"{"spec":5}"#, "number into Go struct field Pod.spec of type v1.PodSpec"),
         (
@@ -147,7 +147,7 @@ fn recorded_errors_and_warnings() {
         }
         compared += 1;
     }
-    recordings::say("recorded errors and warnings", compared, 40);
+    recordings::report("recorded errors and warnings", compared, 40);
 }
 
 fn cannot(kind: &GroupVersionKind, problem: String) -> String {
@@ -159,7 +159,7 @@ fn cannot(kind: &GroupVersionKind, problem: String) -> String {
 fn recorded_objects_are_in_normal_form() {
     let (mut compared, mut different) = (0, Vec::new());
     for exchange in recordings::exchanges(&[]) {
-        for (resource, object) in exchange.answered_objects() {
+        for (resource, object) in exchange.response_objects() {
             compared += 1;
             let node = Node::from_value(&object);
             match decode_node(Schema::builtin(), resource.type_id, node) {
@@ -177,7 +177,7 @@ fn recorded_objects_are_in_normal_form() {
     different.sort();
     different.dedup();
     assert!(different.is_empty(), "of {compared}:\n{}", different.join("\n"));
-    recordings::say("recorded objects in normal form", compared, 500);
+    recordings::report("recorded objects in normal form", compared, 500);
 }
 
 /// The deepest allowed documents fit a thread's default stack.

@@ -96,10 +96,10 @@ mod tests {
     }
 
     #[test]
-    fn what_is_one_value_is_refused() {
+    fn atomic_values_are_refused() {
         let args = json!({"spec": {"containers": [{"name": "a", "args": ["2"]}]}});
-        let why = merged(args).unwrap_err();
-        assert!(why.ends_with("structs: .spec.containers[0].args"), "{why}");
+        let reason = merged(args).unwrap_err();
+        assert!(reason.ends_with("structs: .spec.containers[0].args"), "{reason}");
         let unknown = merged(json!({"spec": {"nope": 1}})).unwrap_err();
         assert!(unknown.contains("field not declared in schema"), "{unknown}");
     }

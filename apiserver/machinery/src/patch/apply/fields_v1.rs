@@ -61,13 +61,13 @@ fn decode_below(fields: &Map, levels: usize) -> Option<FieldSet> {
 
 /// Whether all members of `set` (or none, if `expected` is false) are in the encoded set, without
 /// decoding it. The encoding must be that of [`encode`].
-pub(super) fn agrees(set: &FieldSet, fields: Option<&Value>, wanted: bool) -> bool {
+pub(super) fn agrees(set: &FieldSet, fields: Option<&Value>, expected: bool) -> bool {
     let mut name = String::new();
     set.nodes().all(|(element, node)| {
         name.clear();
         element.write(&mut name);
         let below = fields.and_then(|fields| fields.get(&name));
-        (!node.member || is_member(below) == wanted) && agrees(&node.below, below, wanted)
+        (!node.member || is_member(below) == expected) && agrees(&node.below, below, expected)
     })
 }
 

@@ -138,41 +138,46 @@ fn merge_lists(
 }
 
 /// Removes the members of a set from a value. A map or list that becomes empty turns into null.
-pub(super) fn remove(types: Types<'_>, kind: &FieldKind, value: &Value, gone: &FieldSet) -> Value {
+pub(super) fn remove(
+    types: Types<'_>,
+    kind: &FieldKind,
+    value: &Value,
+    removed: &FieldSet,
+) -> Value {
     match shape(types, kind, Some(value)) {
         Shape::Scalar(_) => value.clone(),
         Shape::List { list: ListKind::Atomic, .. } | Shape::Map { atomic: true, .. } => Value::Null,
         Shape::List { list, element } => {
-            let mut kept = Vec::new();
+            let mut remaining = Vec::new();
             for item in value.as_array().into_iter().flatten() {
                 let Ok(key) = list_element(types, list, element, item) else {
-                    kept.push(item.clone());
+                    remaining.push(item.clone());
                     continue;
                 };
-                if gone.has_member(&key) {
+                if removed.has_member(&key) {
                     continue;
                 }
-                kept.push(match gone.below(&key) {
+                remaining.push(match removed.below(&key) {
                     Some(below) => remove(types.below(), element, item, below),
                     None => item.clone(),
                 });
             }
-            if kept.is_empty() { Value::Null } else { Value::Array(kept) }
+            if remaining.is_empty() { Value::Null } else { Value::Array(remaining) }
         }
         Shape::Map { members, .. } => {
-            let mut kept = Map::new();
+            let mut remaining = Map::new();
             for (name, field) in value.as_object().into_iter().flatten() {
                 let key = PathElement::Field(name.clone());
-                if gone.has_member(&key) {
+                if removed.has_member(&key) {
                     continue;
                 }
-                let field = match gone.below(&key) {
+                let field = match removed.below(&key) {
                     Some(below) => remove(types.below(), members.kind(name).0, field, below),
                     None => field.clone(),
                 };
-                kept.insert(name.clone(), field);
+                remaining.insert(name.clone(), field);
             }
-            if kept.is_empty() { Value::Null } else { Value::Object(kept) }
+            if remaining.is_empty() { Value::Null } else { Value::Object(remaining) }
         }
     }
 }

@@ -101,7 +101,7 @@ pub fn apply(
     let mut before = live.unwrap_or(&empty).clone();
     managed::set_managed_fields(&mut before, None);
     if managed.entries.is_empty() && live.is_some() {
-        own_what_was_there(request, &mut managed, &empty, &before)?;
+        assign_existing_fields(request, &mut managed, &empty, &before)?;
     }
 
     let mut outcome = attempt(request, &before, applied, managed.clone(), force);
@@ -166,7 +166,7 @@ fn check_configuration(request: &Request<'_>, applied: &Value) -> Result<(), App
 }
 
 /// Assigns all fields of an untracked object to `before-first-apply`.
-fn own_what_was_there(
+fn assign_existing_fields(
     request: &Request<'_>,
     managed: &mut Managed,
     empty: &Map,
@@ -238,7 +238,7 @@ fn attempt(
     let mut changes = compare(request.schema, request.type_id, live, &new)
         .map_err(|error| internal("failed to compare objects", error))?;
     changes.filter(request.filter);
-    settle(&mut managed, &key, changes, force)?;
+    transfer_ownership(&mut managed, &key, changes, force)?;
     if let Some(entry) = managed.entries.get_mut(&key) {
         entry.set.subtract(never_owned());
         if changed {
@@ -250,24 +250,24 @@ fn attempt(
 }
 
 /// Removes the changed fields from other managers, or reports conflicts unless `force` is set.
-fn settle(
+fn transfer_ownership(
     managed: &mut Managed,
     key: &ManagerKey,
     changes: compare::Comparison,
     force: bool,
 ) -> Result<(), Refusal> {
-    let mut set_anew = changes.added;
-    set_anew.merge(changes.modified);
+    let mut changed_fields = changes.added;
+    changed_fields.merge(changes.modified);
     let others = || managed.entries.iter().filter(|(other, _)| *other != key);
     if !force {
-        let conflicts = Conflicts::between(others(), &set_anew);
+        let conflicts = Conflicts::between(others(), &changed_fields);
         if !conflicts.is_empty() {
             return Err(Refusal::Conflicts(conflicts));
         }
     }
     for (other, entry) in &mut managed.entries {
         if other != key {
-            entry.set.subtract(&set_anew);
+            entry.set.subtract(&changed_fields);
             entry.set.subtract(&changes.removed);
         }
     }
@@ -299,16 +299,16 @@ fn prune(
     // Remove everything that was applied last time.
     let pruned = merge::remove(types, kind, &merged, &last_set);
     // Add back what any manager still owns.
-    let mut gone = merged_set.clone();
-    gone.subtract(&set_of(&pruned));
+    let mut removed = merged_set.clone();
+    removed.subtract(&set_of(&pruned));
     for entry in managed.entries.values() {
-        gone.subtract(&named(&entry.set));
+        removed.subtract(&named(&entry.set));
     }
-    let pruned = merge::remove(types, kind, &merged, &gone);
+    let pruned = merge::remove(types, kind, &merged, &removed);
     // Add back fields that were removed only with their parent and never belonged to the manager.
-    let mut gone = merged_set;
-    gone.subtract(&set_of(&pruned));
-    merge::remove(types, kind, &merged, &gone.intersection(&last_set))
+    let mut removed = merged_set;
+    removed.subtract(&set_of(&pruned));
+    merge::remove(types, kind, &merged, &removed.intersection(&last_set))
 }
 
 /// Fields that are never in managedFields: the server sets them, or they name the object.

@@ -197,7 +197,7 @@ mod tests {
 
     #[test]
     fn reads_writes_and_shows_elements() {
-        for (text, shown) in [
+        for (text, displayed) in [
             ("f:data", ".data"),
             ("f:example.com/a:b", ".example.com/a:b"),
             ("f:", "."),
@@ -214,7 +214,7 @@ mod tests {
             let mut written = String::new();
             element.write(&mut written);
             assert_eq!(written, text);
-            assert_eq!(element.to_string(), shown);
+            assert_eq!(element.to_string(), displayed);
         }
     }
 

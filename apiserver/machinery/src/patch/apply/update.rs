@@ -151,11 +151,11 @@ fn quick_update(request: &Request<'_>, list: &Value, changes: &Comparison) -> Op
         return None;
     }
     let own = entries.iter().position(|entry| is_own(request, entry))?;
-    let settled = entries
+    let is_sole_owner = entries
         .iter()
         .enumerate()
         .all(|(index, entry)| fields_v1::agrees(&changed, entry.get("fieldsV1"), index == own));
-    if !settled {
+    if !is_sole_owner {
         return None;
     }
     if !request.has_time() {
@@ -165,11 +165,11 @@ fn quick_update(request: &Request<'_>, list: &Value, changes: &Comparison) -> Op
     let mut entry = entries.remove(own);
     entry.as_object_mut()?.insert("time".to_string(), Value::from(request.now));
     // The new time is usually the latest, so search for the position from the end.
-    let place = entries
+    let position = entries
         .iter()
         .rposition(|other| sort_key(other) < sort_key(&entry))
         .map_or(0, |before| before + 1);
-    entries.insert(place, entry);
+    entries.insert(position, entry);
     Some(Value::Array(entries))
 }
 

@@ -73,7 +73,7 @@ fn applies_operations() {
 }
 
 #[test]
-fn tells_why_an_operation_does_not_apply() {
+fn reports_why_an_operation_does_not_apply() {
     let document = json!({"a": {"b": 1}, "l": [1], "n": null});
     for (operation, expected) in [
         (

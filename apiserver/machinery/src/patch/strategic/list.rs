@@ -46,10 +46,10 @@ impl<'a> Merger<'a> {
         merge_key: &str,
         element: &'a crate::schema::FieldKind,
     ) -> Result<Vec<Value>, StrategicError> {
-        let mut places: HashMap<String, usize> = HashMap::with_capacity(original.len());
-        for (place, item) in original.iter().enumerate() {
+        let mut positions: HashMap<String, usize> = HashMap::with_capacity(original.len());
+        for (position, item) in original.iter().enumerate() {
             if let Some(key) = item.get(merge_key) {
-                places.entry(key_text(key)).or_insert(place);
+                positions.entry(key_text(key)).or_insert(position);
             }
         }
         for change in patch {
@@ -57,14 +57,15 @@ impl<'a> Merger<'a> {
                 Some(key) => key_text(key),
                 None => return Err(no_merge_key(&change, merge_key)),
             };
-            let Some(&place) = places.get(&key) else {
-                places.insert(key, original.len());
+            let Some(&position) = positions.get(&key) else {
+                positions.insert(key, original.len());
                 original.push(change);
                 continue;
             };
-            if let (Value::Object(before), Value::Object(change)) = (original[place].take(), change)
+            if let (Value::Object(before), Value::Object(change)) =
+                (original[position].take(), change)
             {
-                original[place] = Value::Object(self.merge_map(before, change, element)?);
+                original[position] = Value::Object(self.merge_map(before, change, element)?);
             }
         }
         Ok(original)
@@ -99,8 +100,8 @@ pub(super) fn element_type(lists: &[&Vec<Value>]) -> Result<ElementType, Strateg
 
 fn merge_scalars(original: Vec<Value>, patch: Vec<Value>, deletes: bool) -> Vec<Value> {
     if deletes {
-        let gone: BTreeSet<String> = patch.iter().map(key_text).collect();
-        return original.into_iter().filter(|item| !gone.contains(&key_text(item))).collect();
+        let removed: BTreeSet<String> = patch.iter().map(key_text).collect();
+        return original.into_iter().filter(|item| !removed.contains(&key_text(item))).collect();
     }
     let mut seen = BTreeSet::new();
     let mut merged = original.clone();

@@ -28,20 +28,20 @@ fn element_key(element: &Value, merge_key: Option<&str>) -> Result<String, Strat
 }
 
 /// The index of the first item with each key.
-fn places(
+fn positions(
     list: &[Value],
     merge_key: Option<&str>,
 ) -> Result<HashMap<String, usize>, StrategicError> {
-    let mut places = HashMap::with_capacity(list.len());
-    for (place, element) in list.iter().enumerate() {
-        places.entry(element_key(element, merge_key)?).or_insert(place);
+    let mut positions = HashMap::with_capacity(list.len());
+    for (position, element) in list.iter().enumerate() {
+        positions.entry(element_key(element, merge_key)?).or_insert(position);
     }
-    Ok(places)
+    Ok(positions)
 }
 
-struct Placed {
+struct Positioned {
     element: Value,
-    server_place: Option<usize>,
+    server_position: Option<usize>,
 }
 
 /// Arranges the merged elements: those in `patch_order` in that order, the others as in
@@ -52,21 +52,21 @@ pub(super) fn arrange(
     server_order: &[Value],
     merge_key: Option<&str>,
 ) -> Result<Vec<Value>, StrategicError> {
-    let patch_places = places(patch_order, merge_key)?;
-    let server_places = places(server_order, merge_key)?;
+    let patch_positions = positions(patch_order, merge_key)?;
+    let server_positions = positions(server_order, merge_key)?;
     let mut from_patch = Vec::new();
     let mut server_only = Vec::new();
     for element in merged {
         let key = element_key(&element, merge_key)?;
-        let server_place = server_places.get(&key).copied();
-        let placed = Placed { element, server_place };
-        match patch_places.get(&key) {
-            Some(&place) => from_patch.push((place, placed)),
-            None => server_only.push(placed),
+        let server_position = server_positions.get(&key).copied();
+        let positioned = Positioned { element, server_position };
+        match patch_positions.get(&key) {
+            Some(&position) => from_patch.push((position, positioned)),
+            None => server_only.push(positioned),
         }
     }
-    from_patch.sort_by_key(|(place, _)| *place);
-    server_only.sort_by_key(|placed| placed.server_place.unwrap_or(usize::MAX));
+    from_patch.sort_by_key(|(position, _)| *position);
+    server_only.sort_by_key(|positioned| positioned.server_position.unwrap_or(usize::MAX));
 
     let mut arranged = Vec::with_capacity(from_patch.len() + server_only.len());
     let mut server_only = server_only.into_iter().peekable();
@@ -76,12 +76,12 @@ pub(super) fn arrange(
         }
         arranged.push(next.element);
     }
-    arranged.extend(server_only.map(|placed| placed.element));
+    arranged.extend(server_only.map(|positioned| positioned.element));
     Ok(arranged)
 }
 
-fn goes_before(left: &Placed, right: &Placed) -> bool {
-    matches!((left.server_place, right.server_place), (Some(l), Some(r)) if l < r)
+fn goes_before(left: &Positioned, right: &Positioned) -> bool {
+    matches!((left.server_position, right.server_position), (Some(l), Some(r)) if l < r)
 }
 
 /// The elements of the patch must appear in `$setElementOrder`, in the same relative order.

@@ -250,8 +250,8 @@ fn refuses_with_the_texts_of_kube_apiserver() {
             Internal("unable to find api field in struct Spec for the json field \"nope\"".into()),
         ),
     ] {
-        let shown = patch.to_string();
-        assert_eq!(run(live(), patch).expect_err(&shown), expected, "{shown}");
+        let patch_text = patch.to_string();
+        assert_eq!(run(live(), patch).expect_err(&patch_text), expected, "{patch_text}");
     }
 }
 

@@ -25,7 +25,7 @@ impl Connection {
             || !self.output.is_empty()
             || !self.partial.is_empty()
             || self.block.is_some()
-            || !self.settings_seen
+            || !self.has_settings
             || !self.floods.is_fresh()
     }
 
@@ -51,11 +51,11 @@ impl Connection {
                 return Err(Fault::calm("a header block takes too long"));
             }
         }
-        if self.settings_seen && self.partial.is_empty() {
+        if self.has_settings && self.partial.is_empty() {
             return Ok(());
         }
         self.waiting += 1;
-        let most = if self.settings_seen { limits::FRAME_CHECKS } else { limits::HEADER_CHECKS };
+        let most = if self.has_settings { limits::FRAME_CHECKS } else { limits::HEADER_CHECKS };
         if self.waiting > most { Err(Fault::calm("a frame takes too long")) } else { Ok(()) }
     }
 

@@ -6,7 +6,7 @@ use bytes::BytesMut;
 use http::StatusCode;
 
 use super::receive::Received;
-use super::{Closed, Connection, ErrorCode, Event, Fault, Leaving, StreamKey};
+use super::{Closed, Connection, Draining, ErrorCode, Event, Fault, StreamKey};
 use crate::http2::frame;
 use crate::http2::frame::{Head, flag};
 use crate::http2::hpack::DecodeError;
@@ -91,7 +91,7 @@ impl Connection {
             return self.headers_of_closed(block.stream).map(|()| None);
         }
         self.last_stream = block.stream;
-        if self.leaving == Leaving::Decided {
+        if self.draining == Draining::Decided {
             // The client has received GOAWAY and retries elsewhere.
             return Ok(None);
         }
@@ -106,7 +106,7 @@ impl Connection {
             Outcome::Malformed => {
                 self.refuse(block.stream, ErrorCode::PROTOCOL_ERROR).map(|()| None)
             }
-            Outcome::Refuse(status) => self.answer_at_once(block, status).map(|()| None),
+            Outcome::Refuse(status) => self.respond_with_status(block, status).map(|()| None),
             Outcome::Request(_, Some(1..)) if block.end_stream => {
                 self.refuse(block.stream, ErrorCode::PROTOCOL_ERROR).map(|()| None)
             }
@@ -135,7 +135,7 @@ impl Connection {
     }
 
     /// Responds with a bare status, without calling the handler.
-    fn answer_at_once(&mut self, block: &Block, status: StatusCode) -> Result<(), Fault> {
+    fn respond_with_status(&mut self, block: &Block, status: StatusCode) -> Result<(), Fault> {
         self.write_status(block.stream, status);
         if block.end_stream {
             self.recently_closed.push(block.stream, Closed::Finished);

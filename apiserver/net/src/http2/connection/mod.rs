@@ -43,7 +43,7 @@ pub enum Event {
 
 /// The stage of a graceful shutdown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Leaving {
+enum Draining {
     No,
     /// The first GOAWAY was sent; requests already in flight are still accepted.
     Announced,
@@ -57,7 +57,7 @@ pub struct Connection {
     /// Bytes of the preface received so far.
     preface: usize,
     /// The initial SETTINGS frame was received.
-    settings_seen: bool,
+    has_settings: bool,
     /// An incomplete frame.
     partial: BytesMut,
     /// An incomplete header block.
@@ -85,7 +85,7 @@ pub struct Connection {
     /// Streams that can send, in round-robin order.
     senders: VecDeque<StreamKey>,
     /// Streams that asked for capacity and whose own window has some.
-    roomy: VecDeque<StreamKey>,
+    ready_for_data: VecDeque<StreamKey>,
     floods: Floods,
     pings: Pings,
     /// The time last passed to [`set_time`](Connection::set_time).
@@ -95,8 +95,8 @@ pub struct Connection {
     checks: u32,
     /// Checks since the connection or the incomplete frame began.
     waiting: u32,
-    leaving: Leaving,
-    client_leaves: bool,
+    draining: Draining,
+    client_sent_goaway: bool,
     fault: Option<Fault>,
 }
 
@@ -104,7 +104,7 @@ pub struct Connection {
 const KEEP_ALIVE: [u8; 8] = *b"are you?";
 /// The payload of the ping after the first GOAWAY. Its acknowledgement shows that the client has
 /// seen the GOAWAY.
-const LEAVING: [u8; 8] = *b"leaving!";
+const DRAIN_PING: [u8; 8] = *b"leaving!";
 
 impl Default for Connection {
     fn default() -> Connection {
@@ -124,7 +124,7 @@ impl Connection {
         );
         Connection {
             preface: 0,
-            settings_seen: false,
+            has_settings: false,
             partial: BytesMut::new(),
             block: None,
             decoder: Decoder::default(),
@@ -142,15 +142,15 @@ impl Connection {
             sent_before: 0,
             held: Held::connection(),
             senders: VecDeque::new(),
-            roomy: VecDeque::new(),
+            ready_for_data: VecDeque::new(),
             floods: Floods::default(),
             pings: Pings::new(bounds.ping_interval),
             now_ms: 0,
             bounds,
             checks: 0,
             waiting: 0,
-            leaving: Leaving::No,
-            client_leaves: false,
+            draining: Draining::No,
+            client_sent_goaway: false,
             fault: None,
         }
     }
@@ -172,8 +172,8 @@ impl Connection {
 
     /// Whether the connection can be closed once its output is written.
     pub fn is_finished(&self) -> bool {
-        let leaving = self.leaving == Leaving::Decided || self.client_leaves;
-        self.fault.is_some() || leaving && self.streams.is_empty()
+        let draining = self.draining == Draining::Decided || self.client_sent_goaway;
+        self.fault.is_some() || draining && self.streams.is_empty()
     }
 
     /// Sends a keepalive ping. Any input from the client counts as a reply.
@@ -189,17 +189,17 @@ impl Connection {
     /// Starts a graceful shutdown. Open streams continue, as do those that the client opens before
     /// it sees the GOAWAY.
     pub fn leave(&mut self) {
-        if self.leaving == Leaving::No {
-            self.leaving = Leaving::Announced;
+        if self.draining == Draining::No {
+            self.draining = Draining::Announced;
             frame::write_goaway(self.output.tail(), LARGEST_WINDOW, ErrorCode::NO_ERROR, "");
-            frame::write_ping(self.output.tail(), false, LEAVING);
+            frame::write_ping(self.output.tail(), false, DRAIN_PING);
         }
     }
 
     /// Sends the final GOAWAY and stops accepting streams.
-    fn decide_to_leave(&mut self) {
-        if self.leaving == Leaving::Announced {
-            self.leaving = Leaving::Decided;
+    fn send_final_goaway(&mut self) {
+        if self.draining == Draining::Announced {
+            self.draining = Draining::Decided;
             frame::write_goaway(self.output.tail(), self.last_stream, ErrorCode::NO_ERROR, "");
         }
     }

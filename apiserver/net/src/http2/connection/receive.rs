@@ -4,7 +4,7 @@ use std::mem;
 
 use bytes::Bytes;
 
-use super::{Closed, Connection, ErrorCode, Event, Fault, LEAVING, StreamKey};
+use super::{Closed, Connection, DRAIN_PING, ErrorCode, Event, Fault, StreamKey};
 use crate::held::Pressure;
 use crate::http2::frame::{FRAME_BYTES, HEAD_BYTES, Head, flag, kind};
 use crate::http2::{PREFACE, frame};
@@ -83,11 +83,11 @@ impl Connection {
         {
             return Err(Fault::protocol("a frame comes amid a header block"));
         }
-        if !self.settings_seen {
+        if !self.has_settings {
             if head.kind != kind::SETTINGS || head.has(flag::ACK) {
                 return Err(Fault::protocol("the first frame is not SETTINGS"));
             }
-            self.settings_seen = true;
+            self.has_settings = true;
             self.waiting = 0;
         }
         match head.kind {
@@ -260,8 +260,8 @@ impl Connection {
         if !head.has(flag::ACK) {
             self.pings.received(self.now_ms, !self.streams.is_empty())?;
             frame::write_ping(self.output.tail(), true, payload);
-        } else if payload == LEAVING {
-            self.decide_to_leave();
+        } else if payload == DRAIN_PING {
+            self.send_final_goaway();
         }
         Ok(())
     }
@@ -273,7 +273,7 @@ impl Connection {
         if payload.len() < 8 {
             return Err(Fault::frame_size("GOAWAY takes at least eight bytes"));
         }
-        self.client_leaves = true;
+        self.client_sent_goaway = true;
         self.floods.control_frame()
     }
 

@@ -75,7 +75,7 @@ impl Connection {
     /// Sends the whole body and trailers of a response.
     pub fn send_whole(&mut self, key: StreamKey, data: Bytes, trailers: Option<&HeaderMap>) {
         let end = trailers.is_none();
-        if self.leaves_at_once(key, &data) {
+        if self.can_send_immediately(key, &data) {
             let whole = data.len();
             self.write_data(key, data, whole, end);
             if let Some(trailers) = trailers {
@@ -92,7 +92,7 @@ impl Connection {
 
     /// Whether the data fits one frame that can be written immediately, as most responses and
     /// events do.
-    fn leaves_at_once(&mut self, key: StreamKey, data: &Bytes) -> bool {
+    fn can_send_immediately(&mut self, key: StreamKey, data: &Bytes) -> bool {
         let is_first = self.senders.is_empty()
             && !self.is_output_full()
             && self.streams.get(key).is_some_and(|stream| stream.pending.is_empty());
@@ -101,7 +101,7 @@ impl Connection {
 
     /// Sends data, or queues it until the windows allow.
     pub fn send_data(&mut self, key: StreamKey, data: Bytes, end: bool) {
-        if self.leaves_at_once(key, &data) {
+        if self.can_send_immediately(key, &data) {
             let whole = data.len();
             self.write_data(key, data, whole, end);
             return if end { self.sent_all(key) } else { self.window_opened(key) };
@@ -169,7 +169,7 @@ impl Connection {
     /// [`next_with_room`](Connection::next_with_room) can make progress.
     pub fn can_go_on(&self) -> bool {
         self.has_room_for_any() && !self.senders.is_empty()
-            || self.has_room_for_more() && !self.roomy.is_empty()
+            || self.has_room_for_more() && !self.ready_for_data.is_empty()
     }
 
     /// Asks [`next_with_room`](Connection::next_with_room) to return this stream once it has
@@ -188,7 +188,7 @@ impl Connection {
         if !self.has_room_for_more() {
             return None;
         }
-        while let Some(key) = self.roomy.pop_front() {
+        while let Some(key) = self.ready_for_data.pop_front() {
             if let Some(stream) = self.streams.get(key) {
                 stream.room = Room::NotWanted;
                 return Some(key);
@@ -208,7 +208,7 @@ impl Connection {
             self.senders.push_back(key);
         } else if stream.room == Room::Wanted && stream.has_room() {
             stream.room = Room::Listed;
-            self.roomy.push_back(key);
+            self.ready_for_data.push_back(key);
         }
     }
 

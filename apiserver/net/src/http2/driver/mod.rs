@@ -123,7 +123,7 @@ const ROUNDS: usize = 8;
 
 /// What the timer's expiry means.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Alarm {
+enum TimerPurpose {
     /// Ping the client if it has been idle.
     Interval,
     /// Close the connection if the ping is unacknowledged.
@@ -157,9 +157,9 @@ struct Driver<S, H, F> {
     fault: Option<Fault>,
     sleep: fn(Duration) -> LocalBoxFuture<'static, ()>,
     timer: LocalBoxFuture<'static, ()>,
-    alarm: Alarm,
+    timer_purpose: TimerPurpose,
     /// The client has sent data since the timer was set.
-    heard: bool,
+    has_received: bool,
     bounds: Bounds,
     /// The timer of the next progress check, while one is needed.
     check: Option<LocalBoxFuture<'static, ()>>,
@@ -169,7 +169,7 @@ struct Driver<S, H, F> {
     /// The next retry delay; doubles until a write succeeds.
     retry_after: Duration,
     /// A write succeeded since the last check.
-    taken: bool,
+    has_written: bool,
     /// Checks since the last successful write.
     stalled: u32,
     monotonic_ms: fn() -> u64,
@@ -216,13 +216,13 @@ where
             fault: None,
             timer: interval(world.sleep, bounds.keep_alive_interval),
             sleep: world.sleep,
-            alarm: Alarm::Interval,
-            heard: false,
+            timer_purpose: TimerPurpose::Interval,
+            has_received: false,
             bounds,
             check: None,
             retry: None,
             retry_after: limits::WRITE_RETRY,
-            taken: false,
+            has_written: false,
             stalled: 0,
             monotonic_ms: world.monotonic_ms,
             read_ms: 0,
@@ -260,7 +260,7 @@ where
 
     /// Does all pending work once. Returns whether the connection is finished.
     fn round(&mut self) -> Result<bool, DriveError> {
-        if self.look_at_woken()? || self.read()? {
+        if self.poll_woken()? || self.read()? {
             return Ok(true);
         }
         let mut fresh = mem::take(&mut self.fresh);
@@ -268,7 +268,7 @@ where
             self.work(slot);
         }
         self.fresh = fresh;
-        self.give_windows_back();
+        self.return_window_credit();
         self.connection.send_pending();
         while let Some(key) = self.connection.next_with_room() {
             self.work(key.slot);
@@ -304,7 +304,7 @@ where
             Poll::Ready(read) => match read? {
                 0 => return Ok(true),
                 length => {
-                    self.heard = true;
+                    self.has_received = true;
                     self.read_ms = (self.monotonic_ms)();
                     self.connection.set_time(self.read_ms);
                     self.feed(&buffer[..length]);
@@ -329,7 +329,7 @@ where
         self.drop_all(BodyError::Closed);
     }
 
-    fn look_at_woken(&mut self) -> Result<bool, DriveError> {
+    fn poll_woken(&mut self) -> Result<bool, DriveError> {
         let mut woken = mem::take(&mut self.woken);
         self.ready.take(&mut woken);
         let mut over = false;
@@ -337,10 +337,10 @@ where
             match number {
                 READ => self.may_read = true,
                 WRITE => self.may_write = true,
-                TIMER => over |= self.look_at_timer()?,
-                SHUTDOWN => self.look_at_shutdown(),
-                CHECK => self.look_at_check()?,
-                RETRY => self.look_at_retry(),
+                TIMER => over |= self.poll_timer()?,
+                SHUTDOWN => self.poll_shutdown(),
+                CHECK => self.poll_check()?,
+                RETRY => self.poll_retry(),
                 slot => self.work(slot - STREAMS),
             }
         }
@@ -349,20 +349,20 @@ where
         Ok(over)
     }
 
-    fn look_at_timer(&mut self) -> Result<bool, DriveError> {
+    fn poll_timer(&mut self) -> Result<bool, DriveError> {
         let mut context = Context::from_waker(&self.timer_waker);
         while self.timer.as_mut().poll(&mut context).is_ready() {
-            let heard = mem::take(&mut self.heard);
-            let pause = match self.alarm {
-                Alarm::Grace => return Ok(true),
-                Alarm::Ping if !heard => return Err(DriveError::Silent),
-                Alarm::Interval if !heard => {
+            let has_received = mem::take(&mut self.has_received);
+            let pause = match self.timer_purpose {
+                TimerPurpose::Grace => return Ok(true),
+                TimerPurpose::Ping if !has_received => return Err(DriveError::Silent),
+                TimerPurpose::Interval if !has_received => {
                     self.connection.ping();
-                    self.alarm = Alarm::Ping;
+                    self.timer_purpose = TimerPurpose::Ping;
                     self.bounds.keep_alive_timeout
                 }
-                Alarm::Interval | Alarm::Ping => {
-                    self.alarm = Alarm::Interval;
+                TimerPurpose::Interval | TimerPurpose::Ping => {
+                    self.timer_purpose = TimerPurpose::Interval;
                     self.bounds.keep_alive_interval
                 }
             };
@@ -372,7 +372,7 @@ where
     }
 
     /// Runs the periodic progress check if it is due.
-    fn look_at_check(&mut self) -> Result<(), DriveError> {
+    fn poll_check(&mut self) -> Result<(), DriveError> {
         let mut context = Context::from_waker(&self.check_waker);
         let Some(check) = &mut self.check else { return Ok(()) };
         if check.as_mut().poll(&mut context).is_pending() {
@@ -382,7 +382,8 @@ where
         // A finished connection that is still open is waiting for TLS or the socket to flush.
         let blocked = self.connection.is_finished()
             || !self.may_write && !self.connection.output().is_empty();
-        self.stalled = if mem::take(&mut self.taken) || !blocked { 0 } else { self.stalled + 1 };
+        self.stalled =
+            if mem::take(&mut self.has_written) || !blocked { 0 } else { self.stalled + 1 };
         if self.stalled > limits::STALLED_CHECKS {
             return Err(DriveError::Stalled);
         }
@@ -408,7 +409,7 @@ where
         self.retry_waker.wake_by_ref();
     }
 
-    fn look_at_retry(&mut self) {
+    fn poll_retry(&mut self) {
         let mut context = Context::from_waker(&self.retry_waker);
         if self.retry.as_mut().is_some_and(|retry| retry.as_mut().poll(&mut context).is_ready()) {
             self.retry = None;
@@ -416,17 +417,19 @@ where
         }
     }
 
-    fn look_at_shutdown(&mut self) {
+    fn poll_shutdown(&mut self) {
         let mut context = Context::from_waker(&self.shutdown_waker);
-        if self.alarm != Alarm::Grace && self.shutdown.as_mut().poll(&mut context).is_ready() {
+        if self.timer_purpose != TimerPurpose::Grace
+            && self.shutdown.as_mut().poll(&mut context).is_ready()
+        {
             self.connection.leave();
-            self.alarm = Alarm::Grace;
+            self.timer_purpose = TimerPurpose::Grace;
             self.timer = (self.sleep)(limits::SHUTDOWN_GRACE);
             self.timer_waker.wake_by_ref();
         }
     }
 
-    fn give_windows_back(&mut self) {
+    fn return_window_credit(&mut self) {
         let mut list = mem::take(&mut self.consumed_list);
         self.consumed.take(&mut list);
         for (stream, bytes) in list.drain(..) {
@@ -457,7 +460,7 @@ where
                     length => {
                         output.advance(length);
                         self.must_flush = true;
-                        self.taken = true;
+                        self.has_written = true;
                         self.retry_after = limits::WRITE_RETRY;
                     }
                 },

@@ -12,7 +12,7 @@ use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode};
 use http_body::Body;
 
 use super::{Driver, STREAMS};
-use crate::body::{BoxedBody, ConnectAnew, RequestBody};
+use crate::body::{BoxedBody, GoAway, RequestBody};
 use crate::http2::body;
 use crate::http2::body::BodyError;
 use crate::http2::connection::{Event, Extra};
@@ -24,7 +24,7 @@ use crate::{grpc, in_a_box, ready};
 pub(super) enum Work<F> {
     Nothing,
     Handler(Pin<Box<F>>),
-    Answer(BoxedBody),
+    Streaming(BoxedBody),
 }
 
 pub(super) struct Slot<F> {
@@ -34,11 +34,11 @@ pub(super) struct Slot<F> {
     body: Option<body::Sender>,
     /// The response body was polled and is still producing a frame. It is polled to completion even
     /// without capacity, because it may hold something that others wait for.
-    works: bool,
+    is_producing: bool,
     /// A HEAD request: the response body is not sent.
     head_only: bool,
     /// The HTTP method is not safe, so the request may change state.
-    changes: bool,
+    is_unsafe_method: bool,
     waker: Waker,
 }
 
@@ -77,7 +77,7 @@ where
 
     fn request(&mut self, key: StreamKey, request: Request<()>, end: bool) {
         let head_only = request.method() == Method::HEAD;
-        let changes = !request.method().is_safe();
+        let is_unsafe_method = !request.method().is_safe();
         let (sender, body) = if end {
             (None, RequestBody::Empty)
         } else {
@@ -92,9 +92,9 @@ where
                 key,
                 work: Work::Nothing,
                 body: None,
-                works: false,
+                is_producing: false,
                 head_only: false,
-                changes: false,
+                is_unsafe_method: false,
                 waker: ready::waker(&self.ready, number),
             });
         }
@@ -103,9 +103,9 @@ where
         slot.key = key;
         slot.work = Work::Handler(handler);
         slot.body = sender;
-        slot.works = false;
+        slot.is_producing = false;
         slot.head_only = head_only;
-        slot.changes = changes;
+        slot.is_unsafe_method = is_unsafe_method;
         self.fresh.push(key.slot);
     }
 
@@ -137,7 +137,7 @@ where
                     self.respond(at, response);
                 }
             }
-            Work::Answer(_) => self.answer(at),
+            Work::Streaming(_) => self.answer(at),
         }
     }
 
@@ -156,7 +156,7 @@ where
         // Drop the handler, and with it the request body, before the stream closes.
         slot.work = Work::Nothing;
         self.connection.respond(key, &head, extra, end);
-        if head.extensions.get::<ConnectAnew>().is_some() {
+        if head.extensions.get::<GoAway>().is_some() {
             self.connection.leave();
         }
         if end {
@@ -166,30 +166,30 @@ where
             self.connection.send_whole(key, data, trailers);
             return self.forget(key, BodyError::Closed);
         }
-        self.slots[at as usize].work = Work::Answer(body);
+        self.slots[at as usize].work = Work::Streaming(body);
         self.answer(at);
     }
 
     /// Replaces a response that is too large to buffer for this client with an error.
     fn shed(&self, at: u32, response: Response<BoxedBody>) -> Response<BoxedBody> {
-        if self.connection.keeps(response.body().kept_bytes()) {
+        if self.connection.keeps(response.body().buffered_bytes()) {
             return response;
         }
-        no_room(&response, self.slots[at as usize].changes)
+        over_budget_response(&response, self.slots[at as usize].is_unsafe_method)
     }
 
     /// Sends the available response data while there is capacity.
     fn answer(&mut self, at: u32) {
         let slot = &mut self.slots[at as usize];
-        let Work::Answer(body) = &mut slot.work else { return };
+        let Work::Streaming(body) = &mut slot.work else { return };
         let key = slot.key;
         let mut context = Context::from_waker(&slot.waker);
         loop {
-            if !slot.works && !self.connection.has_room(key) {
+            if !slot.is_producing && !self.connection.has_room(key) {
                 return self.connection.want_room(key);
             }
             let polled = Pin::new(&mut *body).poll_frame(&mut context);
-            slot.works = polled.is_pending();
+            slot.is_producing = polled.is_pending();
             match polled {
                 Poll::Pending => return,
                 Poll::Ready(None) => self.connection.send_data(key, Bytes::new(), true),
@@ -216,24 +216,27 @@ where
 /// The error for a client with too much buffered. A request that may have been applied is not
 /// reported as retryable: `is_unsafe_method` marks that for plain HTTP, and
 /// [`BoxedBody::with_side_effects`] for gRPC, where every call is a POST.
-fn no_room(response: &Response<BoxedBody>, changes: bool) -> Response<BoxedBody> {
-    let effective = response.body().is_effective();
+fn over_budget_response(
+    response: &Response<BoxedBody>,
+    is_unsafe_method: bool,
+) -> Response<BoxedBody> {
+    let effective = response.body().has_side_effects();
     match is_grpc(response.headers()) {
         true if effective => return grpc::refuse(&grpc::unknown_outcome()),
         true => return grpc::refuse(&grpc::too_busy()),
-        false if changes && !response.status().is_client_error() => {
+        false if is_unsafe_method && !response.status().is_client_error() => {
             let text =
                 "the request may have been applied, but its response exceeds the memory budget\n";
-            let mut answer = Response::new(BoxedBody::full(text));
-            *answer.status_mut() = StatusCode::GATEWAY_TIMEOUT;
-            return answer;
+            let mut result = Response::new(BoxedBody::full(text));
+            *result.status_mut() = StatusCode::GATEWAY_TIMEOUT;
+            return result;
         }
         false => {}
     }
-    let mut answer = Response::new(BoxedBody::full("too many requests, try again later\n"));
-    *answer.status_mut() = StatusCode::TOO_MANY_REQUESTS;
-    answer.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1"));
-    answer
+    let mut result = Response::new(BoxedBody::full("too many requests, try again later\n"));
+    *result.status_mut() = StatusCode::TOO_MANY_REQUESTS;
+    result.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1"));
+    result
 }
 
 /// gRPC responses carry no date.
@@ -250,7 +253,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_done_is_not_told_to_be_done_again() {
+    fn applied_requests_are_not_reported_as_retryable() {
         let plain = |status: StatusCode| {
             let mut response = Response::new(BoxedBody::empty());
             *response.status_mut() = status;
@@ -259,11 +262,11 @@ mod tests {
         let call = |effective: bool| {
             let mut response = grpc::refuse(&grpc::too_busy());
             if effective {
-                response = response.map(BoxedBody::effective);
+                response = response.map(BoxedBody::with_side_effects);
             }
             response
         };
-        for (name, response, changes, status, grpc_status) in [
+        for (name, response, is_unsafe_method, status, grpc_status) in [
             ("a call that reads", call(false), true, 200, Some("8")),
             ("a call that writes", call(true), true, 200, Some("14")),
             ("GET", plain(StatusCode::OK), false, 429, None),
@@ -271,11 +274,11 @@ mod tests {
             ("a POST that was refused", plain(StatusCode::CONFLICT), true, 429, None),
             ("a POST that went wrong", plain(StatusCode::INTERNAL_SERVER_ERROR), true, 504, None),
         ] {
-            let told = no_room(&response, changes);
-            assert_eq!(told.status(), status, "{name}");
-            let code = told.headers().get("grpc-status").map(|value| value.as_bytes());
+            let response_sent = over_budget_response(&response, is_unsafe_method);
+            assert_eq!(response_sent.status(), status, "{name}");
+            let code = response_sent.headers().get("grpc-status").map(|value| value.as_bytes());
             assert_eq!(code, grpc_status.map(str::as_bytes), "{name}");
-            assert_eq!(told.headers().contains_key(RETRY_AFTER), status == 429, "{name}");
+            assert_eq!(response_sent.headers().contains_key(RETRY_AFTER), status == 429, "{name}");
         }
     }
 }

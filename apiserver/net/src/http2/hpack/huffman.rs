@@ -159,8 +159,8 @@ mod tests {
         for &byte in text {
             let length = usize::from(LENGTHS[usize::from(byte)]);
             let (first, at) = TABLES.first[length];
-            let place = TABLES.symbols.iter().position(|&symbol| symbol == u16::from(byte));
-            let code = first + (place.expect("every symbol is there") - usize::from(at)) as u32;
+            let position = TABLES.symbols.iter().position(|&symbol| symbol == u16::from(byte));
+            let code = first + (position.expect("every symbol is there") - usize::from(at)) as u32;
             bits.extend((0..length).rev().map(|bit| code >> bit & 1 == 1));
         }
         while bits.len() % 8 != 0 {

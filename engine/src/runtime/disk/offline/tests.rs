@@ -1,7 +1,7 @@
 //! Tests of the offline builder and reader.
 
-use super::filling::{IN_FLIGHT_MAX, TERM};
-use super::{Filling, IdleDirectory};
+use super::builder::{IN_FLIGHT_MAX, TERM};
+use super::{DirectoryBuilder, IdleDirectory};
 use crate::effect::{Change, Control, Effect, Item};
 use crate::log::decode::decode;
 use crate::log::frame::FrameKind;
@@ -18,21 +18,21 @@ fn effect(revision: Revision, value_bytes: usize) -> Effect {
 }
 
 #[test]
-fn what_was_filled_in_is_what_a_start_reads() {
+fn built_directory_is_recovered() {
     let directory = TestDirectory::new();
-    let mut filling = Filling::create(&directory.0).unwrap();
+    let mut builder = DirectoryBuilder::create(&directory.0).unwrap();
     let mut expected = Vec::new();
-    filling.control(Control::LeaseGrant { id: 7, ttl: 60 }).unwrap();
+    builder.control(Control::LeaseGrant { id: 7, ttl: 60 }).unwrap();
     expected.push(Item::Control(Control::LeaseGrant { id: 7, ttl: 60 }));
     // Revision gaps, and more batches than may be in flight.
     for number in 0..40 {
         let effect = effect(2 + number * 3, 300 << 10);
         expected.push(Item::Effect(effect.clone()));
-        filling.effect(effect).unwrap();
+        builder.effect(effect).unwrap();
     }
-    filling.control(Control::Compact { revision: 200 }).unwrap();
+    builder.control(Control::Compact { revision: 200 }).unwrap();
     expected.push(Item::Control(Control::Compact { revision: 200 }));
-    filling.finish(500).unwrap();
+    builder.finish(500).unwrap();
 
     let idle = IdleDirectory::open(&directory.0).unwrap();
     let mut frames = idle.frames().unwrap();
@@ -63,12 +63,12 @@ fn what_was_filled_in_is_what_a_start_reads() {
 #[test]
 fn segments_span_no_more_revisions_than_their_keys_can_be_found_by() {
     let directory = TestDirectory::new();
-    let mut filling = Filling::create(&directory.0).unwrap();
+    let mut builder = DirectoryBuilder::create(&directory.0).unwrap();
     let revisions = [2, 3, 3 << 31, (3 << 31) + 1, 1 << 40, (1 << 40) + (1 << 31) - 9];
     for revision in revisions {
-        filling.effect(effect(revision, 10)).unwrap();
+        builder.effect(effect(revision, 10)).unwrap();
     }
-    filling.finish(1 << 50).unwrap();
+    builder.finish(1 << 50).unwrap();
     let idle = IdleDirectory::open(&directory.0).unwrap();
     let mut frames = idle.frames().unwrap();
     let (mut base, mut found, mut segments) = (0, Vec::new(), 0);
@@ -92,10 +92,10 @@ fn segments_span_no_more_revisions_than_their_keys_can_be_found_by() {
 }
 
 #[test]
-fn only_an_empty_directory_is_filled_and_only_an_idle_one_looked_at() {
+fn builder_needs_an_empty_directory_and_reader_an_idle_one() {
     let directory = TestDirectory::new();
     let (log, _) = directory.open();
-    let Err(refused) = Filling::create(&directory.0) else { panic!("filled") };
+    let Err(refused) = DirectoryBuilder::create(&directory.0) else { panic!("filled") };
     assert!(matches!(refused, DiskError::NotEmpty { .. }), "{refused}");
     let Err(refused) = IdleDirectory::open(&directory.0) else { panic!("opened") };
     let pid = Some(std::process::id());
@@ -112,11 +112,11 @@ fn only_an_empty_directory_is_filled_and_only_an_idle_one_looked_at() {
 #[test]
 fn a_snapshot_is_read_as_it_was_written_and_the_log_goes_on_behind_it() {
     let directory = TestDirectory::new();
-    let mut filling = Filling::create(&directory.0).unwrap();
+    let mut builder = DirectoryBuilder::create(&directory.0).unwrap();
     for revision in 2..12 {
-        filling.effect(effect(revision, 600 << 10)).unwrap();
+        builder.effect(effect(revision, 600 << 10)).unwrap();
     }
-    filling.finish(0).unwrap();
+    builder.finish(0).unwrap();
     let idle = IdleDirectory::open(&directory.0).unwrap();
     let mut batches = idle.batches(Behind::default()).unwrap();
     let third = (0..3).map(|_| batches.next_batch().unwrap().unwrap()).last().unwrap();
@@ -141,18 +141,18 @@ fn a_snapshot_is_read_as_it_was_written_and_the_log_goes_on_behind_it() {
     let idle = IdleDirectory::open(&directory.0).unwrap();
     assert_eq!(idle.snapshots().unwrap(), [index]);
     let snapshot = idle.snapshot(index).unwrap();
-    let (mut entries, mut told) = (Vec::new(), 0);
-    snapshot.entries(|entry| entries.push(entry), |bytes| told = bytes).unwrap();
+    let (mut entries, mut reported) = (Vec::new(), 0);
+    snapshot.entries(|entry| entries.push(entry), |bytes| reported = bytes).unwrap();
     assert_eq!(entries, [entry]);
-    assert!(told > 0 && told < snapshot.layout().footer.file_bytes);
+    assert!(reported > 0 && reported < snapshot.layout().footer.file_bytes);
     assert_eq!(snapshot.leases().unwrap(), [lease]);
     assert_eq!(snapshot.documents().unwrap(), [document]);
     let mut batches = idle.batches(behind).unwrap();
     assert_eq!(batches.next_batch().unwrap().unwrap().index, index + 1);
 
     let mut bytes = std::fs::read(snapshot.name()).unwrap();
-    let place = bytes.windows(15).position(|window| window == b"of the snapshot").unwrap();
-    bytes[place] ^= 1;
+    let offset = bytes.windows(15).position(|window| window == b"of the snapshot").unwrap();
+    bytes[offset] ^= 1;
     std::fs::write(snapshot.name(), &bytes).unwrap();
     let damaged = idle.snapshot(index).unwrap().entries(|_| {}, |_| {}).unwrap_err().to_string();
     assert!(damaged.contains(snapshot.name()) && damaged.contains("checksum"), "{damaged}");

@@ -9,7 +9,7 @@ use crate::record::{Record, Revision};
 use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::runtime::disk::history::HistoryError;
 use crate::runtime::disk::lookup::Base;
-use crate::snapshot::policy::Kept;
+use crate::snapshot::policy::RetainedSnapshot;
 use crate::snapshot::{Layout, Owner, SnapshotBytes, SnapshotError};
 
 /// An open snapshot. It stays readable after its file is deleted.
@@ -73,14 +73,14 @@ impl SnapshotFile {
         };
         let file = File::open(&path).map_err(unreadable)?;
         let length = file.metadata().map_err(unreadable)?.len();
-        let past_cache = |_| {
+        let open_direct = |_| {
             OpenOptions::new()
                 .read(true)
                 .custom_flags(libc::O_DIRECT)
                 .open(&path)
                 .map_err(unreadable)
         };
-        let direct = direct.then_some(()).map(past_cache).transpose()?;
+        let direct = direct.then_some(()).map(open_direct).transpose()?;
         let unread = Unread { path: &path, length, file: &file };
         let layout = Layout::read(&unread, owner, index)?;
         Ok(SnapshotFile { path, length, file, direct, layout })
@@ -90,8 +90,8 @@ impl SnapshotFile {
         &self.layout
     }
 
-    pub fn kept(&self) -> Kept {
-        Kept { index: self.layout.header.index, end: self.layout.footer.end.revision }
+    pub fn kept(&self) -> RetainedSnapshot {
+        RetainedSnapshot { index: self.layout.header.index, end: self.layout.footer.end.revision }
     }
 
     /// Reads an extent, with direct I/O if available.

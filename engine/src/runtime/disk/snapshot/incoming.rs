@@ -29,7 +29,7 @@ pub struct IncomingEntries {
     end: u64,
 }
 
-fn wrong(reason: &str) -> io::Error {
+fn invalid(reason: &str) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, format!("the snapshot that was received: {reason}"))
 }
 
@@ -45,7 +45,7 @@ impl Incoming {
         }
         file.read_exact_at(&mut beginning, 0)?;
         let prologue = Prologue::decode(&beginning);
-        let prologue = prologue.ok_or_else(|| wrong("its first bytes make no sense"))?;
+        let prologue = prologue.ok_or_else(|| invalid("its first bytes make no sense"))?;
         if prologue.total_bytes() != Some(length) {
             return Ok(None);
         }
@@ -61,7 +61,7 @@ impl Incoming {
         input.seek(SeekFrom::Start(PROLOGUE_BYTES as u64))?;
         let copied = io::copy(&mut io::Read::take(input, self.prologue.file_bytes), &mut output)?;
         if copied != self.prologue.file_bytes {
-            return Err(wrong("its file is too short"));
+            return Err(invalid("its file is too short"));
         }
         output.sync_all()?;
         let index = folder.index_of(&draft)?;
@@ -97,16 +97,16 @@ impl Incoming {
 
 impl IncomingEntries {
     /// Returns the next entries; empty at the end.
-    pub fn next_bunch(&mut self, max_bytes: usize, max: usize) -> io::Result<Vec<LogEntry>> {
-        let (mut bunch, mut bytes) = (Vec::new(), 0);
+    pub fn next_batch(&mut self, max_bytes: usize, max: usize) -> io::Result<Vec<LogEntry>> {
+        let (mut batch, mut bytes) = (Vec::new(), 0);
         while bytes < max_bytes
-            && bunch.len() < max
+            && batch.len() < max
             && let Some(entry) = self.next_entry()?
         {
             bytes += entry.payload.len();
-            bunch.push(entry);
+            batch.push(entry);
         }
-        Ok(bunch)
+        Ok(batch)
     }
 
     /// Returns the next entry; `None` at the end.
@@ -116,16 +116,16 @@ impl IncomingEntries {
         }
         let mut header = [0; ENTRY_HEADER_BYTES];
         self.file.read_exact_at(&mut header, self.next)?;
-        let header = EntryHeader::decode(&header).ok_or_else(|| wrong("no entry of the log"))?;
+        let header = EntryHeader::decode(&header).ok_or_else(|| invalid("no entry of the log"))?;
         self.next += ENTRY_HEADER_BYTES as u64;
         let length = header.payload_length as u64;
         if length > self.end.saturating_sub(self.next) {
-            return Err(wrong("an entry that is too long"));
+            return Err(invalid("an entry that is too long"));
         }
         let mut payload = vec![0; header.payload_length];
         self.file.read_exact_at(&mut payload, self.next)?;
         self.next += length;
         let entry = header.with(Bytes::from(payload));
-        entry.map(Some).ok_or_else(|| wrong("a changed entry"))
+        entry.map(Some).ok_or_else(|| invalid("a changed entry"))
     }
 }

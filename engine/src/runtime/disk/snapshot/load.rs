@@ -25,7 +25,7 @@ const PIECES_READY: usize = 2;
 const READERS_PER_PROCESSOR: usize = 2;
 
 /// Entries that are prefetched together.
-const BUNCH: usize = 64;
+const PREFETCH_BATCH: usize = 64;
 
 /// An entry with its key's [`hash`](placement::hash).
 pub(super) type Hashed = (u64, Settled);
@@ -81,22 +81,22 @@ fn build(
             });
             streams.push(Stream::new(pieces.collect()));
         }
-        let mut bunch = Vec::with_capacity(BUNCH);
+        let mut batch = Vec::with_capacity(PREFETCH_BATCH);
         merge(streams, |entry| {
-            bunch.push(entry);
-            if bunch.len() == BUNCH {
-                restore(shard, &mut bunch);
+            batch.push(entry);
+            if batch.len() == PREFETCH_BATCH {
+                restore(shard, &mut batch);
             }
         })?;
-        restore(shard, &mut bunch);
+        restore(shard, &mut batch);
         Ok(())
     })
 }
 
-fn restore(shard: &mut Shard, bunch: &mut Vec<Hashed>) {
-    bunch.iter().for_each(|(_, entry)| entry.record.prefetch());
-    shard.mvcc().expect(bunch.iter().map(|(hash, _)| *hash));
-    for (hash, entry) in bunch.drain(..) {
+fn restore(shard: &mut Shard, batch: &mut Vec<Hashed>) {
+    batch.iter().for_each(|(_, entry)| entry.record.prefetch());
+    shard.mvcc().expect(batch.iter().map(|(hash, _)| *hash));
+    for (hash, entry) in batch.drain(..) {
         shard.restore_hashed(hash, entry.record, entry.previous);
     }
 }

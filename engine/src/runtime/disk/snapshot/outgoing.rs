@@ -34,7 +34,7 @@ impl Outgoing {
         history: &HistoryReader,
         folder: &SnapshotFolder,
     ) -> io::Result<Outgoing> {
-        let mut entries = nameless(folder)?;
+        let mut entries = unlinked_file(folder)?;
         let (from, to) = (snapshot.layout().header.index + 1, snapshot.layout().footer.end.index);
         let mut next = from;
         let mut entries_bytes = 0;
@@ -97,7 +97,7 @@ impl Outgoing {
     }
 }
 
-fn nameless(folder: &SnapshotFolder) -> io::Result<File> {
+fn unlinked_file(folder: &SnapshotFolder) -> io::Result<File> {
     let path = folder.path().join("sending.tmp");
     let mut options = OpenOptions::new();
     options.read(true).write(true).create(true).truncate(true).mode(0o600);

@@ -13,7 +13,7 @@ use super::folder::SnapshotFolder;
 const MAGIC: [u8; 8] = *b"MSTYPART";
 
 /// Size of the fixed part of the descriptor.
-const FACTS_BYTES: usize = 36;
+const DESCRIPTOR_BYTES: usize = 36;
 
 /// A partially received snapshot.
 #[derive(Debug)]
@@ -28,11 +28,11 @@ impl Partial {
     /// Opens what an earlier run received.
     pub fn open(folder: &SnapshotFolder) -> io::Result<Partial> {
         let mut partial = Partial { folder: folder.clone(), snapshot: None, file: None, length: 0 };
-        let facts = match fs::read(partial.facts()) {
+        let descriptor = match fs::read(partial.descriptor()) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(partial),
-            facts => facts?,
+            descriptor => descriptor?,
         };
-        let Some(snapshot) = decode(&facts) else { return Ok(partial) };
+        let Some(snapshot) = decode(&descriptor) else { return Ok(partial) };
         let file = OpenOptions::new().read(true).write(true).open(partial.bytes());
         if let Ok(file) = file {
             partial.length = file.metadata()?.len();
@@ -70,7 +70,7 @@ impl Partial {
     /// Deletes the partial snapshot.
     pub fn clear(&mut self) -> io::Result<()> {
         (self.snapshot, self.file, self.length) = (None, None, 0);
-        for path in [self.facts(), self.bytes()] {
+        for path in [self.descriptor(), self.bytes()] {
             match fs::remove_file(path) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                 _ => {}
@@ -84,17 +84,17 @@ impl Partial {
         let mut options = OpenOptions::new();
         options.read(true).write(true).create(true).truncate(true).mode(0o600);
         let file = options.open(self.bytes())?;
-        let draft = self.facts().with_extension("tmp");
+        let draft = self.descriptor().with_extension("tmp");
         fs::write(&draft, encode(snapshot))?;
         File::open(&draft)?.sync_all()?;
-        fs::rename(&draft, self.facts())?;
+        fs::rename(&draft, self.descriptor())?;
         self.folder.sync()?;
         self.file = Some(file);
         self.snapshot = Some(snapshot.clone());
         Ok(())
     }
 
-    fn facts(&self) -> PathBuf {
+    fn descriptor(&self) -> PathBuf {
         self.folder.path().join("receiving")
     }
 
@@ -116,12 +116,12 @@ fn encode(snapshot: &Snapshot) -> Vec<u8> {
 }
 
 fn decode(bytes: &[u8]) -> Option<Snapshot> {
-    let (facts, membership) = bytes.split_at_checked(FACTS_BYTES)?;
-    let crc = u32::from_le_bytes(*facts.get(8..)?.first_chunk()?);
-    if facts[..8] != MAGIC || crc32fast::hash(&bytes[12..]) != crc {
+    let (descriptor, membership) = bytes.split_at_checked(DESCRIPTOR_BYTES)?;
+    let crc = u32::from_le_bytes(*descriptor.get(8..)?.first_chunk()?);
+    if descriptor[..8] != MAGIC || crc32fast::hash(&bytes[12..]) != crc {
         return None;
     }
-    let (words, _) = facts[12..].as_chunks::<8>();
+    let (words, _) = descriptor[12..].as_chunks::<8>();
     Some(Snapshot {
         index: u64::from_le_bytes(words[0]),
         term: u64::from_le_bytes(words[1]),
@@ -167,12 +167,12 @@ mod tests {
         assert_eq!(fs::read(partial.bytes()).unwrap(), b"one two three");
         partial.write(&part(9, 0, b"new")).unwrap();
         assert_eq!(Partial::open(&folder).unwrap().state(), Some((snapshot(9), 3)));
-        let facts = fs::read(partial.facts()).unwrap();
-        for place in 0..facts.len() {
-            let mut damaged = facts.clone();
-            damaged[place] ^= 4;
-            fs::write(partial.facts(), damaged).unwrap();
-            assert_eq!(Partial::open(&folder).unwrap().state(), None, "byte {place}");
+        let descriptor = fs::read(partial.descriptor()).unwrap();
+        for offset in 0..descriptor.len() {
+            let mut damaged = descriptor.clone();
+            damaged[offset] ^= 4;
+            fs::write(partial.descriptor(), damaged).unwrap();
+            assert_eq!(Partial::open(&folder).unwrap().state(), None, "byte {offset}");
         }
         partial.clear().unwrap();
         assert_eq!(Partial::open(&folder).unwrap().state(), None);

@@ -98,7 +98,7 @@ fn any_number_of_shards_loads_a_snapshot() {
 }
 
 #[test]
-fn damage_is_found_where_it_is_by_whoever_reads_it() {
+fn every_reader_reports_damage_with_its_offset() {
     let directory = TestDirectory::new();
     let folder = folder(&directory);
     let entries = entries();
@@ -107,17 +107,17 @@ fn damage_is_found_where_it_is_by_whoever_reads_it() {
     assert!(blocks.len() > 20);
     let raw = fs::OpenOptions::new().read(true).write(true).open(&path).unwrap();
     for block in blocks.iter().step_by(blocks.len() / 6) {
-        let place = block.offset + block.bytes() as u64 / 2;
+        let offset = block.offset + block.bytes() as u64 / 2;
         let mut byte = [0];
-        raw.read_exact_at(&mut byte, place).unwrap();
-        raw.write_all_at(&[byte[0] ^ 4], place).unwrap();
+        raw.read_exact_at(&mut byte, offset).unwrap();
+        raw.write_all_at(&[byte[0] ^ 4], offset).unwrap();
         let file = folder.read(9).unwrap();
         let expected = format!("{} is damaged at byte {}", path.display(), block.offset);
         let mut verification = Verification::new(std::sync::Arc::new(folder.read(9).unwrap()));
         let error = loop {
             match verification.next() {
                 Ok(Some(_)) => {}
-                Ok(None) => panic!("the damage at byte {place} was not seen"),
+                Ok(None) => panic!("the damage at byte {offset} was not seen"),
                 Err(error) => break error.to_string(),
             }
         };
@@ -129,7 +129,7 @@ fn damage_is_found_where_it_is_by_whoever_reads_it() {
                 assert!(error.contains(&expected), "{error}");
             }
         }
-        raw.write_all_at(&byte, place).unwrap();
+        raw.write_all_at(&byte, offset).unwrap();
     }
     assert!(load(&folder.read(9).unwrap(), &mut [Shard::default()], 2).is_ok());
 }

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Poll, Waker};
 use std::thread::{Builder, JoinHandle};
 
-use crate::runtime::affinity::stand_back;
+use crate::runtime::affinity::unpin_and_lower_priority;
 use crate::runtime::local::AbortOnPanic;
 
 type Job<T> = Box<dyn FnOnce(&mut T) + Send>;
@@ -30,7 +30,7 @@ impl<T: Send + 'static> SnapshotThread<T> {
         let thread = Builder::new().name("snapshot".to_owned()).spawn(move || {
             let _guard = AbortOnPanic;
             // Request processing has priority.
-            stand_back();
+            unpin_and_lower_priority();
             while let Ok(job) = received.recv() {
                 job(&mut work);
             }

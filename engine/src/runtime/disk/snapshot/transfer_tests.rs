@@ -16,7 +16,7 @@ use crate::record::Record;
 use crate::restored::State;
 use crate::runtime::disk::tests::{TestDirectory, batch};
 use crate::runtime::disk::{DataDirectory, DiskError, Identity, Log, LogOptions};
-use crate::runtime::restore::{Restored, force_alone, load_incoming};
+use crate::runtime::restore::{Restored, force_single_node, load_incoming};
 use crate::sequencer::LogEntry;
 use crate::snapshot::{End, Header, Slice, SnapshotBytes};
 
@@ -207,9 +207,9 @@ fn a_changed_byte_is_refused() {
     let partial = receive(&outgoing, &folder, 1 << 20);
     let path = receiver.0.join("member/snap/receiving.part");
     let good = fs::read(&path).unwrap();
-    for place in (0..good.len()).step_by(97) {
+    for offset in (0..good.len()).step_by(97) {
         let mut bytes = good.clone();
-        bytes[place] ^= 0x20;
+        bytes[offset] ^= 0x20;
         fs::write(&path, &bytes).unwrap();
         let read = || {
             let incoming = Incoming::open(&partial)?.ok_or(std::io::ErrorKind::NotFound)?;
@@ -217,7 +217,7 @@ fn a_changed_byte_is_refused() {
             load_incoming(&incoming, &file, CORES).map(drop)
         };
         let error = read().expect_err("a changed byte");
-        assert!(!error.to_string().is_empty(), "byte {place}");
+        assert!(!error.to_string().is_empty(), "byte {offset}");
     }
 }
 
@@ -327,12 +327,12 @@ fn damage_and_install(damaged: u64) {
     let value = [damaged as u8; 600];
     let found = (1..).map(|number| directory.segment(number)).find_map(|path| {
         let bytes = fs::read(&path).expect("it is in one of the segments");
-        let place = bytes.windows(value.len()).position(|window| window == value)?;
-        Some((path, place as u64))
+        let offset = bytes.windows(value.len()).position(|window| window == value)?;
+        Some((path, offset as u64))
     });
-    let (path, place) = found.expect("it is there");
+    let (path, offset) = found.expect("it is there");
     let file = fs::OpenOptions::new().write(true).open(path).unwrap();
-    file.write_all_at(b"damage", place).unwrap();
+    file.write_all_at(b"damage", offset).unwrap();
     let (log, _) = start(&directory, 7, &mut partial).unwrap();
     let found: Vec<u64> = log.replayed.damaged.iter().map(|damage| damage.index).collect();
     assert_eq!(found, [damaged]);
@@ -344,13 +344,13 @@ fn damage_and_install(damaged: u64) {
     assert_eq!(partial.state(), None);
     assert_eq!(log.replayed.applied, reached(LAST), "the tail stays");
     assert_eq!(newest(&restored.state), expected(LAST));
-    let name = restored.kept.last().map(|file| file.name());
+    let name = restored.retained.last().map(|file| file.name());
     assert!(name.is_some_and(|name| name.ends_with("000000000000000a.snap")));
 }
 
 /// After a crash the file can have its full length but contain zeros.
 #[test]
-fn what_was_received_in_part_keeps_nobody_from_starting() {
+fn partial_transfer_does_not_block_start() {
     let (_sender, _log, outgoing) = sender();
     let (directory, folder) = member(7);
     let mut partial = receive(&outgoing, &folder, 1 << 20);
@@ -365,13 +365,13 @@ fn what_was_received_in_part_keeps_nobody_from_starting() {
 }
 
 #[test]
-fn a_member_that_is_to_be_alone_goes_on_with_all_that_its_log_holds() {
+fn forced_single_node_commits_its_whole_log() {
     let (directory, log, _) = sender();
     drop(log);
     // None of the entries is known to be committed.
     for _ in 0..2 {
         let opened = DataDirectory::open(&directory.0).unwrap();
-        drop(force_alone(opened, &identity(8), options()).unwrap());
+        drop(force_single_node(opened, &identity(8), options()).unwrap());
     }
     let folder = DataDirectory::open(&directory.0).unwrap().snapshots().unwrap();
     let mut partial = Partial::open(&folder).unwrap();
@@ -384,5 +384,5 @@ fn a_member_that_is_to_be_alone_goes_on_with_all_that_its_log_holds() {
     let restart = restored.restart(&identity(8), replayed, None).unwrap();
     let members = restart.config.memberships.last().map(|(_, members)| members.members());
     assert_eq!(members, Some(vec![8]));
-    assert!(mainstay_raft::Node::new(restart.config).is_alone());
+    assert!(mainstay_raft::Node::new(restart.config).is_single_node());
 }

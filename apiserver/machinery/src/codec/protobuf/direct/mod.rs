@@ -7,7 +7,7 @@
 //! the [tree encoder](super::encode).
 
 mod plan;
-mod stencil;
+mod template;
 #[cfg(test)]
 mod tests;
 
@@ -18,8 +18,8 @@ use base64::engine::general_purpose::STANDARD;
 use mainstay_json::parser::{Parser, Skipped};
 
 use self::plan::{Plan, Step};
-use self::stencil::Hole;
-pub use self::stencil::Stencils;
+pub use self::template::EncodingTemplates;
+use self::template::Hole;
 use super::encode::time_message;
 use super::{special, wire};
 use crate::codec::limits::DEPTH;
@@ -74,7 +74,7 @@ impl Transcoder<'_> {
 
     fn move_holes(&mut self, from: Range<usize>, to: usize) {
         if let Some(holes) = &mut self.holes {
-            holes.iter_mut().for_each(|hole| hole.follow(from.clone(), to));
+            holes.iter_mut().for_each(|hole| hole.relocate(from.clone(), to));
         }
     }
 
@@ -88,9 +88,9 @@ impl Transcoder<'_> {
         let first = self.pieces.len();
         let mut more = self.json.opens(b'{', b'}')?;
         while more {
-            let index = type_def.place(&self.json.key()?)?;
+            let index = type_def.position(&self.json.key()?)?;
             let field = &type_def.fields[index];
-            match plan.place(index) {
+            match plan.position(index) {
                 Some(step) if !self.json.accepts_null() => {
                     self.field(step, &field.kind, field.protobuf)?;
                 }

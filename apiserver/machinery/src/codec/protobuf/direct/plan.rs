@@ -8,13 +8,13 @@ use super::super::encode::{encode_absent, path};
 use crate::schema::{Field, Schema, TypeId};
 
 /// Marks a field that has no protobuf form.
-const NOWHERE: u16 = u16::MAX;
+const NO_STEP: u16 = u16::MAX;
 
 /// How the message of one type is written.
 pub(super) struct Plan {
     pub steps: Vec<Step>,
     /// The step of each field, in the order of the schema's table.
-    places: Vec<u16>,
+    positions: Vec<u16>,
 }
 
 /// What comes next in a message.
@@ -39,18 +39,18 @@ impl Plan {
         let mut fields: Vec<(usize, &Field)> =
             all.iter().enumerate().filter(|(_, field)| field.protobuf != 0).collect();
         fields.sort_by_key(|(_, field)| path(field));
-        let mut plan = Plan { steps: Vec::new(), places: vec![NOWHERE; all.len()] };
+        let mut plan = Plan { steps: Vec::new(), positions: vec![NO_STEP; all.len()] };
         plan.add(schema, &fields, 0);
-        assert!(plan.steps.len() < usize::from(NOWHERE), "a type has some dozens of fields");
+        assert!(plan.steps.len() < usize::from(NO_STEP), "a type has some dozens of fields");
         plan
     }
 
     /// Adds steps for fields, sorted by their paths, from this depth of inline messages on.
     fn add(&mut self, schema: &Schema, mut fields: &[(usize, &Field)], depth: usize) {
         while let Some((index, first)) = fields.first() {
-            let place = self.steps.len();
+            let position = self.steps.len();
             let Some(&number) = first.protobuf_outer.get(depth) else {
-                self.places[*index] = place as u16;
+                self.positions[*index] = position as u16;
                 self.steps.push(Step::Field { absent: encode_absent(schema, first).into() });
                 fields = &fields[1..];
                 continue;
@@ -59,16 +59,16 @@ impl Plan {
                 field.protobuf_outer.get(depth).is_some_and(|outer| *outer == number)
             });
             let (inline, rest) = fields.split_at(inline.count());
-            self.steps.push(Step::Inline { number, end: place });
+            self.steps.push(Step::Inline { number, end: position });
             self.add(schema, inline, depth + 1);
-            self.steps[place] = Step::Inline { number, end: self.steps.len() };
+            self.steps[position] = Step::Inline { number, end: self.steps.len() };
             fields = rest;
         }
     }
 
     /// The step of a field, given its index in the schema table.
-    pub(super) fn place(&self, field: usize) -> Option<u16> {
-        self.places.get(field).copied().filter(|place| *place != NOWHERE)
+    pub(super) fn position(&self, field: usize) -> Option<u16> {
+        self.positions.get(field).copied().filter(|position| *position != NO_STEP)
     }
 
     pub(super) fn whole(&self) -> Range<usize> {

@@ -58,15 +58,15 @@ fn objects_of_every_type() {
 fn recorded_objects() {
     let mut written = 0;
     for exchange in recordings::exchanges(&[]) {
-        for (row, object) in exchange.answered_objects() {
+        for (row, object) in exchange.response_objects() {
             written += usize::from(is_written(row.type_id, &object));
         }
     }
-    recordings::say("objects", written, 300);
+    recordings::report("objects", written, 300);
 }
 
 #[test]
-fn what_is_rare_is_left_to_trees() {
+fn unusual_input_falls_back_to_the_tree_encoder() {
     let pod = Schema::builtin().type_named("io.k8s.api.core.v1.Pod").unwrap();
     for (json, expected) in [
         (r#"{"metadata":{},"spec":{},"status":{}}"#, true),

@@ -94,7 +94,7 @@ fn with_kind(schema: Schema) -> Schema {
 }
 
 #[test]
-fn tells_no_more_than_a_hundred_problems() {
+fn reports_at_most_a_hundred_problems() {
     let world = World::new();
     let data: Map = (0..1000).map(|n| (n.to_string(), json!(n))).collect();
     let applied = configuration(json!({"data": data}));

@@ -178,7 +178,7 @@ fn atomic_values_belong_to_one() {
 }
 
 #[test]
-fn what_the_table_does_not_know_is_deduced() {
+fn untyped_fields_are_deduced() {
     let mut world = World::new();
     world.apply("m1", json!({"spec": {"raw": {"a": {"b": 1}, "l": [1]}}})).expect("create");
     assert_eq!(
@@ -197,7 +197,7 @@ fn what_the_table_does_not_know_is_deduced() {
 }
 
 #[test]
-fn owners_within_what_has_become_one_value_own_the_whole() {
+fn ownership_widens_when_a_field_becomes_atomic() {
     let mut world = World::new();
     world.apply("m1", json!({"spec": {"strategy": {"type": "R"}}})).expect("create");
     // As if the node selector had been granular when this was written.

@@ -6,9 +6,9 @@ use super::*;
 pub(super) enum Step {
     Client(Vec<u8>),
     /// The server completes its response on this stream.
-    Answer(u32),
+    Respond(u32),
 }
-use Step::{Answer, Client};
+use Step::{Client, Respond};
 
 pub(super) fn check(cases: Vec<(&str, Vec<Step>, &[&str])>) {
     for (name, steps, expected) in cases {
@@ -17,8 +17,8 @@ pub(super) fn check(cases: Vec<(&str, Vec<Step>, &[&str])>) {
         for step in steps {
             match step {
                 Client(bytes) => found.extend(receive(&mut connection, &bytes)),
-                Answer(id) => {
-                    answer(&mut connection, id, true);
+                Respond(id) => {
+                    respond_ok(&mut connection, id, true);
                     sent(&mut connection);
                 }
             }
@@ -322,19 +322,19 @@ fn stream_states() {
         ),
         (
             "5.1/11 closed: DATA",
-            vec![Client(get(1)), Answer(1), data(1)],
+            vec![Client(get(1)), Respond(1), data(1)],
             &late("RST_STREAM 1 STREAM_CLOSED"),
         ),
         (
             "5.1/12 closed: HEADERS",
-            vec![Client(get(1)), Answer(1), Client(get(1))],
+            vec![Client(get(1)), Respond(1), Client(get(1))],
             &["1 GET /, end", "fault STREAM_CLOSED", "GOAWAY 1 STREAM_CLOSED"],
         ),
         (
             "5.1 closed: WINDOW_UPDATE, RST_STREAM and PRIORITY may be late",
             vec![
                 Client(get(1)),
-                Answer(1),
+                Respond(1),
                 Client(window_update(1, 1)),
                 reset(1),
                 Client(frame(kind::PRIORITY, 0, 1, &[0, 0, 0, 0, 1])),
@@ -345,7 +345,7 @@ fn stream_states() {
             "5.1 reset by the server: what is on its way is ignored",
             vec![
                 Client(post(1)),
-                Answer(1),
+                Respond(1),
                 Client(frame(kind::DATA, 0, 1, b"x")),
                 Client(frame(kind::HEADERS, WHOLE, 1, &[])),
             ],

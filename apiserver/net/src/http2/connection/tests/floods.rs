@@ -15,7 +15,7 @@ fn flood(connection: &mut Connection, mut next: impl FnMut(u32) -> Vec<u8>) -> (
 }
 
 #[test]
-fn frames_that_bring_nothing_are_limited() {
+fn control_frames_are_limited() {
     for (name, bytes) in [
         ("CVE-2019-9512 PING", frame(kind::PING, 0, 0, &[0; 8])),
         ("CVE-2019-9515 SETTINGS", frame(kind::SETTINGS, 0, 0, &[])),
@@ -126,7 +126,7 @@ fn slow_frames_are_cut_off() {
 }
 
 #[test]
-fn early_pings_are_strikes_where_grpc_rules() {
+fn early_pings_violate_the_grpc_keepalive_policy() {
     let bounds =
         Bounds { ping_interval: Some(std::time::Duration::from_secs(5)), ..Bounds::default() };
     let mut connection = Connection::new(bounds);
@@ -149,7 +149,7 @@ fn useful_work_earns_an_allowance() {
         let id = 2 * at + 1;
         let input = [get(id), window_update(0, 1), frame(kind::PING, 0, 0, &[0; 8])].concat();
         assert_eq!(receive(&mut connection, &input), [format!("{id} GET /, end")]);
-        answer(&mut connection, id, true);
+        respond_ok(&mut connection, id, true);
         connection.output().take();
     }
 }
@@ -176,6 +176,6 @@ fn streams_are_limited() {
     let id = 2 * limits::STREAMS_PER_CONNECTION + 1;
     assert!(receive(&mut connection, &get(id)).is_empty());
     assert_eq!(sent(&mut connection), [format!("RST_STREAM {id} REFUSED_STREAM")]);
-    answer(&mut connection, 1, true);
+    respond_ok(&mut connection, 1, true);
     assert_eq!(receive(&mut connection, &get(id + 2)).len(), 1, "one ended, one is taken");
 }

@@ -3,11 +3,11 @@
 use super::*;
 
 #[test]
-fn an_answer_waits_for_its_windows() {
+fn a_response_waits_for_its_windows() {
     let mut connection = connected();
     receive(&mut connection, &setting(4, 3));
     receive(&mut connection, &get(1));
-    let key = answer(&mut connection, 1, false);
+    let key = respond_ok(&mut connection, 1, false);
     sent(&mut connection);
     connection.send_data(key, bytes(10), true);
     assert_eq!(sent(&mut connection), ["DATA 1 flags 0, 3 bytes"]);
@@ -31,7 +31,7 @@ fn streams_take_turns_in_the_connections_window() {
     let mut connection = connected();
     for id in [1, 3] {
         receive(&mut connection, &get(id));
-        let key = answer(&mut connection, id, false);
+        let key = respond_ok(&mut connection, id, false);
         sent(&mut connection);
         connection.send_data(key, bytes(50_000), true);
     }
@@ -44,19 +44,19 @@ fn streams_take_turns_in_the_connections_window() {
 }
 
 #[test]
-fn who_takes_no_answers_begins_no_streams() {
-    const ANSWER: usize = 1 << 20;
+fn a_client_that_does_not_read_cannot_open_streams() {
+    const RESPONSE: usize = 1 << 20;
     let mut connection = connected();
     receive(&mut connection, &setting(4, 0));
     let mut next = 1;
     while connection.pending <= limits::PENDING_BYTES {
         assert_eq!(receive(&mut connection, &get(next)).len(), 1, "{next} is taken");
-        let key = answer(&mut connection, next, false);
-        connection.send_data(key, bytes(ANSWER), true);
+        let key = respond_ok(&mut connection, next, false);
+        connection.send_data(key, bytes(RESPONSE), true);
         next += 2;
     }
-    assert_eq!(connection.streams(), limits::PENDING_BYTES / ANSWER + 1);
-    assert!(!connection.keeps(ANSWER) && connection.keeps(limits::HELD_BYTES_ALWAYS));
+    assert_eq!(connection.streams(), limits::PENDING_BYTES / RESPONSE + 1);
+    assert!(!connection.keeps(RESPONSE) && connection.keeps(limits::HELD_BYTES_ALWAYS));
     sent(&mut connection);
     assert!(receive(&mut connection, &get(next)).is_empty());
     assert_eq!(sent(&mut connection), [format!("RST_STREAM {next} REFUSED_STREAM")]);
@@ -67,7 +67,7 @@ fn who_takes_no_answers_begins_no_streams() {
     receive(&mut connection, &frame(kind::RST_STREAM, 0, 3, &[0; 4]));
     assert_eq!(connection.pending, limits::PENDING_BYTES - 10);
     assert_eq!(receive(&mut connection, &get(next + 2)).len(), 1);
-    assert!(connection.keeps(ANSWER));
+    assert!(connection.keeps(RESPONSE));
     connection.account();
     let total = Held::connection();
     assert!(total.total() > limits::PENDING_BYTES);
@@ -80,13 +80,13 @@ fn trailers_need_no_window() {
     let mut connection = connected();
     receive(&mut connection, &setting(4, 0));
     receive(&mut connection, &get(1));
-    let key = answer(&mut connection, 1, false);
+    let key = respond_ok(&mut connection, 1, false);
     sent(&mut connection);
     connection.send_trailers(key, HeaderMap::new());
     assert_eq!(sent(&mut connection), ["HEADERS 1 flags 5, 0 bytes"]);
     // Trailers wait behind queued data.
     receive(&mut connection, &get(3));
-    let key = answer(&mut connection, 3, false);
+    let key = respond_ok(&mut connection, 3, false);
     sent(&mut connection);
     connection.send_data(key, bytes(2), false);
     connection.send_trailers(key, HeaderMap::new());
@@ -97,11 +97,11 @@ fn trailers_need_no_window() {
 }
 
 #[test]
-fn room_is_told_once_there_is_some() {
+fn capacity_is_reported_once() {
     let mut connection = connected();
     receive(&mut connection, &setting(4, 0));
     receive(&mut connection, &get(1));
-    let key = answer(&mut connection, 1, false);
+    let key = respond_ok(&mut connection, 1, false);
     assert!(!connection.has_room(key));
     connection.want_room(key);
     connection.want_room(key);
@@ -126,7 +126,7 @@ fn a_full_output_stops_everybody() {
     receive(&mut connection, &setting(4, 1 << 30));
     receive(&mut connection, &window_update(0, 1 << 30));
     receive(&mut connection, &get(1));
-    let key = answer(&mut connection, 1, false);
+    let key = respond_ok(&mut connection, 1, false);
     connection.send_data(key, bytes(1 << 20), true);
     assert!(connection.is_output_full() && !connection.has_room(key));
     let limit = limits::CONNECTION_OUTPUT_BYTES + (16 << 10) + HEAD_BYTES;
@@ -200,24 +200,24 @@ fn more_than_the_window_is_an_error() {
 }
 
 #[test]
-fn answers_that_are_not_taken_are_dropped_after_a_while() {
-    const ANSWER: usize = 2 << 20;
+fn unread_responses_are_reset() {
+    const RESPONSE: usize = 2 << 20;
     let mut connection = connected();
     receive(&mut connection, &setting(4, 0));
     for id in [1, 3, 5] {
         receive(&mut connection, &get(id));
-        let key = answer(&mut connection, id, false);
+        let key = respond_ok(&mut connection, id, false);
         if id != 3 {
             connection.keep(key);
         }
-        connection.send_data(key, bytes(ANSWER), true);
+        connection.send_data(key, bytes(RESPONSE), true);
     }
     sent(&mut connection);
     let mut dropped = Vec::new();
     for check in 1..=limits::STALLED_CHECKS + 1 {
         assert!(dropped.is_empty(), "at check {check}");
         // Stream 5 reads enough in each interval; the others read nothing.
-        let taken = ANSWER as u32 / 60;
+        let taken = RESPONSE as u32 / 60;
         let windows = [window_update(5, taken), window_update(0, taken)].concat();
         receive(&mut connection, &windows);
         connection.send_pending();
@@ -232,7 +232,7 @@ fn answers_that_are_not_taken_are_dropped_after_a_while() {
     let mut connection = connected();
     receive(&mut connection, &setting(4, 0));
     receive(&mut connection, &get(1));
-    let key = answer(&mut connection, 1, false);
+    let key = respond_ok(&mut connection, 1, false);
     connection.keep(key);
     connection.send_data(key, bytes(limits::PENDING_BYTES_FREE), true);
     for _ in 0..10 * limits::STALLED_CHECKS {
@@ -241,10 +241,10 @@ fn answers_that_are_not_taken_are_dropped_after_a_while() {
 }
 
 #[test]
-fn who_takes_answers_may_have_more_waiting() {
+fn a_reading_client_gets_a_larger_buffer() {
     let mut connection = connected();
     receive(&mut connection, &get(1));
-    let key = answer(&mut connection, 1, false);
+    let key = respond_ok(&mut connection, 1, false);
     connection.send_data(key, bytes(limits::PENDING_BYTES + 200_000), true);
     assert!(connection.keeps(1 << 20), "it takes what it is sent");
     for _ in 0..2 {
@@ -258,14 +258,14 @@ fn who_takes_answers_may_have_more_waiting() {
 }
 
 #[test]
-fn a_whole_answer_is_sent_as_its_parts_would_be() {
+fn send_whole_matches_separate_sends() {
     let frames = |window: u32, send: &dyn Fn(&mut Connection, StreamKey)| {
         let mut connection = connected();
         receive(&mut connection, &setting(4, window));
         // The last streams find the connection window exhausted.
         for id in [1, 3, 5, 7, 9] {
             receive(&mut connection, &get(id));
-            let key = answer(&mut connection, id, false);
+            let key = respond_ok(&mut connection, id, false);
             send(&mut connection, key);
         }
         (sent(&mut connection), connection.pending, connection.streams())
@@ -287,12 +287,12 @@ fn a_whole_answer_is_sent_as_its_parts_would_be() {
 }
 
 /// Two started responses on a connection whose stream windows have `window` bytes.
-fn two_answers(window: u32) -> (Connection, [StreamKey; 2]) {
+fn two_responses(window: u32) -> (Connection, [StreamKey; 2]) {
     let mut connection = connected();
     receive(&mut connection, &setting(4, window));
     let keys = [1, 3].map(|id| {
         receive(&mut connection, &get(id));
-        answer(&mut connection, id, false)
+        respond_ok(&mut connection, id, false)
     });
     sent(&mut connection);
     (connection, keys)
@@ -300,7 +300,7 @@ fn two_answers(window: u32) -> (Connection, [StreamKey; 2]) {
 
 #[test]
 fn data_that_would_fit_does_not_overtake_its_own() {
-    let (mut connection, [key, _]) = two_answers(10);
+    let (mut connection, [key, _]) = two_responses(10);
     connection.send_data(key, bytes(15), false);
     receive(&mut connection, &window_update(1, 100));
     connection.send_data(key, bytes(2), true);
@@ -312,7 +312,7 @@ fn data_that_would_fit_does_not_overtake_its_own() {
 
 #[test]
 fn data_that_would_fit_does_not_overtake_a_stream_whose_turn_it_is() {
-    let (mut connection, [first, second]) = two_answers(10);
+    let (mut connection, [first, second]) = two_responses(10);
     connection.send_data(first, bytes(15), true);
     receive(&mut connection, &window_update(1, 100));
     connection.send_data(second, bytes(2), true);
@@ -324,8 +324,8 @@ fn data_that_would_fit_does_not_overtake_a_stream_whose_turn_it_is() {
 }
 
 #[test]
-fn data_that_leaves_at_once_spends_its_window() {
-    let (mut connection, [key, _]) = two_answers(10);
+fn immediately_sent_data_spends_its_window() {
+    let (mut connection, [key, _]) = two_responses(10);
     connection.send_data(key, bytes(6), false);
     connection.send_data(key, bytes(6), true);
     assert_eq!(sent(&mut connection), ["DATA 1 flags 0, 6 bytes", "DATA 1 flags 0, 4 bytes"]);

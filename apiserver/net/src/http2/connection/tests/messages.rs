@@ -132,11 +132,11 @@ fn a_graceful_end_waits_for_streams() {
     connection.leave();
     assert_eq!(sent(&mut connection), ["GOAWAY 2147483647 NO_ERROR", "PING 0 flags 0, 8 bytes"]);
     assert_eq!(receive(&mut connection, &get(3)), ["3 GET /, end"], "it may not have heard yet");
-    receive(&mut connection, &frame(kind::PING, 1, 0, &LEAVING));
+    receive(&mut connection, &frame(kind::PING, 1, 0, &DRAIN_PING));
     assert_eq!(sent(&mut connection), ["GOAWAY 3 NO_ERROR"]);
     assert!(receive(&mut connection, &get(5)).is_empty(), "not taken, and not answered");
-    answer(&mut connection, 1, true);
+    respond_ok(&mut connection, 1, true);
     assert!(!connection.is_finished());
-    answer(&mut connection, 3, true);
+    respond_ok(&mut connection, 3, true);
     assert!(connection.is_finished());
 }

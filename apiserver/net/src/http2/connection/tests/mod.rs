@@ -64,7 +64,7 @@ pub(super) fn receive(connection: &mut Connection, mut input: &[u8]) -> Vec<Stri
     let mut events = Vec::new();
     loop {
         match connection.receive(&mut input) {
-            Ok(Some(event)) => events.push(words(connection, event)),
+            Ok(Some(event)) => events.push(describe(connection, event)),
             Ok(None) => return events,
             Err(fault) => {
                 events.push(format!("fault {}", fault.code));
@@ -74,7 +74,7 @@ pub(super) fn receive(connection: &mut Connection, mut input: &[u8]) -> Vec<Stri
     }
 }
 
-fn words(connection: &mut Connection, event: Event) -> String {
+fn describe(connection: &mut Connection, event: Event) -> String {
     let ending = |end| if end { ", end" } else { "" };
     match event {
         Event::Request { stream, request, end } => {
@@ -125,7 +125,7 @@ pub(super) fn find(connection: &Connection, id: u32) -> StreamKey {
 }
 
 /// Responds with 200; with `end`, without a body.
-pub(super) fn answer(connection: &mut Connection, id: u32, end: bool) -> StreamKey {
+pub(super) fn respond_ok(connection: &mut Connection, id: u32, end: bool) -> StreamKey {
     let key = find(connection, id);
     let (mut head, ()) = Response::new(()).into_parts();
     head.status = StatusCode::OK;

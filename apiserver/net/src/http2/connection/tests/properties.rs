@@ -32,7 +32,7 @@ fn run(pieces: &[&[u8]]) -> (Vec<String>, Vec<u8>) {
                     connection.respond(stream, &head, Extra::default(), false);
                     connection.send_data(stream, bytes(100), true);
                 }
-                Ok(Some(event)) => events.push(words(&mut connection, event)),
+                Ok(Some(event)) => events.push(describe(&mut connection, event)),
                 Ok(None) => break,
                 Err(fault) => {
                     events.push(fault.to_string());

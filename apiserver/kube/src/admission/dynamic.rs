@@ -1,0 +1,171 @@
+//! Calls webhooks and policies. They are last in the mutating phase, and only quota follows them in
+//! the validating phase.
+
+use std::mem::take;
+
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::options::DeleteOptions;
+use mainstay_machinery::status::ApiError;
+
+use super::extension::attributes::{Attributes, Objects, Operation};
+use super::extension::options;
+use super::extension::reinvocation::Rounds;
+use crate::authn::User;
+use crate::chain::RequestContext;
+use crate::registry::context::{Warnings, WriteContext};
+use crate::registry::scale::{scale_of, set_replicas};
+use crate::registry::{Registry, Target};
+
+/// The user of a delete, and the collector of its warnings.
+#[derive(Clone, Copy)]
+pub struct Deletion<'a> {
+    pub user: &'a User,
+    pub notes: &'a Warnings,
+    /// The delete is part of a deletecollection, so the request names no object.
+    pub of_collection: bool,
+}
+
+fn attributes<'a>(
+    registry: &'a Registry,
+    operation: Operation,
+    target: &'a Target,
+    context: &'a WriteContext,
+) -> Attributes<'a> {
+    let mut request =
+        Attributes::new(registry, operation, target, &context.user, &context.warnings);
+    request.dry_run = context.options.dry_run;
+    request.options = options::of_write(operation, &context.options);
+    request
+}
+
+/// Whether no webhook or policy matches this update.
+pub(super) fn ignores_update(registry: &Registry, target: &Target, context: &WriteContext) -> bool {
+    let (extensions, WriteContext { user, warnings, .. }) = (&registry.extensions, context);
+    (extensions.changes_nothing() && extensions.refuses_nothing())
+        || extensions.ignore(&Attributes::new(registry, Operation::Update, target, user, warnings))
+}
+
+/// Runs the mutating policies and webhooks. Returns whether the object changed.
+pub(super) async fn change(
+    registry: &Registry,
+    target: &Target,
+    object: &mut Object,
+    old: Option<&Object>,
+    context: &WriteContext,
+    rounds: &mut Rounds,
+) -> Result<bool, ApiError> {
+    if registry.extensions.changes_nothing() {
+        return Ok(false);
+    }
+    let operation = if old.is_some() { Operation::Update } else { Operation::Create };
+    let request = attributes(registry, operation, target, context);
+    let entry = &target.entry;
+    let old_scale = old.filter(|_| is_scale(target)).map(|old| scale_of(entry, old));
+    let mut changing = Some(match is_scale(target) {
+        true => scale_of(entry, object),
+        false => take(object),
+    });
+    let old = old_scale.as_ref().or(old);
+    // Boxed, because this future would make the future of every write large.
+    let result = Box::pin(registry.extensions.change(&request, &mut changing, old, rounds)).await;
+    let changed = changing.unwrap_or_default();
+    if is_scale(target) {
+        set_replicas(entry, object, object::integer_at(&changed, &["spec", "replicas"]));
+    } else {
+        *object = changed;
+    }
+    result
+}
+
+/// For the `scale` subresource, webhooks and policies see a `Scale`.
+fn is_scale(target: &Target) -> bool {
+    target.subresource == "scale"
+}
+
+/// Runs the validating policies and webhooks.
+pub(super) async fn check(
+    registry: &Registry,
+    target: &Target,
+    new: &Object,
+    old: Option<&Object>,
+    context: &WriteContext,
+) -> Result<(), ApiError> {
+    if registry.extensions.refuses_nothing() {
+        return Ok(());
+    }
+    let operation = if old.is_some() { Operation::Update } else { Operation::Create };
+    let mut request = attributes(registry, operation, target, context);
+    if request.name.is_empty() {
+        // A generated name is known by now.
+        object::name(new).clone_into(&mut request.name);
+    }
+    let scale = |object: &Object| is_scale(target).then(|| scale_of(&target.entry, object));
+    let (new_scale, old_scale) = (scale(new), old.and_then(scale));
+    let objects =
+        Objects { new: new_scale.as_ref().or(Some(new)), old: old_scale.as_ref().or(old) };
+    Box::pin(registry.extensions.check(&request, objects)).await
+}
+
+/// Admits the creation of an object that is not stored: a binding, eviction, token request or
+/// review.
+pub async fn admit_unstored(
+    registry: &Registry,
+    target: &Target,
+    object: &mut Object,
+    context: &WriteContext,
+) -> Result<(), ApiError> {
+    let mut rounds = Rounds::default();
+    change(registry, target, object, None, context, &mut rounds).await?;
+    if rounds.wants_second {
+        rounds.is_second = true;
+        change(registry, target, object, None, context, &mut rounds).await?;
+    }
+    check(registry, target, object, None, context).await
+}
+
+/// Admits a delete.
+pub async fn check_delete(
+    registry: &Registry,
+    target: &Target,
+    old: &Object,
+    delete: &DeleteOptions,
+    deletion: Deletion<'_>,
+) -> Result<(), ApiError> {
+    let extensions = &registry.extensions;
+    if extensions.changes_nothing() && extensions.refuses_nothing() {
+        return Ok(());
+    }
+    let Deletion { user, notes, of_collection } = deletion;
+    let mut request = Attributes::new(registry, Operation::Delete, target, user, notes);
+    request.dry_run = delete.dry_run;
+    request.options = options::of_deletion(delete);
+    if of_collection {
+        request.name.clear();
+    }
+    let mut nothing = None;
+    let mut rounds = Rounds::default();
+    Box::pin(extensions.change(&request, &mut nothing, Some(old), &mut rounds)).await?;
+    Box::pin(extensions.check(&request, Objects { new: None, old: Some(old) })).await
+}
+
+/// Admits a connection to a pod, service or node. `path` is the path behind a proxy.
+pub async fn connect(
+    registry: &Registry,
+    target: &Target,
+    user: &User,
+    call: &RequestContext,
+    path: &str,
+) -> Result<(), ApiError> {
+    let extensions = &registry.extensions;
+    if extensions.changes_nothing() && extensions.refuses_nothing() {
+        return Ok(());
+    }
+    let request = Attributes::new(registry, Operation::Connect, target, user, &call.warnings);
+    let kind = request.kind_in(&target.entry).kind;
+    let mut connect_options =
+        Some(options::of_connection(&kind, &target.subresource, &call.query, path));
+    let mut rounds = Rounds::default();
+    Box::pin(extensions.change(&request, &mut connect_options, None, &mut rounds)).await?;
+    Box::pin(extensions.check(&request, Objects { new: connect_options.as_ref(), old: None })).await
+}

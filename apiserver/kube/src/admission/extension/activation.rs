@@ -1,0 +1,176 @@
+//! Binds a request to the variables of CEL expressions, and evaluates them.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use mainstay_cel::value::{Fields, Map, Outcome};
+use mainstay_cel::{Budget, EvaluationError, ResourceAttributes, Value, Variables, limits};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_resources::expressions::{Expression, ExpressionError, REQUEST_RESOURCE};
+
+use super::attributes::{Attributes, VersionedObjects};
+use super::authorizer::CelAuthorizer;
+
+/// The values that expressions can read from a request.
+#[derive(Debug)]
+pub struct Inputs<'a> {
+    pub object: Option<&'a Object>,
+    old: Option<&'a Object>,
+    request: Object,
+    namespace: Option<Object>,
+    params: Option<&'a Object>,
+    rights: CelAuthorizer<'a>,
+    of_request: ResourceAttributes<'a>,
+}
+
+/// The metadata fields that `namespaceObject` omits.
+const HIDDEN_METADATA: [&str; 3] = ["managedFields", "ownerReferences", "selfLink"];
+
+impl<'a> Inputs<'a> {
+    pub fn new(
+        request: &'a Attributes<'_>,
+        versioned: &'a VersionedObjects,
+        namespace: Option<&Object>,
+        params: Option<&'a Object>,
+    ) -> Inputs<'a> {
+        let namespace = namespace.map(|namespace| {
+            let mut visible = namespace.clone();
+            let metadata = object::metadata_mut(&mut visible);
+            HIDDEN_METADATA.iter().for_each(|field| drop(metadata.remove(field)));
+            visible
+        });
+        Inputs {
+            object: versioned.new.as_ref(),
+            old: versioned.old.as_ref(),
+            request: request.request(&versioned.entry),
+            namespace,
+            params,
+            rights: CelAuthorizer::new(request.registry, request.user),
+            of_request: ResourceAttributes {
+                group: &request.target.entry.resource.group,
+                resource: &request.target.entry.resource.plural,
+                subresource: &request.target.subresource,
+                namespace: request.namespace(),
+                name: &request.name,
+                ..ResourceAttributes::default()
+            },
+        }
+    }
+
+    /// Runs `evaluate`, and repeats it while it makes authorization checks that are not resolved
+    /// yet.
+    pub async fn settle<T>(&self, evaluate: impl Fn() -> T) -> T {
+        self.rights.evaluate_with_checks(evaluate).await
+    }
+
+    fn variables(&'a self) -> Variables<'a> {
+        let value = |object: Option<&'a Object>| match object {
+            Some(object) => Value::Map(Map::Json(object)),
+            None => Value::Null,
+        };
+        let rights = Rc::new(self.rights.clone());
+        Variables::new()
+            .with("authorizer", Value::authorizer(rights.clone()))
+            .with(REQUEST_RESOURCE, Value::request_resource(rights, &self.of_request))
+            .with("object", value(self.object))
+            .with("oldObject", value(self.old))
+            .with("request", value(Some(&self.request)))
+            .with("namespaceObject", value(self.namespace.as_ref()))
+            .with("params", value(self.params))
+    }
+}
+
+/// The inputs together with a policy's own variables.
+#[derive(Debug)]
+pub struct Activation<'a>(Rc<Shared<'a>>);
+
+#[derive(Debug)]
+struct Shared<'a> {
+    facts: Variables<'a>,
+    definitions: &'a [(String, Expression)],
+    /// The variables evaluated so far.
+    known: RefCell<BTreeMap<&'a str, Outcome<'a>>>,
+    /// The cost of evaluating variables that has not been charged to a budget yet.
+    spent: Cell<u64>,
+}
+
+impl<'a> Activation<'a> {
+    pub fn new(facts: &'a Inputs<'a>, definitions: &'a [(String, Expression)]) -> Activation<'a> {
+        Activation(Rc::new(Shared {
+            facts: facts.variables(),
+            definitions,
+            known: RefCell::default(),
+            spent: Cell::new(0),
+        }))
+    }
+
+    /// Evaluates an expression and charges its cost to `budget`.
+    pub fn evaluate(
+        &self,
+        expression: &'a Expression,
+        budget: &mut Budget,
+    ) -> Result<Value<'a>, ExpressionError> {
+        let program = expression
+            .program()
+            .map_err(|reason| ExpressionError::Failed(format!("compilation error: {reason}")))?;
+        let outcome = program.evaluate(&self.0.variables(), budget);
+        if !budget.spend(self.0.spent.take()) {
+            return Err(ExpressionError::OutOfBudget);
+        }
+        outcome.map_err(|error| match error {
+            EvaluationError::BudgetExceeded => ExpressionError::OutOfBudget,
+            error => {
+                let text = expression.text();
+                ExpressionError::Failed(format!("expression '{text}' resulted in error: {error}"))
+            }
+        })
+    }
+}
+
+impl Drop for Activation<'_> {
+    fn drop(&mut self) {
+        // Breaks a reference cycle: a variable may hold `variables` itself.
+        self.0.known.borrow_mut().clear();
+    }
+}
+
+impl<'a> Shared<'a> {
+    fn variables(self: &Rc<Self>) -> Variables<'a> {
+        let own = Rc::new(PolicyVariables(self.clone()));
+        self.facts.clone().with("variables", Value::Map(Map::Fields(own)))
+    }
+}
+
+/// `variables`: each is evaluated on first use.
+#[derive(Debug)]
+struct PolicyVariables<'a>(Rc<Shared<'a>>);
+
+impl<'a> Fields<'a> for PolicyVariables<'a> {
+    fn field(&self, name: &str) -> Option<Outcome<'a>> {
+        let shared = &self.0;
+        let (name, expression) = shared.definitions.iter().find(|(own, _)| own == name)?;
+        if let Some(known) = shared.known.borrow().get(name.as_str()) {
+            return Some(known.clone());
+        }
+        let outcome = match expression.program() {
+            Err(reason) => Err(EvaluationError::Failed(format!(
+                "composited variable \"{name}\" fails to compile: {reason}"
+            ))),
+            Ok(program) => {
+                let mut budget = Budget::new(limits::COST_PER_OBJECT);
+                let value = program.evaluate(&shared.variables(), &mut budget);
+                let cost = limits::COST_PER_OBJECT - budget.left();
+                shared.spent.set(shared.spent.get().saturating_add(cost));
+                value.map_err(|error| {
+                    EvaluationError::Failed(format!(
+                        "composited variable \"{name}\" fails to evaluate: {error}"
+                    ))
+                })
+            }
+        };
+        shared.known.borrow_mut().insert(name, outcome.clone());
+        Some(outcome)
+    }
+}

@@ -1,0 +1,135 @@
+//! The `APIService` informer. One core runs it and publishes the result to all cores.
+
+use std::pin::pin;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use futures_util::future::{Either, select};
+use mainstay_engine::runtime::timer;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::client::{TlsFiles, TlsOptions};
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+
+use super::{GROUP, PLURAL, Remote, describe, objects};
+use crate::registry::storage_error;
+use crate::server::Kube;
+
+/// How often the discovery documents of aggregated servers are refreshed.
+const DESCRIBE_INTERVAL: Duration = Duration::from_secs(60);
+
+/// The delay after a failure.
+const RETRY_AFTER: Duration = Duration::from_secs(1);
+
+/// Runs the informer until shutdown.
+pub async fn run(kube: &Rc<Kube>) {
+    let files = TlsFiles::new(kube.options.aggregation.tls.clone());
+    while !kube.shutdown.is_requested() {
+        if let Err(error) = list_and_watch(kube, &files).await {
+            log::write(LogLevel::Warn, format_args!("APIService watch failed, relisting: {error}"));
+        }
+        if timer::timeout(RETRY_AFTER, kube.shutdown.requested()).await.is_some() {
+            return;
+        }
+    }
+}
+
+async fn list_and_watch(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiError> {
+    let registry = &kube.registry;
+    let directory = objects::entry(registry, GROUP, PLURAL)?.directory("");
+    let start = registry.storage.revision(directory.as_bytes()) + 1;
+    let changes = registry.storage.watch(directory.as_bytes(), false, start).await;
+    let mut changes = changes.map_err(storage_error)?;
+    let mut described_at_ms = 0;
+    while !kube.shutdown.is_requested() {
+        let mut remotes = read(kube, files).await?;
+        // Publish the routes first, because fetching discovery may take a while.
+        kube.options.aggregated.publish(remotes.iter().cloned().map(Arc::new).collect());
+        let now_ms = timer::monotonic_ms();
+        let is_time = now_ms >= described_at_ms + DESCRIBE_INTERVAL.as_millis() as u64;
+        if is_time {
+            described_at_ms = now_ms;
+        }
+        for remote in &mut remotes {
+            if remote.is_available && (is_time || remote.described.is_none()) {
+                match describe::fetch_description(kube, remote).await {
+                    Ok(described) => remote.described = Some(Arc::new(described)),
+                    Err(error) => log::write(
+                        LogLevel::Warn,
+                        format_args!(
+                            "failed to fetch the discovery document of {}: {error}",
+                            remote.name
+                        ),
+                    ),
+                }
+            }
+        }
+        kube.options.aggregated.publish(remotes.into_iter().map(Arc::new).collect());
+        let mut stopped = pin!(kube.shutdown.requested());
+        let woken = select(changes.next(), &mut stopped);
+        if let Some(Either::Left((Err(error), _))) = timer::timeout(DESCRIBE_INTERVAL, woken).await
+        {
+            return Err(storage_error(error));
+        }
+    }
+    Ok(())
+}
+
+/// Lists the remote APIServices, keeping their known discovery documents.
+async fn read(kube: &Kube, files: &TlsFiles) -> Result<Vec<Remote>, ApiError> {
+    let known = kube.options.aggregated.remotes();
+    let own = files.options();
+    let services = objects::all(&kube.registry, GROUP, PLURAL, "").await?;
+    let remotes = services.iter().filter_map(|service| {
+        let mut remote = remote(service, &own)?;
+        let before = known.iter().find(|one| one.name == remote.name);
+        remote.described = before.and_then(|before| before.described.clone());
+        Some(remote)
+    });
+    Ok(remotes.collect())
+}
+
+/// Whether the APIService points to another server.
+pub(super) fn is_remote(service: &Object) -> bool {
+    object::at(service, &["spec", "service"]).is_some_and(|service| service.is_object())
+}
+
+/// Parses a remote APIService; `None` for a local one. `own` holds the proxy client certificate.
+pub(super) fn remote(service: &Object, own: &TlsOptions) -> Option<Remote> {
+    let at = |path: &[&str]| object::text_at(service, path).to_owned();
+    if !is_remote(service) {
+        return None;
+    }
+    let name = at(&["spec", "service", "name"]);
+    let namespace = at(&["spec", "service", "namespace"]);
+    let bundle = STANDARD.decode(at(&["spec", "caBundle"])).unwrap_or_default();
+    let unverified = object::at(service, &["spec", "insecureSkipTLSVerify"]);
+    let port = object::integer_at(service, &["spec", "service", "port"]);
+    let conditions = object::list_at(service, &["status", "conditions"]).iter();
+    let mut available = conditions.filter(|one| one["type"] == "Available");
+    Some(Remote {
+        name: object::name(service).to_owned(),
+        group: at(&["spec", "group"]),
+        version: at(&["spec", "version"]),
+        group_priority: object::integer_at(service, &["spec", "groupPriorityMinimum"]),
+        version_priority: object::integer_at(service, &["spec", "versionPriority"]),
+        port: u16::try_from(port).ok().filter(|port| *port > 0).unwrap_or(443),
+        tls: Arc::new(TlsOptions {
+            authorities: (!bundle.is_empty()).then_some(bundle),
+            server_name: Some(format!("{name}.{namespace}.svc")),
+            unverified: unverified.is_some_and(|value| value == true),
+            certificate: own.certificate.clone(),
+            key: own.key.clone(),
+            http2: false,
+        }),
+        namespace,
+        service: name,
+        is_available: available.any(|one| one["status"] == "True"),
+        described: None,
+    })
+}

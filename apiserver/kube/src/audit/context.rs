@@ -1,0 +1,411 @@
+//! The audit record of one request.
+
+use std::cell::{Cell, RefCell};
+use std::io::Read as _;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use bytes::Bytes;
+use http::header::{CONTENT_ENCODING, CONTENT_TYPE, USER_AGENT};
+use http::{HeaderMap, HeaderValue, StatusCode};
+use http_body::{Body, Frame, SizeHint};
+use mainstay_engine::runtime::timer;
+use mainstay_json::Value;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::schema::Schema;
+use mainstay_machinery::status::quoted;
+use mainstay_machinery::value::PROTOBUF_PREFIX;
+use mainstay_net::{BoxError, BoxedBody, ConnectionInfo};
+
+use super::Auditor;
+use super::event::{Constraint, Event, Person, Reference, Status, timestamp};
+use super::policy::{Level, Ruling, Stage};
+use crate::authn::User;
+use crate::authz::authorizers::Decision;
+use crate::chain::RequestContext;
+use crate::fairness::is_long_running;
+use crate::response::HttpResponse;
+use crate::{encoding, response};
+
+/// The largest response body that is captured.
+const RESPONSE_BYTES: usize = 32 << 20;
+const AGENT_BYTES: usize = 1024;
+const FORWARDED: &str = "x-forwarded-for";
+const REAL: &str = "x-real-ip";
+
+/// A request's audit state. Empty if the request is not audited.
+#[derive(Default)]
+pub struct AuditContext(RefCell<Option<Record>>);
+
+struct Record {
+    auditor: Arc<Auditor>,
+    ruling: Ruling,
+    event: Box<Event>,
+    ended: Cell<bool>,
+}
+
+impl Record {
+    fn new(
+        auditor: &Arc<Auditor>,
+        ruling: Ruling,
+        call: &RequestContext,
+        audit_id: &HeaderValue,
+        connection: &ConnectionInfo,
+    ) -> Record {
+        let (info, headers) = (&call.info, &call.head.headers);
+        let mut agent = call.header(USER_AGENT).to_owned();
+        if agent.len() > AGENT_BYTES {
+            agent = agent.chars().take(AGENT_BYTES).collect::<String>() + "...TRUNCATED";
+        }
+        let object_ref = info.is_resource.then(|| Reference {
+            resource: info.resource.to_string(),
+            namespace: info.namespace.to_string(),
+            name: info.name.to_string(),
+            api_group: info.group.to_string(),
+            api_version: info.version.to_string(),
+            subresource: info.subresource.to_string(),
+            ..Reference::default()
+        });
+        let uri = &call.head.uri;
+        let event = Event {
+            kind: "Event",
+            api_version: "audit.k8s.io/v1",
+            level: ruling.level.text(),
+            audit_id: audit_id.to_str().unwrap_or("").to_owned(),
+            request_uri: uri.path_and_query().map_or("/", |one| one.as_str()).to_owned(),
+            verb: info.verb.to_owned(),
+            source_addresses: source_addresses(headers, connection),
+            user_agent: agent,
+            object_ref,
+            request_received_timestamp: timestamp(timer::wall_clock()),
+            ..Event::default()
+        };
+        let (auditor, ended) = (auditor.clone(), Cell::new(false));
+        Record { auditor, ruling, event: Box::new(event), ended }
+    }
+
+    fn omits(&self, stage: Stage) -> bool {
+        self.ruling.omitted.contains(&stage)
+    }
+
+    async fn write(&mut self, stage: Stage) -> bool {
+        self.omits(stage) || self.auditor.write(&mut self.event, stage).await
+    }
+
+    fn send(&mut self, stage: Stage) {
+        if !self.omits(stage) {
+            self.auditor.send(&mut self.event, stage);
+        }
+    }
+
+    /// Records the response, with its body if that is known.
+    fn record_response(&mut self, code: u16, body: Option<&[u8]>, headers: &HeaderMap) {
+        let object = body.and_then(|body| read(body, headers));
+        let of_resource = self.event.object_ref.is_some();
+        self.event.response_status = Some(match &object {
+            Some(object) => Status::of(code, object),
+            None => Status::code(code),
+        });
+        if self.ruling.level < Level::RequestResponse {
+            return;
+        }
+        // For non-resource paths only a `Status` is recorded.
+        let object = object.filter(|object| of_resource || object["kind"] == "Status");
+        self.event.response_object = object.map(|object| self.redacted(object));
+    }
+
+    fn redacted(&self, mut value: Value) -> Value {
+        if self.ruling.omit_managed_fields {
+            without_managed_fields(&mut value);
+        }
+        value
+    }
+}
+
+impl Drop for Record {
+    /// Emits the final event if the client disconnected or the request panicked.
+    fn drop(&mut self) {
+        if self.ended.get() {
+            return;
+        }
+        if std::thread::panicking() {
+            let status = mainstay_json::json!({
+                "kind": "Status", "apiVersion": "v1", "status": "Failure",
+                "reason": "InternalError", "message": "APIServer panic'd",
+            });
+            self.event.response_status = Some(Status::of(500, &status));
+            return self.send(Stage::Panic);
+        }
+        if self.event.response_status.is_none() {
+            let status = mainstay_json::json!({
+                "kind": "Status", "apiVersion": "v1", "status": "Success",
+                "message": "Connection closed early",
+            });
+            self.event.response_status = Some(Status::of(200, &status));
+        }
+        self.send(Stage::ResponseComplete);
+    }
+}
+
+/// Decompresses and decodes a response body.
+fn read(body: &[u8], headers: &HeaderMap) -> Option<Value> {
+    let mut plain = Vec::new();
+    let body = match headers.get(CONTENT_ENCODING) {
+        Some(encoding) if encoding == "gzip" => {
+            let decoder = flate2::read::GzDecoder::new(body);
+            decoder.take(RESPONSE_BYTES as u64).read_to_end(&mut plain).ok()?;
+            &plain[..]
+        }
+        Some(_) => return None,
+        None => body,
+    };
+    if body.starts_with(PROTOBUF_PREFIX) {
+        let object = encoding::decode_stored_protobuf(Schema::builtin(), b"", body).ok()?;
+        return Some(Value::Object(object));
+    }
+    let content_type = headers.get(CONTENT_TYPE).and_then(|one| one.to_str().ok()).unwrap_or("");
+    if content_type.contains("yaml") {
+        return serde_saphyr::from_slice(body).ok();
+    }
+    content_type.contains("json").then(|| serde_json::from_slice(body).ok()).flatten()
+}
+
+fn without_managed_fields(value: &mut Value) {
+    if let Some(metadata) = value.get_mut("metadata").and_then(Value::as_object_mut) {
+        metadata.remove("managedFields");
+    }
+    for list in ["items", "rows"] {
+        let elements = value.get_mut(list).and_then(Value::as_array_mut);
+        for element in elements.into_iter().flatten() {
+            match element.get_mut("object") {
+                Some(object) if list == "rows" => without_managed_fields(object),
+                _ => without_managed_fields(element),
+            }
+        }
+    }
+}
+
+/// The client and proxy addresses, ending with the peer's.
+fn source_addresses(headers: &HeaderMap, connection: &ConnectionInfo) -> Vec<String> {
+    let text = |name: &str| headers.get(name).and_then(|one| one.to_str().ok()).unwrap_or("");
+    let address = |text: &str| text.trim().parse::<std::net::IpAddr>().ok();
+    let mut all: Vec<_> = text(FORWARDED).split(',').filter_map(address).collect();
+    all.extend(address(text(REAL)).filter(|real| !all.contains(real)));
+    let peer = connection.peer_address.map(|peer| peer.ip().to_canonical());
+    all.extend(peer.filter(|peer| all.last() != Some(peer)));
+    all.iter().map(ToString::to_string).collect()
+}
+
+impl AuditContext {
+    fn change(&self, change: impl FnOnce(&mut Record)) {
+        if let Some(record) = self.0.borrow_mut().as_mut() {
+            change(record);
+        }
+    }
+
+    /// Whether the request is audited.
+    pub fn is_enabled(&self) -> bool {
+        self.0.borrow().is_some()
+    }
+
+    /// Starts the record after authentication, if the policy asks for one. Returns the error
+    /// response if a strict backend fails.
+    pub async fn begin(
+        &self,
+        auditor: Option<&Arc<Auditor>>,
+        call: &RequestContext,
+        audit_id: &HeaderValue,
+        user: &User,
+        connection: &ConnectionInfo,
+    ) -> Result<(), HttpResponse> {
+        let Some(auditor) = auditor else { return Ok(()) };
+        let ruling = auditor.policy.ruling(user, &call.info);
+        if ruling.level == Level::None {
+            return Ok(());
+        }
+        let mut record = Record::new(auditor, ruling, call, audit_id, connection);
+        record.event.user = Person::of(user);
+        let may_go_on = record.write(Stage::RequestReceived).await;
+        if !may_go_on {
+            record.ended.set(true);
+            let path = quoted(&record.event.request_uri);
+            let text = format!("Internal Server Error: {path}: failed to store audit event\n");
+            return Err(response::text(StatusCode::INTERNAL_SERVER_ERROR, text));
+        }
+        self.0.replace(Some(record));
+        Ok(())
+    }
+
+    /// Records impersonation, with the name of the constraint that allowed it, if any.
+    pub fn impersonated(&self, user: &User, constraint_name: &str) {
+        self.change(|record| {
+            record.event.impersonated_user = Some(Person::of(user));
+            let constraint = Constraint { impersonation_constraint: constraint_name.to_owned() };
+            record.event.authentication_metadata =
+                Some(constraint).filter(|_| !constraint_name.is_empty());
+        });
+    }
+
+    pub fn decided(&self, decision: &Decision) {
+        self.change(|record| {
+            let word = if decision.is_allowed() { "allow" } else { "forbid" };
+            let annotations = &mut record.event.annotations;
+            annotations.insert("authorization.k8s.io/decision", word.to_owned());
+            annotations.insert("authorization.k8s.io/reason", decision.reason.clone());
+        });
+    }
+
+    /// Records the request object. `complete` applies its defaults.
+    pub fn requested(&self, sent: &Object, complete: impl FnOnce(Object) -> Object) {
+        self.change(|record| {
+            if let Some(reference) = &mut record.event.object_ref {
+                for (known, given) in [
+                    (&mut reference.namespace, object::namespace(sent)),
+                    (&mut reference.name, object::name(sent)),
+                    (&mut reference.uid, object::uid(sent)),
+                    (&mut reference.resource_version, object::meta_text(sent, "resourceVersion")),
+                ] {
+                    if known.is_empty() {
+                        given.clone_into(known);
+                    }
+                }
+            }
+            if record.ruling.level >= Level::Request {
+                let object = Value::Object(complete(sent.clone()));
+                record.event.request_object = Some(record.redacted(object));
+            }
+        });
+    }
+
+    /// Records a body that is not an object of the resource: a patch or options.
+    pub fn sent(&self, body: &[u8]) {
+        self.change(|record| {
+            if record.ruling.level >= Level::Request {
+                record.event.request_object = serde_saphyr::from_slice(body).ok();
+            }
+        });
+    }
+
+    /// Records the response. The record ends when the body has been sent.
+    pub async fn finish(
+        &self,
+        auditor: Option<&Arc<Auditor>>,
+        call: &RequestContext,
+        audit_id: &HeaderValue,
+        connection: &ConnectionInfo,
+        response: HttpResponse,
+    ) -> HttpResponse {
+        let Some(auditor) = auditor else { return response };
+        let code = response.status().as_u16();
+        let Some(mut record) = self.0.take() else {
+            // The request was not authenticated, so only its rejection is recorded.
+            if matches!(code, 400 | 401) {
+                let ruling = auditor.policy.ruling(&User::default(), &call.info);
+                if ruling.level > Level::None {
+                    let mut record = Record::new(auditor, ruling, call, audit_id, connection);
+                    record.record_response(code, response.body().whole_bytes(), response.headers());
+                    record.ended.set(true);
+                    record.write(Stage::ResponseStarted).await;
+                }
+            }
+            return response;
+        };
+        record.record_response(code, response.body().whole_bytes(), response.headers());
+        let goes_on = is_long_running(&call.info);
+        if goes_on {
+            record.write(Stage::ResponseStarted).await;
+        }
+        if response.body().whole_bytes().is_some() {
+            record.ended.set(true);
+            record.write(Stage::ResponseComplete).await;
+            return response;
+        }
+        let keeps = !goes_on && record.ruling.level >= Level::RequestResponse;
+        let headers = response.headers().clone();
+        response.map(|body| {
+            let captured = keeps.then(Vec::new);
+            BoxedBody::new(AuditedBody { body, record: Some(record), captured, code, headers })
+        })
+    }
+}
+
+/// A response body that emits the final audit event when it ends.
+struct AuditedBody {
+    body: BoxedBody,
+    record: Option<Record>,
+    /// The bytes sent so far, if the policy records the response.
+    captured: Option<Vec<u8>>,
+    code: u16,
+    headers: HeaderMap,
+}
+
+impl AuditedBody {
+    fn end(&mut self) {
+        if let Some(mut record) = self.record.take() {
+            if let Some(captured) = &self.captured {
+                record.record_response(self.code, Some(captured), &self.headers);
+            }
+            record.ended.set(true);
+            record.send(Stage::ResponseComplete);
+        }
+    }
+}
+
+impl Body for AuditedBody {
+    type Data = Bytes;
+    type Error = BoxError;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, BoxError>>> {
+        let frame = Pin::new(&mut self.body).poll_frame(context);
+        match &frame {
+            Poll::Pending => {}
+            Poll::Ready(Some(Ok(frame))) => {
+                if let (Some(captured), Some(data)) = (&mut self.captured, frame.data_ref()) {
+                    if captured.len() + data.len() <= RESPONSE_BYTES {
+                        captured.extend_from_slice(data);
+                    } else {
+                        self.captured = None;
+                    }
+                }
+            }
+            Poll::Ready(_) => self.end(),
+        }
+        frame
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.body.size_hint()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+
+    use super::*;
+
+    #[test]
+    fn managed_fields_are_left_out_everywhere() {
+        let object = || json!({"metadata": {"name": "a", "managedFields": []}});
+        for (mut value, expected) in [
+            (object(), json!({"metadata": {"name": "a"}})),
+            (json!({"items": [object()]}), json!({"items": [{"metadata": {"name": "a"}}]})),
+            (
+                json!({"rows": [{"object": object()}]}),
+                json!({"rows": [{"object": {"metadata": {"name": "a"}}}]}),
+            ),
+        ] {
+            without_managed_fields(&mut value);
+            assert_eq!(value, expected);
+        }
+    }
+}

@@ -1,0 +1,235 @@
+//! Released names of items that were renamed or moved. New code must not use them.
+
+impl crate::Kube {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `start_informers`")]
+    pub fn start_following(self: &std::rc::Rc<Self>, first: bool) {
+        self.start_informers(first)
+    }
+}
+
+impl crate::audit::AuditContext {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `is_enabled`")]
+    pub fn is_kept(&self) -> bool {
+        self.is_enabled()
+    }
+}
+
+impl crate::audit::written::Written {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `complete`")]
+    pub fn tell(&self, success: bool) {
+        self.complete(success)
+    }
+}
+
+impl crate::authn::Authentication {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `set_providers`")]
+    pub fn believe(&self, providers: &[std::sync::Arc<mainstay_gate::oidc::Authenticator>]) {
+        self.set_providers(providers)
+    }
+}
+
+impl crate::authz::Decision {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `reason`")]
+    pub fn why(&self) -> String {
+        self.reason()
+    }
+}
+
+impl crate::callout::Callee {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `call`")]
+    pub async fn ask(
+        &self,
+        registry: &crate::registry::Registry,
+        review: &mainstay_json::Value,
+        timeout: std::time::Duration,
+        sends_timeout: bool,
+    ) -> Result<mainstay_json::Value, String> {
+        self.call(registry, review, timeout, sends_timeout).await
+    }
+}
+
+impl crate::controllers::event::Metadata {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `is_terminating`")]
+    pub fn is_leaving(&self) -> bool {
+        self.is_terminating()
+    }
+}
+
+impl crate::controllers::namespace::conditions::Remaining {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `update_conditions`")]
+    pub fn tell(&self, namespace: &mut mainstay_machinery::object::Object, now: &str) -> bool {
+        self.update_conditions(namespace, now)
+    }
+}
+
+impl crate::cors::CorsPolicy {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `response_headers`")]
+    pub fn tell(
+        &self,
+        method: &http::Method,
+        request: &http::HeaderMap,
+    ) -> (crate::cors::CorsRequest, http::HeaderMap) {
+        self.response_headers(method, request)
+    }
+}
+
+impl crate::external::Reviewer {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `review`")]
+    pub async fn ask(
+        &self,
+        client: &mainstay_net::client::Client,
+        review: &mainstay_json::Value,
+    ) -> Result<mainstay_json::Value, String> {
+        self.review(client, review).await
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `send`")]
+    pub async fn tell(
+        &self,
+        client: &mainstay_net::client::Client,
+        body: &bytes::Bytes,
+    ) -> Result<(), String> {
+        self.send(client, body).await
+    }
+}
+
+impl crate::fairness::Fairness {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `run_borrowing`")]
+    pub async fn keep_up(&self, shutdown: &mainstay_engine::runtime::signal::Shutdown) {
+        self.run_borrowing(shutdown).await
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `serve_reports`")]
+    pub async fn answer_questions(&self) {
+        self.serve_reports().await
+    }
+}
+
+impl crate::fairness::level::Level {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `refresh_limit`")]
+    pub fn look(&self, cores: usize, now_us: u64) {
+        self.refresh_limit(cores, now_us)
+    }
+}
+
+impl crate::fairness::level::Pass {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `acquire`")]
+    pub fn ask(
+        schema: &std::rc::Rc<crate::fairness::level::Schema>,
+        user: &str,
+        call: &std::rc::Rc<crate::chain::RequestContext>,
+        seats: mainstay_fairness::estimate::Seats,
+        hash: u64,
+    ) -> Result<crate::fairness::level::Pass, mainstay_fairness::queues::Refusal> {
+        Self::acquire(schema, user, call, seats, hash)
+    }
+}
+
+impl crate::fairness::report::Reports {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `requested`")]
+    pub async fn asked(&self, core: usize) -> u64 {
+        self.requested(core).await
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `publish`")]
+    pub fn answer(&self, core: usize, sequence: u64, report: crate::fairness::report::Report) {
+        self.publish(core, sequence, report)
+    }
+}
+
+impl crate::options::ServingOptions {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `should_send_goaway`")]
+    pub fn asks_to_connect_anew(&self, random: &crate::random::Random) -> bool {
+        self.should_send_goaway(random)
+    }
+}
+
+impl crate::registry::Registry {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `delete_with_admission`")]
+    pub async fn delete_asking(
+        &self,
+        target: &crate::registry::Target,
+        options: &mainstay_machinery::request::options::DeleteOptions,
+        now: mainstay_machinery::clock::Now,
+        deletion: Option<crate::admission::Deletion<'_>>,
+    ) -> Result<crate::registry::delete::Deleted, mainstay_machinery::status::ApiError> {
+        self.delete_with_admission(target, options, now, deletion).await
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `decode_cached`")]
+    pub fn look_at(
+        &self,
+        entry: &crate::registry::catalog::Entry,
+        stored: &crate::storage::Stored,
+    ) -> Result<std::rc::Rc<mainstay_machinery::object::Object>, mainstay_machinery::status::ApiError>
+    {
+        self.decode_cached(entry, stored)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `store_fast_update`")]
+    pub async fn store_renewal(
+        &self,
+        entry: &crate::registry::catalog::Entry,
+        update: &crate::registry::FastUpdate,
+    ) -> Result<Option<crate::storage::Stored>, mainstay_machinery::status::ApiError> {
+        self.store_fast_update(entry, update).await
+    }
+}
+
+impl crate::registry::ValidatedRevisions {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `mark_validated`")]
+    pub fn vouch(&self, key: &[u8], revision: i64) {
+        self.mark_validated(key, revision)
+    }
+}
+
+impl<'a> crate::admission::extension::attributes::Attributes<'a> {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `display_name`")]
+    pub fn shown_name(&self, new: Option<&mainstay_machinery::object::Object>) -> String {
+        self.display_name(new)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `to_version`")]
+    pub async fn show(
+        &self,
+        entry: &std::rc::Rc<crate::registry::catalog::Entry>,
+        objects: crate::admission::extension::attributes::Objects<'_>,
+    ) -> Result<
+        crate::admission::extension::attributes::VersionedObjects,
+        mainstay_machinery::status::ApiError,
+    > {
+        self.to_version(entry, objects).await
+    }
+}
+
+impl<'a> crate::controllers::event::WatchEvent<'a> {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `may_be_terminating`")]
+    pub fn may_be_leaving(&self) -> bool {
+        self.may_be_terminating()
+    }
+}

@@ -1,0 +1,161 @@
+//! Watch events for controllers. The stored bytes are decoded on demand.
+
+use bytes::Bytes;
+use mainstay_json::Value;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::schema::Schema;
+use mainstay_machinery::value;
+use serde::Deserialize;
+
+use crate::encoding;
+use crate::storage::keys::ROOT;
+
+/// How far into the stored bytes their metadata can begin: `kind` and `apiVersion` stand before it.
+const METADATA_WITHIN_BYTES: usize = 512;
+
+/// An object that was listed, created, updated or deleted.
+pub struct WatchEvent<'a> {
+    pub key: &'a str,
+    /// The first part of the key: `pods`, or a group of custom resources.
+    pub resource: &'a str,
+    /// The rest: `namespace/name`, or a name.
+    pub about: &'a str,
+    pub new: Option<&'a Bytes>,
+    pub old: Option<&'a Bytes>,
+}
+
+impl<'a> WatchEvent<'a> {
+    /// `None` for keys that are no objects.
+    pub fn read(
+        key: &'a [u8],
+        new: Option<&'a Bytes>,
+        old: Option<&'a Bytes>,
+    ) -> Option<WatchEvent<'a>> {
+        let key = std::str::from_utf8(key).ok()?;
+        let (resource, about) = key.strip_prefix(ROOT)?.split_once('/')?;
+        Some(WatchEvent { key, resource, about, new, old })
+    }
+
+    pub fn is_gone(&self) -> bool {
+        self.new.is_none()
+    }
+
+    /// The namespace of an object that has one.
+    pub fn namespace(&self) -> &'a str {
+        self.about.split_once('/').map_or("", |(namespace, _)| namespace)
+    }
+
+    pub fn new_object(&self) -> Option<Object> {
+        decode(self.key, self.new?)
+    }
+
+    pub fn old_object(&self) -> Option<Object> {
+        decode(self.key, self.old?)
+    }
+
+    /// Whether the old object may have a field of one of these names.
+    pub fn may_have_had(&self, fields: &[&str]) -> bool {
+        self.old.is_some_and(|bytes| fields.iter().any(|field| may_have(bytes, field)))
+    }
+
+    /// Whether the new object may be terminating, judged by a text search.
+    pub fn may_be_terminating(&self) -> bool {
+        self.new.is_some_and(|bytes| may_have(bytes, "deletionTimestamp"))
+    }
+}
+
+/// Whether an object may have a field of this name. Always true for protobuf.
+pub fn may_have(bytes: &[u8], field: &str) -> bool {
+    bytes.starts_with(value::PROTOBUF_PREFIX)
+        || memchr::memmem::find(bytes, field.as_bytes()).is_some()
+}
+
+fn decode(key: &str, bytes: &[u8]) -> Option<Object> {
+    if bytes.starts_with(value::PROTOBUF_PREFIX) {
+        return encoding::decode_stored_protobuf(Schema::builtin(), key.as_bytes(), bytes).ok();
+    }
+    value::decode(key.as_bytes(), bytes, 0).ok()
+}
+
+/// The metadata that the garbage collector needs.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Metadata {
+    pub uid: Option<String>,
+    pub owner_references: Option<Vec<OwnerReference>>,
+    pub finalizers: Option<Vec<String>>,
+    pub deletion_timestamp: Option<String>,
+}
+
+/// A reference to an owner.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct OwnerReference {
+    pub api_version: String,
+    pub kind: String,
+    pub name: String,
+    pub uid: String,
+    pub block_owner_deletion: Option<bool>,
+}
+
+impl Metadata {
+    /// Reads the metadata of a stored value, without decoding the rest if possible.
+    pub fn read(key: &str, bytes: &[u8]) -> Option<Metadata> {
+        const FIELD: &[u8] = b"\"metadata\":";
+        let head = &bytes[..bytes.len().min(METADATA_WITHIN_BYTES)];
+        if bytes.starts_with(b"{\"kind\":")
+            && let Some(start) = head.windows(FIELD.len()).position(|window| window == FIELD)
+        {
+            let rest = &bytes[start + FIELD.len()..];
+            let mut values = serde_json::Deserializer::from_slice(rest).into_iter::<Metadata>();
+            if let Some(Ok(metadata)) = values.next() {
+                return Some(metadata);
+            }
+        }
+        Metadata::of(&decode(key, bytes)?)
+    }
+
+    pub fn of(object: &Object) -> Option<Metadata> {
+        let metadata = object.get("metadata").cloned().unwrap_or(Value::Null);
+        mainstay_json::from_value(metadata).ok()
+    }
+
+    pub fn owners(&self) -> &[OwnerReference] {
+        self.owner_references.as_deref().unwrap_or_default()
+    }
+
+    pub fn is_terminating(&self) -> bool {
+        self.deletion_timestamp.is_some()
+    }
+
+    pub fn has_finalizer(&self, name: &str) -> bool {
+        self.finalizers.as_ref().is_some_and(|all| all.iter().any(|one| one == name))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn metadata_is_read_from_the_front() {
+        for bytes in [
+            r#"{"kind":"Pod","apiVersion":"v1","metadata":{"name":"p","uid":"u","finalizers":["f"],"ownerReferences":[{"uid":"o","controller":true}]},"spec":{broken"#,
+            r#"{"spec":{"metadata":{}},"metadata":{"uid":"u","finalizers":["f"],"ownerReferences":[{"uid":"o"}]}}"#,
+        ] {
+            let metadata =
+                Metadata::read("/registry/pods/a/p", bytes.as_bytes()).expect("metadata");
+            assert_eq!(metadata.uid.as_deref(), Some("u"));
+            assert_eq!(metadata.owners()[0].uid, "o");
+            assert!(metadata.has_finalizer("f") && !metadata.is_terminating());
+        }
+        assert!(Metadata::read("/registry/pods/a/p", b"{").is_none());
+    }
+
+    #[test]
+    fn keys_are_taken_apart() {
+        let event = WatchEvent::read(b"/registry/pods/a/p", None, None).expect("an object's key");
+        assert_eq!((event.resource, event.about, event.namespace()), ("pods", "a/p", "a"));
+        assert!(WatchEvent::read(b"compact_rev_key", None, None).is_none());
+    }
+}

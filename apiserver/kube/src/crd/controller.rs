@@ -1,0 +1,240 @@
+//! The CRD controller: accepts names, establishes CRDs, and deletes the objects of a terminating
+//! CRD. It runs on one core.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use mainstay_engine::runtime::timer;
+use mainstay_json::Value;
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::options::{DeleteOptions, ListOptions, WriteOptions};
+use mainstay_machinery::status::ApiError;
+use mainstay_machinery::{object, value};
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+
+use super::definition::is_true;
+use super::{CLEANUP_FINALIZER, names};
+use crate::registry::catalog::Entry;
+use crate::registry::context::WriteContext;
+use crate::registry::list::ListReader;
+use crate::registry::{Registry, Target};
+use crate::storage::Stored;
+
+/// The field manager of status writes.
+const MANAGER: &str = "kube-apiserver";
+
+/// Tracks all CRDs and reconciles those with pending work.
+pub(super) struct CrdController {
+    registry: Rc<Registry>,
+    /// The catalog entry of CRDs.
+    entry: Rc<Entry>,
+    /// All CRDs by name, without their large fields.
+    outlines: BTreeMap<String, Object>,
+    /// The names of CRDs with pending work.
+    open: BTreeSet<String>,
+}
+
+impl CrdController {
+    pub(super) fn new(registry: &Rc<Registry>, entry: &Rc<Entry>) -> CrdController {
+        let (registry, entry) = (registry.clone(), entry.clone());
+        CrdController { registry, entry, outlines: BTreeMap::new(), open: BTreeSet::new() }
+    }
+
+    /// Records the current state of a CRD.
+    pub(super) fn set(&mut self, name: &str, definition: Object) {
+        let outline = outline(definition);
+        match is_reconciled(&outline) {
+            true => self.open.remove(name),
+            false => self.open.insert(name.to_owned()),
+        };
+        self.outlines.insert(name.to_owned(), outline);
+    }
+
+    pub(super) fn remove(&mut self, name: &str) {
+        self.outlines.remove(name);
+        self.open.remove(name);
+    }
+
+    /// Reconciles all pending CRDs. Returns whether any needs a retry soon.
+    pub(super) async fn reconcile(&mut self) -> bool {
+        let now = Now::new(timer::wall_clock());
+        let open: Vec<String> = self.open.iter().cloned().collect();
+        let mut busy = false;
+        for name in open {
+            let done = match object::is_being_deleted(&self.outlines[&name]) {
+                true => self.clean_up(&name, now).await,
+                false => self.accept_names(&name, now).await.map(|()| true),
+            };
+            if let Err(error) = &done {
+                let text = format_args!(
+                    "reconciling CustomResourceDefinition {name} failed, will retry: {error}"
+                );
+                log::write(LogLevel::Warn, text);
+            }
+            busy |= !matches!(done, Ok(true));
+        }
+        busy
+    }
+
+    async fn accept_names(&mut self, name: &str, now: Now) -> Result<(), ApiError> {
+        let outline = &self.outlines[name];
+        let group = object::text_at(outline, &["spec", "group"]);
+        let others: Vec<&Object> = self
+            .outlines
+            .iter()
+            .filter(|(other, one)| {
+                *other != name && object::text_at(one, &["spec", "group"]) == group
+            })
+            .map(|(_, one)| one)
+            .collect();
+        let status = names::status(outline, &others, &now.seconds());
+        if object::map(outline, "status") == Some(&status) {
+            return Ok(());
+        }
+        self.save_status(outline, &status, now).await?;
+        // Later CRDs of this pass must see the accepted names before the watch delivers them.
+        if let Some(outline) = self.outlines.get_mut(name) {
+            outline.insert("status", Value::Object(status));
+            if is_reconciled(outline) {
+                self.open.remove(name);
+            }
+        }
+        Ok(())
+    }
+
+    async fn save_status(
+        &self,
+        outline: &Object,
+        status: &Object,
+        now: Now,
+    ) -> Result<(), ApiError> {
+        let target = self.target(object::name(outline), "status");
+        // A concurrent change produces its own event, which triggers another pass.
+        let Some((mut new, _)) = self.registry.find(&target).await? else { return Ok(()) };
+        if !is_same_version(&new, outline) {
+            return Ok(());
+        }
+        new.insert("status", Value::Object(status.clone()));
+        let context = WriteContext {
+            options: WriteOptions::default(),
+            field_manager: MANAGER.to_owned(),
+            now,
+            warnings: Default::default(),
+            user: crate::authn::User::server().into(),
+        };
+        match self.registry.update(&target, new, &context).await {
+            Err(error) if error.status().reason == "Conflict" => Ok(()),
+            Err(error) if error.code() == http::StatusCode::NOT_FOUND => Ok(()),
+            result => result.map(drop),
+        }
+    }
+
+    fn target(&self, name: &str, subresource: &str) -> Target {
+        Target {
+            entry: self.entry.clone(),
+            namespace: "".into(),
+            name: name.into(),
+            subresource: subresource.into(),
+        }
+    }
+
+    /// Deletes the objects of a terminating CRD, then removes its finalizer. Returns whether that
+    /// is complete.
+    async fn clean_up(&self, name: &str, now: Now) -> Result<bool, ApiError> {
+        let outline = &self.outlines[name];
+        let mut finalizers = object::finalizers(outline);
+        if !finalizers.iter().any(|own| own == CLEANUP_FINALIZER) {
+            return Ok(true);
+        }
+        if is_true(outline, "Established")
+            && let Some(objects) = self.registry.catalog.custom_of(name)
+            && !delete_objects(&self.registry, objects, now).await?
+        {
+            return Ok(false);
+        }
+        finalizers.retain(|own| own != CLEANUP_FINALIZER);
+        let target = self.target(name, "");
+        let Some((mut current, stored)) = self.registry.find(&target).await? else {
+            return Ok(true);
+        };
+        if !is_same_version(&current, outline) {
+            return Ok(false);
+        }
+        let bytes = match finalizers.is_empty() {
+            true => None,
+            false => {
+                let list = mainstay_json::json!(finalizers);
+                object::metadata_mut(&mut current).insert("finalizers", list);
+                Some(value::encode(&self.entry.to_stored(current)))
+            }
+        };
+        Ok(self.registry.write_over(&target, &stored, bytes).await?.is_some())
+    }
+}
+
+/// Strips a CRD of its schemas, including the copy in kubectl's annotation.
+fn outline(mut definition: Object) -> Object {
+    object::map_mut(&mut definition, "spec").remove("versions");
+    let metadata = object::metadata_mut(&mut definition);
+    metadata.remove("managedFields");
+    metadata.remove("annotations");
+    definition
+}
+
+/// Whether a CRD has no pending work.
+fn is_reconciled(outline: &Object) -> bool {
+    !object::is_being_deleted(outline)
+        && is_true(outline, "NamesAccepted")
+        && is_true(outline, "Established")
+        && object::at(outline, &["spec", "names"])
+            == object::at(outline, &["status", "acceptedNames"])
+}
+
+fn is_same_version(left: &Object, right: &Object) -> bool {
+    let version = |object| object::meta_text(object, "resourceVersion");
+    version(left) == version(right)
+}
+
+/// Deletes all objects of a resource. Returns true if there were none.
+async fn delete_objects(
+    registry: &Rc<Registry>,
+    entry: Rc<Entry>,
+    now: Now,
+) -> Result<bool, ApiError> {
+    let all = Target {
+        entry: entry.clone(),
+        namespace: "".into(),
+        name: "".into(),
+        subresource: "".into(),
+    };
+    let mut reader =
+        ListReader::open(registry.clone(), all.clone(), ListOptions::default()).await?;
+    let mut none = true;
+    while let Some(chunk) = reader.next_chunk().await? {
+        for stored in chunk {
+            none = false;
+            delete_object(registry, &all, &stored, now).await?;
+        }
+    }
+    Ok(none)
+}
+
+async fn delete_object(
+    registry: &Registry,
+    all: &Target,
+    stored: &Stored,
+    now: Now,
+) -> Result<(), ApiError> {
+    let object = registry.decode(&all.entry, stored)?;
+    let one = Target {
+        name: object::name(&object).into(),
+        namespace: object::namespace(&object).into(),
+        ..all.clone()
+    };
+    match registry.delete(&one, &DeleteOptions::default(), now).await {
+        Err(error) if error.code() != http::StatusCode::NOT_FOUND => Err(error),
+        _ => Ok(()),
+    }
+}

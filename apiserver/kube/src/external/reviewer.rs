@@ -1,0 +1,152 @@
+//! The client for TokenReview and SubjectAccessReview webhooks.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use bytes::Bytes;
+use http::header::{AUTHORIZATION, CONTENT_TYPE};
+use http::{HeaderValue, Request, StatusCode};
+use mainstay_engine::runtime::timer;
+use mainstay_gate::kubeconfig::Endpoint;
+use mainstay_json::Value;
+use mainstay_net::client::{Bounds, Client, Failure, Route, TlsOptions};
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+
+/// The attempts and the initial backoff, as in kube-apiserver.
+const TRIES: usize = 5;
+const FIRST_DELAY: Duration = Duration::from_millis(500);
+const DELAY_GROWTH: f64 = 1.5;
+/// Far above any real response, which is at most a list of groups.
+const RESPONSE_BYTES: usize = 1 << 20;
+/// Bytes of an error response that are quoted.
+const EXCERPT_BYTES: usize = 200;
+
+/// A review webhook.
+#[derive(Debug, Clone)]
+pub struct Reviewer {
+    url: String,
+    route: Route,
+    authorization: Option<HeaderValue>,
+    timeout: Duration,
+    first_delay: Duration,
+    /// The last call failed. Only transitions are logged.
+    is_failing: Arc<AtomicBool>,
+}
+
+/// Why a call failed, and whether a retry may help.
+struct ReviewError {
+    reason: String,
+    is_transient: bool,
+}
+
+impl Reviewer {
+    pub fn new(endpoint: Endpoint, timeout: Duration) -> Result<Reviewer, String> {
+        let tls = TlsOptions {
+            authorities: endpoint.authorities,
+            certificate: endpoint.certificate,
+            key: endpoint.key,
+            server_name: endpoint.server_name,
+            unverified: endpoint.unverified,
+            http2: false,
+        };
+        let authorization = match endpoint.authorization.as_str() {
+            "" => None,
+            text => {
+                let value = HeaderValue::from_str(text);
+                let mut value = value.map_err(|_| "its token can't be sent in a header")?;
+                value.set_sensitive(true);
+                Some(value)
+            }
+        };
+        let route = Route { address: None, tls: Arc::new(tls) };
+        Ok(Reviewer {
+            url: endpoint.url,
+            route,
+            authorization,
+            timeout,
+            first_delay: FIRST_DELAY,
+            is_failing: Arc::default(),
+        })
+    }
+
+    /// Sets the initial backoff.
+    pub fn with_first_delay(self, first_delay: Duration) -> Reviewer {
+        Reviewer { first_delay, ..self }
+    }
+
+    /// Sends a review and returns it with its status.
+    pub async fn review(&self, client: &Client, review: &Value) -> Result<Value, String> {
+        let response = self.review_with_retries(client, review).await;
+        let was_failing = self.is_failing.swap(response.is_err(), Ordering::Relaxed);
+        match &response {
+            Err(reason) if !was_failing => {
+                log::write(LogLevel::Error, format_args!("a webhook does not answer: {reason}"));
+            }
+            Ok(_) if was_failing => {
+                log::write(LogLevel::Info, format_args!("{} answers again", self.url));
+            }
+            _ => {}
+        }
+        response
+    }
+
+    async fn review_with_retries(&self, client: &Client, review: &Value) -> Result<Value, String> {
+        let body = Bytes::from(review.to_string());
+        let mut delay = self.first_delay;
+        for attempt in 1.. {
+            match self.try_once(client, &body).await {
+                Ok(response) => return Ok(response),
+                Err(error) if !error.is_transient || attempt == TRIES => return Err(error.reason),
+                Err(_) => {
+                    timer::sleep(delay).await;
+                    delay = delay.mul_f64(DELAY_GROWTH);
+                }
+            }
+        }
+        unreachable!("the last attempt returns")
+    }
+
+    async fn try_once(&self, client: &Client, body: &Bytes) -> Result<Value, ReviewError> {
+        let response = self.post(client, body).await?;
+        serde_json::from_slice(&response).map_err(|error| ReviewError {
+            reason: format!("{} answered no JSON: {error}", self.url),
+            is_transient: false,
+        })
+    }
+
+    /// Sends a body once and ignores the response's content.
+    pub async fn send(&self, client: &Client, body: &Bytes) -> Result<(), String> {
+        self.post(client, body).await.map(|_| ()).map_err(|error| error.reason)
+    }
+
+    async fn post(&self, client: &Client, body: &Bytes) -> Result<Bytes, ReviewError> {
+        let permanent = |reason: String| ReviewError { reason, is_transient: false };
+        let mut request = Request::post(self.url.as_str()).header(CONTENT_TYPE, "application/json");
+        if let Some(authorization) = &self.authorization {
+            request = request.header(AUTHORIZATION, authorization);
+        }
+        let request = request.body(body.clone()).map_err(|error| permanent(error.to_string()))?;
+        let bounds = Bounds { timeout: self.timeout, answer_bytes: RESPONSE_BYTES, redirects: 0 };
+        let response = client.fetch(request, &self.route, bounds).await;
+        let response = response.map_err(|error| ReviewError {
+            is_transient: matches!(error.failure, Failure::Closed | Failure::Broken(_)),
+            reason: error.to_string(),
+        })?;
+        let code = response.status();
+        if !code.is_success() {
+            let body = &response.body()[..response.body().len().min(EXCERPT_BYTES)];
+            return Err(ReviewError {
+                reason: format!("{} answered {code}: {}", self.url, String::from_utf8_lossy(body)),
+                is_transient: matches!(
+                    code,
+                    StatusCode::INTERNAL_SERVER_ERROR
+                        | StatusCode::GATEWAY_TIMEOUT
+                        | StatusCode::TOO_MANY_REQUESTS
+                ),
+            });
+        }
+        Ok(response.into_body())
+    }
+}

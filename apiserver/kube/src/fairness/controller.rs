@@ -1,0 +1,193 @@
+//! Watches flow schemas and priority levels. Every core applies them, and one maintains each
+//! schema's `Dangling` condition.
+
+use std::pin::pin;
+use std::rc::Rc;
+use std::time::Duration;
+
+use futures_util::future::{Either, select};
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::timer;
+use mainstay_json::{Value, json};
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::options::WriteOptions;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::log;
+use mainstay_net::log::LogLevel;
+use serde::de::DeserializeOwned;
+
+use super::{Configured, Fairness};
+use crate::authn::User;
+use crate::informer::read_all;
+use crate::registry::catalog::Entry;
+use crate::registry::context::WriteContext;
+use crate::registry::{Registry, Target, storage_error};
+
+pub const GROUP: &str = "flowcontrol.apiserver.k8s.io";
+pub const SCHEMAS: &str = "flowschemas";
+pub const LEVELS: &str = "prioritylevelconfigurations";
+const MANAGER: &str = "api-priority-and-fairness-config-consumer-v1";
+const RETRY_AFTER: Duration = Duration::from_secs(1);
+
+/// Watches both kinds until shutdown, and updates statuses if `updates_status` is set.
+pub async fn run(
+    registry: &Rc<Registry>,
+    fairness: &Fairness,
+    shutdown: &Shutdown,
+    updates_status: bool,
+) {
+    let entry = |plural| registry.catalog.entry(GROUP, "v1", plural).cloned();
+    let (Some(schemas), Some(levels)) = (entry(SCHEMAS), entry(LEVELS)) else { return };
+    while !shutdown.is_requested() {
+        let result =
+            list_and_watch(registry, fairness, [&levels, &schemas], shutdown, updates_status).await;
+        if let Err(error) = result {
+            log::write(
+                LogLevel::Warn,
+                format_args!("relisting flow control objects after an error: {error}"),
+            );
+        }
+        if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
+            return;
+        }
+    }
+}
+
+async fn list_and_watch(
+    registry: &Rc<Registry>,
+    fairness: &Fairness,
+    [levels, schemas]: [&Rc<Entry>; 2],
+    shutdown: &Shutdown,
+    updates_status: bool,
+) -> Result<(), ApiError> {
+    // The watches start before the list, so a concurrent change triggers another read.
+    let storage = registry.storage.clone();
+    let (level_folder, schema_folder) = (levels.directory(""), schemas.directory(""));
+    let revision = storage.revision(level_folder.as_bytes()) + 1;
+    let watched = storage.watch(level_folder.as_bytes(), false, revision).await;
+    let mut level_changes = watched.map_err(storage_error)?;
+    let watched = storage.watch(schema_folder.as_bytes(), false, revision).await;
+    let mut schema_changes = watched.map_err(storage_error)?;
+    loop {
+        let level_objects = read_all(registry, levels).await?;
+        let schema_objects = read_all(registry, schemas).await?;
+        fairness.configure(configured(&level_objects), configured(&schema_objects));
+        if updates_status {
+            update_statuses(registry, schemas, &level_objects, &schema_objects).await?;
+        }
+        let changed = select(level_changes.next(), schema_changes.next());
+        let batch = match select(changed, pin!(shutdown.requested())).await {
+            Either::Left((Either::Left((batch, _)) | Either::Right((batch, _)), _)) => batch,
+            Either::Right(_) => return Ok(()),
+        };
+        batch.map_err(storage_error)?;
+    }
+}
+
+/// Parses the objects' specs, skipping invalid ones with a warning.
+fn configured<T: DeserializeOwned>(objects: &[Object]) -> Vec<Configured<T>> {
+    let read = |object: &Object| {
+        let name = object::name(object).to_owned();
+        match mainstay_json::from_value(object.get("spec").cloned().unwrap_or_default()) {
+            Ok(spec) => Some(Configured { name, uid: object::uid(object).to_owned(), spec }),
+            Err(error) => {
+                let kind = object::text(object, "kind");
+                log::write(
+                    LogLevel::Warn,
+                    format_args!("{kind} {name} has no effect, its spec can't be used: {error}"),
+                );
+                None
+            }
+        }
+    };
+    objects.iter().filter_map(read).collect()
+}
+
+/// Brings the statuses up to date.
+async fn update_statuses(
+    registry: &Registry,
+    entry: &Rc<Entry>,
+    levels: &[Object],
+    schemas: &[Object],
+) -> Result<(), ApiError> {
+    for schema in schemas {
+        let level = object::text_at(schema, &["spec", "priorityLevelConfiguration", "name"]);
+        let exists = levels.iter().any(|one| object::name(one) == level);
+        let expected = condition(level, exists);
+        if has_condition(schema, &expected) {
+            continue;
+        }
+        match update_status(registry, entry, object::name(schema), expected).await {
+            Err(error) if error.code() != http::StatusCode::NOT_FOUND => return Err(error),
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+fn condition(level: &str, exists: bool) -> Value {
+    let (status, reason, end) = match exists {
+        true => ("False", "Found", "and it exists"),
+        false => ("True", "NotFound", "but there is no such object"),
+    };
+    let message = format!(
+        "This FlowSchema references the PriorityLevelConfiguration object named {} {end}",
+        mainstay_machinery::status::quoted(level)
+    );
+    json!({"type": "Dangling", "status": status, "reason": reason, "message": message})
+}
+
+fn has_condition(schema: &Object, expected: &Value) -> bool {
+    let conditions = object::list_at(schema, &["status", "conditions"]);
+    let same = |one: &&Value| {
+        ["type", "status", "reason", "message"].iter().all(|field| one[*field] == expected[*field])
+    };
+    conditions.iter().any(|one| same(&one))
+}
+
+async fn update_status(
+    registry: &Registry,
+    entry: &Rc<Entry>,
+    name: &str,
+    mut condition: Value,
+) -> Result<(), ApiError> {
+    let target = Target {
+        entry: entry.clone(),
+        namespace: "".into(),
+        name: name.into(),
+        subresource: "status".into(),
+    };
+    let now = Now::new(timer::wall_clock());
+    condition["lastTransitionTime"] = now.seconds().into();
+    let context = WriteContext {
+        options: WriteOptions { force: true, ..WriteOptions::default() },
+        field_manager: MANAGER.to_owned(),
+        now,
+        warnings: Default::default(),
+        user: User::server().into(),
+    };
+    let status = json!({
+        "apiVersion": format!("{GROUP}/v1"), "kind": "FlowSchema", "metadata": {"name": name},
+        "status": {"conditions": [condition]},
+    });
+    registry.apply(&target, status.to_string().as_bytes(), &context).await.map(drop)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn statuses_are_written_when_they_say_something_else() {
+        let found = condition("a", true);
+        let mut schema = json!({"status": {"conditions": [found]}});
+        schema["status"]["conditions"][0]["lastTransitionTime"] = "long ago".into();
+        let schema = mainstay_machinery::object::into_object(schema);
+        assert!(has_condition(&schema, &condition("a", true)));
+        assert!(!has_condition(&schema, &condition("a", false)));
+        assert!(!has_condition(&schema, &condition("b", true)));
+        assert!(!has_condition(&Object::new(), &condition("a", true)));
+    }
+}

@@ -1,0 +1,55 @@
+//! Operator settings for serving requests and storing objects.
+
+use std::time::Duration;
+
+use mainstay_machinery::limits::WATCH_SECONDS_MAX;
+
+use super::allocator::PortRange;
+use super::cors::CorsPolicy;
+use crate::random::Random;
+
+#[derive(Debug)]
+pub struct ServingOptions {
+    /// The timeout of requests other than watches: `--request-timeout`.
+    pub longest_request: Duration,
+    /// The minimum duration of a watch without `timeoutSeconds`: `--min-request-timeout`. 0 means
+    /// unlimited.
+    pub shortest_watch_seconds: u64,
+    pub browsers: CorsPolicy,
+    /// The fraction of responses followed by a GOAWAY: `--goaway-chance`.
+    pub connect_anew: f64,
+    /// How much history is kept: `--etcd-compaction-interval`. `None` disables compaction.
+    pub history: Option<Duration>,
+}
+
+/// Operator settings that affect objects.
+#[derive(Debug, Clone, Copy)]
+pub struct RegistryOptions {
+    /// The node ports available to Services: `--service-node-port-range`.
+    pub node_ports: PortRange,
+    /// How long events are kept, seconds: `--event-ttl`.
+    pub event_seconds: i64,
+    /// The node port of the `kubernetes` Service, if any: `--kubernetes-service-node-port`.
+    pub own_node_port: Option<u16>,
+}
+
+impl Default for RegistryOptions {
+    fn default() -> RegistryOptions {
+        RegistryOptions { node_ports: PortRange::USUAL, event_seconds: 3600, own_node_port: None }
+    }
+}
+
+impl ServingOptions {
+    /// A watch's duration in seconds, randomized so that clients do not reconnect together.
+    pub fn watch_seconds(&self, random: &Random) -> u64 {
+        match self.shortest_watch_seconds.min(WATCH_SECONDS_MAX) {
+            0 => WATCH_SECONDS_MAX,
+            shortest => shortest + random.below(shortest),
+        }
+    }
+
+    pub fn should_send_goaway(&self, random: &Random) -> bool {
+        const PARTS: u64 = 1 << 32;
+        self.connect_anew > 0.0 && (random.below(PARTS) as f64) < self.connect_anew * PARTS as f64
+    }
+}

@@ -1,0 +1,257 @@
+//! The fast path for heartbeats: writes that change only a few values that no rule checks. They are
+//! most of a large cluster's writes.
+//!
+//! The stored JSON is edited as text. There is no second set of rules: the stored revision must be
+//! the result of an ordinary update on this core ([`ValidatedRevisions`]), so everything that
+//! validation checks has passed and is unchanged. A body is compared with the stored object
+//! (`difference`), unless it differs from the previous body only in its time (`fingerprint`).
+//! Patches may change condition times (`conditions`) or an Event's count (`repeat`). Anything else
+//! takes the ordinary path, and the tests compare the two paths.
+
+#[cfg(test)]
+mod condition_tests;
+mod conditions;
+mod difference;
+mod fingerprint;
+mod owner;
+mod repeat;
+#[cfg(test)]
+mod tests;
+mod validated;
+
+use bytes::Bytes;
+use mainstay_json::node::Node;
+use mainstay_json::parser;
+use mainstay_machinery::codec::Format;
+use mainstay_machinery::codec::protobuf::heartbeat::Echo;
+use mainstay_machinery::status::ApiError;
+
+use self::difference::{Difference, Renewed};
+use self::fingerprint::Heartbeat;
+pub(super) use self::fingerprint::HeartbeatFields;
+use self::owner::Writer;
+use self::validated::Form;
+pub use self::validated::ValidatedRevisions;
+use super::catalog::Entry;
+use super::context::WriteContext;
+use super::patch::PatchKind;
+use super::{Registry, Target, storage_error};
+use crate::storage::{Stored, Write, Written};
+use crate::{admission, encoding};
+
+/// A new version of an object that is yet to be stored.
+pub struct FastUpdate {
+    key: Bytes,
+    /// The revision that it replaces.
+    revision: i64,
+    value: Bytes,
+    form: Option<Form>,
+}
+
+impl FastUpdate {
+    fn of(before: Stored, value: Bytes, form: Option<Form>) -> FastUpdate {
+        FastUpdate { key: before.key, revision: before.revision, value, form }
+    }
+}
+
+/// What a patch makes of an object.
+enum Outcome {
+    /// The patch changes nothing, so nothing is written.
+    Same,
+    /// The object with the values of the patch.
+    Renewed(Bytes),
+}
+
+impl Registry {
+    /// Recognizes a heartbeat with the previous one's fingerprint. Returns the write, and the
+    /// protobuf response if it can be copied from the request. Other updates go to
+    /// [`renew`](Registry::renew).
+    pub async fn recognize(
+        &self,
+        target: &Target,
+        format: Format,
+        sent: &[u8],
+        context: &WriteContext,
+    ) -> Result<Option<(FastUpdate, Option<Echo>)>, ApiError> {
+        if !target.subresource.is_empty() || !self.allows_fast_path(target, context) {
+            return Ok(None);
+        }
+        let Some(heartbeat) = self.heartbeat(target, format, sent, context) else {
+            return Ok(None);
+        };
+        let (key, revision) = (target.key().into_bytes(), heartbeat.revision);
+        let Some(form) = self.vouched.form(&key, revision, heartbeat.form) else { return Ok(None) };
+        let Some(found) = self.version(&key, revision).await? else { return Ok(None) };
+        let now = context.now.seconds();
+        let Some(value) = heartbeat.applied(&found.value, form.places, &now) else {
+            return Ok(None);
+        };
+        let echo = form.is_own.then(|| heartbeat.echo(context.now)).flatten();
+        Ok(Some((FastUpdate::of(found, value, Some(form)), echo)))
+    }
+
+    /// Like [`renew`](Registry::renew), for a patch.
+    pub async fn renew_by_patch(
+        &self,
+        target: &Target,
+        kind: PatchKind,
+        body: &[u8],
+        context: &WriteContext,
+    ) -> Result<Option<Stored>, ApiError> {
+        if kind != PatchKind::Strategic || !self.allows_fast_path(target, context) {
+            return Ok(None);
+        }
+        let (entry, now) = (&target.entry, context.now.seconds());
+        let writer = writer(target, context, &now);
+        if target.subresource == "status" {
+            let Ok(body) = parser::parse(body) else { return Ok(None) };
+            let Some(patch) = conditions::Patch::read(&body) else { return Ok(None) };
+            let update = conditions::Renewal { renewed: entry.strategy.renewed_conditions, writer };
+            return self.edit(target, |stored| update.applied(&patch, stored)).await;
+        }
+        match repeat::Patch::read(entry, body) {
+            Some(patch) => self.edit(target, |stored| patch.applied(stored, &writer)).await,
+            None => Ok(None),
+        }
+    }
+
+    /// Stores the result of `edit` on the latest revision, if that revision is validated.
+    async fn edit(
+        &self,
+        target: &Target,
+        edit: impl FnOnce(&[u8]) -> Option<Outcome>,
+    ) -> Result<Option<Stored>, ApiError> {
+        let (found, _) = self.storage.get(target.key().as_bytes()).await.map_err(storage_error)?;
+        let is_validated =
+            |found: &Stored| !found.stale && self.vouched.has(&found.key, found.revision);
+        let Some(found) = found.filter(is_validated) else { return Ok(None) };
+        match edit(&found.value) {
+            Some(Outcome::Renewed(value)) => {
+                self.store_fast_update(&target.entry, &FastUpdate::of(found, value, None)).await
+            }
+            Some(Outcome::Same) => Ok(Some(found)),
+            None => Ok(None),
+        }
+    }
+
+    /// Whether a write to this target can take the fast path.
+    fn allows_fast_path(&self, target: &Target, context: &WriteContext) -> bool {
+        target.entry.strategy.has_heartbeats(&target.subresource)
+            && target.entry.splice.is_some()
+            && !context.options.dry_run
+            && admission::ignores_heartbeats(self, target, context)
+    }
+
+    fn heartbeat<'a>(
+        &self,
+        target: &Target,
+        format: Format,
+        sent: &'a [u8],
+        context: &WriteContext,
+    ) -> Option<Heartbeat<'a>> {
+        let entry = &target.entry;
+        let pulse = entry.pulse.as_ref()?;
+        let writer = self.vouched.writer(&context.field_manager, &entry.api_version);
+        match format {
+            Format::Json => Heartbeat::in_json(sent, pulse, writer),
+            Format::Protobuf => Heartbeat::in_protobuf(sent, pulse, writer),
+            Format::Yaml | Format::Cbor => None,
+        }
+    }
+
+    /// Stores an update on the fast path and returns the new record. `None` means that nothing was
+    /// written and the ordinary path applies.
+    pub async fn renew(
+        &self,
+        target: &Target,
+        format: Format,
+        sent: &[u8],
+        context: &WriteContext,
+    ) -> Result<Option<Stored>, ApiError> {
+        let entry = &target.entry;
+        let has_any = target.subresource.is_empty() && !entry.strategy.renewed.is_empty();
+        if !has_any || !self.allows_fast_path(target, context) {
+            return Ok(None);
+        }
+        let heartbeat = self.heartbeat(target, format, sent, context);
+        let decoded;
+        let sent = match format {
+            Format::Json => parser::parse(sent).ok(),
+            Format::Protobuf => {
+                decoded = entry.decode_body(format, sent).ok();
+                decoded.as_ref().map(|decoded| Node::from_value(&decoded.value))
+            }
+            Format::Yaml | Format::Cbor => None,
+        };
+        let Some(sent) = sent else { return Ok(None) };
+        let Some(revision) = difference::revision(&sent) else { return Ok(None) };
+        let key = target.key();
+        if !self.vouched.has(key.as_bytes(), revision) {
+            return Ok(None);
+        }
+        let Some(found) = self.version(key.as_bytes(), revision).await? else { return Ok(None) };
+        let now = context.now.seconds();
+        let difference = Difference {
+            schema: entry.schema(),
+            type_id: entry.resource.type_id,
+            renewed: entry.strategy.renewed,
+            writer: writer(target, context, &now),
+        };
+        let Some(Renewed { value, offsets: places }) = difference.applied(&sent, &found.value)
+        else {
+            return Ok(None);
+        };
+        let form = match (heartbeat, places, entry.strategy.renewed) {
+            (Some(heartbeat), Some(places), [path]) if heartbeat.is_read_right(&sent, *path) => {
+                let is_own = format == Format::Protobuf
+                    && self.own_form(target, &found, context) == Some(heartbeat.form);
+                Some(Form { number: heartbeat.form, places, is_own })
+            }
+            _ => None,
+        };
+        self.store_fast_update(entry, &FastUpdate::of(found, value, form)).await
+    }
+
+    /// The fingerprint of this server's own protobuf encoding of an object.
+    fn own_form(&self, target: &Target, stored: &Stored, context: &WriteContext) -> Option<u64> {
+        let own = encoding::stored_as_protobuf(&target.entry, &stored.value, stored.revision)?;
+        Some(self.heartbeat(target, Format::Protobuf, &own, context)?.form)
+    }
+
+    /// This revision of an object, unless a newer one is known. The write detects any other
+    /// conflict.
+    async fn version(&self, key: &[u8], revision: i64) -> Result<Option<Stored>, ApiError> {
+        let (found, _) = self.storage.get_recent(key).await.map_err(storage_error)?;
+        Ok(found.filter(|found| found.revision == revision && !found.stale))
+    }
+
+    /// Returns the new record, or `None` on a conflict. Safe to cancel.
+    pub async fn store_fast_update(
+        &self,
+        entry: &Entry,
+        update: &FastUpdate,
+    ) -> Result<Option<Stored>, ApiError> {
+        let writing = self.storage.write(Write {
+            key: update.key.clone(),
+            expected_revision: update.revision,
+            value: Some(update.value.clone()),
+            ttl_seconds: self.seconds_to_live(entry),
+        });
+        let Written::Done(revision) = writing.await.map_err(storage_error)? else {
+            return Ok(None);
+        };
+        self.vouched.replace(&update.key, revision, update.form);
+        let (key, value) = (update.key.clone(), update.value.clone());
+        Ok(Some(Stored { key, value, revision, stale: false, first: false }))
+    }
+}
+
+/// The writer's identity in `managedFields`.
+fn writer<'a>(target: &'a Target, context: &'a WriteContext, now: &'a str) -> Writer<'a> {
+    Writer {
+        manager: &context.field_manager,
+        api_version: &target.entry.api_version,
+        subresource: &target.subresource,
+        now,
+    }
+}

@@ -1,0 +1,101 @@
+//! `--runtime-config`: overrides of which API versions and resources are served.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::{Resource, Schema};
+
+/// The keys that select all versions, or all of one maturity.
+const WILDCARDS: [&str; 4] = ["api/all", "api/ga", "api/beta", "api/alpha"];
+
+/// The parsed `--runtime-config` entries.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct RuntimeConfig(BTreeMap<String, bool>);
+
+impl RuntimeConfig {
+    /// Parses entries such as `apps/v1=false`, `networking.k8s.io/v1beta1`,
+    /// `batch/v1/cronjobs=false` and `api/beta=true`.
+    pub fn parse(entries: &[String]) -> Result<RuntimeConfig, String> {
+        let mut choice = BTreeMap::new();
+        for entry in entries.iter().filter(|entry| !entry.is_empty()) {
+            let (key, value) = entry.split_once('=').unwrap_or((entry, "true"));
+            let is_on = match value {
+                "true" | "" => true,
+                "false" => false,
+                _ => return Err(format!("{entry:?} must have the value true or false")),
+            };
+            if !WILDCARDS.contains(&key)
+                && !(1..=2).contains(&key.matches('/').count())
+                && key != "v1"
+            {
+                return Err(format!(
+                    "{key:?} must be one of GROUP/VERSION, GROUP/VERSION/RESOURCE, {}",
+                    WILDCARDS.join(", ")
+                ));
+            }
+            choice.insert(key.to_owned(), is_on);
+        }
+        Ok(RuntimeConfig(choice))
+    }
+
+    /// Whether a resource is served. The most specific entry wins.
+    fn serves(&self, row: &Resource, by_default: bool) -> bool {
+        let version = match row.group.as_str() {
+            "" => row.version.clone(),
+            group => format!("{group}/{}", row.version),
+        };
+        let maturity = match &row.version {
+            version if version.contains("alpha") => "api/alpha",
+            version if version.contains("beta") => "api/beta",
+            _ => "api/ga",
+        };
+        let resource = format!("{version}/{}", row.plural);
+        let keys = [resource.as_str(), &version, maturity, "api/all"];
+        keys.iter().find_map(|key| self.0.get(*key).copied()).unwrap_or(by_default)
+    }
+
+    /// Applies the overrides to a schema.
+    pub(super) fn apply(&self, schema: Schema) -> Schema {
+        let rows = schema.resources.iter().map(|row| {
+            let is_known = row.served || row.on_request;
+            let served = is_known && self.serves(row, row.served);
+            Arc::new(Resource { served, ..Resource::clone(row) })
+        });
+        Schema::new(schema.types.clone(), rows.collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{EXTRA_TYPES, RESOURCES, TYPES};
+    use super::*;
+
+    fn served(flag: &str) -> Vec<String> {
+        let entries: Vec<String> = flag.split(',').map(str::to_owned).collect();
+        let schema = Schema::parse(&[TYPES, EXTRA_TYPES], RESOURCES).unwrap();
+        let schema = RuntimeConfig::parse(&entries).unwrap().apply(schema);
+        let rows = schema.resources().iter().filter(|row| row.served);
+        rows.map(|row| format!("{}/{}/{}", row.group, row.version, row.plural)).collect()
+    }
+
+    #[test]
+    fn versions_are_chosen() {
+        let defaults = served("");
+        assert_eq!(served("networking.k8s.io/v1beta1").len(), defaults.len() + 2);
+        assert_eq!(served("networking.k8s.io/v1beta1/servicecidrs=true").len(), defaults.len() + 1);
+        assert_eq!(served("api/beta=true").len(), defaults.len() + 18);
+        assert_eq!(served("api/all=true").len(), defaults.len() + 27);
+        assert_eq!(served("scheduling.k8s.io/v1alpha2=true").len(), defaults.len() + 2);
+        let without = served("batch/v1/cronjobs=false");
+        assert!(!without.contains(&"batch/v1/cronjobs".to_owned()));
+        assert_eq!(without.len(), defaults.len() - 1);
+        assert!(served("api/all=false").is_empty());
+    }
+
+    #[test]
+    fn invalid_entries_are_refused() {
+        for entry in ["apps/v1=maybe", "apps", "a/b/c/d"] {
+            assert!(RuntimeConfig::parse(&[entry.to_owned()]).is_err(), "{entry}");
+        }
+    }
+}

@@ -1,0 +1,30 @@
+//! Released names of items that were renamed or moved. New code must not use them.
+
+impl crate::BoxedBody {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `with_guard`")]
+    pub fn keeping<K: 'static>(self, guard: K) -> crate::BoxedBody {
+        self.with_guard(guard)
+    }
+}
+
+impl crate::client::Calls {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `unary`")]
+    pub async fn ask<A: prost::Message + Default>(
+        &self,
+        path: &'static str,
+        request: &impl prost::Message,
+        timeout: std::time::Duration,
+    ) -> Result<A, crate::grpc::Status> {
+        self.unary(path, request, timeout).await
+    }
+}
+
+impl crate::http2::client::Call {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `take_response`")]
+    pub fn take_answer(&mut self) -> Option<crate::http2::client::Response> {
+        self.take_response()
+    }
+}

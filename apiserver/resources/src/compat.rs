@@ -1,0 +1,42 @@
+//! Released names of items that were renamed or moved. New code must not use them.
+
+impl crate::Strategy {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `has_heartbeats`")]
+    pub fn has_renewals(&self, subresource: &str) -> bool {
+        self.has_heartbeats(subresource)
+    }
+}
+
+impl<'a> crate::validation::field_ref::FieldRef<'a> {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `descend`")]
+    pub fn below(&self, names: &[&str]) -> crate::validation::field_ref::FieldRef<'a> {
+        self.descend(names)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `with_path`")]
+    pub fn called(&self, path: impl Into<String>) -> crate::validation::field_ref::FieldRef<'a> {
+        self.with_path(path)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `invalid_struct`")]
+    pub fn invalid_shown(
+        &self,
+        kind: &'static str,
+        detail: impl std::fmt::Display,
+    ) -> mainstay_machinery::status::FieldError {
+        self.invalid_struct(kind, detail)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `invalid_without_value`")]
+    pub fn invalid_unshown(
+        &self,
+        detail: impl std::fmt::Display,
+    ) -> mainstay_machinery::status::FieldError {
+        self.invalid_without_value(detail)
+    }
+}

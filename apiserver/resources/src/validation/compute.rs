@@ -1,0 +1,283 @@
+//! Validation of resource names and quantities in requests, limits and capacities.
+
+use std::cmp::Ordering;
+
+use mainstay_machinery::names;
+use mainstay_machinery::schema::quantity::Quantity;
+use mainstay_machinery::status::FieldError;
+
+use super::common;
+use super::field_ref::{Errors, FieldRef};
+
+const HUGE_PAGES: &str = "hugepages-";
+const STANDARD: [&str; 20] = [
+    "configmaps",
+    "cpu",
+    "ephemeral-storage",
+    "limits.cpu",
+    "limits.ephemeral-storage",
+    "limits.memory",
+    "memory",
+    "persistentvolumeclaims",
+    "pods",
+    "replicationcontrollers",
+    "requests.cpu",
+    "requests.ephemeral-storage",
+    "requests.memory",
+    "requests.storage",
+    "resourcequotas",
+    "secrets",
+    "services",
+    "services.loadbalancers",
+    "services.nodeports",
+    "storage",
+];
+/// Resources whose quantities must be integers.
+const INTEGER_RESOURCES: [&str; 9] = [
+    "configmaps",
+    "persistentvolumeclaims",
+    "pods",
+    "replicationcontrollers",
+    "resourcequotas",
+    "secrets",
+    "services",
+    "services.loadbalancers",
+    "services.nodeports",
+];
+
+fn is_standard(name: &str) -> bool {
+    STANDARD.contains(&name)
+        || name.starts_with(HUGE_PAGES)
+        || name.starts_with("requests.hugepages-")
+}
+
+fn is_native(name: &str) -> bool {
+    !name.contains('/') || name.contains("kubernetes.io/")
+}
+
+/// Whether this is an extended resource: one outside the `kubernetes.io` domain.
+pub fn is_extended(name: &str) -> bool {
+    !is_native(name)
+        && !name.starts_with("requests.")
+        && names::qualified_name(&format!("requests.{name}")).is_empty()
+}
+
+fn may_be_overcommitted(name: &str) -> bool {
+    is_native(name) && !name.starts_with(HUGE_PAGES)
+}
+
+/// Validates a key of a resource list. Returns whether it is valid.
+pub fn resource_name(name: &str, field: &FieldRef<'_>, errors: &mut Errors) -> bool {
+    let detail = names::qualified_name(name);
+    let before = errors.len();
+    errors.extend(detail.into_iter().map(|detail| field.invalid_as(name, detail)));
+    if errors.len() == before && !name.contains('/') && !is_standard(name) {
+        let detail = "must be a standard resource type or fully qualified";
+        errors.push(field.invalid_as(name, detail));
+    }
+    errors.len() == before
+}
+
+/// Validates a key of a container's requests or limits.
+pub fn container_resource(name: &str, field: &FieldRef<'_>, errors: &mut Errors) {
+    resource_name(name, field, errors);
+    if !name.contains('/') {
+        let own = ["cpu", "memory", "ephemeral-storage"].contains(&name);
+        if !own && !name.starts_with(HUGE_PAGES) {
+            let detail = "must be a standard resource for containers";
+            errors.push(field.invalid_as(name, detail));
+        }
+    } else if !is_native(name) && !is_extended(name) {
+        let detail = "doesn't follow extended resource name standard";
+        errors.push(field.invalid_as(name, detail));
+    }
+}
+
+/// Validates a pod's overhead as limits, reporting errors under the path `called`.
+pub fn overhead(field: &FieldRef<'_>, called: &str, errors: &mut Errors) {
+    let limits = mainstay_json::json!({"limits": field.value()});
+    container_requirements(&FieldRef::at(called, &limits), &[], errors);
+}
+
+fn pod_resource(name: &str, field: &FieldRef<'_>, errors: &mut Errors) {
+    let fits = ["cpu", "memory"].contains(&name) || name.starts_with(HUGE_PAGES);
+    if resource_name(name, field, errors) && !fits {
+        errors.push(FieldError::not_supported(
+            field.path(),
+            name,
+            &["cpu", "hugepages-", "memory"],
+        ));
+    }
+}
+
+/// Requires a non-negative quantity, and an integer for counted resources.
+pub fn amount(name: &str, field: &FieldRef<'_>, errors: &mut Errors) {
+    common::non_negative_quantity(field, errors);
+    let whole = INTEGER_RESOURCES.contains(&name) || is_extended(name);
+    if whole && common::quantity(field).is_some_and(|quantity| !is_whole(&quantity)) {
+        errors.push(field.invalid("must be an integer"));
+    }
+}
+
+/// Requires a multiple of the page size, which is part of the resource name.
+fn huge_pages(name: &str, field: &FieldRef<'_>, errors: &mut Errors) {
+    let Some(size) = name.strip_prefix(HUGE_PAGES) else { return };
+    let whole = |quantity: Quantity| quantity.to_f64();
+    let size = Quantity::parse(size).ok().filter(Quantity::is_whole).map(whole);
+    let Some(amount) = common::quantity(field) else { return };
+    let divides = size.is_some_and(|size| size > 0.0 && whole(amount.clone()) % size == 0.0);
+    if !divides {
+        let detail = format!("{amount} is not positive integer multiple of {name}");
+        errors.push(field.invalid(detail));
+    }
+}
+
+/// Whether a quantity has no fraction.
+pub fn is_whole(quantity: &Quantity) -> bool {
+    let text = quantity.to_string();
+    !text.ends_with(['m', 'u', 'n']) && !text.contains("e-") && !text.contains('.')
+}
+
+/// Validates the `resources` of a container.
+pub fn container_requirements(field: &FieldRef<'_>, claims: &[&str], errors: &mut Errors) {
+    requirements(field, container_resource, claims, errors);
+}
+
+/// Validates pod-level `resources`.
+pub fn pod_requirements(field: &FieldRef<'_>, errors: &mut Errors) {
+    if field.child("claims").is_set() {
+        let detail = "claims may not be set for Resources at pod-level";
+        errors.push(field.child("claims").forbidden(detail));
+    }
+    requirements(field, pod_resource, &[], errors);
+}
+
+fn requirements(
+    field: &FieldRef<'_>,
+    rule: fn(&str, &FieldRef<'_>, &mut Errors),
+    claims: &[&str],
+    errors: &mut Errors,
+) {
+    let (limits, requests) = (field.child("limits"), field.child("requests"));
+    let entries = [limits.entries(), requests.entries()].concat();
+    for (name, limit_amount) in limits.entries() {
+        rule(name, &limit_amount, errors);
+        amount(name, &limit_amount, errors);
+        huge_pages(name, &limit_amount, errors);
+    }
+    for (name, requested) in requests.entries() {
+        rule(name, &requested, errors);
+        amount(name, &requested, errors);
+        let limit = limits.entries().into_iter().find(|(own, _)| *own == name);
+        match limit {
+            Some((_, limit)) => compare(name, &requests, &requested, &limit, errors),
+            None if !may_be_overcommitted(name) => {
+                let detail = "Limit must be set for non overcommitable resources";
+                errors.push(limits.required(detail));
+            }
+            None => {}
+        }
+        huge_pages(name, &requested, errors);
+    }
+    let any = |predicate: fn(&str) -> bool| entries.iter().any(|(name, _)| predicate(name));
+    if any(|name| name.starts_with(HUGE_PAGES)) && !any(|name| matches!(name, "cpu" | "memory")) {
+        errors.push(field.forbidden("HugePages require cpu or memory"));
+    }
+    claim_names(&field.child("claims"), claims, errors);
+}
+
+fn compare(
+    name: &str,
+    requests: &FieldRef<'_>,
+    requested: &FieldRef<'_>,
+    limit: &FieldRef<'_>,
+    errors: &mut Errors,
+) {
+    let (Some(amount), Some(most)) = (common::quantity(requested), common::quantity(limit)) else {
+        return;
+    };
+    let order = amount.compare(&most);
+    let formatted = amount.to_string();
+    if order != Ordering::Equal && !may_be_overcommitted(name) {
+        let detail = format!("must be equal to {name} limit of {most}");
+        errors.push(requests.invalid_as(formatted, detail));
+    } else if order == Ordering::Greater {
+        let detail = format!("must be less than or equal to {name} limit of {most}");
+        errors.push(requests.invalid_as(formatted, detail));
+    }
+}
+
+fn claim_names(field: &FieldRef<'_>, known: &[&str], errors: &mut Errors) {
+    let mut seen: Vec<String> = Vec::new();
+    for claim in field.items() {
+        let name = claim.child("name").text();
+        if name.is_empty() {
+            errors.push(claim.required(""));
+            continue;
+        }
+        let request = claim.child("request");
+        common::named_if_set(&request, names::dns_label, errors);
+        let key = match request.text() {
+            "" => name.to_owned(),
+            request => format!("{name}/{request}"),
+        };
+        let covers = |other: &String| other.split_once('/').is_some_and(|(own, _)| own == name);
+        if seen.contains(&name.to_owned()) {
+            errors.push(claim.duplicate_of(name));
+        } else if seen.contains(&key) {
+            errors.push(claim.duplicate_of(key.as_str()));
+        } else if request.is_empty() && seen.iter().any(covers) {
+            errors.push(claim.duplicate_of(name));
+        }
+        seen.push(key);
+        if !known.contains(&name) {
+            let mut known = known.to_vec();
+            known.sort_unstable();
+            let which = match known.is_empty() {
+                true => " which is empty".to_owned(),
+                false => format!(": {}", known.join(", ")),
+            };
+            let detail = format!("must be one of the names in pod.spec.resourceClaims{which}");
+            errors.push(FieldError::not_found_because(claim.path(), name, &detail));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+
+    use super::*;
+
+    #[test]
+    fn requests_and_limits() {
+        for (value, expected) in [
+            (json!({"requests": {"cpu": "1"}, "limits": {"cpu": "1"}}), vec![]),
+            (
+                json!({"requests": {"cpu": "2"}, "limits": {"cpu": "1"}}),
+                vec!["Invalid value: \"2\": must be less than or equal to cpu limit of 1"],
+            ),
+            (
+                json!({"requests": {"example.com/a": "1"}}),
+                vec!["Required value: Limit must be set for non overcommitable resources"],
+            ),
+            (
+                json!({"limits": {"example.com/a": "1500m"}}),
+                vec!["Invalid value: \"1500m\": must be an integer"],
+            ),
+            (
+                json!({"limits": {"pods": "1"}}),
+                vec!["Invalid value: \"pods\": must be a standard resource for containers"],
+            ),
+            (
+                json!({"claims": [{"name": "a"}]}),
+                vec!["Not found: \"a\": must be one of the names in pod.spec.resourceClaims: b, c"],
+            ),
+        ] {
+            let mut errors = Errors::new();
+            container_requirements(&FieldRef::at("resources", &value), &["c", "b"], &mut errors);
+            let texts: Vec<String> = errors.iter().map(FieldError::message).collect();
+            assert_eq!(texts, expected, "{value}");
+        }
+    }
+}

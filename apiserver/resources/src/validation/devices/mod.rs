@@ -1,0 +1,352 @@
+//! Validation of ResourceClaims, ResourceClaimTemplates and DeviceClasses (KEP-4381).
+
+mod expressions;
+mod slices;
+
+use mainstay_json::Value;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::FieldError;
+use mainstay_machinery::{go_format, names};
+
+pub use self::slices::{slice, slice_change};
+use super::field_ref::{Errors, FieldRef};
+use super::{common, selectors, storage};
+
+const MODES: [&str; 2] = ["All", "ExactCount"];
+const EFFECTS: [&str; 3] = ["NoExecute", "NoSchedule", "None"];
+const MAX_REQUESTS: usize = 32;
+const MAX_CONSTRAINTS: usize = 32;
+const MAX_CONFIGURATIONS: usize = 32;
+const MAX_SELECTORS: usize = 32;
+const MAX_SUBREQUESTS: usize = 8;
+const MAX_PARAMETER_BYTES: usize = 10 * 1024;
+const MAX_ID_BYTES: usize = 32;
+const NO_REQUEST: &str = "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'";
+const C_IDENTIFIER: &str = "a valid C identifier must start with alphabetic character or '_', followed by a string of alphanumeric characters or '_' (e.g. 'my_name',  or 'MY_NAME',  or 'MyName', regex used for validation is '[A-Za-z_][A-Za-z0-9_]*')";
+
+pub fn claim(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    claim_spec(&FieldRef::of(object, "spec"), &mut errors);
+    errors
+}
+
+pub fn template(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let spec = FieldRef::of(object, "spec");
+    selectors::template_metadata(&spec.child("metadata"), &mut errors);
+    claim_spec(&spec.child("spec"), &mut errors);
+    errors
+}
+
+fn claim_spec(spec: &FieldRef<'_>, errors: &mut Errors) {
+    let devices = spec.child("devices");
+    let requests = devices.child("requests");
+    each(&requests, MAX_REQUESTS, errors, request);
+    unique_by(&requests, "name", errors);
+    let names = request_names(&requests);
+    each(&devices.child("constraints"), MAX_CONSTRAINTS, errors, |constraint, errors| {
+        request_references(&constraint.child("requests"), &names, errors);
+        let [same, other] =
+            ["matchAttribute", "distinctAttribute"].map(|name| constraint.child(name));
+        match (same.is_set(), other.is_set()) {
+            (true, _) => full_name(&same, errors),
+            (_, true) => full_name(&other, errors),
+            _ => errors.push(constraint.required("exactly one of \"matchAttribute\" or \"distinctAttribute\" is required, but multiple fields are set")),
+        }
+    });
+    each(&devices.child("config"), MAX_CONFIGURATIONS, errors, |own, errors| {
+        request_references(&own.child("requests"), &names, errors);
+        configuration(own, errors);
+    });
+}
+
+/// Validates each element, unless the list is too long.
+fn each(
+    list: &FieldRef<'_>,
+    most: usize,
+    errors: &mut Errors,
+    mut rule: impl FnMut(&FieldRef<'_>, &mut Errors),
+) {
+    if list.len() > most {
+        errors.push(list.too_many(most));
+        return;
+    }
+    list.items().iter().for_each(|item| rule(item, errors));
+}
+
+/// Requires `field` to be unique across the elements.
+fn unique_by(list: &FieldRef<'_>, field: &str, errors: &mut Errors) {
+    let mut seen: Vec<&str> = Vec::new();
+    for item in list.items() {
+        let name = item.child(field).text();
+        if seen.contains(&name) {
+            errors.push(item.duplicate_of(name));
+        }
+        seen.push(name);
+    }
+}
+
+/// The names that constraints and configurations can refer to: requests and subrequests.
+fn request_names(requests: &FieldRef<'_>) -> Vec<String> {
+    let mut names = Vec::new();
+    for request in requests.items() {
+        let name = request.child("name").text().to_owned();
+        for part in request.child("firstAvailable").items() {
+            names.push(format!("{name}/{}", part.child("name").text()));
+        }
+        names.push(name);
+    }
+    names
+}
+
+fn request_references(list: &FieldRef<'_>, known: &[String], errors: &mut Errors) {
+    each(list, MAX_REQUESTS, errors, |reference, errors| {
+        let parts: Vec<&str> = reference.text().split('/').collect();
+        if parts.len() <= 2 {
+            for part in parts {
+                let detail = names::dns_label(part);
+                errors.extend(detail.into_iter().map(|detail| reference.invalid_as(part, detail)));
+            }
+        }
+        if !known.iter().any(|name| name == reference.text()) {
+            errors.push(reference.invalid_text(NO_REQUEST));
+        }
+    });
+    let texts = list.texts();
+    for (index, item) in list.items().iter().enumerate() {
+        if texts[..index].contains(&item.text()) {
+            errors.push(item.duplicate());
+        }
+    }
+}
+
+fn request(request: &FieldRef<'_>, errors: &mut Errors) {
+    common::named(&request.child("name"), names::dns_label, errors);
+    let (exactly, first) = (request.child("exactly"), request.child("firstAvailable"));
+    match (exactly.is_set(), !first.is_empty()) {
+        (false, false) => {
+            let detail = "exactly one of `exactly` or `firstAvailable` is required";
+            errors.push(request.required(detail));
+        }
+        (true, true) => {
+            let detail = "exactly one of `exactly` or `firstAvailable` is required, but multiple fields are set";
+            errors.push(request.invalid_as(Value::Null, detail));
+        }
+        (true, false) => exact_request(&exactly, errors),
+        (false, true) => {
+            each(&first, MAX_SUBREQUESTS, errors, |part, errors| {
+                common::named(&part.child("name"), names::dns_label, errors);
+                exact_request(part, errors);
+            });
+            unique_by(&first, "name", errors);
+        }
+    }
+}
+
+fn exact_request(field: &FieldRef<'_>, errors: &mut Errors) {
+    common::required_name(&field.child("deviceClassName"), names::dns_subdomain, errors);
+    each(&field.child("selectors"), MAX_SELECTORS, errors, selector);
+    let (mode, count) = (field.child("allocationMode"), field.child("count"));
+    match mode.text() {
+        "All" if count.number_or_zero() != 0 => {
+            errors.push(count.invalid("must not be specified when allocationMode is 'All'"));
+        }
+        "All" => {}
+        "ExactCount" => common::positive(&count, errors),
+        _ => errors.push(mode.unsupported(&MODES)),
+    }
+    for toleration in field.child("tolerations").items() {
+        validate_toleration(&toleration, errors);
+    }
+}
+
+fn validate_toleration(toleration: &FieldRef<'_>, errors: &mut Errors) {
+    common::named_if_set(&toleration.child("key"), names::qualified_name, errors);
+    let (operator, value) = (toleration.child("operator"), toleration.child("value"));
+    match operator.text() {
+        "Exists" if !value.is_empty() => {
+            errors.push(value.invalid("must be empty for operator `Exists`"));
+        }
+        "Exists" => {}
+        "Equal" => common::named(&value, names::label_value, errors),
+        "" => errors.push(operator.required("")),
+        _ => errors.push(operator.unsupported(&["Equal", "Exists"])),
+    }
+    let effect = toleration.child("effect");
+    if !effect.is_empty() {
+        common::listed(&effect, &EFFECTS, errors);
+    }
+}
+
+fn selector(selector: &FieldRef<'_>, errors: &mut Errors) {
+    let expression = selector.child("cel");
+    match expression.is_set() {
+        true => expressions::check(&expression.child("expression"), errors),
+        false => errors.push(expression.required("")),
+    }
+}
+
+/// Validates the opaque configuration of a driver.
+fn configuration(field: &FieldRef<'_>, errors: &mut Errors) {
+    let opaque = field.child("opaque");
+    if !opaque.is_set() {
+        errors.push(opaque.required(""));
+        return;
+    }
+    storage::driver_name(&opaque.child("driver"), errors);
+    let parameters = opaque.child("parameters");
+    let bytes = parameters.value().to_string().len();
+    if !parameters.is_set() {
+        errors.push(parameters.required(""));
+    } else if bytes > MAX_PARAMETER_BYTES {
+        errors.push(parameters.too_long(MAX_PARAMETER_BYTES));
+    } else if parameters.map().is_none() {
+        errors.push(parameters.invalid_as("<value omitted>", "must be a valid JSON object"));
+    }
+}
+
+/// Requires `domain/name` or `name`.
+fn qualified(formatted: &FieldRef<'_>, name: &str, errors: &mut Errors) {
+    let parts: Vec<&str> = name.split('/').collect();
+    match parts[..] {
+        [id] => identifier(formatted, id, errors),
+        [domain, id] => {
+            match domain {
+                "" => errors.push(formatted.invalid_as("", "the domain must not be empty")),
+                _ => {
+                    let value = Value::from(domain);
+                    storage::driver_name(&FieldRef::at(formatted.path(), &value), errors);
+                }
+            }
+            match id {
+                "" => errors.push(formatted.invalid_as("", "the name must not be empty")),
+                _ => identifier(formatted, id, errors),
+            }
+        }
+        _ => {}
+    }
+}
+
+fn identifier(formatted: &FieldRef<'_>, id: &str, errors: &mut Errors) {
+    if id.len() > MAX_ID_BYTES {
+        errors.push(formatted.too_long(MAX_ID_BYTES));
+    }
+    let fits = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_';
+    let begins = id.bytes().next().is_some_and(|byte| !byte.is_ascii_digit());
+    if !begins || !id.bytes().all(fits) {
+        errors.push(formatted.invalid_as(id, C_IDENTIFIER));
+    }
+}
+
+fn full_name(field: &FieldRef<'_>, errors: &mut Errors) {
+    qualified(field, field.text(), errors);
+    if !field.text().contains('/') {
+        let detail = "a fully qualified name must be a domain and a name separated by a slash";
+        errors.push(field.invalid_text(detail));
+    }
+}
+
+pub fn class(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let spec = FieldRef::of(object, "spec");
+    each(&spec.child("selectors"), MAX_SELECTORS, &mut errors, selector);
+    each(&spec.child("config"), MAX_CONFIGURATIONS, &mut errors, configuration);
+    let resource = spec.child("extendedResourceName");
+    let name = resource.text();
+    let is_own = name.contains('/')
+        && !name.contains("kubernetes.io/")
+        && !name.starts_with("requests.")
+        && names::qualified_name(&format!("requests.{name}")).is_empty();
+    if resource.is_set() && !is_own {
+        errors.push(resource.invalid_text("must be a valid extended resource name"));
+    }
+    errors
+}
+
+/// The spec is immutable.
+pub fn claim_change(new: &Object, old: &Object) -> Errors {
+    spec_change("resource.ResourceClaimSpec", new, old)
+}
+
+pub fn template_change(new: &Object, old: &Object) -> Errors {
+    spec_change("resource.ResourceClaimTemplateSpec", new, old)
+}
+
+fn spec_change(kind: &'static str, new: &Object, old: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let [now, before] = [new, old].map(|object| FieldRef::of(object, "spec"));
+    common::immutable_formatted(kind, &now, &before, &mut errors);
+    errors
+}
+
+/// Validates the reservations and the allocation of a claim.
+pub fn claim_status(new: &Object, old: &Object) -> Errors {
+    const MAX_USERS: usize = 256;
+    let mut errors = Errors::new();
+    let status = FieldRef::of(new, "status");
+    let (users, allocation) = (status.child("reservedFor"), status.child("allocation"));
+    each(&users, MAX_USERS, &mut errors, |user, errors| {
+        for field in ["resource", "name", "uid"] {
+            common::required(&user.child(field), errors);
+        }
+    });
+    unique_by(&users, "uid", &mut errors);
+    if !users.is_empty() && !allocation.is_set() {
+        errors.push(users.forbidden("may not be specified when `allocated` is not set"));
+    }
+    let before = FieldRef::of(old, "status").child("allocation");
+    if before.is_set() && allocation.is_set() && before.value() != allocation.value() {
+        let formatted = go_format::text("?resource.AllocationResult", allocation.value());
+        errors.push(FieldError::invalid_raw(allocation.path(), &formatted, common::IMMUTABLE));
+    }
+    errors
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn devices_are_checked() {
+        type Rule = fn(&Object) -> Errors;
+        let with_request = |exact_request: Value| json!({"spec": {"devices": {"requests": [{"name": "r", "exactly": exact_request}]}}});
+        let exact = |count: i64| json!({"deviceClassName": "c", "allocationMode": "ExactCount", "count": count});
+        let about = |requests: Value| {
+            let mut claim = with_request(exact(1));
+            claim["spec"]["devices"]["constraints"] =
+                json!([{"requests": requests, "matchAttribute": "d.example.com/a"}]);
+            claim
+        };
+        let cases: Vec<(Rule, Value, &[&str])> = vec![
+            (claim, with_request(exact(1)), &[]),
+            (claim, with_request(exact(-1)), &["spec.devices.requests[0].exactly.count"]),
+            (
+                claim,
+                json!({"spec": {"devices": {"requests": [{"name": "r"}]}}}),
+                &["spec.devices.requests[0]"],
+            ),
+            (claim, about(json!(["r"])), &[]),
+            (claim, about(json!(["x"])), &["spec.devices.constraints[0].requests[0]"]),
+            (class, json!({"spec": {"selectors": [{}]}}), &["spec.selectors[0].cel"]),
+            (class, json!({"spec": {"config": [{}]}}), &["spec.config[0].opaque"]),
+            (
+                class,
+                json!({"spec": {"selectors": [{"cel": {"expression": "device.x"}}]}}),
+                &["spec.selectors[0].cel.expression"],
+            ),
+            (
+                slice,
+                json!({"spec": {"driver": "d", "pool": {"name": ""}, "devices": [{"name": "a"}, {"name": "a"}]}}),
+                &["spec.pool.name", "spec.pool.resourceSliceCount", "spec", "spec.devices[1]"],
+            ),
+        ];
+        for (rule, object, expected) in cases {
+            let errors = rule(&into_object(object.clone()));
+            let fields: Vec<&str> = errors.iter().map(|error| error.field.as_str()).collect();
+            assert_eq!(fields, expected, "{object}");
+        }
+    }
+}

@@ -1,0 +1,472 @@
+//! Validation of a pod's volumes, volume mounts and volume devices.
+
+use std::collections::BTreeMap;
+
+use mainstay_machinery::names;
+
+use super::field_ref::{Errors, FieldRef};
+use super::{common, environment, selectors, sources, storage};
+
+/// All volume sources except `emptyDir`, in the order of validation.
+const SOURCES: [&str; 29] = [
+    "hostPath",
+    "gitRepo",
+    "gcePersistentDisk",
+    "awsElasticBlockStore",
+    "secret",
+    "nfs",
+    "iscsi",
+    "glusterfs",
+    "flocker",
+    "persistentVolumeClaim",
+    "rbd",
+    "cinder",
+    "cephfs",
+    "quobyte",
+    "downwardAPI",
+    "fc",
+    "flexVolume",
+    "configMap",
+    "azureFile",
+    "vsphereVolume",
+    "photonPersistentDisk",
+    "portworxVolume",
+    "azureDisk",
+    "storageos",
+    "projected",
+    "scaleIO",
+    "csi",
+    "ephemeral",
+    "image",
+];
+/// Sources that the error about a second source spells differently.
+const OTHER_NAMES: [(&str, &str); 2] = [("cephfs", "cephFS"), ("downwardAPI", "downwarAPI")];
+const MAX_TOKEN_SECONDS: i64 = 1 << 32;
+const MIN_TOKEN_SECONDS: i64 = 600;
+const KEY_TYPES: [&str; 6] =
+    ["RSA3072", "RSA4096", "ECDSAP256", "ECDSAP384", "ECDSAP521", "ED25519"];
+
+/// The valid volumes by name, and whether each can be a block device.
+#[derive(Debug, Default)]
+pub struct Volumes(BTreeMap<String, bool>);
+
+impl Volumes {
+    /// Validates `volumes`. `pod` is the pod's name, or empty.
+    pub fn check(field: &FieldRef<'_>, pod: &str, errors: &mut Errors) -> Volumes {
+        let mut volumes = Volumes::default();
+        let made: Vec<String> = field
+            .items()
+            .iter()
+            .filter(|volume| volume.child("ephemeral").is_set() && !pod.is_empty())
+            .map(|volume| format!("{pod}-{}", volume.child("name").text()))
+            .collect();
+        for volume in field.items() {
+            let mut own = Errors::new();
+            source(&volume, pod, &mut own);
+            let name = volume.child("name");
+            common::required_name(&name, names::dns_label, &mut own);
+            if volumes.0.contains_key(name.text()) {
+                own.push(name.duplicate());
+            }
+            if own.is_empty() {
+                let block = ["persistentVolumeClaim", "ephemeral"];
+                let block = block.iter().any(|kind| volume.child(kind).is_set());
+                volumes.0.insert(name.text().to_owned(), block);
+            }
+            errors.append(&mut own);
+            let claim = volume.descend(&["persistentVolumeClaim", "claimName"]);
+            if made.iter().any(|name| name == claim.text()) {
+                let detail = "must not reference a PVC that gets created for an ephemeral volume";
+                errors.push(claim.invalid_text(detail));
+            }
+        }
+        volumes
+    }
+
+    /// Validates the `volumeMounts` of a container.
+    pub fn mounts(&self, container: &FieldRef<'_>, errors: &mut Errors) {
+        let list = container.child("volumeMounts");
+        let devices = container.child("volumeDevices").items();
+        let mut seen: Vec<&str> = Vec::new();
+        for mount in list.items() {
+            let (name, path) = (mount.child("name"), mount.child("mountPath"));
+            common::required(&name, errors);
+            if !self.0.contains_key(name.text()) {
+                errors.push(name.not_found());
+            }
+            common::required(&path, errors);
+            if seen.contains(&path.text()) {
+                errors.push(path.invalid_text("must be unique"));
+            }
+            seen.push(path.text());
+            if devices.iter().any(|device| device.child("name").text() == name.text()) {
+                errors.push(name.invalid_text("must not already exist in volumeDevices"));
+            }
+            if devices.iter().any(|device| device.child("devicePath").text() == path.text()) {
+                let detail = "must not already exist as a path in volumeDevices";
+                errors.push(path.invalid_text(detail));
+            }
+            sub_paths(&mount, &list, errors);
+            propagation(&mount, container, &list, errors);
+        }
+    }
+
+    /// Validates the `volumeDevices` of a container.
+    pub fn devices(&self, container: &FieldRef<'_>, errors: &mut Errors) {
+        let mounts = container.child("volumeMounts").items();
+        let (mut names, mut paths): (Vec<&str>, Vec<&str>) = (Vec::new(), Vec::new());
+        for device in container.child("volumeDevices").items() {
+            let (name, path) = (device.child("name"), device.child("devicePath"));
+            common::required(&name, errors);
+            if names.contains(&name.text()) {
+                errors.push(name.invalid_text("must be unique"));
+            }
+            match self.0.get(name.text()) {
+                None => errors.push(name.not_found()),
+                Some(true) => {}
+                Some(false) => {
+                    let detail = "can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode";
+                    errors.push(name.invalid_text(detail));
+                }
+            }
+            common::required(&path, errors);
+            if paths.contains(&path.text()) {
+                errors.push(path.invalid_text("must be unique"));
+            }
+            if path.text().split('/').any(|part| part == "..") {
+                errors.push(path.invalid_text("can not contain backsteps ('..')"));
+            } else {
+                paths.push(path.text());
+            }
+            if mounts.iter().any(|mount| mount.child("name").text() == name.text()) {
+                errors.push(name.invalid_text("must not already exist in volumeMounts"));
+            }
+            if mounts.iter().any(|mount| mount.child("mountPath").text() == path.text()) {
+                let detail = "must not already exist as a path in volumeMounts";
+                errors.push(path.invalid_text(detail));
+            }
+            names.push(name.text());
+        }
+    }
+}
+
+fn sub_paths(mount: &FieldRef<'_>, list: &FieldRef<'_>, errors: &mut Errors) {
+    let called = |field: &str| mount.child(field).with_path(format!("{}.{field}", list.path()));
+    if !mount.child("subPath").is_empty() {
+        common::descending_path(&called("subPath"), errors);
+    }
+    let expression = mount.child("subPathExpr");
+    if !expression.is_empty() {
+        if !mount.child("subPath").is_empty() {
+            let detail = "subPathExpr and subPath are mutually exclusive";
+            errors.push(expression.invalid_text(detail));
+        }
+        common::descending_path(&called("subPathExpr"), errors);
+    }
+}
+
+fn propagation(
+    mount: &FieldRef<'_>,
+    container: &FieldRef<'_>,
+    list: &FieldRef<'_>,
+    errors: &mut Errors,
+) {
+    let own = mount.child("mountPropagation");
+    let field = own.with_path(format!("{}.mountPropagation", list.path()));
+    common::one_of_if_set(&field, &["Bidirectional", "HostToContainer", "None"], errors);
+    let privileged = container.descend(&["securityContext", "privileged"]).is_true();
+    if field.text() == "Bidirectional" && !privileged {
+        let detail = "Bidirectional mount propagation is available only to privileged containers";
+        errors.push(field.forbidden(detail));
+    }
+    let read_only = mount.child("recursiveReadOnly");
+    let field = read_only.with_path(format!("{}.recursiveReadOnly", list.path()));
+    match field.text() {
+        "Disabled" => {}
+        _ if !field.is_set() => {}
+        "Enabled" | "IfPossible" => {
+            if !mount.child("readOnly").is_true() {
+                errors.push(field.forbidden("may only be specified when readOnly is true"));
+            }
+            if !matches!(own.text(), "" | "None") {
+                let detail = "may only be specified when mountPropagation is None or not specified";
+                errors.push(field.forbidden(detail));
+            }
+        }
+        _ => errors.push(field.unsupported(&["Disabled", "Enabled", "IfPossible"])),
+    }
+}
+
+/// Requires exactly one source, and validates it.
+fn source(volume: &FieldRef<'_>, pod: &str, errors: &mut Errors) {
+    let mut count = 0;
+    let empty = volume.child("emptyDir");
+    if empty.is_set() {
+        count += 1;
+        if common::sign(&empty.child("sizeLimit")).is_lt() {
+            let detail = "SizeLimit field must be a valid resource quantity";
+            errors.push(empty.child("sizeLimit").forbidden(detail));
+        }
+    }
+    for kind in SOURCES {
+        let field = volume.child(kind);
+        if !field.is_set() {
+            continue;
+        }
+        count += 1;
+        if count > 1 {
+            let name = OTHER_NAMES.iter().find(|(own, _)| *own == kind).map_or(kind, |(_, o)| o);
+            let detail = "may not specify more than 1 volume type";
+            errors.push(volume.child(name).forbidden(detail));
+            continue;
+        }
+        sources::source(kind, &field, sources::Owner::Pod, errors);
+        kind_rules(kind, &field, pod, errors);
+        let portal = field.child("targetPortal").text();
+        let name = volume.child("name");
+        if kind == "iscsi"
+            && field.child("initiatorName").is_set()
+            && sources::is_long_portal(name.text(), portal)
+        {
+            errors.push(name.invalid_text(sources::LONG_PORTAL));
+        }
+        if kind == "ephemeral" && !pod.is_empty() && !volume.child("name").is_empty() {
+            let name = volume.child("name");
+            let claim = format!("{pod}-{}", name.text());
+            let detail = names::dns_subdomain(&claim).into_iter();
+            errors.extend(
+                detail.map(|detail| name.invalid_text(format!("PVC name \"{claim}\": {detail}"))),
+            );
+        }
+    }
+    if count == 0 {
+        errors.push(volume.required("must specify a volume type"));
+    }
+}
+
+fn kind_rules(kind: &str, field: &FieldRef<'_>, pod: &str, errors: &mut Errors) {
+    match kind {
+        "secret" | "configMap" => {
+            common::file_mode(&field.child("defaultMode"), errors);
+            for item in field.child("items").items() {
+                key_to_path(&item, errors);
+            }
+        }
+        "downwardAPI" => {
+            common::file_mode(&field.child("defaultMode"), errors);
+            for file in field.child("items").items() {
+                downward_file(&file.with_path(field.path()), errors);
+            }
+        }
+        "projected" => projected(field, errors),
+        "csi" => {
+            storage::driver_name(&field.child("driver"), errors);
+            let secret = field.child("nodePublishSecretRef");
+            let name = secret.child("name");
+            if secret.is_set() && name.is_empty() {
+                errors.push(name.required(""));
+            } else if secret.is_set() {
+                let called = name.with_path(format!("{}.name", field.path()));
+                common::named(&called, names::dns_subdomain, errors);
+            }
+        }
+        "ephemeral" => {
+            let template = field.child("volumeClaimTemplate");
+            match template.is_set() {
+                true => {
+                    selectors::template_metadata(&template.child("metadata"), errors);
+                    storage::claim_spec(&template.child("spec"), errors);
+                }
+                false => errors.push(template.required("")),
+            }
+        }
+        "image" => {
+            if !pod.is_empty() {
+                common::required(&field.child("reference"), errors);
+            }
+            let policies = ["Always", "IfNotPresent", "Never"];
+            common::one_of(&field.child("pullPolicy"), &policies, errors);
+        }
+        _ => {}
+    }
+}
+
+fn key_to_path(item: &FieldRef<'_>, errors: &mut Errors) {
+    common::required(&item.child("key"), errors);
+    common::required(&item.child("path"), errors);
+    common::unreserved_path(&item.child("path"), errors);
+    common::file_mode(&item.child("mode"), errors);
+}
+
+fn downward_file(file: &FieldRef<'_>, errors: &mut Errors) {
+    common::required(&file.child("path"), errors);
+    common::unreserved_path(&file.child("path"), errors);
+    let (field, resource) = (file.child("fieldRef"), file.child("resourceFieldRef"));
+    if field.is_set() {
+        environment::field_of_file(&field, errors);
+        if resource.is_set() {
+            let detail = "fieldRef and resourceFieldRef can not be specified simultaneously";
+            errors.push(file.invalid_as("resource", detail));
+        }
+    } else if resource.is_set() {
+        environment::resource_field(&resource, true, errors);
+    } else {
+        errors.push(file.required("one of fieldRef and resourceFieldRef is required"));
+    }
+    common::file_mode(&file.child("mode"), errors);
+}
+
+fn projected(field: &FieldRef<'_>, errors: &mut Errors) {
+    common::file_mode(&field.child("defaultMode"), errors);
+    let mut paths: Vec<&str> = Vec::new();
+    for source in field.child("sources").items() {
+        let kinds = [
+            "secret",
+            "configMap",
+            "downwardAPI",
+            "serviceAccountToken",
+            "clusterTrustBundle",
+            "podCertificate",
+        ];
+        let set: Vec<&str> = kinds.into_iter().filter(|kind| source.child(kind).is_set()).collect();
+        for kind in &set {
+            projection(kind, &source.child(kind), field, &mut paths, errors);
+        }
+        if set.len() > 1 {
+            errors.push(source.forbidden("may not specify more than 1 volume type per source"));
+        }
+    }
+}
+
+/// Projected files must have distinct paths.
+fn claim_path<'a>(
+    path: &'a str,
+    formatted: &str,
+    field: &FieldRef<'_>,
+    paths: &mut Vec<&'a str>,
+    errors: &mut Errors,
+) {
+    if path.is_empty() {
+        return;
+    }
+    if paths.contains(&path) {
+        errors.push(field.invalid_as(formatted, "conflicting duplicate paths"));
+    } else {
+        paths.push(path);
+    }
+}
+
+fn projection<'a>(
+    kind: &str,
+    source: &FieldRef<'a>,
+    field: &FieldRef<'_>,
+    paths: &mut Vec<&'a str>,
+    errors: &mut Errors,
+) {
+    match kind {
+        "secret" | "configMap" => {
+            let name = source.child("name");
+            common::required(&name, errors);
+            for item in source.child("items").items() {
+                key_to_path(&item, errors);
+                claim_path(item.child("path").text(), name.text(), field, paths, errors);
+            }
+        }
+        "downwardAPI" => {
+            for file in source.child("items").items() {
+                downward_file(&file.with_path(source.path()), errors);
+                let path = file.child("path").text();
+                claim_path(path, path, field, paths, errors);
+            }
+        }
+        "serviceAccountToken" => {
+            let seconds = source.child("expirationSeconds");
+            if seconds.number_or_zero() < MIN_TOKEN_SECONDS {
+                let detail = "may not specify a duration less than 10 minutes";
+                errors.push(seconds.invalid_number(detail));
+            }
+            if seconds.number_or_zero() > MAX_TOKEN_SECONDS {
+                let detail = "may not specify a duration larger than 2^32 seconds";
+                errors.push(seconds.invalid_number(detail));
+            }
+            let path = source.child("path").with_path(format!("{}.path", field.path()));
+            common::required(&path, errors);
+            common::unreserved_path(&path, errors);
+        }
+        "clusterTrustBundle" => {
+            let path = source.child("path");
+            trust_bundle(source, errors);
+            claim_path(path.text(), path.text(), field, paths, errors);
+        }
+        _ => {
+            common::listed(&source.child("keyType"), &KEY_TYPES, errors);
+            let files = ["credentialBundlePath", "keyPath", "certificateChainPath"];
+            for file in files.map(|name| source.child(name)) {
+                common::unreserved_path(&file, errors);
+                claim_path(file.text(), file.text(), field, paths, errors);
+            }
+            if files.iter().all(|name| source.child(name).is_empty()) {
+                let detail = "specify at least one of credentialBundlePath, keyPath, and certificateChainPath";
+                errors.push(source.required(detail));
+            }
+        }
+    }
+}
+
+fn trust_bundle(source: &FieldRef<'_>, errors: &mut Errors) {
+    let (name, signer) = (source.child("name"), source.child("signerName"));
+    match (name.is_set(), signer.is_set()) {
+        (true, true) => {
+            errors.push(source.invalid("only one of name and signerName may be used"));
+        }
+        (true, false) if name.is_empty() => {
+            errors.push(name.required("must be a valid object name"));
+        }
+        (true, false) => {}
+        (false, true) => selectors::label_selector(&source.child("labelSelector"), errors),
+        (false, false) => {
+            errors.push(source.required("either name or signerName must be specified"));
+        }
+    }
+    common::required(&source.child("path"), errors);
+    common::unreserved_path(&source.child("path"), errors);
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+
+    use super::*;
+
+    #[test]
+    fn volumes_are_checked() {
+        for (volume, expected) in [
+            (json!({"name": "v", "emptyDir": {}}), &[][..]),
+            (json!({"name": "v"}), &["v[0]"]),
+            (json!({"name": "V", "emptyDir": {}}), &["v[0].name"]),
+            (json!({"name": "v", "emptyDir": {}, "secret": {"secretName": "s"}}), &["v[0].secret"]),
+            (json!({"name": "v", "secret": {}}), &["v[0].secret.secretName"]),
+            (
+                json!({"name": "v", "hostPath": {"path": "/a/../b", "type": "X"}}),
+                &["v[0].hostPath.path", "v[0].hostPath.type"],
+            ),
+            (
+                json!({"name": "v", "configMap": {"name": "m", "defaultMode": 512}}),
+                &["v[0].configMap.defaultMode"],
+            ),
+            (
+                json!({"name": "v", "projected": {"sources": [
+                    {"secret": {"name": "s", "items": [{"key": "a", "path": "p"}]}},
+                    {"configMap": {"name": "m", "items": [{"key": "a", "path": "p"}]}},
+                ]}}),
+                &["v[0].projected"],
+            ),
+        ] {
+            let list = json!([volume]);
+            let mut errors = Errors::new();
+            Volumes::check(&FieldRef::at("v", &list), "p", &mut errors);
+            let fields: Vec<&str> = errors.iter().map(|error| error.field.as_str()).collect();
+            assert_eq!(fields, expected, "{volume}");
+        }
+    }
+}

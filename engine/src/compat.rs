@@ -1,0 +1,193 @@
+//! Released names of items that were renamed or moved. New code must not use them.
+
+pub(crate) mod limits {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::limits::PENDING_RESPONSES as HIDDEN_ANSWERS;
+}
+
+pub(crate) mod log_key_index {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::log::key_index::KeyPosition as KeyPlace;
+}
+
+pub(crate) mod log_replay {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::log::replay::FramePosition as Place;
+}
+
+pub(crate) mod message {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::message::{LeadershipEpoch as Reign, Response as Answer};
+}
+
+pub(crate) mod mvcc {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::mvcc::Visible as Seen;
+}
+
+pub(crate) mod mvcc_range {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::mvcc::range::build_response as answer;
+}
+
+pub(crate) mod peer {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::peer::JoinResponse as JoinAnswer;
+}
+
+pub(crate) mod peer_limits {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::peer::limits::{RESPONSE_BYTES as ANSWER_BYTES, RESPONSES as ANSWERS};
+}
+
+pub(crate) mod peer_wire {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::peer::wire::{
+        decode_join_request as decode_join_question, decode_join_response as decode_join_answer,
+        join_request as join_question, join_response as join_answer,
+    };
+}
+
+pub(crate) mod runtime {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::runtime::{
+        ClusterConfig as Company, StorelessCore as Post, run_standalone as run_alone,
+    };
+}
+
+pub(crate) mod runtime_disk_offline {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::runtime::disk::offline::DirectoryBuilder as Filling;
+}
+
+pub(crate) mod runtime_executor {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::runtime::executor::StorelessCore as Post;
+}
+
+pub(crate) mod runtime_peers {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::runtime::peers::{
+        probe_membership as ask_whether_known, request_join as ask_to_join,
+    };
+}
+
+pub(crate) mod snapshot_policy {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::snapshot::policy::RetainedSnapshot as Kept;
+}
+
+impl crate::lease::Attachments {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `update_key`")]
+    pub fn follow(
+        &mut self,
+        key: &[u8],
+        before: Option<&crate::Record>,
+        after: Option<&crate::Record>,
+    ) {
+        self.update_key(key, before, after)
+    }
+}
+
+impl crate::lease::LeaseTable {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `entries_after`")]
+    pub fn entries_behind(
+        &self,
+        after: Option<crate::LeaseId>,
+    ) -> impl Iterator<Item = (crate::LeaseId, i64, i64)> {
+        self.entries_after(after)
+    }
+}
+
+impl crate::log::replay::Commitment {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `is_clustered`")]
+    pub fn has_company(&self) -> bool {
+        self.is_clustered()
+    }
+}
+
+impl crate::peer::Session {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `for_join`")]
+    pub fn ask_to_join(name: &str) -> crate::peer::Session {
+        Self::for_join(name)
+    }
+}
+
+impl crate::runtime::Opened {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `was_clustered`")]
+    pub fn had_company(&self) -> Result<bool, crate::runtime::StartError> {
+        self.was_clustered()
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `with_cluster`")]
+    pub fn with_company(self, company: crate::runtime::ClusterConfig) -> crate::runtime::Opened {
+        self.with_cluster(company)
+    }
+}
+
+impl crate::runtime::disk::HistoryReader {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `repair_blocking`")]
+    pub fn mend_blocking(
+        &self,
+        entry: &crate::sequencer::LogEntry,
+    ) -> Result<(), crate::runtime::disk::HistoryError> {
+        self.repair_blocking(entry)
+    }
+}
+
+impl crate::runtime::disk::IncomingEntries {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `next_batch`")]
+    pub fn next_bunch(
+        &mut self,
+        max_bytes: usize,
+        max: usize,
+    ) -> std::io::Result<Vec<crate::sequencer::LogEntry>> {
+        self.next_batch(max_bytes, max)
+    }
+}
+
+impl crate::shard::Restoring {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `replay`")]
+    pub fn follow(&mut self, batch: &crate::log::raw::RawBatch, wanted: impl Fn(u64) -> bool) {
+        self.replay(batch, wanted)
+    }
+}
+
+impl<S: crate::log::segment::SegmentBytes> crate::log::replay::Replay<S> {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `take_positions`")]
+    pub fn take_places(&mut self) -> Vec<crate::log::replay::FramePosition> {
+        self.take_positions()
+    }
+}
+
+impl<S: crate::log::segment::SegmentBytes> crate::log::scan::Scanner<S> {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `tolerate_damage`")]
+    pub fn put_up_with_damage(self) -> crate::log::scan::Scanner<S> {
+        self.tolerate_damage()
+    }
+}

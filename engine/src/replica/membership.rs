@@ -1,0 +1,355 @@
+//! Membership changes, one at a time; member attributes; leadership transfer.
+//!
+//! An added member's URLs are committed as a document before the membership entry, so that every
+//! member that learns of it can reach it.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use bytes::Bytes;
+use mainstay_raft::{Change, ChangeError, ProposeError, TransferError, Transition};
+
+use super::committing::AfterCommit;
+use super::raft_driver::Phase;
+use super::{Member, Outbox, Ticket, reply};
+use crate::cluster::{self, ClusterStatus, MemberChange, MemberInfo, MemberUpdate};
+use crate::error::StoreError;
+use crate::limits;
+use crate::message::{Outcome, Request, Response};
+use crate::reconfiguration::{self, Reconfiguration, Situation};
+use crate::shared::Shared;
+
+/// The stage of the change in progress.
+#[derive(Debug)]
+enum Stage {
+    /// The member's document is being committed.
+    Documenting,
+    /// Waiting for Raft to accept the proposal.
+    Proposing,
+    /// Its entry has this index.
+    Committing(u64),
+}
+
+/// A leadership transfer that a client waits for.
+#[derive(Debug)]
+struct PendingTransfer {
+    ticket: Ticket,
+    to: u64,
+    deadline_ms: u64,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct MembershipChanges {
+    waiting: VecDeque<(Ticket, MemberChange)>,
+    current: Option<(Ticket, MemberChange, Stage)>,
+    transfer: Option<PendingTransfer>,
+}
+
+impl MembershipChanges {
+    pub(super) fn has_waiting(&self) -> bool {
+        !self.waiting.is_empty()
+    }
+
+    /// The document about the current change is committed.
+    pub(super) fn documented(&mut self) {
+        if let Some((_, _, stage @ Stage::Documenting)) = &mut self.current {
+            *stage = Stage::Proposing;
+        }
+    }
+
+    /// Drops all changes after a loss of leadership and returns their waiters. A pending transfer
+    /// stays.
+    pub(super) fn abandon(&mut self) -> Vec<Ticket> {
+        let current = self.current.take().map(|(ticket, ..)| ticket);
+        self.waiting.drain(..).map(|(ticket, _)| ticket).chain(current).collect()
+    }
+
+    /// Takes the waiter of a change that is committed by this index. A leader that removes itself
+    /// steps down at that point.
+    fn take_committed(&mut self, committed: u64) -> Option<Ticket> {
+        let done = |(_, _, stage): &mut (_, _, Stage)| matches!(stage, Stage::Committing(index) if *index <= committed);
+        self.current.take_if(done).map(|(ticket, ..)| ticket)
+    }
+}
+
+impl Member {
+    /// The members, as far as this one knows.
+    pub fn members(&self) -> Vec<MemberInfo> {
+        let membership = self.sequencer.node().membership();
+        let mut members = cluster::members(membership, |name| self.documents.get(name));
+        for member in members.iter_mut().filter(|member| member.peer_urls.is_empty()) {
+            let initial = self.cluster.initial_members.iter().find(|one| one.id == member.id);
+            if let Some(initial) = initial {
+                member.peer_urls.clone_from(&initial.peer_urls);
+            }
+        }
+        members
+    }
+
+    /// Sets the URLs from the initial configuration, used for members that have not published
+    /// theirs.
+    pub fn set_initial_members(&mut self, members: Vec<MemberInfo>) {
+        self.cluster.initial_members = members;
+    }
+
+    pub(super) fn status(&self, shared: &Shared) -> ClusterStatus {
+        let node = self.sequencer.node();
+        ClusterStatus {
+            member_id: node.id(),
+            leader: node.leader(),
+            term: node.term(),
+            last_index: node.last_index(),
+            committed_index: node.commit(),
+            applied_index: shared.committed_index(),
+            is_learner: node.membership().is_learner(node.id()),
+        }
+    }
+
+    /// The ids of removed members.
+    pub fn removed_members(&self) -> Vec<u64> {
+        let members = self.sequencer.node().membership().members();
+        let documents = self.documents.iter().filter(|(_, content)| content.is_empty());
+        let ids = documents.filter_map(|(name, _)| MemberInfo::id_of_document(name));
+        ids.filter(|id| !members.contains(id)).collect()
+    }
+
+    /// Marks former members as removed by writing an empty document for each. Usually the leader
+    /// that removed them has done so.
+    pub(super) fn forget_former_members(&mut self) {
+        let node = self.sequencer.node();
+        let members = node.membership().members();
+        let is_former = |name: &Bytes| {
+            MemberInfo::id_of_document(name).is_some_and(|id| !members.contains(&id))
+        };
+        let written = self.documents.keys().filter(|name| is_former(name)).cloned();
+        let logged = node.former_members().into_iter().map(MemberInfo::document_name);
+        let is_marked_removed =
+            |name: &Bytes| self.documents.get(name).is_some_and(Bytes::is_empty);
+        let former: BTreeSet<Bytes> =
+            written.chain(logged).filter(|name| !is_marked_removed(name)).collect();
+        for name in former {
+            self.order_document(name, Bytes::new(), AfterCommit::Nothing);
+        }
+    }
+
+    /// Responds to the membership change that ended this member's leadership.
+    pub(super) fn finish_change(&mut self, mail: &mut Outbox<'_>) {
+        let committed = self.sequencer.node().commit();
+        if let Some(ticket) = self.cluster.reconfiguring.take_committed(committed) {
+            reply(ticket, Ok(Response::Members(self.members())), mail);
+        }
+    }
+
+    /// Handles a request that waited for this member to lead. A retried removal of the previous
+    /// leader may already have succeeded.
+    pub(super) fn decide_waiting(
+        &mut self,
+        (ticket, request, removed_leader): (Ticket, Request, bool),
+        now_ms: u64,
+        shared: &Shared,
+        mail: &mut Outbox<'_>,
+    ) {
+        if removed_leader
+            && let Request::ChangeMember(MemberChange::Remove { id }) = &request
+            && !self.sequencer.node().membership().contains(*id)
+        {
+            return reply(ticket, Ok(Response::Members(self.members())), mail);
+        }
+        self.decide(ticket, request, now_ms, shared, mail);
+    }
+
+    /// Queues a membership change.
+    pub(super) fn change_member(
+        &mut self,
+        ticket: Ticket,
+        change: MemberChange,
+        mail: &mut Outbox<'_>,
+    ) {
+        if let Err(error) = self.check_change(&change) {
+            return self.reply_confirmed(ticket, Err(error), mail);
+        }
+        if self.cluster.reconfiguring.waiting.len() >= limits::MEMBER_CHANGES {
+            return reply(ticket, Err(StoreError::TooManyRequests), mail);
+        }
+        self.cluster.reconfiguring.waiting.push_back((ticket, change));
+        if self.cluster.phase == Phase::SingleNode {
+            self.sequencer.hold();
+            mail.out.pump = true;
+        }
+        self.cluster.raft_pending = true;
+    }
+
+    fn check_change(&self, change: &MemberChange) -> Result<(), StoreError> {
+        let members = self.members();
+        reconfiguration::check_change(&self.situation(&members), change)
+    }
+
+    fn situation<'a>(&'a self, members: &'a [MemberInfo]) -> Situation<'a> {
+        let rules = &self.cluster.rules;
+        Situation {
+            members,
+            own_id: self.sequencer.node().id(),
+            heard_lately: self.cluster.peer_activity.active_within(rules.election_ms),
+            rules: Reconfiguration {
+                strict: rules.strict_reconfig,
+                learners_max: rules.max_learners,
+            },
+        }
+    }
+
+    /// Advances the current change, or begins the next.
+    pub(super) fn reconfigure(&mut self, now_ms: u64, shared: &Shared, mail: &mut Outbox<'_>) {
+        self.check_transfer(now_ms, mail);
+        if !matches!(self.cluster.phase, Phase::Leading { .. }) {
+            return;
+        }
+        if self.cluster.reconfiguring.current.is_none()
+            && let Some((ticket, change)) = self.cluster.reconfiguring.waiting.pop_front()
+        {
+            self.begin_change(ticket, change, mail);
+        }
+        let Some((ticket, change, stage)) = self.cluster.reconfiguring.current.take() else {
+            return;
+        };
+        let stage = match stage {
+            Stage::Documenting => Stage::Documenting,
+            Stage::Proposing => match self.propose_change(&change) {
+                Ok(stage) => stage,
+                Err(error) => return reply(ticket, Err(error), mail),
+            },
+            Stage::Committing(index) if index <= shared.committed_index() => {
+                if let MemberChange::Remove { id } = change {
+                    let (name, content) = (MemberInfo::document_name(id), Bytes::new());
+                    self.order_document(name, content, AfterCommit::Nothing);
+                    mail.out.pump = true;
+                }
+                return reply(ticket, Ok(Response::Members(self.members())), mail);
+            }
+            committing @ Stage::Committing(_) => committing,
+        };
+        self.cluster.reconfiguring.current = Some((ticket, change, stage));
+    }
+
+    fn begin_change(&mut self, ticket: Ticket, change: MemberChange, mail: &mut Outbox<'_>) {
+        // Earlier changes may have invalidated it.
+        if let Err(error) = self.check_change(&change) {
+            return reply(ticket, Err(error), mail);
+        }
+        let stage = match &change {
+            MemberChange::Add { id, peer_urls, .. } => {
+                let peer_urls = peer_urls.clone();
+                let info = MemberInfo { peer_urls, ..MemberInfo::default() };
+                let (name, content) = (MemberInfo::document_name(*id), info.encode());
+                self.order_document(name, content, AfterCommit::ContinueChange);
+                mail.out.pump = true;
+                Stage::Documenting
+            }
+            MemberChange::Remove { .. } | MemberChange::Promote { .. } => Stage::Proposing,
+        };
+        self.cluster.reconfiguring.current = Some((ticket, change, stage));
+    }
+
+    fn propose_change(&mut self, change: &MemberChange) -> Result<Stage, StoreError> {
+        let change = match *change {
+            MemberChange::Add { id, is_learner: true, .. } => Change::AddLearner(id),
+            MemberChange::Add { id, .. } => Change::AddVoter(id),
+            MemberChange::Remove { id } => Change::Remove(id),
+            MemberChange::Promote { id } => Change::Promote(id),
+        };
+        match self.sequencer.node_mut().propose_change(&[change], Transition::Auto) {
+            Ok(index) => {
+                self.cluster.raft_pending = true;
+                Ok(Stage::Committing(index))
+            }
+            Err(error) => match refusal(error) {
+                Some(error) => Err(error),
+                // Retried at the next tick.
+                None => Ok(Stage::Proposing),
+            },
+        }
+    }
+
+    /// Updates a member's attributes.
+    pub(super) fn update_member(
+        &mut self,
+        ticket: Ticket,
+        update: MemberUpdate,
+        mail: &mut Outbox<'_>,
+    ) {
+        let members = self.members();
+        let name = MemberInfo::document_name(update.id);
+        let ordered = self.ordered_document(&name).and_then(|content| MemberInfo::decode(content));
+        let known = members.iter().find(|member| member.id == update.id);
+        let Some(known) = known.map(|known| ordered.unwrap_or_else(|| known.clone())) else {
+            return self.reply_confirmed(ticket, Err(StoreError::MemberNotFound(update.id)), mail);
+        };
+        if let Err(error) = reconfiguration::check_update(&self.situation(&members), &update) {
+            return self.reply_confirmed(ticket, Err(error), mail);
+        }
+        let info = MemberInfo {
+            name: update.name.unwrap_or(known.name),
+            peer_urls: update.peer_urls.unwrap_or(known.peer_urls),
+            client_urls: update.client_urls.unwrap_or(known.client_urls),
+            ..known
+        };
+        self.order_document(name, info.encode(), AfterCommit::RespondWithMembers(ticket));
+    }
+
+    /// Transfers leadership to another member.
+    pub(super) fn move_leader(
+        &mut self,
+        ticket: Ticket,
+        to: u64,
+        now_ms: u64,
+        mail: &mut Outbox<'_>,
+    ) {
+        let node = self.sequencer.node_mut();
+        let outcome: Outcome = if to == node.id() {
+            Ok(Response::Done)
+        } else {
+            match node.transfer_leader(to) {
+                Err(TransferError::NotLeader) => Err(StoreError::NotLeader),
+                Err(TransferError::NotVoter { to }) => Err(StoreError::BadTransferee(to)),
+                Ok(()) => {
+                    let deadline_ms = now_ms + self.cluster.rules.election_ms;
+                    let transfer = PendingTransfer { ticket, to, deadline_ms };
+                    self.cluster.raft_pending = true;
+                    let before = self.cluster.reconfiguring.transfer.replace(transfer);
+                    let Some(before) = before else { return };
+                    return reply(before.ticket, Err(StoreError::TransferTimedOut), mail);
+                }
+            }
+        };
+        reply(ticket, outcome, mail);
+    }
+
+    fn check_transfer(&mut self, now_ms: u64, mail: &mut Outbox<'_>) {
+        let leader = self.sequencer.node().leader();
+        let over = |transfer: &mut PendingTransfer| {
+            leader == transfer.to || now_ms >= transfer.deadline_ms
+        };
+        if let Some(transfer) = self.cluster.reconfiguring.transfer.take_if(over) {
+            let arrived = leader == transfer.to;
+            let outcome =
+                if arrived { Ok(Response::Done) } else { Err(StoreError::TransferTimedOut) };
+            reply(transfer.ticket, outcome, mail);
+        }
+    }
+}
+
+/// Translates Raft's rejection of a change; `None` if it is transient.
+fn refusal(error: ChangeError) -> Option<StoreError> {
+    Some(match error {
+        ChangeError::Propose(ProposeError::NotLeader) => StoreError::NotLeader,
+        ChangeError::Propose(_)
+        | ChangeError::Pending { .. }
+        | ChangeError::TermNotStarted
+        | ChangeError::Joint
+        | ChangeError::NotJoint => return None,
+        ChangeError::Exists { id } => StoreError::MemberExists(id),
+        ChangeError::Unknown { id } => StoreError::MemberNotFound(id),
+        ChangeError::NotLearner { id } => StoreError::MemberNotLearner(id),
+        ChangeError::NotCaughtUp { id, .. } => StoreError::LearnerNotReady(id),
+        ChangeError::NoVoter => StoreError::NotEnoughStartedMembers,
+        ChangeError::TooMany => StoreError::TooManyRequests,
+    })
+}

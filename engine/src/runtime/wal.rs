@@ -1,0 +1,445 @@
+//! Core 0's handle to the WAL: it takes Raft writes and reports which are durable.
+//!
+//! Side work (repairing damaged entries, storing snapshot parts) runs sequentially on a blocking
+//! thread and completes in order with the writes.
+
+use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
+use std::pin::pin;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use futures_util::future::{Either, select};
+use mainstay_raft::SnapshotPart;
+
+use super::disk::{HistoryReader, LogFailure, LogWriter, Partial, Stager};
+use super::local::Flag;
+use super::timer::{monotonic_us, sleep};
+use super::{blocking, spawn_local};
+use crate::limits;
+use crate::log::frame::frame_bytes;
+use crate::log::replay::Reached;
+use crate::log::{HardState, Membership};
+use crate::sequencer::{LogEntry, LogWrite};
+use crate::shared::Shared;
+
+/// Maximum batches in flight, equal to the WAL's I/O depth. Requests that arrive meanwhile join the
+/// next batch.
+pub(super) const DEPTH: usize = 4;
+
+/// Below this write latency only one batch is in flight. Each write costs more CPU than ten small
+/// requests, and the added wait is short. On a slower disk a request would wait for two writes
+/// instead of one.
+const FAST_WRITE_US: u64 = 1000;
+
+/// Maximum time that a busy core serves ready requests before it writes a batch: about two writes
+/// of a fast disk. A durable write costs as much CPU as five to ten requests.
+const GATHERING_US: u64 = 500;
+
+/// A Raft write that is not yet known to be durable.
+struct PendingWrite {
+    /// The append number of its last frame, or of the preceding one.
+    number: u64,
+    /// Raft's write number; 0 if nothing waits for it.
+    write: u64,
+    /// The side work that must complete with it.
+    side: u64,
+    /// Its first and last entry index.
+    entries: Option<(u64, u64)>,
+    /// The hard state that it makes durable.
+    hard_state: Option<HardState>,
+    bytes: u64,
+    appended_us: u64,
+}
+
+/// Side work.
+enum Work {
+    Repair(LogEntry),
+    Part(SnapshotPart),
+}
+
+/// The queue of side work and its progress.
+struct SideQueue {
+    history: HistoryReader,
+    /// Taken while a part is being written.
+    partial: RefCell<Option<Partial>>,
+    queue: RefCell<VecDeque<Work>>,
+    is_running: Cell<bool>,
+    queued: Cell<u64>,
+    done: Cell<u64>,
+    progress: Flag,
+}
+
+pub(super) struct WalHandle {
+    /// `None` once closed.
+    writer: RefCell<Option<LogWriter>>,
+    open: RefCell<VecDeque<PendingWrite>>,
+    side: Rc<SideQueue>,
+    /// The durable hard state.
+    hard_state: Cell<HardState>,
+    bytes: Cell<u64>,
+    shared: Arc<Shared>,
+    durable_index: Cell<u64>,
+    durable_number: Cell<u64>,
+    /// The newest durable Raft write number.
+    durable_write: Cell<u64>,
+    begun_number: Cell<u64>,
+}
+
+impl WalHandle {
+    /// Continues after `index`, the newest entry. `bytes` is the WAL size since the last snapshot.
+    pub(super) fn new(
+        mut writer: LogWriter,
+        (index, hard_state, bytes): (u64, HardState, u64),
+        history: HistoryReader,
+        partial: Partial,
+        shared: Arc<Shared>,
+    ) -> WalHandle {
+        writer.set_hard_state(hard_state);
+        WalHandle {
+            writer: RefCell::new(Some(writer)),
+            open: RefCell::default(),
+            side: Rc::new(SideQueue {
+                history,
+                partial: RefCell::new(Some(partial)),
+                queue: RefCell::default(),
+                is_running: Cell::new(false),
+                queued: Cell::new(0),
+                done: Cell::new(0),
+                progress: Flag::default(),
+            }),
+            hard_state: Cell::new(hard_state),
+            bytes: Cell::new(bytes),
+            shared,
+            durable_index: Cell::new(index),
+            durable_number: Cell::new(0),
+            durable_write: Cell::new(0),
+            begun_number: Cell::new(0),
+        }
+    }
+
+    /// Whether the disk is too full for the WAL to grow. Also retries the allocation.
+    pub(super) fn is_out_of_space(&self) -> bool {
+        let writer = self.writer.borrow();
+        let Some(writer) = writer.as_ref() else { return false };
+        let full = writer.space_warning().is_some_and(|failure| failure.out_of_space);
+        if full {
+            writer.look_for_space();
+        }
+        full
+    }
+
+    /// The current limit of batches in flight.
+    pub(super) fn depth(&self) -> usize {
+        let write_us = self.writer.borrow().as_ref().map_or(0, LogWriter::write_us);
+        // In a cluster, batches also wait for replication.
+        if self.shared.is_clustered() || write_us >= FAST_WRITE_US { DEPTH } else { 1 }
+    }
+
+    /// How long the next batch may wait for more requests. Zero while a batch is in flight, because
+    /// requests accumulate anyway.
+    pub(super) fn gathering_us(&self) -> u64 {
+        let is_single_node = !self.shared.is_clustered();
+        if is_single_node && self.open.borrow().is_empty() { GATHERING_US } else { 0 }
+    }
+
+    /// The stager for large payloads; `None` once closed.
+    pub(super) fn stager(&self) -> Option<Stager> {
+        self.writer.borrow().as_ref().map(LogWriter::stager)
+    }
+
+    /// Submits a write. A failed WAL drops it, and [`durable`](WalHandle::durable) reports the
+    /// failure.
+    pub(super) fn write(&self, write: LogWrite) {
+        let mut writer = self.writer.borrow_mut();
+        // After close nothing is logged, so nothing is acknowledged.
+        let Some(writer) = writer.as_mut() else { return };
+        let appended_us = monotonic_us();
+        let hard_state = write.promised();
+        let (first, last) = (write.entries.first(), write.entries.last());
+        let entries = first.zip(last).map(|(first, last)| (first.index, last.index));
+        let mut bytes = 0;
+        if let Some(state) = hard_state
+            && writer.append_hard_state(state).is_err()
+        {
+            return;
+        }
+        for entry in write.entries {
+            bytes += frame_bytes(entry.payload.len()) as u64;
+            if writer.append_entry(entry).is_err() {
+                return;
+            }
+        }
+        let repairs = write.repairs.into_iter().map(Work::Repair);
+        self.side.enqueue(repairs.chain(write.snapshot_parts.into_iter().map(Work::Part)));
+        let (number, side) = (writer.appended(), self.side.queued.get());
+        let write = write.number;
+        let open = PendingWrite { number, write, side, entries, hard_state, bytes, appended_us };
+        let mut all = self.open.borrow_mut();
+        all.push_back(open);
+        self.durable_index.set(durable_up_to(self.durable_index.get(), &all));
+    }
+
+    /// Waits for more writes to become durable and returns the newest Raft write number. A WAL
+    /// failure exits the process, because only recovery can determine what the disk holds.
+    pub(super) async fn durable(&self) -> u64 {
+        loop {
+            if let Some(write) = self.take_durable() {
+                return write;
+            }
+            let log = pin!(self.durable_after(self.durable_number.get()));
+            let side = pin!(self.side.progress.lowered());
+            match select(log, side).await {
+                Either::Left((Ok(number), _)) => self.durable_number.set(number),
+                Either::Left((Err(failure), _)) => {
+                    eprintln!("{failure}\nnothing more can be made durable: stopping at once");
+                    std::process::exit(1);
+                }
+                Either::Right(_) => {}
+            }
+        }
+    }
+
+    /// Waits for more writes to start and returns the newest Raft write number.
+    pub(super) async fn begun(&self) -> u64 {
+        loop {
+            let begun = self.writer.borrow().as_ref().map(|log| log.begun(self.begun_number.get()));
+            let Some(begun) = begun else { return std::future::pending().await };
+            let number = begun.await;
+            self.begun_number.set(number);
+            let open = self.open.borrow();
+            let begun = open.iter().rev().find(|open| open.number <= number && open.write > 0);
+            if let Some(newest) = begun {
+                return newest.write;
+            }
+        }
+    }
+
+    async fn durable_after(&self, number: u64) -> Result<u64, LogFailure> {
+        let durable = self.writer.borrow().as_ref().map(|writer| writer.durable(number));
+        match durable {
+            Some(durable) => durable.await,
+            // The WAL is closed.
+            None => std::future::pending().await,
+        }
+    }
+
+    /// Retires completed writes and returns the newest, if it advanced.
+    fn take_durable(&self) -> Option<u64> {
+        let (number, side) = (self.durable_number.get(), self.side.done.get());
+        let mut open = self.open.borrow_mut();
+        let is_done = |first: &mut PendingWrite| first.number <= number && first.side <= side;
+        let before = self.durable_write.get();
+        while let Some(first) = open.pop_front_if(is_done) {
+            if let Some((_, last)) = first.entries {
+                self.shared.count_logged(first.bytes, monotonic_us() - first.appended_us);
+                self.durable_index.set(durable_up_to(last, &open));
+                self.bytes.set(self.bytes.get() + first.bytes);
+            }
+            if first.write > 0 {
+                self.durable_write.set(first.write);
+            }
+            if let Some(hard_state) = first.hard_state {
+                self.hard_state.set(hard_state);
+            }
+        }
+        let newest = self.durable_write.get();
+        (newest > before).then_some(newest)
+    }
+
+    /// Durably restarts the log after `reached` with `membership`.
+    pub(super) async fn restart(
+        &self,
+        reached: Reached,
+        membership: Membership,
+    ) -> Result<(), LogFailure> {
+        loop {
+            let numbers = {
+                let mut writer = self.writer.borrow_mut();
+                let Some(writer) = writer.as_mut() else { return Ok(()) };
+                match writer.in_flight() {
+                    0 => Ok(writer.restart(reached, membership.clone())?),
+                    _ => Err(writer.durable_now()),
+                }
+            };
+            match numbers {
+                Ok(number) => {
+                    self.durable_after(number - 1).await?;
+                    self.durable_index.set(reached.index);
+                    return Ok(());
+                }
+                Err(durable) => {
+                    self.durable_after(durable).await?;
+                }
+            }
+        }
+    }
+
+    /// Durably appends committed entries after a restart, with a hard state that commits them.
+    pub(super) async fn append_committed(&self, entries: Vec<LogEntry>) -> Result<(), LogFailure> {
+        let Some(last) = entries.last().map(|entry| entry.index) else { return Ok(()) };
+        let number = {
+            let mut writer = self.writer.borrow_mut();
+            let Some(writer) = writer.as_mut() else { return Ok(()) };
+            for entry in entries {
+                writer.append_entry(entry)?;
+            }
+            let state = HardState { commit: last, ..writer.hard_state() };
+            writer.append_hard_state(state)?
+        };
+        self.durable_after(number - 1).await?;
+        self.durable_index.set(last);
+        Ok(())
+    }
+
+    /// Durably appends the current hard state again.
+    pub(super) async fn repeat_hard_state(&self) -> Result<(), LogFailure> {
+        let number = {
+            let mut writer = self.writer.borrow_mut();
+            let Some(writer) = writer.as_mut() else { return Ok(()) };
+            writer.append_hard_state(writer.hard_state())?
+        };
+        self.durable_after(number - 1).await.map(drop)
+    }
+
+    /// Takes the partially received snapshot. `None` while a part is being written.
+    pub(super) fn partial(&self) -> Option<Partial> {
+        self.side.partial.borrow_mut().take()
+    }
+
+    pub(super) fn return_partial(&self, partial: Partial) {
+        *self.side.partial.borrow_mut() = Some(partial);
+    }
+
+    /// The index of the newest durable entry.
+    pub(super) fn durable_index(&self) -> u64 {
+        self.durable_index.get()
+    }
+
+    /// The durable hard state.
+    pub(super) fn hard_state(&self) -> HardState {
+        self.hard_state.get()
+    }
+
+    /// Bytes of durable entries since the snapshot that this process started from.
+    pub(super) fn bytes(&self) -> u64 {
+        self.bytes.get()
+    }
+
+    /// Releases the WAL before `index`, which a snapshot covers.
+    pub(super) fn release_before(&self, index: u64) {
+        if let Some(writer) = self.writer.borrow_mut().as_mut() {
+            writer.release_before(index);
+        }
+    }
+
+    /// Waits until all appends are durable and unlocks the data directory.
+    pub(super) async fn close(&self) {
+        let writer = self.writer.borrow_mut().take();
+        if let Some(writer) = writer
+            && let Err(failure) = writer.close().await
+        {
+            eprintln!("closing the log: {failure}");
+        }
+    }
+}
+
+/// The durable index of a log that ends at `index`, excluding entries that pending writes
+/// overwrite.
+fn durable_up_to(index: u64, open: &VecDeque<PendingWrite>) -> u64 {
+    let replaced = open.iter().filter_map(|write| write.entries).map(|(first, _)| first - 1);
+    replaced.min().map_or(index, |before| before.min(index))
+}
+
+impl SideQueue {
+    fn enqueue(self: &Rc<Self>, work: impl Iterator<Item = Work>) {
+        let is_empty = {
+            let mut queue = self.queue.borrow_mut();
+            let before = queue.len();
+            queue.extend(work);
+            self.queued.set(self.queued.get() + (queue.len() - before) as u64);
+            queue.is_empty()
+        };
+        // The spawned task starts running immediately.
+        if !is_empty && !self.is_running.replace(true) {
+            spawn_local(Rc::clone(self).work());
+        }
+    }
+
+    async fn work(self: Rc<Self>) {
+        while let Some(work) = self.next() {
+            match work {
+                Work::Repair(entry) => {
+                    let (history, index) = (self.history.clone(), entry.index);
+                    if let Err(error) = blocking(move || history.repair_blocking(&entry)).await {
+                        eprintln!("{error}\na damaged entry can't be mended: stopping at once");
+                        std::process::exit(1);
+                    }
+                    eprintln!(
+                        "entry {index} was damaged, and is mended: another member had a copy"
+                    );
+                }
+                Work::Part(part) => self.write_part(part).await,
+            }
+            self.done.set(self.done.get() + 1);
+            self.progress.raise();
+        }
+    }
+
+    fn next(&self) -> Option<Work> {
+        let next = self.queue.borrow_mut().pop_front();
+        self.is_running.set(next.is_some());
+        next
+    }
+
+    /// Retries while the disk is full. Later side work waits.
+    async fn write_part(&self, part: SnapshotPart) {
+        let part = Arc::new(part);
+        let mut warned = false;
+        loop {
+            let taken = self.partial.borrow_mut().take();
+            let mut partial = taken.expect("one part is written at a time");
+            let theirs = Arc::clone(&part);
+            let (partial, written) = blocking(move || {
+                let written = partial.write(&theirs);
+                (partial, written)
+            })
+            .await;
+            *self.partial.borrow_mut() = Some(partial);
+            let Err(error) = written else { return };
+            if !std::mem::replace(&mut warned, true) {
+                eprintln!(
+                    "warning: a snapshot of another member can't be kept: {error}. It is tried again"
+                );
+            }
+            sleep(limits::SNAPSHOT_PART_RETRY).await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_about_to_be_replaced_does_not_count_as_durable() {
+        let open = |entries| PendingWrite {
+            number: 1,
+            write: 1,
+            side: 0,
+            entries,
+            hard_state: None,
+            bytes: 0,
+            appended_us: 0,
+        };
+        for (index, writes, expected) in [
+            (10, vec![], 10),
+            (10, vec![None, Some((11, 12))], 10),
+            (10, vec![Some((6, 8))], 5),
+            (12, vec![Some((13, 13)), Some((7, 7)), Some((8, 20))], 6),
+        ] {
+            let writes: VecDeque<PendingWrite> = writes.into_iter().map(open).collect();
+            assert_eq!(durable_up_to(index, &writes), expected);
+        }
+    }
+}

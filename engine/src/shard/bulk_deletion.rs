@@ -1,0 +1,135 @@
+//! Bulk deletions whose tombstones are not all installed yet.
+//!
+//! A bulk deletion takes effect on a shard at once, through one marker, and its tombstones follow
+//! in slices. Until then, reads at or after its revision must filter out the keys that it covers.
+
+use bytes::Bytes;
+
+use super::{Shard, Token};
+use crate::mvcc::{CountChunk, Settled, SettledChunk};
+use crate::record::{Record, Revision};
+use crate::request::KeyRange;
+
+#[derive(Debug)]
+pub(super) struct BulkDeletion {
+    token: Token,
+    revision: Revision,
+    ranges: Vec<KeyRange>,
+    /// The number of finished ranges; `after` is the position in the next.
+    done: usize,
+    after: Option<Bytes>,
+}
+
+impl BulkDeletion {
+    /// Whether it belongs to the state at `revision`.
+    pub(super) fn is_of(&self, revision: Revision) -> bool {
+        self.revision <= revision
+    }
+
+    fn covers(&self, record: &Record) -> bool {
+        record.mod_revision() < self.revision
+            && self.ranges.iter().any(|range| range.contains(record.key()))
+    }
+}
+
+impl Shard {
+    /// Deletes all keys in `ranges`, which are frozen under `token`, at `revision`. Call
+    /// [`end_slice`](Shard::end_slice) until it is complete.
+    pub fn begin_ending(&mut self, token: Token, revision: Revision, ranges: Vec<KeyRange>) {
+        assert!(self.gate.is_frozen(token), "only what is frozen can be ended");
+        self.endings.push_back(BulkDeletion { token, revision, ranges, done: 0, after: None });
+    }
+
+    /// Whether any bulk deletion has tombstones left to install.
+    pub fn is_ending(&self) -> bool {
+        !self.endings.is_empty()
+    }
+
+    /// Installs up to `max_keys` tombstones. Returns the token of a deletion that this completes,
+    /// which can then be released.
+    pub fn end_slice(&mut self, max_keys: usize) -> Option<Token> {
+        let deletion = self.endings.front_mut()?;
+        if let Some(range) = deletion.ranges.get(deletion.done) {
+            let chunk = self.mvcc.newest_chunk(range, deletion.after.as_deref(), max_keys);
+            if chunk.resume_after.is_none() {
+                deletion.done += 1;
+            }
+            deletion.after = chunk.resume_after;
+            let revision = deletion.revision;
+            for record in chunk.records {
+                if !record.is_tombstone() && record.mod_revision() < revision {
+                    self.install(Record::tombstone(record.key(), revision));
+                }
+            }
+        }
+        let complete = self.endings.front().is_some_and(|front| front.done >= front.ranges.len());
+        if complete { self.endings.pop_front().map(|deletion| deletion.token) } else { None }
+    }
+
+    /// Like [`Mvcc::settled_chunk`](crate::mvcc::Mvcc::settled_chunk), with bulk deletions applied.
+    pub fn settled_chunk(
+        &self,
+        after: Option<&[u8]>,
+        committed: Revision,
+        max_keys: usize,
+    ) -> SettledChunk {
+        let mut chunk = self.mvcc.settled_chunk(after, committed, max_keys);
+        for Settled { record, previous } in &mut chunk.entries {
+            let covers = |deletion: &&BulkDeletion| {
+                deletion.revision <= committed && deletion.covers(record)
+            };
+            let deletion = self.endings.iter().find(covers).filter(|_| !record.is_tombstone());
+            if let Some(deletion) = deletion {
+                *previous = record.mod_revision();
+                *record = Record::tombstone(record.key(), deletion.revision);
+            }
+        }
+        chunk
+    }
+
+    /// Whether a version that MVCC returned for `revision` is not covered by a bulk deletion.
+    pub fn lives(&self, record: &Record, revision: Revision) -> bool {
+        !self
+            .endings
+            .iter()
+            .any(|deletion| deletion.revision <= revision && deletion.covers(record))
+    }
+
+    /// Like [`Mvcc::count_chunk`](crate::mvcc::Mvcc::count_chunk). Where a bulk deletion is in
+    /// progress, each key is checked.
+    pub fn count_chunk(
+        &self,
+        range: &KeyRange,
+        revision: Revision,
+        resume_from: Option<&[u8]>,
+        max_work: usize,
+    ) -> CountChunk {
+        if !self.is_ending_in(range, revision) {
+            return self.mvcc.count_chunk(range, revision, resume_from, max_work);
+        }
+        let rest = resume_from.map(|from| begin_at(range, from));
+        let range = rest.as_ref().unwrap_or(range);
+        let chunk = self.mvcc.range_chunk(range, revision, None, max_work);
+        let count = chunk.records.iter().filter(|record| self.lives(record, revision)).count();
+        // The next possible key.
+        let after = |last: Bytes| Bytes::from([&last[..], &[0]].concat());
+        let unresolved = chunk.unresolved.into_iter().map(|(_, lookup)| lookup).collect();
+        CountChunk { count, resume_from: chunk.resume_after.map(after), unresolved }
+    }
+
+    fn is_ending_in(&self, range: &KeyRange, revision: Revision) -> bool {
+        let overlaps =
+            |deletion: &BulkDeletion| deletion.ranges.iter().any(|theirs| theirs.overlaps(range));
+        self.endings.iter().any(|deletion| deletion.revision <= revision && overlaps(deletion))
+    }
+}
+
+/// What of `range` is at or after `from`.
+fn begin_at(range: &KeyRange, from: &[u8]) -> KeyRange {
+    let start = Bytes::copy_from_slice(from);
+    match range {
+        KeyRange::Single(key) => KeyRange::Single(key.clone()),
+        KeyRange::Interval { end, .. } => KeyRange::Interval { start, end: end.clone() },
+        KeyRange::From(_) => KeyRange::From(start),
+    }
+}

@@ -1,0 +1,263 @@
+//! Regression tests.
+
+use bytes::Bytes;
+use mainstay_raft::{Body, Change, Options, PeerState, Role, Transition};
+
+use crate::cluster::Cluster;
+
+fn plain() -> Options {
+    Options { pre_vote: false, check_quorum: false, ..Options::default() }
+}
+
+fn propose(cluster: &mut Cluster, count: usize) {
+    for _ in 0..count {
+        cluster.node(1).propose(Bytes::from_static(b"x")).expect("leads");
+    }
+}
+
+fn tick_and_settle(cluster: &mut Cluster, count: usize) {
+    for _ in 0..count {
+        cluster.tick(1, 1);
+        cluster.settle();
+    }
+}
+
+/// The verified index of one term must not carry over to the next term's leader through a
+/// candidacy.
+#[test]
+fn a_candidate_forgets_what_it_shared_with_the_last_leader() {
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], plain());
+    cluster.node(1).campaign();
+    cluster.settle();
+    // 2 and 1 share entries that 3 never sees.
+    cluster.isolated.insert(3);
+    propose(&mut cluster, 3);
+    while cluster.node(2).last_index() < 4 {
+        cluster.ready(1);
+        cluster.deliver_one();
+    }
+    cluster.ready(2);
+    cluster.ready(2);
+    cluster.messages.clear();
+    // 2 is a candidate of term 2, and loses it to a leader without those entries.
+    cluster.isolated = [1, 2, 3].into();
+    cluster.node(2).campaign();
+    cluster.settle();
+    let body = Body::Heartbeat { round: 1, tick: 1, commit: 4 };
+    let heartbeat = mainstay_raft::Message { from: 3, to: 2, term: 2, incarnation: 0, body };
+    cluster.node(2).step(3, heartbeat).expect("sensible");
+    assert_eq!(cluster.node(2).leader(), 3);
+    assert_eq!(cluster.node(2).commit(), 1, "3 never said that these are its entries");
+}
+
+/// A follower whose lost appends have been compacted must get a snapshot.
+#[test]
+fn lost_messages_whose_entries_are_compacted_end_in_a_snapshot() {
+    let options = Options { inflight_messages: 2, message_bytes: 1, ..plain() };
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], options);
+    cluster.node(1).campaign();
+    cluster.settle();
+    cluster.isolated.insert(3);
+    propose(&mut cluster, 8);
+    cluster.settle();
+    cluster.compact(1, 9);
+    cluster.isolated.clear();
+    tick_and_settle(&mut cluster, 3);
+    assert_eq!(cluster.node(1).peers()[&3].state, PeerState::Replicate);
+    assert_eq!(cluster.node(3).commit(), 9);
+}
+
+/// Entries read by the owner arrive after the peer has advanced past them.
+#[test]
+fn entries_that_come_too_late_are_dropped() {
+    let options = Options { cache_bytes: 0, ..plain() };
+    let mut cluster = Cluster::new(&[1, 2], &[], options);
+    cluster.node(1).campaign();
+    cluster.settle();
+    propose(&mut cluster, 3);
+    let ready = cluster.node(1).ready();
+    cluster.node(1).written(ready.write);
+    let wanted = cluster.node(1).ready().entries_wanted[0];
+    assert_eq!((wanted.from, wanted.to), (2, 4));
+    // A delayed response reports that 2 has them all.
+    let body = Body::AppendResponse { verified: 4, durable: 4 };
+    let response = mainstay_raft::Message { from: 2, to: 1, term: 1, incarnation: 0, body };
+    cluster.node(1).step(2, response).expect("sensible");
+    cluster.node(1).entries_read(ready.entries);
+    assert_eq!(cluster.node(1).peers()[&2].next, 5);
+}
+
+/// Entries read by the owner arrive after the first of them was compacted.
+#[test]
+fn entries_compacted_during_a_read_are_dropped() {
+    let options = Options { cache_bytes: 0, ..plain() };
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], options);
+    cluster.node(1).campaign();
+    cluster.settle();
+    propose(&mut cluster, 3);
+    let ready = cluster.node(1).ready();
+    cluster.node(1).written(ready.write);
+    assert_eq!(cluster.node(1).ready().entries_wanted[0].from, 2);
+    let body = Body::AppendResponse { verified: 4, durable: 4 };
+    let response = mainstay_raft::Message { from: 2, to: 1, term: 1, incarnation: 0, body };
+    cluster.node(1).step(2, response).expect("sensible");
+    assert!(cluster.node(1).compact(2));
+    cluster.node(1).entries_read(ready.entries);
+    assert_eq!(cluster.node(1).ready().snapshots_wanted[0].to, 3);
+}
+
+/// A single write costs three messages per peer: append, acknowledgement and commit notification.
+#[test]
+fn one_write_takes_three_messages_for_each_peer() {
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], plain());
+    cluster.node(1).campaign();
+    cluster.settle();
+    cluster.transcript.clear();
+    propose(&mut cluster, 1);
+    cluster.settle();
+    let messages = cluster.transcript.lines().filter(|line| line.contains(" -> ")).count();
+    assert_eq!(messages, 6, "{}", cluster.transcript);
+}
+
+/// A forwarded read that is lost must expire.
+#[test]
+fn a_read_that_is_lost_fails_in_the_end() {
+    let options = Options { pending_reads: 1, ..plain() };
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], options);
+    cluster.node(1).campaign();
+    cluster.settle();
+    cluster.node(2).read_index(7).expect("a leader is known");
+    cluster.ready(2);
+    cluster.messages.clear();
+    assert!(cluster.node(2).read_index(8).is_err(), "bounded");
+    for _ in 0..20 {
+        cluster.tick(2, 1);
+        let body = Body::Heartbeat { round: 9, tick: 9, commit: 0 };
+        let heartbeat = mainstay_raft::Message { from: 1, to: 2, term: 1, incarnation: 0, body };
+        cluster.node(2).step(1, heartbeat).expect("sensible");
+    }
+    assert_eq!(cluster.node(2).ready().failed_reads, [7]);
+    cluster.node(2).read_index(9).expect("room again");
+}
+
+/// A member that granted a lease must not vote for itself when its owner calls `campaign`.
+#[test]
+fn nobody_breaks_a_lease_by_a_campaign_of_its_own() {
+    let options = Options { lease_reads: true, pre_vote: false, ..Options::default() };
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], options);
+    cluster.node(1).campaign();
+    cluster.settle();
+    cluster.node(2).campaign();
+    assert_eq!((cluster.node(2).role(), cluster.node(2).term()), (Role::Follower, 1));
+}
+
+#[test]
+fn stale_pre_vote_responses_do_not_count() {
+    let options = Options { pre_vote: true, ..plain() };
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], options);
+    cluster.node(1).campaign();
+    let granted = |term| mainstay_raft::Message {
+        from: 2,
+        to: 1,
+        term,
+        incarnation: 0,
+        body: Body::VoteResponse { pre: true, granted: true },
+    };
+    cluster.node(1).step(2, granted(0)).expect("sensible");
+    assert_eq!(cluster.node(1).role(), Role::PreCandidate);
+    cluster.node(1).step(2, granted(1)).expect("sensible");
+    assert_eq!(cluster.node(1).role(), Role::Candidate);
+}
+
+/// A joined member must not compact before the first membership that it knows, or it would have no
+/// usable snapshot as leader.
+#[test]
+fn a_joined_member_does_not_compact_before_its_first_membership() {
+    let mut cluster = Cluster::new(&[1, 2], &[3], plain());
+    cluster.node(1).campaign();
+    cluster.settle();
+    propose(&mut cluster, 3);
+    cluster.node(1).propose_change(&[Change::AddVoter(3)], Transition::Auto).expect("alone");
+    cluster.settle();
+    assert_eq!((cluster.node(3).commit(), cluster.node(3).membership().voters.len()), (5, 3));
+    assert!(!cluster.node(3).compact(4), "it was added by entry 5");
+    assert!(cluster.node(1).compact(4), "that one knew");
+    assert!(cluster.node(3).compact(5));
+}
+
+/// A broken connection to the leader shortens the election timeout, and is harmless if the leader
+/// is healthy.
+#[test]
+fn a_leader_whose_connections_broke_is_replaced_at_once() {
+    for (alive, expected) in [(false, 2), (true, 1)] {
+        let mut cluster = Cluster::new(&[1, 2, 3], &[], Options::default());
+        cluster.node(1).campaign();
+        cluster.settle();
+        for id in [1, 2, 3] {
+            cluster.tick(id, 1);
+            cluster.settle();
+        }
+        if !alive {
+            cluster.isolated.insert(1);
+        }
+        let suspicious: &[u64] = if alive { &[2] } else { &[2, 3] };
+        suspicious.iter().for_each(|id| cluster.node(*id).suspect_leader());
+        for _ in 0..2 {
+            for id in [2, 3, 1] {
+                cluster.tick(id, 1);
+                cluster.settle();
+            }
+        }
+        assert_eq!(cluster.node(2).leader(), expected, "alive: {alive}");
+        assert_eq!(cluster.node(3).leader(), expected, "alive: {alive}");
+    }
+}
+
+/// Leases need voters to wait a full election timeout.
+#[test]
+fn with_leases_nobody_suspects_the_leader() {
+    let options = Options { lease_reads: true, ..Options::default() };
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], options);
+    for _ in 0..40 {
+        cluster.tick(1, 1);
+        cluster.settle();
+    }
+    assert_eq!(cluster.node(1).role(), Role::Leader);
+    cluster.tick(1, 1);
+    cluster.settle();
+    cluster.isolated.insert(1);
+    for id in [2, 3] {
+        cluster.node(id).suspect_leader();
+        cluster.tick(id, 4);
+    }
+    cluster.settle();
+    assert_eq!(cluster.node(2).leader(), 1);
+}
+
+/// If a peer accepts a probe before it is durable and the later acknowledgement is lost, the leader
+/// must probe again.
+#[test]
+fn a_lost_acknowledgement_is_probed_for() {
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], plain());
+    cluster.node(1).campaign();
+    cluster.settle();
+    let response = |body| mainstay_raft::Message { from: 2, to: 1, term: 1, incarnation: 0, body };
+    let node = cluster.node(1);
+    let forgetful = Body::HeartbeatResponse { round: 0, tick: 0, verified: 0 };
+    node.step(2, response(forgetful)).expect("sensible");
+    assert_eq!(node.peers()[&2].state, PeerState::Probe);
+    node.propose(Bytes::from_static(b"x")).expect("leads");
+    let ready = node.ready();
+    node.written(ready.write);
+    node.step(2, response(Body::AppendResponse { verified: 2, durable: 1 })).expect("sensible");
+    assert_eq!(node.peers()[&2].state, PeerState::Replicate);
+    for round in 1..=3 {
+        node.tick();
+        let heard = Body::HeartbeatResponse { round, tick: round, verified: 2 };
+        node.step(2, response(heard)).expect("sensible");
+    }
+    let is_probe = |message: &mainstay_raft::Message| {
+        message.to == 2 && matches!(message.body, Body::Append { prev_index: 2, .. })
+    };
+    assert!(node.ready().messages.iter().any(is_probe), "2 was asked for what it has");
+}
