@@ -15,7 +15,7 @@ mod unix;
 use std::cell::Cell;
 use std::future::poll_fn;
 use std::io;
-use std::net::{IpAddr, Shutdown, SocketAddr, ToSocketAddrs};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, Shutdown, SocketAddr, ToSocketAddrs};
 use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -62,9 +62,27 @@ impl Listener {
     }
 }
 
-/// Binds a TCP socket to an address that other cores may bind too.
+/// Binds a TCP socket to an address that other cores may bind too. As in Go, either wildcard means
+/// both IPv4 and IPv6 if the machine has both.
 fn shared_socket(address: SocketAddr) -> io::Result<Socket> {
+    if !address.ip().is_unspecified() {
+        return bind_shared(address);
+    }
+    bind_shared((Ipv6Addr::UNSPECIFIED, address.port()).into()).or_else(|error| {
+        match error.raw_os_error() {
+            Some(libc::EAFNOSUPPORT | libc::EADDRNOTAVAIL) => {
+                bind_shared((Ipv4Addr::UNSPECIFIED, address.port()).into())
+            }
+            _ => Err(error),
+        }
+    })
+}
+
+fn bind_shared(address: SocketAddr) -> io::Result<Socket> {
     let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
+    if address.is_ipv6() {
+        socket.set_only_v6(false)?;
+    }
     // Otherwise TIME_WAIT connections of a previous process, such as a stopped etcd, block the port
     // for a minute.
     socket.set_reuse_address(true)?;
@@ -129,9 +147,17 @@ impl Stream {
         Err(failure)
     }
 
+    /// Connects to a Unix socket. Fails instead of waiting if its accept queue is full.
+    pub fn connect_unix(path: &std::path::Path) -> io::Result<Stream> {
+        let socket = Socket::new(Domain::UNIX, Type::STREAM.nonblocking(), None)?;
+        socket.connect(&socket2::SockAddr::unix(path)?)?;
+        Stream::new(socket, true)
+    }
+
     /// The peer's address; `None` for a Unix socket.
     pub fn peer_address(&self) -> Option<SocketAddr> {
-        self.socket.socket().peer_addr().ok()?.as_socket()
+        let address = self.socket.socket().peer_addr().ok()?.as_socket()?;
+        Some(SocketAddr::new(address.ip().to_canonical(), address.port()))
     }
 
     /// The batching switch, for the protocol layer above TLS.

@@ -28,7 +28,7 @@ fn reserve(address: SocketAddr) -> io::Result<SocketAddr> {
     let socket = shared_socket(address)?;
     let chosen = socket.local_addr()?.as_socket().expect("an internet address");
     std::mem::forget(socket);
-    Ok(chosen)
+    Ok(SocketAddr::new(address.ip(), chosen.port()))
 }
 
 /// All listeners, from /proc.
