@@ -36,7 +36,15 @@ pub(super) struct CertificateSpec<'a> {
 
 /// A new certificate authority.
 pub(super) fn authority(key: &KeyPair, now: OffsetDateTime) -> Result<Certificate, rcgen::Error> {
-    let mut parameters = parameters("mainstay-ca", None, Vec::new(), now, AUTHORITY_LIFETIME)?;
+    named_authority("mainstay-ca", key, now)
+}
+
+pub(super) fn named_authority(
+    name: &str,
+    key: &KeyPair,
+    now: OffsetDateTime,
+) -> Result<Certificate, rcgen::Error> {
+    let mut parameters = parameters(name, None, Vec::new(), now, AUTHORITY_LIFETIME)?;
     parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     parameters.key_usages = vec![
         KeyUsagePurpose::DigitalSignature,

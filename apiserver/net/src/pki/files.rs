@@ -2,7 +2,7 @@
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, fchown};
 use std::path::{Path, PathBuf};
 
 use super::PkiError;
@@ -14,6 +14,22 @@ pub(super) const PUBLIC: u32 = 0o644;
 
 pub(super) fn create_directory(path: &Path) -> Result<(), PkiError> {
     DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(|error| at(path, error))
+}
+
+/// Locks a directory against other users of this function until the result is dropped.
+pub(super) fn lock(directory: &Path) -> Result<File, PkiError> {
+    let file = File::open(directory).map_err(|error| at(directory, error))?;
+    // Some network file systems cannot lock a directory. That must not keep a server from starting.
+    let _unsupported = file.lock();
+    Ok(file)
+}
+
+pub(super) fn remove(path: &Path) -> Result<(), PkiError> {
+    fs::remove_file(path).and_then(|()| sync_parent(path)).map_err(|error| at(path, error))
+}
+
+fn sync_parent(path: &Path) -> io::Result<()> {
+    path.parent().map_or(Ok(()), |directory| File::open(directory)?.sync_all())
 }
 
 /// The file's text, or `None` if it does not exist.
@@ -33,18 +49,18 @@ pub(super) fn read_bytes(path: &Path) -> Result<Vec<u8>, PkiError> {
 /// Writes a temporary file, syncs and renames it, so that a crash leaves either the old or the new
 /// file.
 pub(super) fn write(path: &Path, content: &str, mode: u32) -> Result<(), PkiError> {
-    let written = write_temporary(path, content, mode).and_then(|(file, write_temporary)| {
+    let written = write_temporary(path, content, mode).and_then(|(file, temporary)| {
         file.sync_all()?;
-        fs::rename(write_temporary, path)?;
-        path.parent().map_or(Ok(()), |directory| File::open(directory)?.sync_all())
+        fs::rename(temporary, path)?;
+        sync_parent(path)
     });
     written.map_err(|error| at(path, error))
 }
 
 /// Writes without syncing, for files that every start validates and regenerates if necessary.
 pub(super) fn write_derived(path: &Path, content: &str, mode: u32) -> Result<(), PkiError> {
-    let written = write_temporary(path, content, mode)
-        .and_then(|(_, write_temporary)| fs::rename(write_temporary, path));
+    let written =
+        write_temporary(path, content, mode).and_then(|(_, temporary)| fs::rename(temporary, path));
     written.map_err(|error| at(path, error))
 }
 
@@ -66,6 +82,13 @@ fn write_temporary(path: &Path, content: &str, mode: u32) -> io::Result<(File, P
         _ => {}
     }
     let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&temporary)?;
+    // `sudo mainstayctl` must leave files that the server's user can read.
+    if let Some(directory) = path.parent().and_then(|directory| directory.metadata().ok())
+        && file.metadata()?.uid() == 0
+        && directory.uid() != 0
+    {
+        let _not_permitted = fchown(&file, Some(directory.uid()), Some(directory.gid()));
+    }
     file.write_all(content.as_bytes())?;
     Ok((file, temporary.into()))
 }

@@ -1,10 +1,37 @@
-//! The administrator's kubeconfig.
+//! Self-contained kubeconfig files.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-/// Renders a self-contained kubeconfig with embedded certificates.
+/// How a user authenticates.
+#[derive(Clone, Copy)]
+pub enum Credential<'a> {
+    /// A certificate and its key, in PEM.
+    Certificate(&'a [u8], &'a [u8]),
+    Token(&'a str),
+}
+
+/// Renders the administrator's kubeconfig.
 pub(super) fn render(server: &str, authority: &[u8], certificate: &[u8], key: &[u8]) -> String {
+    render_for(server, authority, "kubernetes-admin", Credential::Certificate(certificate, key))
+}
+
+/// Renders a kubeconfig with embedded credentials.
+pub fn render_for(
+    server: &str,
+    authority: &[u8],
+    user: &str,
+    credential: Credential<'_>,
+) -> String {
+    let credential = match credential {
+        Credential::Certificate(certificate, key) => format!(
+            "client-certificate-data: {}\n    client-key-data: {}",
+            STANDARD.encode(certificate),
+            STANDARD.encode(key)
+        ),
+        Credential::Token(token) => format!("token: {}", quoted(token)),
+    };
+    let (context, user) = (quoted(&format!("{user}@mainstay")), quoted(user));
     format!(
         "apiVersion: v1
 kind: Config
@@ -14,22 +41,24 @@ clusters:
     server: {server}
     certificate-authority-data: {}
 users:
-- name: kubernetes-admin
+- name: {user}
   user:
-    client-certificate-data: {}
-    client-key-data: {}
+    {credential}
 contexts:
-- name: kubernetes-admin@mainstay
+- name: {context}
   context:
     cluster: mainstay
-    user: kubernetes-admin
-current-context: kubernetes-admin@mainstay
+    user: {user}
+current-context: {context}
 preferences: {{}}
 ",
         STANDARD.encode(authority),
-        STANDARD.encode(certificate),
-        STANDARD.encode(key),
     )
+}
+
+/// A JSON string is also a YAML scalar.
+fn quoted(text: &str) -> String {
+    serde_json::Value::from(text).to_string()
 }
 
 #[cfg(test)]

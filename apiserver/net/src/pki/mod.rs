@@ -1,14 +1,17 @@
 //! The certificates and keys that Mainstay generates in `DATA_DIR/pki`.
 //!
 //! [`prepare`] runs at every start and periodically. It reuses valid files and generates the rest.
-//! It never replaces the CA. Leaf certificates are replaced when they near expiry or lack a
+//! Only a [`rotation`] replaces the CA. Leaf certificates are replaced when they near expiry or lack a
 //! required name.
 
+pub mod bundle;
 mod certificate;
 mod files;
-mod kubeconfig;
+pub mod kubeconfig;
+pub mod rotation;
 mod shared;
 pub mod signing;
+mod subject;
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -82,6 +85,7 @@ pub const PROXY_CLIENT: &str = "front-proxy-client";
 pub fn prepare(request: &Request, now: OffsetDateTime) -> Result<Pki, PkiError> {
     let directory = request.data_dir.join("pki");
     files::create_directory(&directory)?;
+    let _lock = shared::lock(&directory)?;
 
     let (authority, authority_key) = authority(&directory, now)?;
     let issuer_key = KeyPair::from_pem(&authority_key)
@@ -145,6 +149,30 @@ pub fn prepare(request: &Request, now: OffsetDateTime) -> Result<Pki, PkiError> 
             proxy_client_key: directory.join(format!("{PROXY_CLIENT}.key")),
         },
     })
+}
+
+/// Writes `apiserver.crt` and `apiserver.key` into `directory`, as kube-apiserver does for
+/// `--cert-dir`. The certificate is followed by its CA, whose key is discarded.
+pub fn write_self_signed(
+    directory: &Path,
+    request: &Request,
+    now: OffsetDateTime,
+) -> Result<(), PkiError> {
+    let authority_key = KeyPair::generate()?;
+    let name = format!("localhost-ca@{}", now.unix_timestamp());
+    let authority = certificate::named_authority(&name, &authority_key, now)?.pem();
+    let issuer = Issuer::from_ca_cert_pem(&authority, authority_key)?;
+    let spec = CertificateSpec {
+        common_name: "kube-apiserver",
+        organization: None,
+        purpose: Purpose::Server,
+        names: server_names(request),
+    };
+    let key = KeyPair::generate()?;
+    let chain = certificate::signed(&spec, &key, &issuer, now)?.pem() + &authority;
+    files::create_directory(directory)?;
+    files::write(&directory.join("apiserver.key"), &key.serialize_pem(), files::SECRET)?;
+    files::write(&directory.join("apiserver.crt"), &chain, files::PUBLIC)
 }
 
 fn server_names(request: &Request) -> Vec<String> {

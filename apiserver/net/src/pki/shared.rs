@@ -7,14 +7,23 @@ use rcgen::KeyPair;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
-use super::{PkiError, certificate, files};
+use super::rotation::Rotation;
+use super::{PkiError, certificate, damaged, files};
+
+/// Holds the [`Rotation`], once there has been one.
+const ROTATION: &str = "ca-rotation.json";
+
+/// Holds a complete new state while it replaces the other files, which cannot change atomically.
+const PENDING: &str = "ca-pending.json";
 
 /// The shared secrets, in PEM.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Shared {
-    authority: String,
-    authority_key: String,
-    service_account_key: String,
+    pub(super) authority: String,
+    pub(super) authority_key: String,
+    pub(super) service_account_key: String,
+    #[serde(default, skip_serializing_if = "Rotation::is_initial")]
+    pub(super) rotation: Rotation,
 }
 
 impl Shared {
@@ -25,23 +34,46 @@ impl Shared {
             authority: certificate::authority(&key, now)?.pem(),
             authority_key: key.serialize_pem(),
             service_account_key: KeyPair::generate()?.serialize_pem(),
+            rotation: Rotation::default(),
         })
     }
 
     /// Reads the secrets from `data_dir`. Returns `None` if any is missing.
     pub fn read(data_dir: &Path) -> Result<Option<Shared>, PkiError> {
-        let read = |name: &str| files::read(&data_dir.join("pki").join(name));
+        let directory = data_dir.join("pki");
+        if !directory.exists() {
+            return Ok(None);
+        }
+        let _lock = lock(&directory)?;
+        let read = |name: &str| files::read(&directory.join(name));
         let parts = (read("ca.crt")?, read("ca.key")?, read("sa.key")?);
         let (Some(authority), Some(authority_key), Some(service_account_key)) = parts else {
             return Ok(None);
         };
-        Ok(Some(Shared { authority, authority_key, service_account_key }))
+        let rotation = read(ROTATION)?.map(|text| serde_json::from_str(&text)).transpose();
+        let rotation = rotation.map_err(|error| damaged(&directory.join(ROTATION), &error))?;
+        let rotation = rotation.unwrap_or_default();
+        Ok(Some(Shared { authority, authority_key, service_account_key, rotation }))
     }
 
-    /// Writes the secrets into a `data_dir` that has none.
+    /// Writes the secrets into `data_dir`. A step of a rotation is completed even after a crash.
     pub fn write(&self, data_dir: &Path) -> Result<(), PkiError> {
         let directory = data_dir.join("pki");
         files::create_directory(&directory)?;
+        let _lock = lock(&directory)?;
+        if self.rotation.is_initial() {
+            return self.write_files(&directory);
+        }
+        let document = serde_json::to_string(self).expect("it is text");
+        files::write(&directory.join(PENDING), &document, files::SECRET)?;
+        complete_pending(&directory)
+    }
+
+    fn write_files(&self, directory: &Path) -> Result<(), PkiError> {
+        if !self.rotation.is_initial() {
+            let rotation = serde_json::to_string(&self.rotation).expect("it is text");
+            files::write(&directory.join(ROTATION), &rotation, files::SECRET)?;
+        }
         // The certificate goes last: without it, the next start ignores the other files.
         files::write(&directory.join("sa.key"), &self.service_account_key, files::SECRET)?;
         files::write(&directory.join("ca.key"), &self.authority_key, files::SECRET)?;
@@ -56,6 +88,34 @@ impl Shared {
     pub fn decode(document: &[u8]) -> Option<Shared> {
         serde_json::from_slice(document).ok()
     }
+
+    /// The trusted CA certificates. The first one signs.
+    pub fn authority(&self) -> &str {
+        &self.authority
+    }
+
+    pub fn authority_key(&self) -> &str {
+        &self.authority_key
+    }
+
+    pub fn service_account_key(&self) -> &str {
+        &self.service_account_key
+    }
+}
+
+/// Excludes other users of the `pki` directory, such as `mainstayctl`, until the result is dropped.
+pub(super) fn lock(directory: &Path) -> Result<std::fs::File, PkiError> {
+    let lock = files::lock(directory)?;
+    complete_pending(directory)?;
+    Ok(lock)
+}
+
+fn complete_pending(directory: &Path) -> Result<(), PkiError> {
+    let path = directory.join(PENDING);
+    let Some(document) = files::read(&path)? else { return Ok(()) };
+    let pending = Shared::decode(document.as_bytes());
+    pending.ok_or_else(|| damaged(&path, &"it cannot be parsed"))?.write_files(directory)?;
+    files::remove(&path)
 }
 
 #[cfg(test)]

@@ -3,15 +3,17 @@
 use std::collections::BTreeSet;
 
 use rcgen::{
-    CertificateParams, CertificateSigningRequestParams, ExtendedKeyUsagePurpose, IsCa, Issuer,
-    KeyPair, KeyUsagePurpose,
+    Certificate, CertificateParams, CertificateSigningRequestParams, ExtendedKeyUsagePurpose, IsCa,
+    Issuer, KeyPair, KeyUsagePurpose,
 };
 use rustls::pki_types::CertificateSigningRequestDer;
 use rustls::pki_types::pem::PemObject as _;
 use time::{Duration, OffsetDateTime};
 use x509_parser::certification_request::X509CertificationRequest;
 use x509_parser::extensions::{GeneralName, ParsedExtension};
-use x509_parser::prelude::FromDer as _;
+use x509_parser::prelude::{FromDer as _, X509Certificate};
+
+use super::{bundle, subject};
 
 /// Allows for slow client clocks, as kube-controller-manager does.
 const BACKDATE: Duration = Duration::minutes(5);
@@ -74,6 +76,8 @@ pub fn requested(pem: &[u8]) -> Result<RequestedIdentity, RequestError> {
 /// Signs requests with a CA.
 pub struct Signer {
     issuer: Issuer<'static, KeyPair>,
+    /// The CA certificate, in DER.
+    authority: Vec<u8>,
 }
 
 impl std::fmt::Debug for Signer {
@@ -86,7 +90,39 @@ impl Signer {
     /// Creates a signer from a PEM CA certificate and key.
     pub fn new(authority: &str, key: &str) -> Result<Signer, rcgen::Error> {
         let issuer = Issuer::from_ca_cert_pem(authority, KeyPair::from_pem(key)?)?;
-        Ok(Signer { issuer })
+        let invalid = || rcgen::Error::CouldNotParseCertificate;
+        let authority =
+            bundle::certificates(authority.as_bytes()).into_iter().next().ok_or_else(invalid)?;
+        let (_, certificate) = X509Certificate::from_der(&authority).map_err(|_| invalid())?;
+        if *certificate.public_key().subject_public_key.data != *issuer.key().public_key_raw() {
+            return Err(rcgen::Error::CouldNotParseKeyPair);
+        }
+        Ok(Signer { issuer, authority })
+    }
+
+    /// Generates a key and a client certificate for a Kubernetes user. Returns the certificate and
+    /// the key, in PEM.
+    pub fn issue_client(
+        &self,
+        user: &str,
+        groups: &[&str],
+        lifetime: Duration,
+        now: OffsetDateTime,
+    ) -> Result<(String, String), rcgen::Error> {
+        let key = KeyPair::generate()?;
+        let parameters =
+            parameters(&["digital signature", "client auth"], BACKDATE + lifetime, now);
+        let certificate = parameters.signed_by(&key, &self.issuer)?;
+        Ok((self.with_subject(&certificate, &subject::of_user(user, groups))?, key.serialize_pem()))
+    }
+
+    fn with_subject(
+        &self,
+        certificate: &Certificate,
+        subject: &[u8],
+    ) -> Result<String, rcgen::Error> {
+        let der = subject::replace(certificate.der(), subject, &self.authority, self.issuer.key())?;
+        Ok(bundle::to_pem(&der))
     }
 
     /// Issues a PEM certificate with the request's subject and SANs and the supported subset of
@@ -98,21 +134,37 @@ impl Signer {
         lifetime: std::time::Duration,
         now: OffsetDateTime,
     ) -> Result<String, RequestError> {
-        let mut requested =
-            CertificateSigningRequestParams::from_der(&der(request)?).map_err(invalid)?;
-        let lifetime = Duration::try_from(lifetime).map_err(invalid)?;
-        let mut parameters = CertificateParams::default();
+        let der = der(request)?;
+        let mut requested = CertificateSigningRequestParams::from_der(&der).map_err(invalid)?;
+        let mut parameters =
+            parameters(usages, Duration::try_from(lifetime).map_err(invalid)?, now);
         parameters.distinguished_name = requested.params.distinguished_name;
         parameters.subject_alt_names = requested.params.subject_alt_names;
-        parameters.not_before = now - BACKDATE;
-        parameters.not_after = now - BACKDATE + lifetime;
-        parameters.is_ca = IsCa::ExplicitNoCa;
-        parameters.use_authority_key_identifier_extension = true;
-        parameters.key_usages = usages.iter().filter_map(|usage| key_usage(usage)).collect();
-        parameters.extended_key_usages = extended_usages(usages);
         requested.params = parameters;
-        Ok(requested.signed_by(&self.issuer).map_err(invalid)?.pem())
+        let certificate = requested.signed_by(&self.issuer).map_err(invalid)?;
+        let (_, request) = X509CertificationRequest::from_der(&der).map_err(invalid)?;
+        let subject = &request.certification_request_info.subject;
+        // What is signed must be what `requested` showed to the approver and the signer's checks.
+        let has_hidden_names = subject.iter_common_name().count() > 1
+            || subject.iter_organization().any(|name| name.as_str().is_err());
+        if has_hidden_names {
+            return Err(invalid(
+                "the subject has several common names or an unreadable organization",
+            ));
+        }
+        self.with_subject(&certificate, subject.as_raw()).map_err(invalid)
     }
+}
+
+fn parameters(usages: &[&str], lifetime: Duration, now: OffsetDateTime) -> CertificateParams {
+    let mut parameters = CertificateParams::default();
+    parameters.not_before = now - BACKDATE;
+    parameters.not_after = now - BACKDATE + lifetime;
+    parameters.is_ca = IsCa::ExplicitNoCa;
+    parameters.use_authority_key_identifier_extension = true;
+    parameters.key_usages = usages.iter().filter_map(|usage| key_usage(usage)).collect();
+    parameters.extended_key_usages = extended_usages(usages);
+    parameters
 }
 
 /// Maps a Kubernetes key usage name.
@@ -151,7 +203,6 @@ fn extended_usages(names: &[&str]) -> Vec<ExtendedKeyUsagePurpose> {
 #[cfg(test)]
 mod tests {
     use rcgen::{DistinguishedName, DnType};
-    use x509_parser::prelude::X509Certificate;
 
     use super::*;
 
@@ -186,6 +237,17 @@ mod tests {
         assert_eq!(end, now + Duration::minutes(55));
         let usage = certificate.extended_key_usage().expect("readable").expect("there");
         assert!(usage.value.client_auth && !usage.value.server_auth && !certificate.is_ca());
+    }
+
+    #[test]
+    fn a_user_keeps_all_groups_and_a_foreign_key_is_refused() {
+        let (now, key) = (OffsetDateTime::now_utc(), KeyPair::generate().unwrap());
+        let authority = super::super::certificate::authority(&key, now).unwrap().pem();
+        assert!(Signer::new(&authority, &KeyPair::generate().unwrap().serialize_pem()).is_err());
+        let signer = Signer::new(&authority, &key.serialize_pem()).unwrap();
+        let (pem, _) = signer.issue_client("jane", &["a", "b"], Duration::DAY, now).unwrap();
+        assert!(bundle::is_issued_by(pem.as_bytes(), authority.as_bytes()));
+        assert_eq!(bundle::Expiry::of(pem.as_bytes())[0].subject, "O=a, O=b, CN=jane");
     }
 
     #[test]

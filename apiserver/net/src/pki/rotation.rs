@@ -1,0 +1,121 @@
+//! Replaces the cluster CA in three steps, between which every client and server can catch up.
+//!
+//! `ca.crt` is a bundle whose first certificate signs and whose certificates are all trusted.
+
+use rcgen::KeyPair;
+use serde::{Deserialize, Serialize};
+use time::OffsetDateTime;
+
+use super::{Shared, bundle, certificate};
+
+/// One step of a rotation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Step {
+    /// Generate a new CA and trust it.
+    Start,
+    /// Sign with the new CA.
+    Switch,
+    /// Stop trusting the old CA.
+    Finish,
+}
+
+/// The progress of rotations, which is replicated with the CA.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Rotation {
+    /// The number of steps taken so far. Members adopt the state with the higher number.
+    pub(super) steps: u64,
+    /// The new CA's key, between the first two steps.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    next_key: Option<String>,
+}
+
+impl Rotation {
+    pub(super) fn is_initial(&self) -> bool {
+        self.steps == 0
+    }
+}
+
+impl Step {
+    pub fn name(self) -> &'static str {
+        match self {
+            Step::Start => "start",
+            Step::Switch => "switch",
+            Step::Finish => "finish",
+        }
+    }
+}
+
+impl Shared {
+    /// The only step that can be taken in this state.
+    pub fn next_step(&self) -> Step {
+        [Step::Start, Step::Switch, Step::Finish][(self.rotation.steps % 3) as usize]
+    }
+
+    /// Whether this is a later state of the same cluster's rotations than `other`.
+    pub fn supersedes(&self, other: &Shared) -> bool {
+        self.service_account_key == other.service_account_key
+            && self.rotation.steps > other.rotation.steps
+    }
+
+    /// The state after `step`.
+    pub fn rotate(&self, step: Step, now: OffsetDateTime) -> Result<Shared, String> {
+        if step != self.next_step() {
+            return Err(format!("the next step is `{}`", self.next_step().name()));
+        }
+        let mut all = bundle::certificates(self.authority.as_bytes());
+        let mut next = self.clone();
+        next.rotation.steps += 1;
+        match step {
+            Step::Start => {
+                let key = KeyPair::generate().map_err(|error| error.to_string())?;
+                let name = format!("mainstay-ca@{}", now.unix_timestamp());
+                let authority = certificate::named_authority(&name, &key, now);
+                all.push(authority.map_err(|error| error.to_string())?.der().to_vec());
+                next.rotation.next_key = Some(key.serialize_pem());
+            }
+            Step::Switch if all.len() < 2 => return Err("ca.crt lacks the new CA".to_owned()),
+            Step::Switch => {
+                all.rotate_right(1);
+                next.authority_key =
+                    next.rotation.next_key.take().ok_or("the new key is missing")?;
+            }
+            Step::Finish => all.truncate(1),
+        }
+        next.authority = all.iter().map(|der| bundle::to_pem(der)).collect();
+        Ok(next)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::signing::Signer;
+    use super::*;
+
+    #[test]
+    fn consecutive_states_trust_each_other_and_the_last_drops_the_old_ca() {
+        let now = OffsetDateTime::now_utc();
+        let mut states = vec![Shared::make(now).unwrap()];
+        for step in [Step::Start, Step::Switch, Step::Finish] {
+            let last = states.last().unwrap();
+            let wrong = if step == Step::Finish { Step::Start } else { Step::Finish };
+            assert_eq!(
+                last.rotate(wrong, now).err(),
+                Some(format!("the next step is `{}`", step.name()))
+            );
+            let next = Shared::decode(&last.rotate(step, now).unwrap().encode()).unwrap();
+            assert!(next.supersedes(last) && !last.supersedes(&next));
+            states.push(next);
+        }
+        let trusts = |server: &Shared, issuer: &Shared| {
+            let signer = Signer::new(&issuer.authority, &issuer.authority_key).unwrap();
+            let (leaf, _) = signer.issue_client("a", &[], time::Duration::DAY, now).unwrap();
+            bundle::is_issued_by(leaf.as_bytes(), server.authority.as_bytes())
+        };
+        for pair in states.windows(2) {
+            assert!(trusts(&pair[0], &pair[1]) && trusts(&pair[1], &pair[0]));
+        }
+        assert!(!trusts(&states[3], &states[0]));
+        assert_eq!(states[3].next_step(), Step::Start);
+        assert!(!states[3].supersedes(&Shared::make(now).unwrap()), "another cluster");
+    }
+}
