@@ -46,7 +46,7 @@ impl Calls {
     /// `urls` is empty or contains an unusable URL.
     pub fn new(urls: &[Uri], route: &Route, first: usize) -> Result<Calls, Failure> {
         let servers: Result<Vec<_>, _> =
-            urls.iter().map(|url| Destination::of(url, route)).collect();
+            urls.iter().map(|url| Destination::of_server(url, route)).collect();
         let servers = servers?;
         if servers.is_empty() {
             return Err(Failure::Url("no server is named".to_owned()));

@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -26,6 +27,8 @@ pub(super) struct Destination {
     host: String,
     port: u16,
     address: Option<SocketAddr>,
+    /// A Unix socket, which is used instead of the host and port.
+    socket: Option<PathBuf>,
     /// `None` without TLS.
     tls: Option<Arc<TlsOptions>>,
 }
@@ -46,7 +49,21 @@ impl Destination {
         }
         let host = host.trim_start_matches('[').trim_end_matches(']').to_owned();
         let port = url.port_u16().unwrap_or(default_port);
-        Ok(Destination { host, port, address: route.address, tls })
+        Ok(Destination { host, port, address: route.address, socket: None, tls })
+    }
+
+    /// Also accepts `unix://HOST/PATH` and `unixs://HOST/PATH`. Only for URLs from the operator.
+    pub(super) fn of_server(url: &Uri, route: &Route) -> Result<Destination, Failure> {
+        let Some(scheme @ ("unix" | "unixs")) = url.scheme_str() else {
+            return Destination::of(url, route);
+        };
+        Ok(Destination {
+            host: url.host().unwrap_or_default().to_owned(),
+            port: 0,
+            address: None,
+            socket: Some(url.path().into()),
+            tls: (scheme == "unixs").then(|| route.tls.clone()),
+        })
     }
 
     /// The scheme and authority, which an HTTP/2 request must include.
@@ -158,7 +175,11 @@ impl<F: Future + 'static> hyper::rt::Executor<F> for OnThisCore {
 
 /// Connects to the first address that accepts; otherwise returns the first error.
 async fn dial(destination: &Destination) -> Result<Stream, Failure> {
-    let Destination { host, port, address, .. } = destination;
+    let Destination { host, port, address, socket, .. } = destination;
+    if let Some(path) = socket {
+        let failed = |error| Failure::Broken(format!("dial unix {}: {error}", path.display()));
+        return Stream::connect_unix(path).map_err(failed);
+    }
     let addresses = match address {
         Some(address) => vec![*address],
         None => look_up(host, *port).await.map_err(|_| Failure::NoSuchHost(host.clone()))?,

@@ -15,7 +15,7 @@ mod redirect;
 mod response_body;
 #[cfg(test)]
 mod tests;
-mod tls;
+pub(crate) mod tls;
 mod verify;
 
 use std::fmt;

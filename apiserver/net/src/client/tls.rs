@@ -94,13 +94,17 @@ const SYSTEM_BUNDLES: [&str; 5] = [
     "/etc/ssl/cert.pem",
 ];
 
+pub(crate) fn system_bundle() -> Option<std::path::PathBuf> {
+    let named = std::env::var_os("SSL_CERT_FILE").map(Into::into);
+    let mut paths = named.into_iter().chain(SYSTEM_BUNDLES.map(std::path::PathBuf::from));
+    paths.find(|path| std::fs::File::open(path).is_ok())
+}
+
 /// Read once: the bundle is at most a megabyte and changes only with system packages.
 fn system_roots() -> Result<Arc<RootCertStore>, String> {
     static ROOTS: OnceLock<Arc<RootCertStore>> = OnceLock::new();
     let roots = ROOTS.get_or_init(|| {
-        let named = std::env::var("SSL_CERT_FILE").ok();
-        let paths = named.as_deref().into_iter().chain(SYSTEM_BUNDLES);
-        let pem = paths.filter_map(|path| std::fs::read(path).ok()).next().unwrap_or_default();
+        let pem = system_bundle().and_then(|path| std::fs::read(path).ok()).unwrap_or_default();
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).flatten());
         Arc::new(roots)

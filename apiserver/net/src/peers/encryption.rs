@@ -5,6 +5,8 @@ use std::sync::Arc;
 use rustls::{ClientConfig, ServerConfig};
 
 use super::{PeerNetworkError, PeerTlsOptions};
+use crate::client::tls::system_bundle;
+use crate::log::{self, LogLevel};
 use crate::tls::{
     AnyCertificate, Files, Material, Reloading, Rules, TlsError, client_config, server_config,
 };
@@ -32,13 +34,17 @@ impl Encryption {
                 false => Ok(None),
             };
         };
-        let Some(authority) = &options.trusted_ca else {
-            return Err(PeerNetworkError::NoAuthority);
-        };
-        let files = Files {
+        // As in etcd, members without a CA verify the peers that they dial against the system's
+        // roots, and accept any client. Flags that restrict clients need a CA of the cluster's own.
+        let restricts =
+            options.client_cert_auth || options.revoked.is_some() || !options.allowed.is_empty();
+        let system = || system_bundle().filter(|_| !restricts);
+        let authority =
+            options.trusted_ca.clone().or_else(system).ok_or(PeerNetworkError::NoAuthority)?;
+        let mut files = Files {
             certificate: certificate.clone(),
             key: key.clone(),
-            client_authorities: vec![authority.clone()],
+            client_authorities: vec![authority],
             revoked: options.revoked.clone(),
             named: Vec::new(),
         };
@@ -47,10 +53,15 @@ impl Encryption {
             key: options.client_key.clone().unwrap_or(key.clone()),
             ..files.clone()
         };
+        if options.trusted_ca.is_none() {
+            files.client_authorities.clear();
+            let text = "without --peer-trusted-ca-file, anyone who reaches the peer URLs can act as a member";
+            log::write(LogLevel::Warn, format_args!("{text}"));
+        }
         // As in etcd, a trusted CA implies that client certificates are required.
         let rules = Rules {
             policy: options.policy.clone(),
-            client_required: true,
+            client_required: options.trusted_ca.is_some(),
             allowed: options.allowed.clone(),
             without_http2: false,
         };

@@ -75,8 +75,7 @@ pub enum PeerNetworkError {
     )]
     NoCertificate(ListenUrl),
     #[error(
-        "--peer-cert-file and --peer-client-cert-auth need --peer-trusted-ca-file: it is used to verify \
-         the other members"
+        "these peer TLS flags need --peer-trusted-ca-file, with which the other members are verified"
     )]
     NoAuthority,
     #[error("peer TLS: {0}")]
