@@ -21,21 +21,24 @@ use super::settings::FrontProxy;
 
 /// A set of certificate authorities.
 #[derive(Debug)]
-pub struct Authorities(Arc<dyn ClientCertVerifier>);
+pub struct Authorities(Option<Arc<dyn ClientCertVerifier>>);
 
 impl Authorities {
     /// Uses only the client CAs of `material`.
     pub fn make(material: &Material, rules: &Rules) -> Result<Arc<Authorities>, TlsError> {
+        if material.client_authorities.is_empty() {
+            return Ok(Arc::new(Authorities(None)));
+        }
         let provider = Arc::new(rules.policy.provider());
         let roots = Arc::new(authorities(material)?);
         let verifier = WebPkiClientVerifier::builder_with_provider(roots, provider).build()?;
-        Ok(Arc::new(Authorities(verifier)))
+        Ok(Arc::new(Authorities(Some(verifier))))
     }
 
     fn verify(&self, chain: &[CertificateDer<'static>], now_unix_seconds: u64) -> bool {
         let Some((own, others)) = chain.split_first() else { return false };
         let now = UnixTime::since_unix_epoch(std::time::Duration::from_secs(now_unix_seconds));
-        self.0.verify_client_cert(own, others, now).is_ok()
+        self.0.as_ref().is_some_and(|all| all.verify_client_cert(own, others, now).is_ok())
     }
 }
 

@@ -74,6 +74,9 @@ pub(super) async fn publish_certificate(
     manager: &ControllerManager,
     namespace: &str,
 ) -> Result<Next, ApiError> {
+    if manager.options.root_certificate.is_empty() {
+        return Ok(Next::Done);
+    }
     let registry = &manager.registry;
     let Some(target) =
         target_in_active_namespace(registry, "configmaps", namespace, CERTIFICATE).await?

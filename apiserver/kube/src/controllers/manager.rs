@@ -37,6 +37,8 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 const SLEEP_MAX_MS: u64 = 60_000;
 /// The minimum time between reads of the watch, so that heavy writes are handled in batches.
 const BATCH_INTERVAL_MS: u64 = 5;
+/// How long an external kube-controller-manager has to sign a request.
+const SIGNING_HEAD_START_MS: u64 = 2000;
 /// What changes all the time and matters to no controller.
 const PASSED_OVER: [&str; 2] = ["/registry/events/", "/registry/leases/"];
 /// The part of it that need not even be seen: the Lease of a kube-controller-manager is elsewhere.
@@ -61,6 +63,8 @@ pub struct ControllerManager {
     pub quotas: RefCell<BTreeSet<String>>,
     /// Until when an external kube-controller-manager holds its lease.
     pub elsewhere_until_ms: Cell<u64>,
+    /// Tasks that run even while such a lease is held.
+    pub unpaused: RefCell<Queue>,
 }
 
 /// Runs controllers until shutdown.
@@ -74,6 +78,7 @@ pub async fn run(registry: &Rc<Registry>, options: &ControllerOptions, shutdown:
             empty_since_ms: RefCell::default(),
             quotas: RefCell::default(),
             elsewhere_until_ms: Cell::new(0),
+            unpaused: RefCell::new(Queue::new(CONTROLLER_TASKS)),
         });
         if let Err(error) = manager.list_and_watch(shutdown).await {
             log::write(
@@ -103,7 +108,14 @@ impl ControllerManager {
     fn add_after(&self, tasks: impl IntoIterator<Item = Task>, after_ms: u64) {
         let due_ms = timer::monotonic_ms() + after_ms;
         let mut queue = self.queue.borrow_mut();
-        tasks.into_iter().for_each(|task| queue.add(task, due_ms));
+        for task in tasks {
+            // A kube-controller-manager signs only if it was given a key, which cannot be seen from
+            // here. So it gets a head start, and what it leaves is signed here.
+            if task.controller == Controller::CertificateSigning {
+                self.unpaused.borrow_mut().add(task.clone(), due_ms + SIGNING_HEAD_START_MS);
+            }
+            queue.add(task, due_ms);
+        }
     }
 
     /// Lists everything, then watches. Returns at shutdown, or when a queue overflow requires a
@@ -128,14 +140,17 @@ impl ControllerManager {
                 let Some(task) = self.queue.borrow_mut().take(now_ms) else { break };
                 working.push(self.clone().work(task));
             }
+            while working.len() < CONTROLLER_WORKERS {
+                let Some(task) = self.unpaused.borrow_mut().take(now_ms) else { break };
+                working.push(self.clone().work(task));
+            }
             lost |= self.queue.borrow_mut().take_overflow();
             if lost && working.is_empty() && self.queue.borrow().is_empty() {
                 return Ok(());
             }
-            let due_ms = match self.queue.borrow().next_due_ms() {
-                Some(due_ms) if working.len() < CONTROLLER_WORKERS => due_ms.max(resume_ms),
-                _ => u64::MAX,
-            };
+            let paused_ms = self.queue.borrow().next_due_ms().map(|due_ms| due_ms.max(resume_ms));
+            let due_ms = paused_ms.into_iter().chain(self.unpaused.borrow().next_due_ms()).min();
+            let due_ms = due_ms.filter(|_| working.len() < CONTROLLER_WORKERS).unwrap_or(u64::MAX);
             let sleep = Duration::from_millis(due_ms.saturating_sub(now_ms).min(SLEEP_MAX_MS));
             let rest = Duration::from_millis(u64::saturating_sub(batch_at_ms, now_ms));
             let next = next_event(&mut *changes, rest, &mut working, shutdown);
@@ -239,6 +254,11 @@ impl ControllerManager {
             }
             Err(error) => {
                 let text = format!("{:?} of {}, will retry: {error}", task.controller, task.about);
+                if task.controller == Controller::CertificateSigning
+                    && now_ms < self.elsewhere_until_ms.get()
+                {
+                    self.unpaused.borrow_mut().add(task.clone(), now_ms + SIGNING_HEAD_START_MS);
+                }
                 let is_first = queue.failed(task, now_ms);
                 // Only the first failure is logged at info level, and conflicts never are.
                 let is_news = is_first && error.status().reason != "Conflict";

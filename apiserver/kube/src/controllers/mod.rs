@@ -44,7 +44,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 #[derive(Debug, Clone, Default)]
 pub struct ControllerOptions {
     pub selected: Selected,
-    /// The CA certificates that verify this server, in PEM.
+    /// The CA certificates that verify this server, in PEM. Empty if they are unknown.
     pub root_certificate: Arc<str>,
     /// Signs CertificateSigningRequests.
     pub signer: Option<Arc<Signer>>,

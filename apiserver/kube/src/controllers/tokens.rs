@@ -94,7 +94,9 @@ pub(super) async fn fill(manager: &ControllerManager, about: &str) -> Result<Nex
     }
     object::default_text(data, "namespace", &BASE64.encode(&target.namespace));
     let certificate = BASE64.encode(manager.options.root_certificate.as_bytes());
-    data.insert("ca.crt", certificate.into());
+    if !certificate.is_empty() {
+        data.insert("ca.crt", certificate.into());
+    }
     if secret != before {
         write::update(registry, &target, secret).await?;
     }

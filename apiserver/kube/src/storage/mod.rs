@@ -9,6 +9,7 @@ pub mod keys;
 mod leases;
 pub mod memory;
 pub mod prefix_router;
+pub mod prefixed;
 pub mod remote;
 
 use std::future::Future;

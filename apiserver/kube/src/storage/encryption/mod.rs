@@ -6,9 +6,10 @@
 mod kms;
 pub mod reload;
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::rc::Rc;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use bytes::Bytes;
 use mainstay_encryption::CipherError;
@@ -18,6 +19,7 @@ use mainstay_engine::runtime::timer;
 use mainstay_machinery::schema::Schema;
 
 use super::keys::ROOT;
+use super::prefixed;
 use super::{
     Change, ChangeStream, Changes, LocalFuture, Page, Storage, StorageError, Stored, Write, Written,
 };
@@ -28,11 +30,21 @@ const DECRYPT_ATTEMPTS: usize = 2;
 
 /// The current encryption plan. Shared by all cores and replaced when the file changes.
 #[derive(Debug, Default)]
-pub struct Encryption(Mutex<Arc<Plan>>);
+pub struct Encryption(Mutex<Arc<Plan>>, OnceLock<String>);
 
 impl Encryption {
     pub fn new(plan: Plan) -> Encryption {
-        Encryption(Mutex::new(Arc::new(plan)))
+        Encryption(Mutex::new(Arc::new(plan)), OnceLock::new())
+    }
+
+    /// Declares that keys are stored below `root`; see [`prefixed`].
+    pub fn set_root(&self, root: &str) {
+        let _first = self.1.set(root.to_owned());
+    }
+
+    /// The key as it is stored, which the ciphers authenticate.
+    fn stored_key<'a>(&self, key: &'a [u8]) -> Cow<'a, [u8]> {
+        self.1.get().map_or(key.into(), |root| prefixed::relocate(key, ROOT, root).to_vec().into())
     }
 
     fn plan(&self) -> Arc<Plan> {
@@ -123,7 +135,12 @@ impl Transformer {
         let plan = self.encryption.plan();
         let Some(providers) = self.providers(&plan, key) else { return Ok(value) };
         let fill_random = |bytes: &mut [u8]| self.random.fill(bytes);
-        let sealed = providers.seal(&value, key, timer::monotonic_ms(), &fill_random);
+        let sealed = providers.seal(
+            &value,
+            &self.encryption.stored_key(key),
+            timer::monotonic_ms(),
+            &fill_random,
+        );
         let sealed = sealed.map_err(|error| transform_error(key, &error))?;
         Ok(sealed.map_or(value, Bytes::from))
     }
@@ -132,6 +149,7 @@ impl Transformer {
     async fn open(&self, key: &[u8], stored: Bytes) -> Result<(Bytes, bool), StorageError> {
         let plan = self.encryption.plan();
         let providers = self.providers(&plan, key).unwrap_or_default();
+        let key = &*self.encryption.stored_key(key);
         for _ in 0..DECRYPT_ATTEMPTS {
             match providers.open(&stored, key).map_err(|error| transform_error(key, &error))? {
                 Opened::AsStored { stale } => return Ok((stored, stale)),
