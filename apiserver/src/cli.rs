@@ -5,13 +5,16 @@ mod audit;
 mod authentication;
 mod authorization;
 mod bounds;
+pub(crate) mod certificates;
 mod cluster;
 mod etcd;
+mod help;
 mod kubelet;
 mod kubernetes;
 mod providers;
 mod remote;
 mod requests;
+mod sources;
 mod tls;
 mod without_effect;
 
@@ -25,8 +28,8 @@ pub use audit::{AuditFlags, EncryptionFlags};
 pub use authentication::{AuthenticationFlags, FrontProxyFlags};
 pub use authorization::{AuthorizationFlags, Mode};
 pub use bounds::BoundFlags;
-use clap::parser::ValueSource;
-use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
+pub use certificates::CertificateFlags;
+use clap::{Args, CommandFactory, Parser, Subcommand};
 pub use cluster::{ClusterFlags, ClusterState};
 pub use etcd::EtcdFlags;
 pub use kubelet::KubeletFlags;
@@ -40,10 +43,13 @@ pub use mainstay_net::peers::flags::PeerTlsFlags;
 pub use providers::ProviderFlags;
 pub use remote::{ApiserverFlags, ServersOverride};
 pub use requests::RequestFlags;
+use sources::{Program, Role};
 pub use tls::TlsFlags;
 
 /// Printed by `--version` after the name. etcd's tools parse the second line.
 const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "\netcd Version: 3.6.13");
+
+const DEFAULT_DATA_DIR: &str = "./mainstay-data";
 
 /// An etcd v3 store and a Kubernetes API server in one process.
 #[derive(Debug, Parser)]
@@ -59,82 +65,40 @@ impl Cli {
     /// Parses this process's command line, and exits if it is invalid.
     pub fn read() -> Command {
         let arguments: Vec<OsString> = std::env::args_os().collect();
-        parse_fast(&arguments).unwrap_or_else(|| {
-            Cli::try_read(arguments).unwrap_or_else(|error| error.exit()).into_command()
-        })
+        let environment: Vec<_> = std::env::vars_os().collect();
+        sources::parse(&arguments, &environment).unwrap_or_else(|error| error.exit()).command
     }
 
-    fn into_command(self) -> Command {
-        self.command.unwrap_or_else(|| Command::Serve(Box::new(self.serve)))
-    }
-
-    /// Parses `arguments` and the `ETCD_*` environment variables.
+    /// Parses `arguments`, the `ETCD_*` environment variables and the configuration file.
     pub fn try_read(
         arguments: impl IntoIterator<Item = impl Into<OsString> + Clone>,
     ) -> Result<Cli, clap::Error> {
-        let matches = Cli::full_command().try_get_matches_from(arguments)?;
-        if let Some(("apiserver", given)) = matches.subcommand() {
-            reject_store_flags(given)?;
-        }
-        Cli::from_arg_matches(&matches)
+        let arguments: Vec<OsString> = arguments.into_iter().map(Into::into).collect();
+        let parsed = sources::parse(&arguments, &std::env::vars_os().collect::<Vec<_>>())?;
+        Ok(match parsed.command {
+            Command::Serve(serve) if !parsed.is_explicit => Cli { command: None, serve: *serve },
+            command => Cli { command: Some(command), ..Cli::try_parse_from(["mainstay"])? },
+        })
     }
 
-    /// All commands and flags, with environment variables attached to the store's flags.
+    /// All commands and flags, grouped by topic, for help, manual pages and completions.
     pub fn full_command() -> clap::Command {
-        let names = store_flag_names();
-        etcd::with_environment(Cli::command(), &names).mut_subcommands(|command| {
-            match command.get_name() {
-                "apiserver" => hide_store_flags(command, &names),
-                _ => etcd::with_environment(command, &names),
-            }
+        let group = |command, role| help::long(command, Program::Mainstay, role);
+        let command = etcd::with_environment(group(Cli::command(), Role::Serve));
+        command.mut_subcommands(|command| match command.get_name() {
+            "apiserver" => group(command, Role::Apiserver),
+            "store" => etcd::with_environment(group(command, Role::Store)),
+            _ => etcd::with_environment(group(command, Role::Serve)),
         })
     }
 }
 
-fn store_flag_names() -> Vec<String> {
-    let store = StoreFlags::augment_args(clap::Command::new("store"));
-    store.get_arguments().filter_map(|one| one.get_long().map(str::to_owned)).collect()
-}
-
-/// Parses the flags of `serve` or `store` without building the other commands, which saves
-/// milliseconds at startup. Returns `None` for anything else, including errors and `--help`.
-fn parse_fast(arguments: &[OsString]) -> Option<Command> {
-    fn flags<T: Args>(arguments: &[OsString]) -> Option<Box<T>> {
-        let command = T::augment_args(clap::Command::new("mainstay"));
-        let command = etcd::with_environment(command, &store_flag_names());
-        T::from_arg_matches(&command.try_get_matches_from(arguments).ok()?).ok().map(Box::new)
+/// Parses a `mainstay serve` command line without reading the environment.
+pub(crate) fn parse_serve(arguments: &[OsString]) -> Result<ServeFlags, clap::Error> {
+    match sources::parse(arguments, &[])?.command {
+        Command::Serve(flags) => Ok(*flags),
+        _ => Err(clap::Error::new(clap::error::ErrorKind::InvalidSubcommand)),
     }
-    match arguments.get(1).and_then(|first| first.to_str()) {
-        Some("store") => flags(&arguments[1..]).map(Command::Store),
-        Some("serve") => flags(&arguments[1..]).map(Command::Serve),
-        _ => flags(arguments).map(Command::Serve),
-    }
-}
-
-/// Hides the flags of the store and the etcd API, except those shared by all listeners.
-fn hide_store_flags(command: clap::Command, names: &[String]) -> clap::Command {
-    let is_store_only =
-        |one: &str| !remote::SHARED_FLAGS.contains(&one) && names.iter().any(|name| name == one);
-    command.mut_args(|flag| match flag.get_long() {
-        Some(name) if is_store_only(name) => flag.hide(true),
-        _ => flag,
-    })
-}
-
-/// Rejects store flags under `apiserver`, which has no store, instead of ignoring them.
-fn reject_store_flags(given: &clap::ArgMatches) -> Result<(), clap::Error> {
-    let store = StoreFlags::augment_args(clap::Command::new("store"));
-    for flag in store.get_arguments() {
-        let Some(name) = flag.get_long().filter(|name| !remote::SHARED_FLAGS.contains(name)) else {
-            continue;
-        };
-        if given.value_source(flag.get_id().as_str()) == Some(ValueSource::CommandLine) {
-            let message =
-                format!("--{name} is for a store, and `mainstay apiserver` has none of its own");
-            return Err(Cli::command().error(clap::error::ErrorKind::ArgumentConflict, message));
-        }
-    }
-    Ok(())
 }
 
 #[derive(Debug, Subcommand)]
@@ -151,8 +115,16 @@ pub enum Command {
 #[derive(Debug, Clone, Args)]
 pub struct StoreFlags {
     /// Data directory; created if missing
-    #[arg(long, value_name = "DIR", default_value = "./mainstay-data")]
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA_DIR)]
     pub data_dir: PathBuf,
+    /// Directory for the write-ahead log, such as one on a faster disk [default: member/wal in the
+    /// data directory]
+    #[arg(long, value_name = "DIR")]
+    pub wal_dir: Option<PathBuf>,
+    /// YAML file in etcd's format, with flag names as keys. It takes precedence over flags and
+    /// variables; see docs/configuration.md
+    #[arg(long, value_name = "FILE")]
+    pub config_file: Option<PathBuf>,
     /// Name of this member
     #[arg(long, default_value = "default")]
     pub name: String,
@@ -211,6 +183,9 @@ pub struct StoreFlags {
     pub cluster: ClusterFlags,
     #[command(flatten)]
     pub etcd: EtcdFlags,
+    /// Warnings about the configuration, which are logged at startup.
+    #[arg(skip)]
+    pub notices: Vec<String>,
 }
 
 /// The store's flags plus those of the Kubernetes API.
@@ -218,11 +193,12 @@ pub struct StoreFlags {
 pub struct ServeFlags {
     #[command(flatten)]
     pub store: StoreFlags,
-    /// IP address to listen on for Kubernetes clients
+    /// IP address to listen on for Kubernetes clients. The default is 0.0.0.0 if
+    /// --advertise-address is an address of this machine
     #[arg(long, value_name = "IP", default_value_t = IpAddr::V4(Ipv4Addr::LOCALHOST))]
     pub bind_address: IpAddr,
     /// IP address advertised to clients and used as the endpoint of the `kubernetes` Service
-    /// [default: --bind-address]
+    /// [default: --bind-address or, if that is a wildcard, the address of the default route]
     #[arg(long, value_name = "IP")]
     pub advertise_address: Option<IpAddr>,
     /// Port to listen on for Kubernetes clients
@@ -237,6 +213,8 @@ pub struct ServeFlags {
     /// PEM CA bundle for verifying Kubernetes client certificates, in addition to the generated CA
     #[arg(long, value_name = "FILE")]
     pub client_ca_file: Option<PathBuf>,
+    #[command(flatten)]
+    pub certificates: CertificateFlags,
     /// CIDR for Service cluster IPs: one range, or an IPv4 and an IPv6 range with the primary first
     #[arg(long, value_name = "CIDR", default_value = "10.0.0.0/24", value_delimiter = ',',
           value_parser = parse_range)]
@@ -325,28 +303,6 @@ fn parse_range(text: &str) -> Result<AddressRange, String> {
 mod tests {
     use super::*;
 
-    #[test]
-    fn fast_parser_agrees_with_full_parser_or_declines() {
-        for (line, is_quick) in [
-            ("mainstay", true),
-            ("mainstay --secure-port 1 --name store", true),
-            ("mainstay serve --data-dir a --bind-address ::1", true),
-            ("mainstay store --cores 1 --listen-client-urls http://127.0.0.1:1", true),
-            ("mainstay store --secure-port 1", false),
-            ("mainstay --name a store", false),
-            ("mainstay serve --help", false),
-            ("mainstay --version", false),
-            ("mainstay apiserver --etcd-servers http://127.0.0.1:1", false),
-        ] {
-            let arguments: Vec<OsString> = line.split(' ').map(OsString::from).collect();
-            let quick = parse_fast(&arguments);
-            assert_eq!(quick.is_some(), is_quick, "{line}");
-            if let Some(quick) = quick {
-                let full = Cli::try_read(arguments).expect(line).into_command();
-                assert_eq!(format!("{quick:?}"), format!("{full:?}"), "{line}");
-            }
-        }
-    }
     use mainstay_etcd::ETCD_VERSION;
 
     #[test]
@@ -382,7 +338,7 @@ mod tests {
                 "cannot be used with",
             ),
             (&["--unix-socket-mode", "9"], "0660"),
-            (&["--max-concurrent-streams", "0"], "1"),
+            (&["--max-concurrent-streams", "-1"], "-1"),
             (&["--max-request-bytes", "99999999999"], "67108864"),
             (&["stoer"], "store"),
         ] {

@@ -2,11 +2,14 @@
 
 mod access;
 mod cluster;
+mod credentials;
+mod notify;
 mod outbound;
 mod plan;
 mod ports;
 mod remote;
 mod requests;
+mod wal_dir;
 
 use std::io::Write as _;
 use std::net::SocketAddr;
@@ -14,6 +17,7 @@ use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc::Sender;
 use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::Duration;
@@ -21,13 +25,11 @@ use std::time::Duration;
 use futures_util::future::{join, join_all};
 use mainstay_engine::runtime::net::Listener;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{
-    self, Core, Opened, Options, Recovered, Settings, StartError, timer,
-};
+use mainstay_engine::runtime::{self, Core, Opened, Options, Recovered, Settings, StartError};
 use mainstay_etcd::alarm::Alarms;
 use mainstay_etcd::auto_compaction::Retention;
 use mainstay_etcd::{AuthOptions, EtcdServer, EtcdServerOptions, auto_compaction, metrics};
-use mainstay_kube::controllers::names::Selected;
+use mainstay_kube::controllers::names::{Controller, Selected};
 use mainstay_kube::controllers::{ControllerOptions, names};
 use mainstay_kube::options::RegistryOptions;
 use mainstay_kube::{Kube, KubeOptions, admission, authn};
@@ -37,21 +39,16 @@ use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::listener::{ConnectionLimiter, PortError};
 use mainstay_net::log::LogLevel;
 use mainstay_net::peers::PeerNetworkError;
-use mainstay_net::pki::signing::Signer;
 use mainstay_net::pki::{Pki, PkiError};
 use mainstay_net::tls::{Acceptor, TlsError};
-use mainstay_net::{Bounds, Server, held, listener, log, open_files, pki};
+use mainstay_net::{Bounds, Server, held, listener, log, open_files};
 use mainstay_resources::address_range::{AddressRangeError, ServiceRanges};
 use mainstay_resources::validation::security::refuse_privileged;
 use plan::Plan;
 use ports::{Endpoint, KubePort, Serves};
 pub use remote::apiserver;
-use time::OffsetDateTime;
 
 use crate::cli::{EtcdFlags, ServeFlags, StoreFlags};
-
-/// How often generated certificates are checked. They are renewed a month before they expire.
-const CERTIFICATE_CHECK_INTERVAL: Duration = Duration::from_secs(3600);
 
 /// Why the server could not start.
 #[derive(Debug, thiserror::Error)]
@@ -103,22 +100,44 @@ struct CoreConfig {
 
 /// `mainstay store`: the etcd API only.
 pub fn store(flags: &StoreFlags) -> Result<(), ServeError> {
-    run(flags, None)
+    run(flags, None, None)
 }
 
 /// `mainstay serve`: the etcd and Kubernetes APIs.
 pub fn serve(flags: &ServeFlags) -> Result<(), ServeError> {
+    serve_with(flags, None)
+}
+
+/// [`serve`], reporting readiness to `on_ready` instead of standard output and systemd.
+pub(crate) fn serve_with(
+    flags: &ServeFlags,
+    on_ready: Option<Sender<Started>>,
+) -> Result<(), ServeError> {
     let address = SocketAddr::new(flags.bind_address, flags.secure_port);
     let address = ports::check_free(&ListenAddress::Tcp(address))?;
     let mut flags = flags.clone();
     if let ListenAddress::Tcp(address) = address {
         flags.secure_port = address.port();
     }
-    run(&flags.store, Some(&flags))
+    run(&flags.store, Some(&flags), on_ready)
 }
 
-fn run(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Result<(), ServeError> {
+/// A server that is ready.
+pub(crate) struct Started {
+    pub(crate) etcd_url: String,
+    pub(crate) kubernetes_url: String,
+    pub(crate) shutdown: Shutdown,
+}
+
+fn run(
+    flags: &StoreFlags,
+    kubernetes: Option<&ServeFlags>,
+    on_ready: Option<Sender<Started>>,
+) -> Result<(), ServeError> {
     log::set_level(flags.log_level);
+    log_notices(flags);
+    let kubernetes = kubernetes.map(credentials::complete).transpose()?;
+    let kubernetes = kubernetes.as_ref();
     open_files::raise_limit();
     held::set_budget(flags.bounds.held_bytes());
     let flags = &StoreFlags {
@@ -148,6 +167,9 @@ fn run(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Result<(), ServeE
         },
     };
     let failed = |error| ServeError::Store { data_dir: flags.data_dir.clone(), error };
+    if let Some(directory) = &flags.wal_dir {
+        wal_dir::link(&flags.data_dir, directory).map_err(ServeError::Flag)?;
+    }
     // Lock the data directory before touching the certificates, which may belong to a running
     // server.
     let opened = runtime::open(&options).map_err(failed)?;
@@ -157,9 +179,7 @@ fn run(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Result<(), ServeE
         Some(cluster_config) => opened.with_cluster(cluster_config),
         None => opened,
     };
-    let encrypted = all_urls(flags).any(|url| url.tls);
-    let request = (kubernetes.is_some() || encrypted).then(|| pki_request(flags, kubernetes));
-    let plan = Plan::new(flags, kubernetes, request);
+    let plan = Plan::new(flags, kubernetes, credentials::needed(flags, kubernetes));
     if let Some(flags) = kubernetes {
         choose_api(flags)?;
     }
@@ -175,7 +195,7 @@ fn run(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Result<(), ServeE
     let config = CoreConfig {
         plan: Arc::new(plan),
         options: server,
-        banner: Arc::new(Banner { ready_cores: AtomicUsize::new(0), failure: OnceLock::new() }),
+        banner: Arc::new(Banner { on_ready, ..Banner::default() }),
         retention,
         etcd_bounds: flags.bounds.of_etcd(),
         kubernetes_bounds: flags.bounds.of_kubernetes(),
@@ -232,29 +252,9 @@ fn warn_about_plaintext_listeners(flags: &StoreFlags) {
     }
 }
 
-fn pki_request(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> pki::Request {
-    let mut names: Vec<String> = host_name().into_iter().collect();
-    names.extend(all_urls(flags).filter_map(ListenUrl::tcp).filter_map(specific));
-    let server = kubernetes.map(|flags| SocketAddr::new(flags.bind_address, flags.secure_port));
-    names.extend(server.and_then(specific));
-    let service_range = kubernetes.and_then(|flags| flags.service_cluster_ip_range.first());
-    pki::Request {
-        data_dir: flags.data_dir.clone(),
-        names,
-        service_address: service_range.map_or_else(|| [10, 0, 0, 1].into(), |range| range.first()),
-        server_url: server.map(|address| format!("https://{}", reachable(address))),
-        // A supplied certificate may be self-signed, or a chain that ends with its CA.
-        server_authority: kubernetes.and_then(|flags| flags.tls_cert_file.clone()),
-    }
-}
-
-/// Renews generated certificates that are about to expire. Listeners reload the files on their own.
-async fn renew_certificates(request: Arc<pki::Request>) {
-    loop {
-        timer::sleep(CERTIFICATE_CHECK_INTERVAL).await;
-        if let Err(error) = pki::prepare(&request, OffsetDateTime::now_utc()) {
-            log::write(LogLevel::Error, format_args!("certificates can't be renewed: {error}"));
-        }
+fn log_notices(flags: &StoreFlags) {
+    for notice in flags.notices.iter().collect::<std::collections::BTreeSet<_>>() {
+        log::write(LogLevel::Warn, format_args!("{notice}"));
     }
 }
 
@@ -276,7 +276,7 @@ fn choose_api(flags: &ServeFlags) -> Result<(), ServeError> {
     Ok(())
 }
 
-fn kube_port(flags: &ServeFlags, pki: &Pki) -> Result<KubePort, ServeError> {
+fn kube_port(flags: &ServeFlags, pki: Option<&Pki>) -> Result<KubePort, ServeError> {
     let address = SocketAddr::new(flags.bind_address, flags.secure_port);
     let advertise_address = match flags.advertise_address {
         Some(advertised) => SocketAddr::new(advertised, address.port()),
@@ -290,6 +290,8 @@ fn kube_port(flags: &ServeFlags, pki: &Pki) -> Result<KubePort, ServeError> {
     }
     outbound::check_egress(flags.aggregation.egress_selector_config_file.as_deref())?;
     let external_address = match &flags.kubernetes.external_hostname {
+        Some(name) if credentials::without_port(name) != name => name.clone(),
+        Some(name) if name.contains(':') => format!("[{name}]:{}", address.port()),
         Some(name) => format!("{name}:{}", address.port()),
         None => advertise_address.to_string(),
     };
@@ -328,7 +330,7 @@ fn kube_port(flags: &ServeFlags, pki: &Pki) -> Result<KubePort, ServeError> {
 
 fn controllers(
     flags: &ServeFlags,
-    pki: &Pki,
+    pki: Option<&Pki>,
     authentication: &Arc<authn::Settings>,
 ) -> Result<ControllerOptions, ServeError> {
     let selected = Selected::read(&flags.controllers)
@@ -339,16 +341,20 @@ fn controllers(
             format_args!("--controllers: {name} is not part of this server"),
         );
     }
-    let other = flags.tls_cert_file.as_ref().and_then(|file| std::fs::read_to_string(file).ok());
-    let root = other.unwrap_or_else(|| String::from_utf8_lossy(&pki.authority).into_owned());
-    let signer = Signer::new(
-        &String::from_utf8_lossy(&pki.authority),
-        &String::from_utf8_lossy(&pki.authority_key),
-    );
+    let (root, signer) = (credentials::root(flags, pki)?, credentials::signer(flags, pki)?);
+    if root.is_none() && selected.has(Controller::RootCertificate) {
+        let text = "kube-root-ca.crt is not published: the CA of --tls-cert-file is unknown; set --root-ca-file";
+        log::write(LogLevel::Warn, format_args!("{text}"));
+    }
+    if signer.is_none() && selected.has(Controller::CertificateSigning) {
+        let text = "certificate requests are not signed here: the cluster has an external CA; set \
+                    --cluster-signing-cert-file and --cluster-signing-key-file";
+        log::write(LogLevel::Warn, format_args!("{text}"));
+    }
     Ok(ControllerOptions {
         selected,
-        root_certificate: root.into(),
-        signer: Some(Arc::new(signer.map_err(PkiError::from)?)),
+        root_certificate: root.unwrap_or_default().into(),
+        signer: signer.map(Arc::new),
         authentication: Some(authentication.clone()),
     })
 }
@@ -455,7 +461,9 @@ async fn open(core: Core, config: CoreConfig) {
         if let Some(kube) = bootstrapping {
             wait_for_bootstrap(&kube).await;
         }
-        config.banner.core_is_ready(core.cores, &made.banner);
+        config
+            .banner
+            .core_is_ready(core.cores, &made.banner, || config.plan.started(&core.shutdown));
     };
     join(ready, join_all(serving)).await;
     if let Some(kube) = kube {
@@ -478,9 +486,8 @@ async fn wait_for_bootstrap(kube: &Kube) {
 
 /// Background tasks that core 0 runs for all listeners.
 fn start_shared_background(core: &Core, config: &CoreConfig) {
-    if let Some(request) = &config.plan.pki {
-        runtime::spawn_local(renew_certificates(request.clone()));
-    }
+    let files = credentials::monitored(&config.plan.flags, config.plan.kubernetes.as_ref());
+    runtime::spawn_local(credentials::maintain(config.plan.pki.clone(), files));
     if config.options.election.is_some() {
         let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
         runtime::spawn_local(config.plan.clone().share_authority(store, shutdown));
@@ -521,23 +528,32 @@ fn listen(shutdown: &Shutdown, banner: &Banner, position: &Endpoint) -> Option<L
     }
 }
 
-/// Prints the startup banner once all cores are serving.
+/// Announces readiness once all cores are serving.
+#[derive(Default)]
 struct Banner {
     ready_cores: AtomicUsize,
     failure: OnceLock<String>,
+    /// Replaces the announcement, for a server that is embedded in another program.
+    on_ready: Option<Sender<Started>>,
 }
 
 impl Banner {
-    fn core_is_ready(&self, cores: usize, text: &str) {
-        if self.ready_cores.fetch_add(1, Ordering::AcqRel) + 1 == cores {
-            // A closed standard output must not stop the server.
-            let mut output = std::io::stdout().lock();
-            let _lost = output.write_all(text.as_bytes()).and_then(|()| output.flush());
+    fn core_is_ready(&self, cores: usize, text: &str, started: impl FnOnce() -> Option<Started>) {
+        if self.ready_cores.fetch_add(1, Ordering::AcqRel) + 1 != cores {
+            return;
         }
+        if let Some(sender) = &self.on_ready {
+            let _abandoned = started().map(|started| sender.send(started));
+            return;
+        }
+        // A closed standard output must not stop the server.
+        let mut output = std::io::stdout().lock();
+        let _lost = output.write_all(text.as_bytes()).and_then(|()| output.flush());
+        notify::notify(notify::READY);
     }
 }
 
-fn banner(flags: &StoreFlags, kubernetes: Option<(&KubePort, &Pki)>) -> String {
+fn banner(flags: &StoreFlags, kubernetes: Option<&KubePort>, kubeconfig: Option<&Path>) -> String {
     let version = env!("CARGO_PKG_VERSION");
     let listed = |urls: &[ListenUrl]| -> String {
         urls.iter().map(ListenUrl::to_string).collect::<Vec<_>>().join(", ")
@@ -556,21 +572,31 @@ fn banner(flags: &StoreFlags, kubernetes: Option<(&KubePort, &Pki)>) -> String {
         text += &format!("  etcd HTTP:      {}\n", listed(&flags.listen_client_http_urls));
     }
     text += &format!("  data directory: {}\n", absolute(&flags.data_dir).display());
-    if let Some((port, pki)) = kubernetes {
-        text += &format!("  Kubernetes:     https://{}\n", reachable(port.address));
-        text += &format!("  kubeconfig:     {}\n", absolute(&pki.kubeconfig).display());
-    }
-    text += "ready to serve client requests\n\nTry:\n";
-    if let Some((_, pki)) = kubernetes {
-        let kubeconfig = absolute(&pki.kubeconfig);
-        text +=
-            &format!("  export KUBECONFIG={}\n  kubectl get namespaces\n", kubeconfig.display());
+    text += &banner_end(kubernetes, kubeconfig);
+    if kubeconfig.is_none() {
+        text += "Try:\n";
     }
     text += &format!(
         "  etcdctl --endpoints={} get --prefix /registry/ --keys-only\n",
         endpoints.join(","),
     );
     text
+}
+
+/// The lines about the Kubernetes API, and the one that announces readiness.
+fn banner_end(kubernetes: Option<&KubePort>, kubeconfig: Option<&Path>) -> String {
+    let mut text = String::new();
+    if let Some(port) = kubernetes {
+        text += &format!("  Kubernetes:     https://{}\n", reachable(port.address));
+    }
+    let Some(kubeconfig) = kubeconfig.map(absolute) else {
+        return text + "ready to serve client requests\n\n";
+    };
+    format!(
+        "{text}  kubeconfig:     {0}\nready to serve client requests\n\nTry:\n  \
+         export KUBECONFIG={0}\n  kubectl get namespaces\n",
+        kubeconfig.display()
+    )
 }
 
 /// Maps a wildcard address to loopback, for use by local clients.
@@ -581,18 +607,6 @@ fn reachable(address: SocketAddr) -> SocketAddr {
         std::net::IpAddr::V6(_) => std::net::Ipv6Addr::LOCALHOST.into(),
     };
     SocketAddr::new(ip, address.port())
-}
-
-/// The address as a certificate SAN, unless it is a wildcard.
-fn specific(address: SocketAddr) -> Option<String> {
-    (!address.ip().is_unspecified()).then(|| address.ip().to_string())
-}
-
-fn host_name() -> Option<String> {
-    let name = std::fs::read_to_string("/proc/sys/kernel/hostname").ok()?;
-    let name = name.trim().to_ascii_lowercase();
-    let good = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.');
-    (!name.is_empty() && name.bytes().all(good)).then_some(name)
 }
 
 fn absolute(path: &Path) -> PathBuf {

@@ -89,7 +89,8 @@ pub struct AuditFlags {
     #[arg(long, value_name = "BYTES", default_value_t = 10_485_760)]
     pub audit_webhook_truncate_max_batch_size: usize,
     /// Delay before the first retry of a failed webhook request
-    #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = duration::parse)]
+    #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = duration::parse,
+          alias = "audit-webhook-batch-initial-backoff")]
     pub audit_webhook_initial_backoff: Duration,
 }
 

@@ -10,6 +10,7 @@ use mainstay_net::listen_url::{ListenUrl, parse_url};
 
 use super::without_effect::Kind::{Switch, Value};
 use super::without_effect::{Flag, Table, WithoutEffect};
+use crate::limits::TRANSACTION_OPERATIONS;
 
 /// etcd flags that have the same meaning here.
 #[derive(Debug, Clone, Args)]
@@ -46,12 +47,9 @@ impl EtcdFlags {
     }
 }
 
-/// Upper bound for `--max-txn-ops`, which also bounds nested transactions.
-const MAX_OPERATIONS: usize = 10_000;
-
 fn parse_operations(text: &str) -> Result<usize, String> {
-    let number = text.parse().ok().filter(|number| (1..=MAX_OPERATIONS).contains(number));
-    number.ok_or_else(|| format!("must be a number from 1 to {MAX_OPERATIONS}"))
+    let number = text.parse().ok().filter(|number| (1..=TRANSACTION_OPERATIONS).contains(number));
+    number.ok_or_else(|| format!("must be a number from 1 to {TRANSACTION_OPERATIONS}"))
 }
 
 /// The older name of `--watch-progress-notify-interval`.
@@ -59,6 +57,9 @@ pub(super) const PROGRESS_ALIAS: &str = "experimental-watch-progress-notify-inte
 
 /// Reasons why a flag has no effect.
 const NO_BBOLT: &str = "there is no bbolt file";
+const NO_DISCOVERY: &str = "discovery is not supported";
+const NO_SELF: &str = "the gateway does not connect to this server as a client";
+const NO_V2: &str = "there is no v2 API";
 const OWN_PACE: &str = "the store tunes this automatically";
 const SAFE: &str = "writes are always synced; see --durability";
 const CHECKED: &str = "every entry carries a checksum, and damaged entries are repaired from peers";
@@ -66,6 +67,31 @@ const STDERR: &str = "logs are written as text to standard error";
 
 /// etcd flags that are accepted without effect, each with the reason.
 const WITHOUT_EFFECT: &[Flag] = &[
+    ("self-signed-cert-validity", Value, "generated certificates are renewed automatically"),
+    ("client-cert-file", Value, NO_SELF),
+    ("client-key-file", Value, NO_SELF),
+    ("discovery-cacert", Value, NO_DISCOVERY),
+    ("discovery-cert", Value, NO_DISCOVERY),
+    ("discovery-dial-timeout", Value, NO_DISCOVERY),
+    ("discovery-fallback", Value, NO_DISCOVERY),
+    ("discovery-keepalive-time", Value, NO_DISCOVERY),
+    ("discovery-keepalive-timeout", Value, NO_DISCOVERY),
+    ("discovery-key", Value, NO_DISCOVERY),
+    ("discovery-password", Value, NO_DISCOVERY),
+    ("discovery-proxy", Value, NO_DISCOVERY),
+    ("discovery-request-timeout", Value, NO_DISCOVERY),
+    ("discovery-srv-name", Value, NO_DISCOVERY),
+    ("discovery-user", Value, NO_DISCOVERY),
+    ("discovery-insecure-skip-tls-verify", Switch, NO_DISCOVERY),
+    ("discovery-insecure-transport", Switch, NO_DISCOVERY),
+    ("proxy-dial-timeout", Value, NO_V2),
+    ("proxy-failure-wait", Value, NO_V2),
+    ("proxy-read-timeout", Value, NO_V2),
+    ("proxy-refresh-interval", Value, NO_V2),
+    ("proxy-write-timeout", Value, NO_V2),
+    ("enable-v2v3", Value, NO_V2),
+    ("debug", Switch, "use --log-level"),
+    ("log-package-levels", Value, "use --log-level"),
     ("initial-election-tick-advance", Switch, "a member that starts campaigns as soon as it may"),
     ("raft-read-timeout", Value, OWN_PACE),
     ("raft-write-timeout", Value, OWN_PACE),
@@ -94,8 +120,8 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("socket-reuse-address", Switch, "it is always set"),
     ("enable-grpc-gateway", Switch, "the gateway is always served"),
     ("enable-pprof", Switch, "there is no Go runtime to profile"),
-    ("enable-v2", Switch, "there is no v2 API"),
-    ("v2-deprecation", Value, "there is no v2 API"),
+    ("enable-v2", Switch, NO_V2),
+    ("v2-deprecation", Value, NO_V2),
     ("metrics", Value, "all metrics are always served"),
     ("logger", Value, STDERR),
     ("log-outputs", Value, STDERR),
@@ -113,6 +139,8 @@ const WITHOUT_EFFECT: &[Flag] = &[
 
 /// Flags that older etcd versions prefix with `--experimental-`.
 const WAS_EXPERIMENTAL: &[&str] = &[
+    "backend-bbolt-freelist-type",
+    "enable-v2v3",
     "initial-corrupt-check",
     "corrupt-check-time",
     "compact-hash-check-enabled",
@@ -147,11 +175,11 @@ impl Table for OfEtcd {
     const WERE_EXPERIMENTAL: &'static [&'static str] = WAS_EXPERIMENTAL;
 }
 
-/// Lets each of `flags` take its value from etcd's environment variable, such as `ETCD_DATA_DIR`
-/// for `--data-dir`. The command line takes precedence.
-pub(super) fn with_environment(command: Command, flags: &[String]) -> Command {
+/// Declares etcd's environment variable for each of the store's flags, such as `ETCD_DATA_DIR` for
+/// `--data-dir`.
+pub(super) fn with_environment(command: Command) -> Command {
     command.mut_args(|argument| {
-        let name = argument.get_long().filter(|name| flags.iter().any(|flag| flag == name));
+        let name = argument.get_long().filter(|name| super::sources::is_store_flag(name));
         let Some(name) = name else { return argument };
         let variable = format!("ETCD_{}", name.to_ascii_uppercase().replace('-', "_"));
         argument.env(variable).hide_env(true)
@@ -216,7 +244,7 @@ mod tests {
     fn unsupported_flags_and_values_are_refused() {
         for (flags, expected) in [
             (&["--auto-compaction-mode=hourly"][..], "periodic"),
-            (&["--max-txn-ops=0"], "10000"),
+            (&["--max-txn-ops=0"], "from 1 to"),
             (&["--discovery=http://x"], "--discovery"),
             (&["--heartbeat-intervall=5"], "--heartbeat-interval"),
         ] {

@@ -42,9 +42,8 @@ pub struct KubernetesFlags {
     #[arg(long, value_name = "BOOL", default_value_t = false, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     pub disable_http2_serving: bool,
-    /// Prefix of all storage keys; only /registry is supported
-    #[arg(long, value_name = "PREFIX", default_value = "/registry", hide = true,
-          value_parser = ["/registry", "registry"])]
+    /// Prefix of all keys in an external etcd
+    #[arg(long, value_name = "PREFIX", default_value = "/registry")]
     pub etcd_prefix: String,
     #[command(flatten)]
     pub without_effect: WithoutEffect<OfKubernetes>,
@@ -88,6 +87,7 @@ const ALWAYS_SHARED: &str = "every core listens on the same port already";
 const WITHOUT_EFFECT: &[Flag] = &[
     ("allow-metric-labels", Value, ALL_METRICS),
     ("allow-metric-labels-manifest", Value, ALL_METRICS),
+    ("apiserver-count", Value, "each server keeps itself in the list of endpoints"),
     ("audit-log-batch-max-size", Value, AUDIT_AT_ONCE),
     ("audit-log-batch-max-wait", Value, AUDIT_AT_ONCE),
     ("audit-log-batch-throttle-burst", Value, AUDIT_AT_ONCE),
@@ -95,12 +95,12 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("audit-log-batch-throttle-qps", Value, AUDIT_AT_ONCE),
     ("audit-log-truncate-max-batch-size", Value, AUDIT_AT_ONCE),
     ("audit-log-version", Value, "only audit.k8s.io/v1 is supported"),
-    ("cert-dir", Value, "certificates of its own are in the data directory"),
     ("contention-profiling", Switch, NO_GO),
     ("coordinated-leadership-lease-duration", Value, NO_ELECTIONS),
     ("coordinated-leadership-renew-deadline", Value, NO_ELECTIONS),
     ("coordinated-leadership-retry-period", Value, NO_ELECTIONS),
     ("debug-socket-path", Value, NO_GO),
+    ("default-watch-cache-size", Value, STORE_IS_CACHE),
     ("delete-collection-workers", Value, "objects are deleted as fast as the store takes it"),
     ("disabled-metrics", Value, ALL_METRICS),
     ("emulated-version", Value, ONE_VERSION),
@@ -112,8 +112,11 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("etcd-db-metric-poll-interval", Value, "sizes are taken when metrics are asked for"),
     ("etcd-healthcheck-timeout", Value, "health checks use the ordinary request timeout"),
     ("etcd-readycheck-timeout", Value, "health checks use the ordinary request timeout"),
+    ("kubelet-read-only-port", Value, "only the kubelet's secure port is used"),
     ("lease-reuse-duration-seconds", Value, "it is always 60"),
     ("livez-grace-period", Value, "a server that listens is alive"),
+    ("log-json-info-buffer-size", Value, "log lines are not buffered"),
+    ("log-json-split-stream", Switch, "all log lines go to the same output"),
     ("log-flush-frequency", Value, STDERR),
     ("log-text-info-buffer-size", Value, STDERR),
     ("log-text-split-stream", Switch, STDERR),

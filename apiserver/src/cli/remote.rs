@@ -10,7 +10,7 @@ use super::ServeFlags;
 /// The flags of `mainstay apiserver`.
 #[derive(Debug, Clone, Args)]
 pub struct ApiserverFlags {
-    /// Comma-separated URLs of the etcd members
+    /// Comma-separated URLs of the etcd members: http, https, unix or unixs
     #[arg(long, value_name = "URLS", value_delimiter = ',', required = true, value_parser = parse_server)]
     pub etcd_servers: Vec<Uri>,
     /// Comma-separated per-resource etcd clusters: GROUP/RESOURCE#URL;URL, such as
@@ -50,7 +50,8 @@ impl ServersOverride {
 }
 
 /// Flags in `StoreFlags` that also apply without a store.
-pub(super) const SHARED_FLAGS: [&str; 10] = [
+pub(super) const SHARED_FLAGS: &[&str] = &[
+    "config-file",
     "feature-gates",
     "data-dir",
     "cores",
@@ -63,11 +64,22 @@ pub(super) const SHARED_FLAGS: [&str; 10] = [
     "tls-max-version",
 ];
 
+/// Parses an endpoint of etcd's Go client. A Unix socket becomes `unix://localhost/ABSOLUTE-PATH`.
 fn parse_server(text: &str) -> Result<Uri, String> {
+    let text = match text.split_once(':') {
+        Some((scheme @ ("unix" | "unixs"), path)) => {
+            let path = std::path::absolute(path.strip_prefix("//").unwrap_or(path));
+            format!("{scheme}://localhost{}", path.map_err(|error| error.to_string())?.display())
+        }
+        _ => text.to_owned(),
+    };
     let url: Uri = text.parse().map_err(|error| format!("{error}"))?;
     match (url.scheme_str(), url.port()) {
         (Some("http" | "https"), Some(_)) => Ok(url),
-        _ => Err("must be a URL with a port, as in https://10.0.0.1:2379".to_owned()),
+        (Some("unix" | "unixs"), _) if text.ends_with(url.path()) => Ok(url),
+        _ => {
+            Err("must be a URL with a port, as in https://10.0.0.1:2379, or unix://PATH".to_owned())
+        }
     }
 }
 

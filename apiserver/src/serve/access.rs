@@ -19,9 +19,9 @@ use mainstay_kube::authz::webhook::Webhook;
 use mainstay_kube::external::Reviewer;
 use mainstay_kube::{authn, authz};
 use mainstay_net::pki::{PROXY_CLIENT, Pki};
-use mainstay_net::tls::{Files, Reloading, Rules};
+use mainstay_net::tls::{Reloading, Rules};
 
-use super::ServeError;
+use super::{ServeError, ports};
 use crate::cli::{AuthenticationFlags, AuthorizationFlags, Mode, ProviderFlags, ServeFlags};
 
 /// Timeout of webhooks configured by flags, as in kube-apiserver.
@@ -46,7 +46,7 @@ fn text(bytes: &[u8]) -> Result<&str, String> {
 /// The authentication settings. `address` is this server's external address.
 pub(super) fn authentication(
     flags: &ServeFlags,
-    pki: &Pki,
+    pki: Option<&Pki>,
     address: &str,
 ) -> Result<Settings, ServeError> {
     let own = &flags.authentication;
@@ -150,7 +150,7 @@ fn reviewer(flag: &str, path: &Path) -> Result<Reviewer, ServeError> {
         .map_err(|reason| ServeError::Access(format!("--{flag}: {reason}")))
 }
 
-fn issuer(flags: &AuthenticationFlags, pki: &Pki) -> Result<Issuer, ServeError> {
+fn issuer(flags: &AuthenticationFlags, pki: Option<&Pki>) -> Result<Issuer, ServeError> {
     let names = &flags.service_account_issuer;
     for (at, name) in names.iter().enumerate() {
         let reason = if name.is_empty() {
@@ -166,7 +166,7 @@ fn issuer(flags: &AuthenticationFlags, pki: &Pki) -> Result<Issuer, ServeError> 
         Some(path) => {
             read("service-account-signing-key-file", path, |content| Ok(content.to_vec()))?
         }
-        None => pki.service_account_key.clone(),
+        None => pki.map(|pki| pki.service_account_key.clone()).unwrap_or_default(),
     };
     let mut verification_keys = Vec::new();
     for path in &flags.service_account_key_file {
@@ -179,21 +179,14 @@ fn issuer(flags: &AuthenticationFlags, pki: &Pki) -> Result<Issuer, ServeError> 
     })
 }
 
-fn front_proxy(flags: &ServeFlags, pki: &Pki) -> Result<Option<FrontProxy>, ServeError> {
+fn front_proxy(flags: &ServeFlags, pki: Option<&Pki>) -> Result<Option<FrontProxy>, ServeError> {
     let own = &flags.authentication.front_proxy;
     let Some(authority) = &own.requestheader_client_ca_file else { return Ok(None) };
     let verifier = |whose, client_authorities: Vec<PathBuf>| {
-        let files = Files {
-            certificate: pki.files.server_certificate.clone(),
-            key: pki.files.server_key.clone(),
-            client_authorities,
-            revoked: None,
-            named: Vec::new(),
-        };
+        let files = ports::kubernetes_files(flags, pki, client_authorities);
         let rules = Rules { policy: flags.store.tls.policy(), ..Rules::default() };
         Reloading::made_by(Authorities::make, whose, files, rules)
     };
-    let clients = [Some(&pki.files.authority), flags.client_ca_file.as_ref()];
     Ok(Some(FrontProxy {
         headers: Headers {
             user: own.requestheader_username_headers.clone(),
@@ -205,19 +198,20 @@ fn front_proxy(flags: &ServeFlags, pki: &Pki) -> Result<Option<FrontProxy>, Serv
         authorities: verifier("the front proxy's authorities", vec![authority.clone()])?,
         client_authorities: verifier(
             "the clients' authorities",
-            clients.into_iter().flatten().cloned().collect(),
+            ports::client_authorities(flags, pki),
         )?,
     }))
 }
 
 /// The data of `kube-system/extension-apiserver-authentication`, which extension servers use to
 /// verify clients and this server's proxied requests.
-pub(super) fn told_to_others(flags: &ServeFlags, pki: &Pki) -> Vec<(&'static str, String)> {
+pub(super) fn told_to_others(flags: &ServeFlags, pki: Option<&Pki>) -> Vec<(&'static str, String)> {
     let own = &flags.authentication.front_proxy;
-    let files = [Some(&pki.files.authority), flags.client_ca_file.as_ref()].into_iter().flatten();
+    let files = ports::client_authorities(flags, pki).into_iter();
     // Unreadable files are reported when the listener loads them.
-    let clients = files.filter_map(|file| std::fs::read_to_string(file).ok()).collect();
+    let clients: String = files.filter_map(|file| std::fs::read_to_string(file).ok()).collect();
     let mut extension_config = vec![("client-ca-file", clients)];
+    extension_config.retain(|(_, clients)| !clients.is_empty());
     if let Some(path) = &own.requestheader_client_ca_file {
         let list = |texts: &[String]| mainstay_json::json!(texts).to_string();
         extension_config.extend([
@@ -228,7 +222,7 @@ pub(super) fn told_to_others(flags: &ServeFlags, pki: &Pki) -> Vec<(&'static str
             ("requestheader-uid-headers", list(&own.requestheader_uid_headers)),
             ("requestheader-username-headers", list(&own.requestheader_username_headers)),
         ]);
-    } else if flags.aggregation.proxy_client_cert_file.is_none() {
+    } else if let (None, Some(pki)) = (&flags.aggregation.proxy_client_cert_file, pki) {
         // Trust the generated proxy client certificate. The cluster CA issues that name to nobody
         // else.
         let list = |text: &str| mainstay_json::json!([text]).to_string();

@@ -12,15 +12,15 @@ use super::ServeError;
 use crate::cli::{AggregationFlags, KubeletFlags};
 
 /// Options for aggregated API servers, with the configured client certificate or the generated one.
-pub(super) fn aggregation(flags: &AggregationFlags, pki: &Pki) -> AggregationOptions {
-    let own = &pki.files;
+pub(super) fn aggregation(flags: &AggregationFlags, pki: Option<&Pki>) -> AggregationOptions {
+    let own = pki.map(|pki| &pki.files);
     let certificate = flags.proxy_client_cert_file.as_ref();
     let key = flags.proxy_client_key_file.as_ref();
     AggregationOptions {
         tls: TlsPaths {
             authorities: None,
-            certificate: certificate.or(Some(&own.proxy_client_certificate)).cloned(),
-            key: key.or(Some(&own.proxy_client_key)).cloned(),
+            certificate: certificate.or(own.map(|own| &own.proxy_client_certificate)).cloned(),
+            key: key.or(own.map(|own| &own.proxy_client_key)).cloned(),
         },
         to_endpoints: flags.enable_aggregator_routing,
         tells_redirects: !flags.aggregator_reject_forwarding_redirect,
@@ -68,15 +68,15 @@ fn check_selections(text: &str) -> Result<(), String> {
 }
 
 /// Options for kubelets, with the configured client certificate or the generated one.
-pub(super) fn kubelets(flags: &KubeletFlags, pki: &Pki) -> KubeletOptions {
-    let own = &pki.files;
+pub(super) fn kubelets(flags: &KubeletFlags, pki: Option<&Pki>) -> KubeletOptions {
+    let own = pki.map(|pki| &pki.files);
     let certificate = flags.kubelet_client_certificate.as_ref();
     let key = flags.kubelet_client_key.as_ref();
     KubeletOptions {
         tls: TlsPaths {
             authorities: flags.kubelet_certificate_authority.clone(),
-            certificate: certificate.or(Some(&own.kubelet_client_certificate)).cloned(),
-            key: key.or(Some(&own.kubelet_client_key)).cloned(),
+            certificate: certificate.or(own.map(|own| &own.kubelet_client_certificate)).cloned(),
+            key: key.or(own.map(|own| &own.kubelet_client_key)).cloned(),
         },
         address_types: flags.kubelet_preferred_address_types.clone(),
         port: flags.kubelet_port,

@@ -14,7 +14,7 @@ use mainstay_net::{log, pki};
 use time::OffsetDateTime;
 
 use super::ports::{self, EtcdPort, KubePort};
-use super::{Banner, ServeError, banner, kube_port};
+use super::{Banner, ServeError, Started, banner, kube_port, reachable};
 use crate::cli::{ServeFlags, StoreFlags};
 
 /// The replicated document, outside the key space, that holds the cluster's signing keys.
@@ -27,6 +27,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// short because a proposal commits quickly.
 const RETRY_INITIAL: Duration = Duration::from_millis(5);
 const RETRY_MAX: Duration = Duration::from_millis(200);
+
+/// How often a member compares its CA with the cluster's.
+const ROTATION_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The inputs for preparing the listeners.
 pub(super) struct Plan {
@@ -67,13 +70,28 @@ impl Plan {
             None => None,
         };
         let etcd = ports::etcd(&self.flags, pki.as_ref())?;
-        let kubernetes = match (&self.kubernetes, &pki) {
-            (Some(flags), Some(pki)) => Some(kube_port(flags, pki)?),
-            _ => None,
-        };
-        let banner = banner(&self.flags, kubernetes.as_ref().zip(pki.as_ref()));
+        let generates =
+            self.kubernetes.as_ref().is_some_and(|flags| flags.certificates.generate_ca);
+        let pki = pki.as_ref().filter(|_| generates);
+        let kubernetes = self.kubernetes.as_ref().map(|flags| kube_port(flags, pki)).transpose()?;
+        let banner = banner(&self.flags, kubernetes.as_ref(), pki.map(|pki| &*pki.kubeconfig));
         let _first = self.prepared.set(Prepared { etcd, kubernetes, banner });
         Ok(())
+    }
+
+    /// The URLs for local clients, if the Kubernetes API is served.
+    pub(super) fn started(&self, shutdown: &Shutdown) -> Option<Started> {
+        let address = reachable(self.prepared.get()?.kubernetes.as_ref()?.address);
+        Some(Started {
+            etcd_url: self
+                .flags
+                .listen_client_urls
+                .first()
+                .map(ToString::to_string)
+                .unwrap_or_default(),
+            kubernetes_url: format!("https://{address}"),
+            shutdown: shutdown.clone(),
+        })
     }
 
     /// Waits for the prepared listeners. Returns `None` on failure or shutdown.
@@ -104,7 +122,7 @@ impl Plan {
         self.make()
     }
 
-    /// Offers this member's CA to members that have none yet.
+    /// Offers this member's CA to members that have none yet, then follows its rotations.
     pub(super) async fn share_authority(self: Arc<Plan>, store: Store, shutdown: Shutdown) {
         if self.pki.is_none() {
             return;
@@ -118,13 +136,44 @@ impl Plan {
             Err(error) => Err(error),
         };
         match shared {
-            Ok((own, Some(all))) if own != all => warn_about_different_authority(&data_dir),
+            Ok((own, Some(all)))
+                if own != all && !own.supersedes(&all) && !all.supersedes(&own) =>
+            {
+                warn_about_different_authority(&data_dir);
+            }
             Ok(_) => {}
             Err(error) => {
                 log::write(LogLevel::Warn, format_args!("the authority is not shared: {error}"));
             }
         }
+        let mut last_error = None;
+        loop {
+            let error =
+                exchange_rotation(&store, &data_dir).await.err().map(|error| error.to_string());
+            if let Some(error) = error.as_ref().filter(|_| error != last_error) {
+                log::write(LogLevel::Warn, format_args!("cannot follow CA rotations: {error}"));
+            }
+            last_error = error;
+            if timer::timeout(ROTATION_INTERVAL, shutdown.requested()).await.is_some() {
+                return;
+            }
+        }
     }
+}
+
+/// Replicates a step that `mainstayctl ca rotate` took here, or applies one taken at another member.
+async fn exchange_rotation(store: &Store, data_dir: &Path) -> Result<(), PkiError> {
+    let document = store.document(AUTHORITY).await;
+    let Some(all) = document.as_deref().and_then(Shared::decode) else { return Ok(()) };
+    let Some(own) = Shared::read(data_dir)? else { return Ok(()) };
+    if all.supersedes(&own) {
+        all.write(data_dir)?;
+        let text = "the cluster's CA has changed; restart this member to complete the step";
+        log::write(LogLevel::Warn, format_args!("{text}"));
+    } else if own.supersedes(&all) {
+        let _retried = store.swap_document(AUTHORITY, document, own.encode().into()).await;
+    }
+    Ok(())
 }
 
 fn warn_about_different_authority(data_dir: &Path) {

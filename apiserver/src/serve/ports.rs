@@ -120,10 +120,7 @@ pub(super) fn etcd(flags: &StoreFlags, pki: Option<&Pki>) -> Result<Vec<EtcdPort
     let http = &flags.listen_client_http_urls;
     let monitoring = &flags.etcd.listen_metrics_urls;
     let mut urls = clients.iter().chain(http).chain(monitoring);
-    let tls = match pki.filter(|_| urls.any(|url| url.tls)) {
-        Some(pki) => Some(etcd_tls(flags, pki)?),
-        None => None,
-    };
+    let tls = urls.any(|url| url.tls).then(|| etcd_tls(flags, pki)).transpose()?;
     let port = |url: &ListenUrl, serves| EtcdPort {
         endpoint: Endpoint::new(url.address.clone(), flags.unix_socket_mode),
         gate: ConnectionLimiter::new(flags.bounds.max_connections),
@@ -137,14 +134,15 @@ pub(super) fn etcd(flags: &StoreFlags, pki: Option<&Pki>) -> Result<Vec<EtcdPort
     Ok(clients.chain(http).chain(monitoring).collect())
 }
 
-fn etcd_tls(flags: &StoreFlags, pki: &Pki) -> Result<Arc<Reloading>, ServeError> {
+fn etcd_tls(flags: &StoreFlags, pki: Option<&Pki>) -> Result<Arc<Reloading>, ServeError> {
     let tls = &flags.tls;
     let required = tls.asks_for_certificates();
+    let own = pki.map(|pki| &pki.files);
     let files = Files {
-        certificate: or(&tls.cert_file, &pki.files.server_certificate),
-        key: or(&tls.key_file, &pki.files.server_key),
+        certificate: or(&tls.cert_file, own.map(|own| &own.server_certificate)),
+        key: or(&tls.key_file, own.map(|own| &own.server_key)),
         client_authorities: required
-            .then(|| or(&tls.trusted_ca_file, &pki.files.authority))
+            .then(|| or(&tls.trusted_ca_file, own.map(|own| &own.authority)))
             .into_iter()
             .collect(),
         revoked: tls.client_crl_file.clone(),
@@ -160,15 +158,15 @@ fn etcd_tls(flags: &StoreFlags, pki: &Pki) -> Result<Arc<Reloading>, ServeError>
 }
 
 /// TLS for the Kubernetes API. Client certificates are optional.
-pub(super) fn kubernetes_tls(flags: &ServeFlags, pki: &Pki) -> Result<Arc<Reloading>, ServeError> {
+pub(super) fn kubernetes_tls(
+    flags: &ServeFlags,
+    pki: Option<&Pki>,
+) -> Result<Arc<Reloading>, ServeError> {
     let proxy = &flags.authentication.front_proxy.requestheader_client_ca_file;
-    let authorities = [Some(&pki.files.authority), flags.client_ca_file.as_ref(), proxy.as_ref()];
+    let authorities = client_authorities(flags, pki).into_iter().chain(proxy.clone()).collect();
     let files = Files {
-        certificate: or(&flags.tls_cert_file, &pki.files.server_certificate),
-        key: or(&flags.tls_private_key_file, &pki.files.server_key),
         named: flags.kubernetes.tls_sni_cert_key.iter().map(named_files).collect(),
-        client_authorities: authorities.into_iter().flatten().cloned().collect(),
-        revoked: None,
+        ..kubernetes_files(flags, pki, authorities)
     };
     let rules = Rules {
         policy: flags.store.tls.policy(),
@@ -183,6 +181,29 @@ fn named_files(one: &NamedCertificate) -> NamedFiles {
     NamedFiles { certificate, key, names }
 }
 
-fn or(given: &Option<PathBuf>, own: &PathBuf) -> PathBuf {
-    given.as_ref().unwrap_or(own).clone()
+/// The Kubernetes API's serving certificate, with the given client CAs.
+pub(super) fn kubernetes_files(
+    flags: &ServeFlags,
+    pki: Option<&Pki>,
+    client_authorities: Vec<PathBuf>,
+) -> Files {
+    let own = pki.map(|pki| &pki.files);
+    Files {
+        certificate: or(&flags.tls_cert_file, own.map(|own| &own.server_certificate)),
+        key: or(&flags.tls_private_key_file, own.map(|own| &own.server_key)),
+        client_authorities,
+        named: Vec::new(),
+        revoked: None,
+    }
+}
+
+/// The CA files that authenticate Kubernetes users.
+pub(super) fn client_authorities(flags: &ServeFlags, pki: Option<&Pki>) -> Vec<PathBuf> {
+    let generated = pki.map(|pki| pki.files.authority.clone());
+    generated.into_iter().chain(flags.client_ca_file.clone()).collect()
+}
+
+/// `credentials` ensures that one of the two is present.
+fn or(given: &Option<PathBuf>, generated: Option<&PathBuf>) -> PathBuf {
+    given.as_ref().or(generated).cloned().unwrap_or_default()
 }

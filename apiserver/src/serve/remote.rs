@@ -1,14 +1,15 @@
 //! Startup of an API server backed by an external etcd cluster, which several servers can share.
 
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::pin::pin;
 use std::rc::Rc;
-use std::sync::atomic::AtomicUsize;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use futures_util::future::join;
 use mainstay_engine::runtime::{self, StorelessCore};
 use mainstay_kube::storage::prefix_router::PrefixRouter;
+use mainstay_kube::storage::prefixed::{self, Prefixed};
 use mainstay_kube::storage::remote::Remote;
 use mainstay_kube::storage::{Storage, keys};
 use mainstay_kube::{Kube, compaction};
@@ -22,8 +23,8 @@ use time::OffsetDateTime;
 
 use super::ports::{self, Endpoint, KubePort};
 use super::{
-    Banner, ServeError, absolute, choose_api, kube_port, listen, pki_request, reachable,
-    renew_certificates, wait_for_bootstrap,
+    Banner, ServeError, banner_end, choose_api, credentials, kube_port, listen, log_notices,
+    wait_for_bootstrap,
 };
 use crate::cli::{ApiserverFlags, ServersOverride};
 
@@ -38,7 +39,10 @@ struct CoreConfig {
     route: Route,
     banner: Arc<Banner>,
     text: Arc<str>,
-    certificates: Arc<pki::Request>,
+    certificates: Option<Arc<pki::Request>>,
+    monitored: Vec<PathBuf>,
+    /// `--etcd-prefix`, unless it is the default.
+    root: Option<String>,
 }
 
 /// `mainstay apiserver`: the Kubernetes API only.
@@ -49,25 +53,31 @@ pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
         serve.secure_port = free.port();
     }
     log::set_level(serve.store.log_level);
+    log_notices(&serve.store);
     open_files::raise_limit();
     held::set_budget(serve.store.bounds.held_bytes());
     // There is no etcd listener for the generated certificate to name.
     serve.store.listen_client_urls.clear();
-    let request = pki_request(&serve.store, Some(&serve));
+    let serve = credentials::complete(&serve)?;
+    let request = credentials::needed(&serve.store, Some(&serve));
     choose_api(&serve)?;
-    let pki = pki::prepare(&request, OffsetDateTime::now_utc())?;
-    let port = kube_port(&serve, &pki)?;
+    let prepare = |request| pki::prepare(request, OffsetDateTime::now_utc());
+    let pki = request.as_ref().map(prepare).transpose()?;
+    let port = kube_port(&serve, pki.as_ref())?;
+    let root =
+        Some(prefixed::root(&serve.kubernetes.etcd_prefix)).filter(|root| root != keys::ROOT);
+    if let (Some(root), Some(configured)) = (&root, &port.options.encryption) {
+        configured.encryption.set_root(root);
+    }
     let servers: Vec<String> = flags.etcd_servers.iter().map(ToString::to_string).collect();
-    let kubeconfig = absolute(&pki.kubeconfig);
     let text = format!(
-        "mainstay {}\n  etcd v3:        {}\n  Kubernetes:     https://{}\n  kubeconfig:     {}\n\
-         ready to serve client requests\n\nTry:\n  export KUBECONFIG={}\n  kubectl get namespaces\n",
+        "mainstay {}\n  etcd v3:        {}\n{}",
         env!("CARGO_PKG_VERSION"),
         servers.join(", "),
-        reachable(port.address),
-        kubeconfig.display(),
-        kubeconfig.display(),
+        banner_end(Some(&port), pki.as_ref().map(|pki| &*pki.kubeconfig)),
     );
+    let mut monitored = credentials::monitored(&serve.store, Some(&serve));
+    monitored.extend([&flags.etcd_cafile, &flags.etcd_certfile].into_iter().flatten().cloned());
     let parts = parts(&flags.etcd_servers_overrides, &port)?;
     let config = CoreConfig {
         port,
@@ -75,9 +85,11 @@ pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
         servers: flags.etcd_servers.clone(),
         parts,
         route: Route { address: None, tls: Arc::new(tls_options(flags)?) },
-        banner: Arc::new(Banner { ready_cores: AtomicUsize::new(0), failure: OnceLock::new() }),
+        banner: Arc::default(),
         text: text.into(),
-        certificates: Arc::new(request),
+        certificates: request.map(Arc::new),
+        monitored,
+        root,
     };
     let (banner, data_dir) = (config.banner.clone(), serve.store.data_dir.clone());
     runtime::run_without_store(serve.store.cores, move |post| open(post, config.clone()))
@@ -150,7 +162,10 @@ async fn storage(
             return None;
         }
     }
-    Some(storage)
+    Some(match &config.root {
+        Some(root) => Rc::new(Prefixed::new(storage, root)),
+        None => storage,
+    })
 }
 
 /// Combines all clusters into one storage, and starts compaction for the override clusters.
@@ -181,7 +196,7 @@ async fn open(post: StorelessCore, config: CoreConfig) {
     kube.start_informers(post.number == 0);
     if post.number == 0 {
         kube.start_background();
-        runtime::spawn_local(renew_certificates(config.certificates));
+        runtime::spawn_local(credentials::maintain(config.certificates, config.monitored));
     }
     let served = kube.clone();
     let serving = listener::serve(
@@ -195,7 +210,7 @@ async fn open(post: StorelessCore, config: CoreConfig) {
         if post.number == 0 {
             wait_for_bootstrap(&kube).await;
         }
-        config.banner.core_is_ready(post.cores, &config.text);
+        config.banner.core_is_ready(post.cores, &config.text, || None);
     };
     join(ready, pin!(serving)).await;
     if post.number == 0 {

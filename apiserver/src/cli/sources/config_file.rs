@@ -1,0 +1,179 @@
+//! `--config-file`: etcd's YAML format, in which every flag of the command is a key.
+
+use std::io::Read as _;
+use std::path::Path;
+
+use clap::{Arg, Command};
+use serde_json::Value;
+
+use super::settings::{self, Settings, Source};
+use super::{Program, Role, is_store_only};
+use crate::limits::CONFIG_FILE_BYTES;
+
+/// Keys whose flag has another name, with `SECTION.` before the keys of nested sections.
+const RENAMED: [(&str, &str); 23] = [
+    ("client-transport-security.cert-file", "cert-file"),
+    ("client-transport-security.key-file", "key-file"),
+    ("client-transport-security.client-cert-file", "client-cert-file"),
+    ("client-transport-security.client-key-file", "client-key-file"),
+    ("client-transport-security.client-cert-auth", "client-cert-auth"),
+    ("client-transport-security.trusted-ca-file", "trusted-ca-file"),
+    ("client-transport-security.auto-tls", "auto-tls"),
+    ("client-transport-security.allowed-cn", "client-cert-allowed-cn"),
+    ("client-transport-security.allowed-hostname", "client-cert-allowed-hostname"),
+    ("peer-transport-security.cert-file", "peer-cert-file"),
+    ("peer-transport-security.key-file", "peer-key-file"),
+    ("peer-transport-security.client-cert-file", "peer-client-cert-file"),
+    ("peer-transport-security.client-key-file", "peer-client-key-file"),
+    ("peer-transport-security.client-cert-auth", "peer-client-cert-auth"),
+    ("peer-transport-security.trusted-ca-file", "peer-trusted-ca-file"),
+    ("peer-transport-security.auto-tls", "peer-auto-tls"),
+    ("peer-transport-security.allowed-cn", "peer-cert-allowed-cn"),
+    ("peer-transport-security.allowed-hostname", "peer-cert-allowed-hostname"),
+    ("peer-transport-security.skip-client-san-verification", "peer-skip-client-san-verification"),
+    ("socket-options.reuse-port", "socket-reuse-port"),
+    ("socket-options.reuse-address", "socket-reuse-address"),
+    ("discovery-config.endpoints", "discovery-endpoints"),
+    ("experimental-snapshot-catch-up-entries", "snapshot-catchup-entries"),
+];
+
+/// Parts of the names of settings that affect security or the location of data.
+const CRITICAL: [&str; 14] = [
+    "auth",
+    "ca-file",
+    "cert",
+    "cipher",
+    "cors",
+    "crl",
+    "dir",
+    "discovery",
+    "encryption",
+    "key",
+    "security",
+    "tls",
+    "url",
+    "whitelist",
+];
+
+fn is_critical(name: &str) -> bool {
+    CRITICAL.iter().any(|part| name.contains(part))
+}
+
+pub(super) fn read(path: &Path, command: &Command, role: Role) -> Result<Settings, String> {
+    let mut text = String::new();
+    let file = std::fs::File::open(path);
+    let read = file.and_then(|file| file.take(CONFIG_FILE_BYTES + 1).read_to_string(&mut text));
+    let parsed = match read {
+        Ok(length) if length as u64 > CONFIG_FILE_BYTES => {
+            Err(format!("the file is larger than {CONFIG_FILE_BYTES} bytes"))
+        }
+        Ok(_) => parse(&text, command, role),
+        Err(error) => Err(error.to_string()),
+    };
+    parsed.map_err(|reason| format!("--config-file {}: {reason}", path.display()))
+}
+
+fn parse(text: &str, command: &Command, role: Role) -> Result<Settings, String> {
+    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let document = serde_saphyr::from_str(text).map_err(|error| error.to_string())?;
+    let mut entries = Vec::new();
+    match document {
+        Value::Null => {}
+        Value::Object(map) => {
+            for (key, value) in map {
+                let key = key.to_ascii_lowercase();
+                match value {
+                    Value::Object(section) if settings::find(command, &key).is_none() => {
+                        let nested = |(name, value): (String, Value)| {
+                            (format!("{key}.{}", name.to_ascii_lowercase()), value)
+                        };
+                        entries.extend(section.into_iter().map(nested));
+                    }
+                    value => entries.push((key, value)),
+                }
+            }
+        }
+        _ => return Err("the file must be a mapping of flag names to values".to_owned()),
+    }
+    let mut settings = Settings::default();
+    for (key, value) in entries.into_iter().filter(|(_, value)| !is_unset(value)) {
+        let name = RENAMED.iter().find(|(own, _)| *own == key).map_or(&*key, |(_, name)| name);
+        match settings::find(command, name).filter(|_| name != "config-file") {
+            Some(_) if role == Role::Apiserver && is_store_only(name) => {
+                return Err(format!("{key} is for a store, and this command has none of its own"));
+            }
+            Some(flag) => {
+                for text in texts(flag, &value).map_err(|reason| format!("{key}: {reason}"))? {
+                    settings.push(settings::canonical_name(flag), text, Source::File);
+                }
+            }
+            None if is_critical(&key) && value != false => {
+                return Err(format!(
+                    "unknown setting {key:?}, which may affect security or the location of data"
+                ));
+            }
+            None => settings.notices.push(format!("--config-file: unknown setting {key:?}")),
+        }
+    }
+    Ok(settings)
+}
+
+fn is_unset(value: &Value) -> bool {
+    value.is_null() || value == "" || value.as_array().is_some_and(Vec::is_empty)
+}
+
+/// The flag values that a YAML value stands for.
+fn texts(flag: &Arg, value: &Value) -> Result<Vec<String>, String> {
+    let is_duration = flag.get_value_names().is_some_and(|names| names == ["DURATION"]);
+    let scalar = |value: &Value| match value {
+        Value::String(text) => Ok(text.clone()),
+        // etcd's file format gives durations as nanoseconds.
+        Value::Number(number) if is_duration => Ok(format!("{number}ns")),
+        Value::Number(number) => Ok(match number.as_f64().filter(|_| number.is_f64()) {
+            Some(float) => float.to_string(),
+            None => number.to_string(),
+        }),
+        Value::Bool(value) => Ok(value.to_string()),
+        _ => Err("must be a string, a number, a boolean or a list of those".to_owned()),
+    };
+    let is_list = flag.get_value_delimiter().is_some();
+    let texts: Vec<String> = match value {
+        Value::Array(_) if !matches!(flag.get_action(), clap::ArgAction::Append) => {
+            return Err("must be a single value, not a list".to_owned());
+        }
+        Value::Array(list) => list.iter().map(scalar).collect::<Result<_, _>>()?,
+        Value::Object(map) if is_list => {
+            let pair = |(name, value)| scalar(value).map(|value| format!("{name}={value}"));
+            map.iter().map(pair).collect::<Result<_, _>>()?
+        }
+        value => vec![scalar(value)?],
+    };
+    Ok(if is_list { vec![texts.join(",")] } else { texts })
+}
+
+/// Adds the file's settings. As in etcd, the file wins. etcd also ignores the flags and variables
+/// that the file does not mention; they are used here, because they may be what secures the server.
+pub(super) fn merge(
+    settings: &mut Settings,
+    mut file: Settings,
+    program: Program,
+) -> Result<(), String> {
+    for given in std::mem::take(&mut settings.list) {
+        let name = given.name.as_str();
+        if !file.has(name) {
+            if program == Program::Etcd && name != "config-file" {
+                let notice = format!("--{name} is used; etcd would ignore it beside --config-file");
+                settings.notices.push(notice);
+            }
+            settings.list.push(given);
+        } else if file.values(name).all(|value| value != given.value) {
+            if given.source == Source::CommandLine && is_critical(name) {
+                return Err(format!("--{name} contradicts --config-file; remove one of the two"));
+            }
+            settings.notices.push(format!("--{name} is overridden by --config-file"));
+        }
+    }
+    settings.list.append(&mut file.list);
+    settings.notices.append(&mut file.notices);
+    Ok(())
+}

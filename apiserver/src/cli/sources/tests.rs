@@ -1,0 +1,154 @@
+use super::*;
+
+fn read(line: &str, environment: &[(&str, &str)]) -> Result<Command, String> {
+    let arguments: Vec<OsString> = line.split_whitespace().map(OsString::from).collect();
+    let environment: Vec<_> =
+        environment.iter().map(|(name, value)| (name.into(), value.into())).collect();
+    parse(&arguments, &environment).map(|parsed| parsed.command).map_err(|error| error.to_string())
+}
+
+fn store(line: &str, environment: &[(&str, &str)]) -> StoreFlags {
+    match read(line, environment) {
+        Ok(Command::Store(flags)) => *flags,
+        other => panic!("{line}: {other:?}"),
+    }
+}
+
+fn kubernetes(line: &str) -> ServeFlags {
+    match read(line, &[]) {
+        Ok(Command::Serve(flags)) => *flags,
+        Ok(Command::Apiserver(flags)) => flags.serve,
+        other => panic!("{line}: {other:?}"),
+    }
+}
+
+/// Parses `line` with `--config-file` naming a file that holds `yaml`.
+fn with_file(name: &str, yaml: &str, line: &str) -> Result<Command, String> {
+    let path = std::env::temp_dir().join(format!("mainstay-{name}-{}.yaml", std::process::id()));
+    std::fs::write(&path, yaml).unwrap();
+    let result = read(&format!("{line} --config-file {}", path.display()), &[("ETCD_NAME", "e")]);
+    std::fs::remove_file(path).unwrap();
+    result
+}
+
+/// The lists hold the name and the Go type of each flag of etcd 3.6 and kube-apiserver.
+#[test]
+fn every_upstream_flag_is_known_with_its_arity() {
+    let mut problems = Vec::new();
+    for (list, roles) in [
+        (include_str!("etcd-flags.txt"), [Role::Store, Role::Serve]),
+        (include_str!("kube-flags.txt"), [Role::Apiserver, Role::Serve]),
+    ] {
+        for role in roles {
+            let command = definitions(role);
+            for (name, kind) in list.lines().filter_map(|line| line.split_once(' ')) {
+                let flag = settings::find(&command, name);
+                let is_builtin = ["help", "version"].contains(&name);
+                if !is_builtin
+                    && flag.is_none_or(|flag| settings::is_switch(flag) != (kind == "bool"))
+                {
+                    problems.push(format!("{role:?} --{name} {kind}"));
+                }
+                if role == Role::Apiserver && is_store_only(name) {
+                    problems.push(format!("--{name} is refused without a store"));
+                }
+            }
+        }
+    }
+    assert!(problems.is_empty(), "{problems:#?}");
+}
+
+#[test]
+fn go_syntax_is_accepted() {
+    let flags = store(
+        "mainstay store -name a -name=b --data_dir d -pre-vote=F --client-cert-auth=1 \
+         --auto-tls=false --cert-file c --key-file k --trusted-ca-file= --max-txn-ops 32768",
+        &[],
+    );
+    assert_eq!((&*flags.name, &*flags.data_dir), ("b", Path::new("d")));
+    assert!(!flags.cluster.pre_vote && flags.tls.client_cert_auth);
+    assert_eq!(flags.tls.trusted_ca_file, None);
+    assert!(read("mainstay store --pre-vote=maybe", &[]).unwrap_err().contains("maybe"));
+    assert!(read("mainstay store --name", &[]).unwrap_err().contains("needs an argument"));
+}
+
+#[test]
+fn repeated_lists_follow_the_program() {
+    let flags = "--listen-client-urls=http://127.0.0.1:1 --listen-client-urls=http://127.0.0.1:2";
+    assert_eq!(store(&format!("etcd {flags}"), &[]).listen_client_urls.len(), 1);
+    assert_eq!(store(&format!("mainstay store {flags}"), &[]).listen_client_urls.len(), 2);
+}
+
+#[test]
+fn variables_yield_to_flags_and_unknown_ones_are_reported() {
+    let environment = [
+        ("ETCD_NAME", "variable"),
+        ("ETCD_DATA_DIR", "d"),
+        ("ETCD_PRE_VOTE", "0"),
+        ("ETCD_CERT_FILE", ""),
+        ("ETCD_NAEM", "x"),
+    ];
+    let flags = store("mainstay store --name flag", &environment);
+    assert_eq!((&*flags.name, &*flags.data_dir), ("flag", Path::new("d")));
+    assert!(!flags.cluster.pre_vote);
+    assert_eq!(
+        flags.notices,
+        ["ETCD_NAME is overridden by --name", "unrecognized environment variable ETCD_NAEM"]
+    );
+}
+
+#[test]
+fn the_configuration_file_has_etcds_format_and_wins() {
+    let yaml = "name: file\nwal-dir:\nsnapshot-count: 10000\nproxy: 'off'\ndiscovery:\n\
+                listen-client-urls: http://127.0.0.1:1, http://127.0.0.1:2\n\
+                watch-progress-notify-interval: 5000000000\nlog-outputs: [stderr]\n\
+                client-transport-security:\n  cert-file: c\n  key-file: k\n  auto-tls: false\n";
+    let Ok(Command::Store(flags)) = with_file("etcd", yaml, "etcd") else {
+        panic!("{:?}", with_file("etcd", yaml, "etcd"))
+    };
+    assert_eq!((&*flags.name, &*flags.data_dir), ("file", Path::new("file.etcd")));
+    assert_eq!(flags.listen_client_urls.len(), 2);
+    assert_eq!(flags.watch_progress_notify_interval.as_secs(), 5);
+    assert_eq!(flags.tls.cert_file, Some("c".into()));
+    for (yaml, line, expected) in [
+        ("client-cert-auht: true", "etcd", "unknown setting"),
+        ("data-dir: a", "etcd --data-dir b", "contradicts"),
+        ("name: [a, b]", "etcd", "single value"),
+        ("- a", "etcd", "mapping"),
+    ] {
+        let error = with_file("bad", yaml, line).unwrap_err();
+        assert!(error.contains(expected), "{yaml}: {error}");
+    }
+}
+
+#[test]
+fn the_name_kube_apiserver_brings_its_defaults() {
+    let flags = kubernetes("/bin/kube-apiserver --etcd-servers=127.0.0.1:2379");
+    assert!(flags.bind_address.is_unspecified() && !flags.kubernetes.allow_privileged);
+    assert!(!flags.certificates.generate_ca);
+    assert_eq!(flags.controllers, ["-*"]);
+    assert_eq!(flags.authentication.anonymous_auth, Some(false));
+}
+
+#[test]
+fn serve_accepts_only_its_own_store_as_etcd_servers() {
+    let own = "mainstay --listen-client-urls=https://0.0.0.0:2379 --etcd-cafile=c";
+    kubernetes(&format!("{own} --etcd-servers=https://127.0.0.1:2379"));
+    let error = read(&format!("{own} --etcd-servers=https://192.0.2.1:2379"), &[]).unwrap_err();
+    assert!(error.contains("mainstay apiserver"), "{error}");
+}
+
+#[test]
+fn short_help_fits_one_screen_and_long_help_has_topics() {
+    for program in ["mainstay", "mainstay store", "mainstay apiserver", "etcd", "kube-apiserver"] {
+        let short = read(&format!("{program} -h"), &[]).unwrap_err();
+        assert!(
+            short.lines().count() <= 24 && short.lines().all(|line| line.len() <= 80),
+            "{short}"
+        );
+        let long = read(&format!("{program} --help"), &[]).unwrap_err();
+        assert!(long.contains("\nCertificates and TLS:\n"), "{long}");
+    }
+    assert!(read("etcd --version", &[]).unwrap_err().starts_with("etcd Version: 3.6."));
+    assert!(read("kube-apiserver --version", &[]).unwrap_err().starts_with("Kubernetes v1."));
+}
