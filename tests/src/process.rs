@@ -138,7 +138,8 @@ impl Mainstay {
         Mainstay::spawn(command)
     }
 
-    fn spawn(mut command: Command) -> Mainstay {
+    /// Starts any server command line and waits until it is ready.
+    pub fn spawn(mut command: Command) -> Mainstay {
         let mut child = command
             .stdin(Stdio::null())
             .stdout(Stdio::piped())

@@ -5,10 +5,14 @@ use std::process::ExitCode;
 use clap::{Parser, Subcommand};
 use failure::Failure;
 
+mod components;
+mod credentials;
+mod doctor;
 mod export;
 mod failure;
 mod files;
 mod import;
+mod link;
 mod log;
 mod progress;
 mod remote;
@@ -25,6 +29,19 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
+    /// Check whether this machine is fit to run a server.
+    Doctor(doctor::Doctor),
+    /// Create the links etcd and kube-apiserver, under which mainstay replaces those programs.
+    Link(link::Link),
+    /// Print a kubeconfig for a user, with a certificate from the server's CA.
+    Kubeconfig(credentials::Kubeconfig),
+    /// Configure, and optionally run, Kubernetes' own programs on the server's machine.
+    Components(components::Components),
+    /// Create a token, and optionally the configuration, with which a node joins.
+    JoinToken(components::JoinToken),
+    /// Inspect or replace the generated CA.
+    #[command(subcommand)]
+    Ca(credentials::Ca),
     /// Import an etcd's data into a new data directory.
     Import(import::Import),
     /// Export a data directory or a running server's data as an etcd snapshot file.
@@ -43,6 +60,12 @@ enum Command {
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
     let result = match arguments.command {
+        Command::Doctor(command) => command.run(),
+        Command::Link(command) => command.run(),
+        Command::Kubeconfig(command) => command.run(),
+        Command::Components(command) => command.run(),
+        Command::JoinToken(command) => command.run(),
+        Command::Ca(command) => command.run(),
         Command::Import(import) => import.run(),
         Command::Export(export) => export.run(),
         Command::Log(command) => log::run(command),

@@ -6,7 +6,7 @@
 mod client;
 mod keys;
 mod snapshot;
-mod tls;
+pub(crate) mod tls;
 
 use std::path::{Path, PathBuf};
 

@@ -25,19 +25,36 @@ pub(super) fn connector(access: &Access) -> Result<TlsConnector, Failure> {
     for certificate in certificates(authority)? {
         roots.add(certificate).map_err(|error| named(authority, error))?;
     }
+    with_roots(roots, access.cert.as_deref().zip(access.key.as_deref()))
+}
+
+/// A connector that trusts the PEM bundle `authority`, and presents a certificate and key file.
+pub(crate) fn connector_for(
+    authority: &[u8],
+    identity: Option<(&Path, &Path)>,
+) -> Result<TlsConnector, Failure> {
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(CertificateDer::pem_slice_iter(authority).flatten());
+    with_roots(roots, identity)
+}
+
+fn with_roots(
+    roots: RootCertStore,
+    identity: Option<(&Path, &Path)>,
+) -> Result<TlsConnector, Failure> {
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let builder = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .map_err(Failure::other)?
         .with_root_certificates(roots);
-    let mut config = match (&access.cert, &access.key) {
-        (Some(certificate), Some(key)) => {
+    let mut config = match identity {
+        Some((certificate, key)) => {
             let secret = PrivateKeyDer::from_pem_file(key).map_err(|error| named(key, error))?;
             builder
                 .with_client_auth_cert(certificates(certificate)?, secret)
                 .map_err(|error| named(certificate, error))?
         }
-        _ => builder.with_no_client_auth(),
+        None => builder.with_no_client_auth(),
     };
     config.alpn_protocols = vec![HTTP2.to_vec()];
     Ok(TlsConnector::from(Arc::new(config)))

@@ -1,0 +1,124 @@
+//! Settings that reach beyond the parser: files, directories, addresses and systemd.
+
+use std::net::TcpListener;
+use std::os::unix::net::UnixDatagram;
+use std::time::Duration;
+
+use mainstay_tests::cluster::free_port;
+use mainstay_tests::etcdctl::{self, Etcdctl};
+use mainstay_tests::http;
+use mainstay_tests::kubectl::Kubectl;
+use mainstay_tests::process::{Directory, Mainstay, binary, mainstayctl};
+use serde_json::Value;
+
+use super::{command, has_kubectl, run, start, text};
+
+const STORE: &str = "store --listen-client-urls=http://127.0.0.1:0";
+
+#[test]
+fn the_file_named_by_the_variable_configures_the_store_and_systemd_is_notified() {
+    let directory = Directory::new();
+    let (path, port) = (directory.path(), free_port());
+    let yaml =
+        format!("\u{feff}data-dir: chosen\r\nlisten-client-urls: http://127.0.0.1:{port}\r\n");
+    std::fs::write(path.join("etcd.yaml"), yaml).unwrap();
+    let systemd = UnixDatagram::bind(path.join("notify")).unwrap();
+    let mut store = command(binary(), path, "store");
+    store.env("ETCD_CONFIG_FILE", "etcd.yaml").env("NOTIFY_SOCKET", path.join("notify"));
+    // Keeps a server that ignores the file away from the default port.
+    store.env("ETCD_LISTEN_CLIENT_URLS", "http://127.0.0.1:0");
+    let server = Mainstay::spawn(store);
+    assert_eq!(server.etcd, format!("127.0.0.1:{port}"));
+    assert!(path.join("chosen/member").is_dir() && !path.join("mainstay-data").exists());
+    systemd.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
+    let mut message = [0; 64];
+    let length = systemd.recv(&mut message).unwrap();
+    assert_eq!(text(&message[..length]), "READY=1");
+}
+
+#[test]
+fn the_log_stays_in_the_wal_dir_and_is_never_started_afresh() {
+    let directory = Directory::new();
+    let path = directory.path();
+    let server = start(binary(), path, &format!("{STORE} --data-dir=data --wal-dir=wal"));
+    assert_eq!(
+        http::post(&server.etcd, "/v3/kv/put", r#"{"key":"YQ==","value":"Yg=="}"#).status,
+        200
+    );
+    server.kill();
+    assert!(std::fs::read_dir(path.join("wal")).unwrap().next().is_some());
+
+    std::fs::rename(path.join("wal"), path.join("unmounted")).unwrap();
+    for flag in ["", "--wal-dir=wal", "--wal-dir=other"] {
+        let mut refused = command("timeout".as_ref(), path, "20");
+        refused.arg(binary()).args(format!("{STORE} --data-dir=data {flag}").split_whitespace());
+        let output = refused.output().unwrap();
+        assert_eq!(output.status.code(), Some(1), "{flag}: {}", text(&output.stdout));
+    }
+    std::fs::rename(path.join("unmounted"), path.join("wal")).unwrap();
+    let server = start(binary(), path, &format!("{STORE} --data-dir=data"));
+    assert!(http::post(&server.etcd, "/v3/kv/range", r#"{"key":"YQ=="}"#).body.contains("Yg=="));
+}
+
+#[test]
+fn a_wildcard_listens_on_both_families() {
+    if TcpListener::bind("[::1]:0").is_err() {
+        return mainstay_tests::skip("dual-stack wildcards", "there is no IPv6 loopback");
+    }
+    let directory = Directory::new();
+    let server = start(binary(), directory.path(), "store --listen-client-urls=http://0.0.0.0:0");
+    let port = server.etcd.strip_prefix("0.0.0.0:").unwrap();
+    for host in ["127.0.0.1", "[::1]"] {
+        assert_eq!(http::get(&format!("{host}:{port}"), "/health").status, 200);
+    }
+}
+
+#[test]
+fn an_external_etcd_may_be_a_unix_socket_and_have_another_prefix() {
+    if !has_kubectl("--etcd-prefix") {
+        return;
+    }
+    if !etcdctl::is_present() {
+        return etcdctl::skipped("--etcd-prefix");
+    }
+    let directory = Directory::new();
+    let path = directory.path();
+    let store = start(binary(), path, &format!("{STORE},unix://etcd.sock --data-dir=store"));
+    let encryption = "{kind: EncryptionConfiguration, apiVersion: apiserver.config.k8s.io/v1, resources: \
+        [{resources: [secrets], providers: [{aesgcm: {keys: [{name: a, secret: MDEyMzQ1Njc4OWFiY2RlZg==}]}}]}]}";
+    std::fs::write(path.join("encryption.yaml"), encryption).unwrap();
+    let flags = "apiserver --data-dir=api --secure-port=0 --etcd-servers=unix://etcd.sock \
+                 --etcd-prefix=tenants/a/ --encryption-provider-config=encryption.yaml";
+    let _server = start(binary(), path, flags);
+    let kubectl = Kubectl::new(&path.join("api"));
+    kubectl.ok(&["create", "namespace", "n"]);
+    kubectl.ok(&["-n", "n", "create", "secret", "generic", "s", "--from-literal=k=v"]);
+    assert_eq!(kubectl.json(&["get", "secrets", "-n", "n"])["items"][0]["data"]["k"], "dg==");
+    // The controller learns of the namespace from a watch.
+    super::wait_for("the default account", || {
+        kubectl.run_with(&["-n", "n", "get", "sa", "default"], "").success
+    });
+    let etcdctl = Etcdctl::new(store.etcd.split(',').next().unwrap());
+    let keys = etcdctl.ok(&["get", "--prefix", "--keys-only", "/"]);
+    assert!(keys.contains("/tenants/a/secrets/n/s\n") && !keys.contains("/registry"), "{keys}");
+}
+
+#[test]
+fn doctor_reports_every_check_and_fails_on_an_expired_certificate() {
+    let directory = Directory::new();
+    let path = directory.path();
+    let expired = mainstay_tests::tls::Authority::new("ca").sign_user("old", &[], 2001);
+    std::fs::write(path.join("old.crt"), expired.certificate).unwrap();
+    assert!(run(mainstayctl(), path, "doctor").status.success());
+    let output = run(mainstayctl(), path, "doctor --certificate old.crt -o json");
+    assert_eq!(output.status.code(), Some(1));
+    let findings: Vec<Value> = serde_json::from_slice(&output.stdout).unwrap();
+    let checks: Vec<_> =
+        findings.iter().map(|finding| finding["check"].as_str().unwrap()).collect();
+    assert_eq!(
+        checks,
+        ["kernel", "io_uring", "open files", "disk space", "sync latency", "clock", "certificate"]
+    );
+    assert_eq!(findings[6]["status"], "error");
+    assert_eq!(std::fs::read_dir(path).unwrap().count(), 1, "it leaves nothing behind");
+}

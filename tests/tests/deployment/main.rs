@@ -1,0 +1,67 @@
+//! Installing and configuring: upstream command lines, certificates, the operator's commands and
+//! the packages.
+
+#![allow(clippy::unwrap_used)]
+
+mod certificates;
+mod configuration;
+mod drop_in;
+
+use std::path::Path;
+use std::process::{Command, Output};
+use std::time::{Duration, Instant};
+
+use mainstay_tests::kubectl::{self, Kubectl};
+use mainstay_tests::process::{Mainstay, mainstayctl};
+
+/// `program` with the whitespace-separated arguments of `line`, in `directory`.
+fn command(program: &Path, directory: &Path, line: &str) -> Command {
+    let mut command = Command::new(program);
+    command.current_dir(directory).args(line.split_whitespace());
+    command
+}
+
+fn start(program: &Path, directory: &Path, line: &str) -> Mainstay {
+    Mainstay::spawn(command(program, directory, line))
+}
+
+fn text(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).into_owned()
+}
+
+fn run(program: &Path, directory: &Path, line: &str) -> Output {
+    command(program, directory, line).output().unwrap()
+}
+
+/// The output of a `mainstayctl` command that must succeed.
+#[track_caller]
+fn ctl(directory: &Path, line: &str) -> String {
+    let output = run(mainstayctl(), directory, line);
+    assert!(output.status.success(), "{line}: {}{}", text(&output.stdout), text(&output.stderr));
+    text(&output.stdout)
+}
+
+/// kubectl with the kubeconfig `content`.
+fn kubectl_with(directory: &Path, name: &str, content: &str) -> Kubectl {
+    let directory = directory.join(name);
+    std::fs::create_dir_all(&directory).unwrap();
+    std::fs::write(directory.join("admin.kubeconfig"), content).unwrap();
+    Kubectl::new(&directory)
+}
+
+fn has_kubectl(what: &str) -> bool {
+    let is_present = kubectl::is_present();
+    if !is_present {
+        kubectl::skipped(what);
+    }
+    is_present
+}
+
+#[track_caller]
+fn wait_for(what: &str, condition: impl Fn() -> bool) {
+    let deadline = Instant::now() + Duration::from_secs(30);
+    while !condition() {
+        assert!(Instant::now() < deadline, "timed out: {what}");
+        std::thread::sleep(Duration::from_millis(50));
+    }
+}

@@ -1,0 +1,173 @@
+//! `mainstayctl kubeconfig` and `mainstayctl ca`: use and replace the CA in a data directory.
+
+use std::path::PathBuf;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use clap::{Args, Subcommand, ValueEnum};
+use mainstay_net::pki::bundle::Expiry;
+use mainstay_net::pki::kubeconfig::{self, Credential};
+use mainstay_net::pki::rotation::Step;
+use mainstay_net::pki::signing::Signer;
+use mainstay_net::pki::{PROXY_CLIENT, Shared};
+use serde_json::Value;
+use time::{Duration, OffsetDateTime};
+
+use crate::failure::Failure;
+
+/// The data directory of the server whose CA is used.
+#[derive(Args)]
+pub(crate) struct DataDir {
+    /// The server's data directory
+    #[arg(long, value_name = "DIR", default_value = "./mainstay-data")]
+    pub(crate) data_dir: PathBuf,
+}
+
+/// A server's URL and the CAs that verify it, as its own kubeconfig has them.
+pub(crate) struct Server {
+    pub(crate) url: String,
+    pub(crate) authority: Vec<u8>,
+}
+
+impl DataDir {
+    pub(crate) fn secrets(&self) -> Result<Shared, Failure> {
+        Shared::read(&self.data_dir).map_err(Failure::other)?.ok_or_else(|| {
+            Failure::other(format!(
+                "{} has no CA; start the server first, or check --data-dir",
+                self.data_dir.display()
+            ))
+        })
+    }
+
+    pub(crate) fn server(&self) -> Result<Server, Failure> {
+        let path = self.data_dir.join("admin.kubeconfig");
+        let text = std::fs::read_to_string(&path).map_err(Failure::file("reading", &path))?;
+        let parse = || {
+            let document: Value = serde_saphyr::from_str(&text).ok()?;
+            let cluster = &document["clusters"][0]["cluster"];
+            let authority =
+                STANDARD.decode(cluster["certificate-authority-data"].as_str()?).ok()?;
+            Some(Server { url: cluster["server"].as_str()?.to_owned(), authority })
+        };
+        parse().ok_or_else(|| Failure::other(format!("{} is not a kubeconfig", path.display())))
+    }
+}
+
+impl Server {
+    /// A kubeconfig with a new client certificate.
+    pub(crate) fn kubeconfig(
+        &self,
+        secrets: &Shared,
+        user: &str,
+        groups: &[&str],
+        days: u16,
+    ) -> Result<String, Failure> {
+        let signer = Signer::new(secrets.authority(), secrets.authority_key());
+        let lifetime = Duration::days(days.into());
+        let (certificate, key) = signer
+            .and_then(|signer| {
+                signer.issue_client(user, groups, lifetime, OffsetDateTime::now_utc())
+            })
+            .map_err(Failure::other)?;
+        let credential = Credential::Certificate(certificate.as_bytes(), key.as_bytes());
+        Ok(kubeconfig::render_for(&self.url, &self.authority, user, credential))
+    }
+}
+
+pub(crate) fn parse_server(text: &str) -> Result<String, String> {
+    match text.parse::<http::Uri>() {
+        Ok(url) if url.scheme_str() == Some("https") => Ok(text.trim_end_matches('/').to_owned()),
+        _ => Err("must be a URL such as https://10.0.0.1:6443".to_owned()),
+    }
+}
+
+#[derive(Args)]
+pub(crate) struct Kubeconfig {
+    #[command(flatten)]
+    directory: DataDir,
+    /// User name, which becomes the certificate's common name
+    #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    user: String,
+    /// Group of the user. May be repeated
+    #[arg(long, value_name = "NAME")]
+    group: Vec<String>,
+    /// URL of the Kubernetes API [default: the one in admin.kubeconfig]
+    #[arg(long, value_name = "URL", value_parser = parse_server)]
+    server: Option<String>,
+    /// Validity of the certificate, which cannot be revoked
+    #[arg(long, value_name = "DAYS", default_value_t = 365, value_parser = clap::value_parser!(u16).range(1..=3650))]
+    days: u16,
+}
+
+impl Kubeconfig {
+    pub(crate) fn run(self) -> Result<(), Failure> {
+        if self.user == PROXY_CLIENT {
+            return Err(Failure::other(format!(
+                "the name {PROXY_CLIENT} is reserved for the server"
+            )));
+        }
+        let secrets = self.directory.secrets()?;
+        let mut server = self.directory.server()?;
+        server.url = self.server.unwrap_or(server.url);
+        let groups: Vec<&str> = self.group.iter().map(String::as_str).collect();
+        print!("{}", server.kubeconfig(&secrets, &self.user, &groups, self.days)?);
+        Ok(())
+    }
+}
+
+#[derive(Subcommand)]
+pub(crate) enum Ca {
+    /// List the trusted CAs and the next step of a rotation
+    Status(DataDir),
+    /// Take one step toward replacing the CA; see docs/certificates.md
+    Rotate {
+        step: RotationStep,
+        #[command(flatten)]
+        directory: DataDir,
+    },
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+pub(crate) enum RotationStep {
+    /// Generate a new CA and trust it
+    Start,
+    /// Sign with the new CA
+    Switch,
+    /// Stop trusting the old CA
+    Finish,
+}
+
+impl Ca {
+    pub(crate) fn run(self) -> Result<(), Failure> {
+        let (directory, advice) = match self {
+            Ca::Status(directory) => (directory, None),
+            Ca::Rotate { step, directory } => {
+                let (step, advice) = match step {
+                    RotationStep::Start => {
+                        (Step::Start, "give every client and node the new ca.crt")
+                    }
+                    RotationStep::Switch => {
+                        (Step::Switch, "reissue every kubeconfig and kubelet certificate")
+                    }
+                    RotationStep::Finish => (Step::Finish, "give every client the final ca.crt"),
+                };
+                let next = directory.secrets()?.rotate(step, OffsetDateTime::now_utc());
+                next.map_err(Failure::other)?.write(&directory.data_dir).map_err(Failure::other)?;
+                (directory, Some(advice))
+            }
+        };
+        let secrets = directory.secrets()?;
+        for (index, expiry) in Expiry::of(secrets.authority().as_bytes()).iter().enumerate() {
+            let role = if index == 0 { "signs and is trusted" } else { "is trusted" };
+            println!("{:?} {role} until {}", expiry.subject, expiry.not_after.date());
+        }
+        if let Some(advice) = advice {
+            println!("Restart the servers one at a time, then {advice}.");
+        }
+        match secrets.next_step() {
+            Step::Start => println!("No rotation is in progress."),
+            step => println!("Next step: mainstayctl ca rotate {}", step.name()),
+        }
+        Ok(())
+    }
+}
