@@ -2,33 +2,72 @@
 
 use std::time::Duration;
 
-/// Units, ordered so that `ms` is tried before `m`.
-const UNITS: [(&str, f64); 6] =
-    [("ms", 1e-3), ("us", 1e-6), ("ns", 1e-9), ("h", 3600.0), ("m", 60.0), ("s", 1.0)];
+/// The nanoseconds of each unit. Go accepts both the micro sign and the Greek letter mu.
+const UNITS: [(&str, i128); 8] = [
+    ("ns", 1),
+    ("us", 1_000),
+    ("\u{b5}s", 1_000),
+    ("\u{3bc}s", 1_000),
+    ("ms", 1_000_000),
+    ("s", 1_000_000_000),
+    ("m", 60_000_000_000),
+    ("h", 3_600_000_000_000),
+];
+
+/// Further digits of a fraction are finer than a nanosecond in every unit.
+const FRACTION_DIGITS: usize = 15;
 
 /// 100 years: longer than any real setting, and too short to overflow a clock.
-const MAXIMUM_SECONDS: f64 = 100.0 * 365.0 * 24.0 * 3600.0;
+const LONGEST_SETTING: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
 
-/// Parses a non-negative duration.
-pub fn parse(text: &str) -> Result<Duration, String> {
-    let invalid = || "must be a duration, as in 10m, 1h30m, 1.5s or 100ms".to_owned();
-    let mut seconds = 0.0;
-    let mut rest = text;
-    if rest == "0" {
-        return Ok(Duration::ZERO);
+/// Why a text is not a duration. These are the three errors of Go's parser.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Error<'a> {
+    Invalid,
+    MissingUnit,
+    UnknownUnit(&'a str),
+}
+
+/// Parses a signed duration, in nanoseconds.
+pub fn nanoseconds(text: &str) -> Result<i64, Error<'_>> {
+    let mut rest = text.strip_prefix(['-', '+']).unwrap_or(text);
+    match rest {
+        "0" => return Ok(0),
+        "" => return Err(Error::Invalid),
+        _ => {}
     }
+    let is_numeric = |character: char| character.is_ascii_digit() || character == '.';
+    let mut total: i128 = 0;
     while !rest.is_empty() {
-        let length = rest.bytes().take_while(|byte| byte.is_ascii_digit() || *byte == b'.').count();
-        let (number, suffix) = rest.split_at(length);
-        let number: f64 = number.parse().map_err(|_| invalid())?;
-        let unit = UNITS.iter().find(|(name, _)| suffix.starts_with(name)).ok_or_else(invalid)?;
-        seconds += number * unit.1;
-        rest = &suffix[unit.0.len()..];
+        let (number, tail) = rest.split_at(rest.find(|c| !is_numeric(c)).unwrap_or(rest.len()));
+        let (unit, tail) = tail.split_at(tail.find(is_numeric).unwrap_or(tail.len()));
+        let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+        if (whole.is_empty() && fraction.is_empty()) || fraction.contains('.') {
+            return Err(Error::Invalid);
+        }
+        let scale = match UNITS.iter().find(|(name, _)| *name == unit) {
+            Some((_, scale)) => *scale,
+            None if unit.is_empty() => return Err(Error::MissingUnit),
+            None => return Err(Error::UnknownUnit(unit)),
+        };
+        let value = |digits: &str| match digits {
+            "" => Ok(0),
+            _ => digits.parse::<u64>().map(i128::from).map_err(|_| Error::Invalid),
+        };
+        let fraction = &fraction[..fraction.len().min(FRACTION_DIGITS)];
+        let part =
+            value(whole)? * scale + value(fraction)? * scale / 10_i128.pow(fraction.len() as u32);
+        total = total.checked_add(part).ok_or(Error::Invalid)?;
+        rest = tail;
     }
-    if text.is_empty() || seconds > MAXIMUM_SECONDS {
-        return Err(invalid());
-    }
-    Ok(Duration::from_secs_f64(seconds))
+    i64::try_from(if text.starts_with('-') { -total } else { total }).map_err(|_| Error::Invalid)
+}
+
+/// Parses the value of a flag or setting, which cannot be negative.
+pub fn parse(text: &str) -> Result<Duration, String> {
+    let value = nanoseconds(text).ok().and_then(|value| u64::try_from(value).ok());
+    let duration = value.map(Duration::from_nanos).filter(|duration| *duration <= LONGEST_SETTING);
+    duration.ok_or_else(|| "must be a duration, as in 10m, 1h30m, 1.5s or 100ms".to_owned())
 }
 
 #[cfg(test)]
@@ -44,6 +83,7 @@ mod tests {
             ("100ms", Some(100)),
             ("1m2s3ms", Some(62_003)),
             ("0", Some(0)),
+            ("+2000\u{b5}s", Some(2)),
             ("", None),
             ("10", None),
             ("m", None),
