@@ -1,15 +1,11 @@
 //! JSON Web Tokens (RFC 7519). Claims are available only after the signature is verified with an
 //! explicitly allowed algorithm.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use mainstay_json::{Value, json};
+use mainstay_jwt::Token;
 
 use crate::key::{ALGORITHMS, PublicKey};
 use crate::signer::Signer;
-
-/// The maximum token size, far above what fits in a request header.
-const TOKEN_BYTES: usize = 64 * 1024;
 
 /// The tolerated clock skew when checking token times: one minute, as in kube-apiserver.
 pub const LEEWAY_SECONDS: i64 = 60;
@@ -17,38 +13,16 @@ pub const LEEWAY_SECONDS: i64 = 60;
 /// A parsed token whose signature has not been verified.
 #[derive(Debug)]
 pub struct Unverified<'a> {
-    message: &'a str,
-    signature: Vec<u8>,
-    algorithm: String,
-    key_id: String,
+    token: Token<'a>,
     claims: Value,
 }
 
 impl<'a> Unverified<'a> {
     /// Returns `None` if `token` is not a JWT.
     pub fn read(token: &'a str) -> Option<Unverified<'a>> {
-        if token.len() > TOKEN_BYTES || token.matches('.').count() != 2 {
-            return None;
-        }
-        let (message, signature) = token.rsplit_once('.')?;
-        let (header, claims) = message.split_once('.')?;
-        let decode = |text: &str| -> Option<Value> {
-            serde_json::from_slice(&BASE64.decode(text).ok()?).ok()
-        };
-        let (header, claims) = (decode(header)?, decode(claims)?);
-        // No critical header extensions (RFC 7515, 4.1.11) are supported.
-        if !claims.is_object() || header.get("crit").is_some() {
-            return None;
-        }
-        let text = |name: &str| header[name].as_str().unwrap_or("").to_owned();
-        let (algorithm, key_id) = (text("alg"), text("kid"));
-        Some(Unverified {
-            message,
-            signature: BASE64.decode(signature).ok()?,
-            algorithm,
-            key_id,
-            claims,
-        })
+        let token = Token::parse(token)?;
+        let claims: Value = serde_json::from_slice(&token.claims).ok()?;
+        claims.is_object().then_some(Unverified { token, claims })
     }
 
     /// The unverified issuer. Use it only to select an authenticator.
@@ -58,29 +32,40 @@ impl<'a> Unverified<'a> {
 
     /// The ID of the signing key; empty if any key may match.
     pub fn key_id(&self) -> &str {
-        &self.key_id
+        &self.token.key_id
     }
 
-    /// The claims, if one of `keys` signed the token with one of `algorithms`.
+    /// The claims, if they are well formed and one of `keys` signed them with one of `algorithms`.
     pub fn verify(&self, keys: &[PublicKey], algorithms: &[&str]) -> Option<&Value> {
-        let algorithm = self.algorithm.as_str();
+        let Token { algorithm, key_id, message, signature, .. } = &self.token;
+        let algorithm = algorithm.as_str();
         if !algorithms.contains(&algorithm) || !ALGORITHMS.contains(&algorithm) {
             return None;
         }
-        let mut keys = keys.iter().filter(|key| self.key_id.is_empty() || key.id == self.key_id);
-        let signed =
-            keys.any(|key| key.verifies(algorithm, self.message.as_bytes(), &self.signature));
-        signed.then_some(&self.claims)
+        let mut keys = keys.iter().filter(|key| key_id.is_empty() || key.id == *key_id);
+        let signed = keys.any(|key| key.verifies(algorithm, message, signature));
+        (signed && has_valid_types(&self.claims)).then_some(&self.claims)
     }
+}
+
+/// Whether the registered claims have their types. Otherwise a token whose `exp` is a string would
+/// count as one that never expires.
+fn has_valid_types(claims: &Value) -> bool {
+    let are = |names: &[&str], has_type: fn(&Value) -> bool| {
+        names.iter().all(|name| claims[*name].is_null() || has_type(&claims[*name]))
+    };
+    are(&["exp", "nbf", "iat"], |time| time.as_f64().is_some())
+        && are(&["iss"], |issuer| issuer.as_str().is_some())
+        && are(&["aud"], |audience| match audience {
+            Value::Array(list) => list.iter().all(|one| one.as_str().is_some()),
+            one => one.as_str().is_some(),
+        })
 }
 
 /// Signs `claims`. Returns `None` if the system's random source fails.
 pub fn sign(signer: &Signer, claims: &Value) -> Option<String> {
     let header = json!({"alg": signer.algorithm(), "kid": signer.public_key().id});
-    let message =
-        format!("{}.{}", BASE64.encode(header.to_string()), BASE64.encode(claims.to_string()));
-    let signature = signer.sign(message.as_bytes())?;
-    Some(format!("{message}.{}", BASE64.encode(signature)))
+    mainstay_jwt::encode(&header.to_string(), &claims.to_string(), |message| signer.sign(message))
 }
 
 /// Why a token is not valid at a given time.
@@ -118,6 +103,9 @@ pub fn audiences(claims: &Value) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use base64::Engine as _;
+    use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
+
     use super::*;
 
     fn signer() -> Signer {
@@ -152,6 +140,23 @@ mod tests {
             String::new(),
         ] {
             assert_eq!(verify(&forged, &own, &["ES256", "none", "HS256"]), None, "{forged}");
+        }
+    }
+
+    #[test]
+    fn registered_claims_of_the_wrong_type_are_refused() {
+        let signer = signer();
+        for (claims, is_valid) in [
+            (json!({"exp": 1, "aud": ["a"]}), true),
+            (json!({"exp": "1"}), false),
+            (json!({"nbf": [1]}), false),
+            (json!({"aud": 1}), false),
+            (json!({"aud": ["a", 1]}), false),
+        ] {
+            let token = sign(&signer, &claims).expect("random bytes");
+            let token = Unverified::read(&token).expect("a JWT");
+            let verified = token.verify(&[signer.public_key().clone()], &ALGORITHMS);
+            assert_eq!(verified.is_some(), is_valid, "{claims}");
         }
     }
 

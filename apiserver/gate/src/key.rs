@@ -2,12 +2,11 @@
 
 use aws_lc_rs::digest;
 use aws_lc_rs::encoding::{AsDer as _, PublicKeyX509Der};
-use aws_lc_rs::signature::{
-    self, RsaPublicKeyComponents, UnparsedPublicKey, VerificationAlgorithm,
-};
+use aws_lc_rs::signature::RsaPublicKeyComponents;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use mainstay_json::{Value, json};
+use mainstay_jwt::Algorithm;
 use rustls::pki_types::pem::{PemObject as _, SectionKind};
 use x509_parser::prelude::FromDer as _;
 use x509_parser::public_key::PublicKey as Parsed;
@@ -52,21 +51,6 @@ const CURVES: [Curve; 3] = [
 pub const ALGORITHMS: [&str; 9] =
     ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512"];
 
-fn verification(algorithm: &str) -> Option<&'static dyn VerificationAlgorithm> {
-    Some(match algorithm {
-        "RS256" => &signature::RSA_PKCS1_2048_8192_SHA256,
-        "RS384" => &signature::RSA_PKCS1_2048_8192_SHA384,
-        "RS512" => &signature::RSA_PKCS1_2048_8192_SHA512,
-        "PS256" => &signature::RSA_PSS_2048_8192_SHA256,
-        "PS384" => &signature::RSA_PSS_2048_8192_SHA384,
-        "PS512" => &signature::RSA_PSS_2048_8192_SHA512,
-        "ES256" => &signature::ECDSA_P256_SHA256_FIXED,
-        "ES384" => &signature::ECDSA_P384_SHA384_FIXED,
-        "ES512" => &signature::ECDSA_P521_SHA512_FIXED,
-        _ => return None,
-    })
-}
-
 impl PublicKey {
     /// Parses a `SubjectPublicKeyInfo`. The key ID is its hash, as in kube-apiserver.
     pub fn from_der(encoded: &[u8]) -> Result<PublicKey, String> {
@@ -89,8 +73,8 @@ impl PublicKey {
             }
             Material::Curve(curve, point) => (algorithm == curve.algorithm, point),
         };
-        let Some(verification) = verification(algorithm).filter(|_| fits) else { return false };
-        UnparsedPublicKey::new(verification, key).verify(message, signature).is_ok()
+        fits && Algorithm::named(algorithm)
+            .is_some_and(|named| named.verify(key, message, signature))
     }
 
     /// The algorithm that this server uses to sign with this kind of key.

@@ -98,6 +98,13 @@ fn forged_expired_and_foreign_tokens_are_rejected() {
 }
 
 #[test]
+fn a_token_that_is_not_ascii_is_not_anonymous() {
+    let kube_api = TestServer::open(&[]);
+    assert_eq!(kube_api.get(&Caller::nobody(), "/version").code, 200);
+    assert_eq!(kube_api.get(&Caller::bearer("t\u{f6}ken"), "/version").code, 401);
+}
+
+#[test]
 fn tokens_end_with_what_they_are_bound_to() {
     let kube_api = TestServer::open(&[]);
     account(&kube_api, "robot");

@@ -43,7 +43,9 @@ pub(super) type TokenResult = Result<Option<Authenticated>, String>;
 
 /// The request's token, if any. An error if it is malformed.
 pub(super) fn token(headers: &HeaderMap) -> Result<Option<String>, ()> {
-    let header = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()).unwrap_or("");
+    // Bytes that are not text make the token invalid; they must not make the request anonymous.
+    let header = headers.get(AUTHORIZATION).map(|value| String::from_utf8_lossy(value.as_bytes()));
+    let header = header.unwrap_or_default();
     let mut words = header.trim().split(' ');
     if words.next().is_some_and(|scheme| scheme.eq_ignore_ascii_case("bearer"))
         && let Some(token) = words.next().filter(|token| !token.is_empty())
@@ -57,8 +59,10 @@ pub(super) fn token(headers: &HeaderMap) -> Result<Option<String>, ()> {
 }
 
 fn token_in_protocols(headers: &HeaderMap) -> Result<Option<String>, ()> {
-    let texts = headers.get_all(SEC_WEBSOCKET_PROTOCOL).iter().filter_map(|one| one.to_str().ok());
+    let values = headers.get_all(SEC_WEBSOCKET_PROTOCOL).iter();
+    let texts: Vec<_> = values.map(|value| String::from_utf8_lossy(value.as_bytes())).collect();
     let (tokens, others): (Vec<&str>, Vec<&str>) = texts
+        .iter()
         .flat_map(|text| text.split(','))
         .map(str::trim)
         .partition(|protocol| protocol.starts_with(PROTOCOL_PREFIX));

@@ -1,22 +1,16 @@
 //! JSON Web Tokens (RFC 7519), which anyone with the public key can verify.
-//!
-//! A library does the cryptography. This file handles the three base64 parts, and requires the
-//! header to name exactly the configured algorithm.
+//! A token's header must name exactly the configured algorithm.
 
 use std::fmt;
 use std::time::Duration;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
+use mainstay_jwt::Token;
 use serde::{Deserialize, Serialize};
 
 use super::TokenClaims;
 use super::keys::Keys;
 use crate::errors;
 use crate::errors::EtcdError;
-
-/// The maximum token length; an HTTP/2 header may be longer.
-const TOKEN_BYTES: usize = 8 << 10;
 
 /// Issues and verifies tokens with one algorithm.
 pub(in crate::auth) struct Jwt {
@@ -30,13 +24,6 @@ impl fmt::Debug for Jwt {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("Jwt").field("method", &self.method).finish_non_exhaustive()
     }
-}
-
-#[derive(Serialize, Deserialize)]
-struct Header<'a> {
-    alg: &'a str,
-    #[serde(skip_deserializing)]
-    typ: &'a str,
 }
 
 /// etcd's three claims.
@@ -60,33 +47,20 @@ impl Jwt {
     }
 
     pub(super) fn make(&self, user: &str, revision: u64, now_s: u64) -> Result<String, EtcdError> {
-        let header = Header { alg: &self.method, typ: "JWT" };
+        let header = serde_json::json!({"alg": self.method, "typ": "JWT"}).to_string();
         let exp = now_s.saturating_add(self.ttl.as_secs());
         let claims = Claims { exp, revision, username: user.to_owned() };
-        let part = |value: serde_json::Result<Vec<u8>>| value.map(|text| BASE64.encode(text));
-        let parts =
-            part(serde_json::to_vec(&header)).ok().zip(part(serde_json::to_vec(&claims)).ok());
-        let (header, claims) = parts.ok_or(errors::VERIFY_ONLY)?;
-        let signed = format!("{header}.{claims}");
-        let signature = self.keys.sign(signed.as_bytes()).ok_or(errors::VERIFY_ONLY)?;
-        Ok(format!("{signed}.{}", BASE64.encode(signature)))
+        let claims = serde_json::to_string(&claims).expect("numbers and a string serialize");
+        mainstay_jwt::encode(&header, &claims, |message| self.keys.sign(message))
+            .ok_or(errors::VERIFY_ONLY)
     }
 
     pub(super) fn find(&self, token: &str, now_s: u64) -> Option<TokenClaims> {
-        if token.len() > TOKEN_BYTES {
+        let token = Token::parse(token)?;
+        if token.algorithm != self.method || !self.keys.verify(token.message, &token.signature) {
             return None;
         }
-        let (signed, signature) = token.rsplit_once('.')?;
-        let (header, claims) = signed.split_once('.')?;
-        let header = BASE64.decode(header).ok()?;
-        let header: Header<'_> = serde_json::from_slice(&header).ok()?;
-        if header.alg != self.method {
-            return None;
-        }
-        if !self.keys.verify(signed.as_bytes(), &BASE64.decode(signature).ok()?) {
-            return None;
-        }
-        let claims: Claims = serde_json::from_slice(&BASE64.decode(claims).ok()?).ok()?;
+        let claims: Claims = serde_json::from_slice(&token.claims).ok()?;
         let user = claims.username.into();
         let token_claims =
             TokenClaims { user, made_at: claims.revision, tracks_permissions: false };
@@ -96,6 +70,9 @@ impl Jwt {
 
 #[cfg(test)]
 mod tests {
+    use base64::Engine as _;
+    use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
+
     use super::*;
 
     const TTL: Duration = Duration::from_secs(60);
@@ -201,7 +178,7 @@ mod tests {
             signed(hs256, r#"{"exp":9,"username":"u"}"#),
             signed(hs256, r#"{"exp":9,"revision":1}"#),
             signed(hs256, "nonsense"),
-            "x".repeat(TOKEN_BYTES + 1),
+            "x".repeat((64 << 10) + 1),
         ] {
             assert_eq!(jwt.find(&token, 0), None, "{token}");
         }
