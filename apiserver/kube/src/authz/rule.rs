@@ -79,7 +79,9 @@ impl Rule {
     fn has_resource(&self, resource: &str, subresource: &str) -> bool {
         self.resources.iter().any(|own| match own.split_once('/') {
             None => own == ALL || (subresource.is_empty() && own == resource),
-            Some((owner, part)) => part == subresource && (owner == ALL || owner == resource),
+            Some((owner, part)) => {
+                !part.is_empty() && part == subresource && (owner == ALL || owner == resource)
+            }
         })
     }
 
@@ -121,9 +123,7 @@ impl Rule {
         });
         let names = self.names.is_empty()
             || (!part.names.is_empty() && part.names.iter().all(|name| self.names.contains(name)));
-        let urls = part.urls.iter().all(|url| {
-            self.urls.iter().any(|own| url_matches(own, url.trim_end_matches(ALL)) || own == url)
-        });
+        let urls = part.urls.iter().all(|url| self.urls.iter().any(|own| url_matches(own, url)));
         all_of(&self.verbs, &part.verbs)
             && all_of(&self.groups, &part.groups)
             && resources
@@ -152,7 +152,7 @@ impl Rule {
 
 fn url_matches(rule: &str, path: &str) -> bool {
     match rule.strip_suffix(ALL) {
-        Some(start) => path.starts_with(start),
+        Some(start) => path.starts_with(start.trim_end_matches(ALL)),
         None => rule == path,
     }
 }
@@ -186,6 +186,14 @@ mod tests {
         ] {
             assert_eq!(rule(value.clone()).allows(&attributes), expected, "{value} {attributes:?}");
         }
+    }
+
+    #[test]
+    fn a_url_does_not_cover_the_wildcard_that_extends_it() {
+        let urls = |url: &str| rule(json!({"verbs": ["get"], "nonResourceURLs": [url]}));
+        assert!(!urls("/api").covers(&urls("/api*")));
+        assert!(urls("/api*").covers(&urls("/api/*")));
+        assert!(urls("*").covers(&urls("*")));
     }
 
     #[test]
