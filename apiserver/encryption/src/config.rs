@@ -266,7 +266,7 @@ impl ProviderConfiguration {
         for (prefix, make, keys) in ciphers {
             if let Some(keys) = keys {
                 let key = |key: &Key| {
-                    let secret = STANDARD.decode(&key.secret).map_err(|error| error.to_string())?;
+                    let secret = key.bytes().map_err(|error| error.to_string())?;
                     Ok((key.name.clone(), make(&secret).map_err(|error| error.0)?))
                 };
                 let keys = keys.keys.iter().map(key).collect::<Result<_, String>>()?;
@@ -304,7 +304,7 @@ fn check_keys(path: &str, keys: &[Key], lengths: &[usize], errors: &mut Vec<Stri
             continue;
         }
         // Errors must not contain the secret.
-        match STANDARD.decode(&key.secret) {
+        match key.bytes() {
             Err(_) => errors.push(format!(
                 "{path}: Invalid value: \"REDACTED\": secrets must be base64 encoded"
             )),
@@ -366,6 +366,13 @@ impl KmsConfiguration {
                 ),
             ),
         }
+    }
+}
+
+impl Key {
+    /// Decodes the secret. Like Go, ignores the line breaks that a YAML block scalar leaves in it.
+    fn bytes(&self) -> Result<Vec<u8>, base64::DecodeError> {
+        STANDARD.decode(self.secret.replace(['\r', '\n'], ""))
     }
 }
 

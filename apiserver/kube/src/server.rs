@@ -231,6 +231,8 @@ impl Kube {
         let kube = self.clone();
         spawn_local(async move { authz::sync::run(&kube.registry, &kube.shutdown).await });
         let kube = self.clone();
+        spawn_local(async move { authz::node::volumes::run(&kube.registry, &kube.shutdown).await });
+        let kube = self.clone();
         spawn_local(async move {
             let settings = &kube.options.authorization;
             authz::configuration::reload(settings, &kube.registry, &kube.shutdown, first).await;

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::status::ApiError;
+use mainstay_machinery::status::{ApiError, Named};
 
 use crate::registry::context::WriteContext;
 use crate::registry::{Registry, Target, storage_error};
@@ -55,6 +55,18 @@ impl WriteRequest<'_> {
             subresource: "".into(),
         };
         Ok(self.registry.find(&target).await?.map(|(object, _)| object))
+    }
+
+    /// Like [`find`](Self::find), but a missing object is an error.
+    pub(super) async fn load(
+        &self,
+        group: &str,
+        plural: &str,
+        namespace: &str,
+        name: &str,
+    ) -> Result<Object, ApiError> {
+        let found = self.find(group, plural, namespace, name).await?;
+        found.ok_or_else(|| ApiError::not_found(Named { group, kind: plural }, name))
     }
 
     /// Lists a cluster-scoped built-in resource. Only for resources with few objects.

@@ -107,9 +107,8 @@ pub(super) async fn check(
     Box::pin(registry.extensions.check(&request, objects)).await
 }
 
-/// Admits the creation of an object that is not stored: a binding, eviction, token request or
-/// review.
-pub async fn admit_unstored(
+/// Runs both phases for an object that is not stored.
+pub(super) async fn create_unstored(
     registry: &Registry,
     target: &Target,
     object: &mut Object,

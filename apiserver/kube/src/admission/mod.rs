@@ -7,6 +7,7 @@
 mod attempt;
 mod certificates;
 mod classes;
+mod configuration;
 mod dynamic;
 pub mod extension;
 pub mod flags;
@@ -37,14 +38,14 @@ use mainstay_machinery::status::ApiError;
 use mainstay_resources as resources;
 
 use self::attempt::WriteRequest;
-pub use self::dynamic::{Deletion, admit_unstored, check_delete, connect};
+pub use self::dynamic::{Deletion, check_delete, connect};
 use self::extension::reinvocation::Rounds;
 use self::plugins::Plugin;
 use self::quota::charges::Charge;
 pub use self::settings::Settings;
 use super::authn::User;
 use super::authz::escalation;
-use super::authz::node::node_of;
+use super::authz::node::{LEASE_NAMESPACE, node_of};
 use super::registry::context::WriteContext;
 use super::registry::{Registry, Target};
 
@@ -151,10 +152,28 @@ pub async fn check_update(
 /// Whether admission can be skipped for an update that changes only heartbeat fields. The default
 /// plugins do not inspect those fields, but NodeRestriction does check the user.
 pub fn ignores_heartbeats(registry: &Registry, target: &Target, context: &WriteContext) -> bool {
-    let is_its_own = |node| node == target.name || is_core(target, "events");
+    let is_its_own = |node: &str| {
+        let is_named = node == target.name && ["", LEASE_NAMESPACE].contains(&&*target.namespace);
+        is_named || (is_core(target, "events") && !node.is_empty())
+    };
     registry.admission.enabled.has_no_more_than_default()
         && node_of(&context.user).is_none_or(is_its_own)
         && dynamic::ignores_update(registry, target, context)
+}
+
+/// Admits the creation of an object that is not stored: a binding, eviction, token request or
+/// review.
+pub async fn admit_unstored(
+    registry: &Registry,
+    target: &Target,
+    object: &mut Object,
+    context: &WriteContext,
+) -> Result<(), ApiError> {
+    if registry.admission.enabled.has(Plugin::NodeRestriction) {
+        node_restriction::write(WriteRequest { registry, target, old: None, context }, object)
+            .await?;
+    }
+    dynamic::create_unstored(registry, target, object, context).await
 }
 
 /// Runs the mutating plugins for a pod's binding.
@@ -172,6 +191,7 @@ pub async fn bind(
     }
 }
 
+/// Runs the built-in plugins for a delete.
 pub async fn delete(registry: &Registry, target: &Target, user: &User) -> Result<(), ApiError> {
     let on = |plugin| registry.admission.enabled.has(plugin);
     if on(Plugin::NodeRestriction) {

@@ -27,7 +27,7 @@ async fn change_by(
     attempt: WriteRequest<'_>,
     object: &mut Object,
 ) -> Result<(), ApiError> {
-    let WriteRequest { registry, target, old, context } = attempt;
+    let WriteRequest { registry, target, old, .. } = attempt;
     let is_pod = attempt.is_resource("", "pods");
     let (is_new, is_new_pod) = (old.is_none(), old.is_none() && is_pod);
     match plugin {
@@ -41,7 +41,7 @@ async fn change_by(
         Plugin::ServiceAccount if is_new_pod => {
             service_account::create(registry, target, object).await?;
         }
-        Plugin::NodeRestriction => node_restriction::write(target, &context.user, object, old)?,
+        Plugin::NodeRestriction => node_restriction::write(attempt, object).await?,
         Plugin::TaintNodesByCondition if is_new => nodes::taint(attempt, object),
         Plugin::AlwaysPullImages => optional::pods::pull_always(attempt, object),
         Plugin::PodNodeSelector => node_selector::select(attempt, object).await?,
@@ -83,6 +83,15 @@ async fn check_by(
     match plugin {
         Plugin::NamespaceExists => simple::absent_namespace(attempt).await,
         Plugin::LimitPodHardAntiAffinityTopology => optional::pods::check_affinity(attempt, object),
+        // A webhook may have undone what these four did in the mutating phase.
+        Plugin::ServiceAccount => service_account::check(attempt, object).await,
+        Plugin::AlwaysPullImages => optional::pods::check_pull_policies(attempt, object),
+        Plugin::PodNodeSelector if attempt.is_resource("", "pods") => {
+            node_selector::select(attempt, &mut object.clone()).await
+        }
+        Plugin::PodTolerationRestriction => {
+            optional::pods::check_tolerations(attempt, object).await
+        }
         Plugin::Priority => priority::check_class(attempt, object).await,
         Plugin::LimitRanger => limit_ranger::check(attempt, object).await,
         Plugin::ImagePolicyWebhook => image_policy::check(attempt, object).await,

@@ -5,20 +5,23 @@
 
 use std::rc::Rc;
 
-use mainstay_json::{Text, Value, json};
+use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
+use super::attempt::WriteRequest;
+use crate::pod_references;
 use crate::registry::{Registry, Target, storage_error};
 use crate::storage::keys;
 
 const DEFAULT_ACCOUNT: &str = "default";
 const TOKEN_PATH: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
+/// Limits an account's pods to the secrets that the account lists.
+const ENFORCE_SECRETS: &str = "kubernetes.io/enforce-mountable-secrets";
 const VOLUME_PREFIX: &str = "kube-api-access-";
 /// One hour and seven seconds. The token endpoint recognizes injected volumes by this value.
 const TOKEN_SECONDS: i64 = 3607;
-const MIRROR_ANNOTATION: &str = "kubernetes.io/config.mirror";
 
 pub(super) async fn create(
     registry: &Registry,
@@ -26,7 +29,7 @@ pub(super) async fn create(
     pod: &mut Object,
 ) -> Result<(), ApiError> {
     // A mirror pod represents a static pod, which its kubelet runs regardless.
-    if object::at(pod, &["metadata", "annotations", MIRROR_ANNOTATION]).is_some() {
+    if pod_references::is_mirror(pod) {
         return match reference_of_mirror(pod) {
             Some(reason) => Err(ApiError::forbidden(target.resource(), object::name(pod), reason)),
             None => Ok(()),
@@ -39,9 +42,7 @@ pub(super) async fn create(
     let name = if named.is_empty() { DEFAULT_ACCOUNT } else { &named };
     let account = find(registry, &namespace, name).await?;
     if account.is_none() && name != DEFAULT_ACCOUNT {
-        let reason = format!(
-            "error looking up service account {namespace}/{name}: serviceaccount \"{name}\" not found"
-        );
+        let reason = missing_account(&namespace, name);
         return Err(ApiError::forbidden(target.resource(), &pod_name, &reason));
     }
     spec.insert("serviceAccountName", name.into());
@@ -58,12 +59,89 @@ pub(super) async fn create(
     Ok(())
 }
 
+/// The validating phase, for a new pod and for added ephemeral containers.
+pub(super) async fn check(request: WriteRequest<'_>, pod: &Object) -> Result<(), ApiError> {
+    let is_new = request.is_resource("", "pods") && request.old.is_none();
+    if !is_new && !request.is_subresource("", "pods", "ephemeralcontainers") {
+        return Ok(());
+    }
+    let (namespace, name) =
+        (object::namespace(pod), object::text_at(pod, &["spec", "serviceAccountName"]));
+    let problem = if is_new && pod_references::is_mirror(pod) {
+        reference_of_mirror(pod).map(str::to_owned)
+    } else if name.is_empty() {
+        Some(format!("no service account specified for pod {namespace}/{}", object::name(pod)))
+    } else {
+        match find(request.registry, namespace, name).await? {
+            Some(account) => unlisted_secret(pod, &account, is_new),
+            None => (name != DEFAULT_ACCOUNT).then(|| missing_account(namespace, name)),
+        }
+    };
+    problem.map_or(Ok(()), |reason| Err(request.forbidden(pod, &reason)))
+}
+
+fn missing_account(namespace: &str, name: &str) -> String {
+    format!(
+        "error looking up service account {namespace}/{name}: serviceaccount \"{name}\" not found"
+    )
+}
+
+/// The error for the first secret of the pod that an enforcing account does not list.
+fn unlisted_secret(pod: &Object, account: &Object, is_new: bool) -> Option<String> {
+    let enforces = object::text_at(account, &["metadata", "annotations", ENFORCE_SECRETS]);
+    if !matches!(enforces, "1" | "t" | "T" | "true" | "True" | "TRUE") {
+        return None;
+    }
+    let text = |value: &Value| value.as_str().unwrap_or("").to_owned();
+    let spec = |field: &str| object::list_at(pod, &["spec", field]);
+    // The location of each reference, the secret's name, and the account's list that must have it.
+    let mut uses: Vec<(String, &Value, &str)> = Vec::new();
+    let kinds: &[(&str, &str)] = match is_new {
+        true => &[("initContainers", "init container"), ("containers", "container")],
+        false => &[("ephemeralContainers", "ephemeral container")],
+    };
+    for volume in spec("volumes").iter().filter(|_| is_new) {
+        let location = "volume with secret.secretName".to_owned();
+        uses.push((location, &volume["secret"]["secretName"], "secret"));
+    }
+    for (field, kind) in kinds {
+        for container in spec(field) {
+            let location = |source: &str| {
+                let name = text(&container["name"]);
+                format!("{kind} {name} with {source} referencing secret.secretName")
+            };
+            for variable in container["env"].as_array().into_iter().flatten() {
+                let secret = &variable["valueFrom"]["secretKeyRef"]["name"];
+                uses.push((
+                    location(&format!("envVar {}", text(&variable["name"]))),
+                    secret,
+                    "secret",
+                ));
+            }
+            for source in container["envFrom"].as_array().into_iter().flatten() {
+                uses.push((location("envFrom"), &source["secretRef"]["name"], "secret"));
+            }
+        }
+    }
+    for (index, secret) in spec("imagePullSecrets").iter().enumerate().filter(|_| is_new) {
+        uses.push((format!("imagePullSecrets[{index}].name"), &secret["name"], "imagePullSecret"));
+    }
+    let (location, secret, list) = uses.into_iter().find(|(_, secret, list)| {
+        let listed = object::list(account, &format!("{list}s"));
+        !secret.is_null() && !listed.iter().any(|entry| entry["name"] == **secret)
+    })?;
+    Some(format!(
+        "{location}={secret} is not allowed because service account {} does not reference that {list}",
+        object::name(account)
+    ))
+}
+
 /// A reference that a mirror pod must not have, because it would give its kubelet access.
 fn reference_of_mirror(pod: &Object) -> Option<&'static str> {
     if !object::text_at(pod, &["spec", "serviceAccountName"]).is_empty() {
         return Some("a mirror pod may not reference service accounts");
     }
-    if pod.get("spec").is_some_and(names_secrets) {
+    if pod_references::secrets(pod).next().is_some() {
         return Some("a mirror pod may not reference secrets");
     }
     let volumes = object::list_at(pod, &["spec", "volumes"]).iter().filter_map(Value::as_object);
@@ -71,22 +149,6 @@ fn reference_of_mirror(pod: &Object) -> Option<&'static str> {
     sources
         .any(|source| source.get("serviceAccountToken").is_some())
         .then_some("a mirror pod may not use ServiceAccountToken volume projections")
-}
-
-/// Whether the value references a Secret at any depth.
-fn names_secrets(value: &Value) -> bool {
-    let is_name = |(name, value): (&Text, &Value)| {
-        let named = name == "imagePullSecrets"
-            || ["secretName", "secretRef", "SecretRef", "secretKeyRef"]
-                .iter()
-                .any(|end| name.ends_with(end));
-        named && !value.is_null() || names_secrets(value)
-    };
-    match value {
-        Value::Object(members) => members.iter().any(is_name),
-        Value::Array(elements) => elements.iter().any(names_secrets),
-        _ => false,
-    }
 }
 
 async fn find(

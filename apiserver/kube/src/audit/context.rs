@@ -12,6 +12,7 @@ use http::{HeaderMap, HeaderValue, StatusCode};
 use http_body::{Body, Frame, SizeHint};
 use mainstay_engine::runtime::timer;
 use mainstay_json::Value;
+use mainstay_machinery::codec::yaml;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Schema;
@@ -167,7 +168,7 @@ fn read(body: &[u8], headers: &HeaderMap) -> Option<Value> {
     }
     let content_type = headers.get(CONTENT_TYPE).and_then(|one| one.to_str().ok()).unwrap_or("");
     if content_type.contains("yaml") {
-        return serde_saphyr::from_slice(body).ok();
+        return yaml::parse_untyped(body).ok();
     }
     content_type.contains("json").then(|| serde_json::from_slice(body).ok()).flatten()
 }
@@ -283,7 +284,7 @@ impl AuditContext {
     pub fn sent(&self, body: &[u8]) {
         self.change(|record| {
             if record.ruling.level >= Level::Request {
-                record.event.request_object = serde_saphyr::from_slice(body).ok();
+                record.event.request_object = yaml::parse_untyped(body).ok();
             }
         });
     }

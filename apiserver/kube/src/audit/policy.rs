@@ -3,9 +3,39 @@
 use std::path::Path;
 
 use mainstay_machinery::request::path::RequestInfo;
+use mainstay_net::log::{self, LogLevel};
 use serde::Deserialize;
 
 use crate::authn::User;
+use crate::config_file::{self, Shape};
+
+const SHAPE: Shape = Shape::Struct(&[
+    ("apiVersion", Shape::String),
+    ("kind", Shape::String),
+    ("metadata", Shape::Any),
+    ("omitStages", Shape::STRINGS),
+    ("omitManagedFields", Shape::Bool),
+    ("rules", Shape::List(&RULE)),
+]);
+
+const RULE: Shape = Shape::Struct(&[
+    ("level", Shape::String),
+    ("users", Shape::STRINGS),
+    ("userGroups", Shape::STRINGS),
+    ("verbs", Shape::STRINGS),
+    ("namespaces", Shape::STRINGS),
+    ("nonResourceURLs", Shape::STRINGS),
+    ("omitStages", Shape::STRINGS),
+    ("omitManagedFields", Shape::Bool),
+    (
+        "resources",
+        Shape::List(&Shape::Struct(&[
+            ("group", Shape::String),
+            ("resources", Shape::STRINGS),
+            ("resourceNames", Shape::STRINGS),
+        ])),
+    ),
+]);
 
 /// How much of a request is recorded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Deserialize)]
@@ -96,13 +126,23 @@ impl Policy {
     /// # Errors
     /// The file is unreadable or invalid.
     pub fn read(path: &Path) -> Result<Policy, String> {
-        let text = std::fs::read_to_string(path).map_err(|error| error.to_string());
-        text.and_then(|text| Policy::parse(&text))
+        let content = std::fs::read(path).map_err(|error| error.to_string());
+        content
+            .and_then(Policy::parse)
             .map_err(|reason| format!("--audit-policy-file: {}: {reason}", path.display()))
     }
 
-    fn parse(text: &str) -> Result<Policy, String> {
-        let policy: Policy = serde_saphyr::from_str(text).map_err(|error| error.to_string())?;
+    fn parse(content: impl AsRef<[u8]>) -> Result<Policy, String> {
+        let (document, problems) = config_file::parse_leniently(content.as_ref(), SHAPE)?;
+        for problem in problems {
+            log::write(LogLevel::Warn, format_args!("audit policy: ignoring {problem}"));
+        }
+        let rules = document["rules"].as_array().into_iter().flatten();
+        if let Some((index, _)) = rules.enumerate().find(|(_, rule)| rule["level"].is_null()) {
+            return Err(format!("rules[{index}].level: Required value"));
+        }
+        let policy: Policy =
+            mainstay_json::from_value(document).map_err(|error| error.to_string())?;
         if policy.api_version != "audit.k8s.io/v1" || policy.kind != "Policy" {
             let (version, kind) = (&policy.api_version, &policy.kind);
             return Err(format!(
@@ -118,6 +158,26 @@ impl Policy {
                 return Err(format!(
                     "rules[{index}].nonResourceURLs: Invalid value: rules cannot apply to both \
                      regular resources and non-resource URLs"
+                ));
+            }
+            let is_valid = |path: &&String| {
+                let prefix = path.strip_suffix('*').unwrap_or(path);
+                *path == "*" || (path.starts_with('/') && !prefix.contains('*'))
+            };
+            if let Some(path) = rule.paths.iter().find(|path| !is_valid(path)) {
+                return Err(format!(
+                    "rules[{index}].nonResourceURLs: Invalid value: {path:?}: must begin with '/', \
+                     and may have '*' only at its end"
+                ));
+            }
+            if rule
+                .resources
+                .iter()
+                .any(|one| one.resources.is_empty() && !one.resource_names.is_empty())
+            {
+                return Err(format!(
+                    "rules[{index}].resources.resourceNames: using resourceNames requires at least \
+                     one resource"
                 ));
             }
         }
@@ -210,7 +270,7 @@ rules:
   omitStages: [ResponseStarted]
   userGroups: [ops]
 - level: Request
-  namespaces: [n]
+  namespaces: ['n']
 ";
 
     #[test]

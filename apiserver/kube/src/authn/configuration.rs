@@ -4,18 +4,15 @@ use std::sync::Arc;
 
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_gate::configuration::authentication::{self, Configuration};
-use mainstay_machinery::codec::yaml;
 
 use super::Authentication;
+use crate::config_file::{self, Shape};
 use crate::external::file_reload;
 
 /// Reads an `AuthenticationConfiguration`. `issuers` are those of service accounts.
 pub fn read(content: &[u8], issuers: &[String]) -> Result<Configuration, String> {
-    let document = yaml::parse(content).map_err(|error| error.to_string())?;
-    if let Some(error) = document.strict_error() {
-        return Err(format!("strict decoding error: {error}"));
-    }
-    authentication::read(&document.node.into_value(), issuers)
+    let document = config_file::parse(content, Shape::Any)?;
+    authentication::read(&document, issuers)
 }
 
 /// Reloads the JWT authenticators when the file changes. Anonymous access is fixed at startup.

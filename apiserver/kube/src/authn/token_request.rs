@@ -7,9 +7,8 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Schema;
 use mainstay_machinery::status::{ApiError, FieldError, Named};
 
+use super::Settings;
 use super::accounts::{self, KINDS};
-use super::{Settings, User};
-use crate::authz::node::node_of;
 use crate::registry::context::WriteContext;
 use crate::registry::{Registry, Target, managed};
 
@@ -35,7 +34,6 @@ pub async fn request_token(
     let (owner, _) = registry.load(account).await?;
     check_names(account, &request, &owner)?;
     complete(&mut request)?;
-    check_node(account, &request, &context.user)?;
     let bound = bound_object(registry, account, &request).await?;
     let metadata = object::metadata_mut(&mut request);
     metadata.insert("name", account.name.as_str().into());
@@ -55,12 +53,6 @@ pub async fn request_token(
         "namespace": account.namespace,
         "serviceaccount": {"name": account.name, "uid": object::uid(&owner)},
     });
-    if let (Some(node), Some((_, pod))) = (node_of(&context.user), bound.first())
-        && object::text_at(pod, &["spec", "nodeName"]) != node
-    {
-        let reason = "node requested token bound to a pod scheduled on a different node";
-        return Err(ApiError::forbidden(account.resource(), &account.name, reason));
-    }
     let is_for_us = object::list_at(&request, &["spec", "audiences"])
         .iter()
         .all(|audience| issuer.audiences().iter().any(|own| audience == own.as_str()));
@@ -134,20 +126,6 @@ fn check_names(account: &Target, request: &Object, owner: &Object) -> Result<(),
         return Err(ApiError::conflict(REQUEST, &account.name, &reason));
     }
     Ok(())
-}
-
-/// A kubelet may only request tokens bound to a pod.
-fn check_node(account: &Target, request: &Object, user: &User) -> Result<(), ApiError> {
-    let text = |name: &str| object::text_at(request, &["spec", "boundObjectRef", name]);
-    let reason = match node_of(user) {
-        None => return Ok(()),
-        Some(_) if text("kind") != "Pod" => "node requested token not bound to a pod",
-        Some(_) if text("uid").is_empty() => {
-            "node requested token with a pod binding without a uid"
-        }
-        Some(_) => return Ok(()),
-    };
-    Err(ApiError::forbidden(account.resource(), &account.name, reason))
 }
 
 /// Defaults and validates the lifetime.

@@ -11,6 +11,7 @@ use mainstay_net::ConnectionInfo;
 
 use super::connection_cache::ConnectionCache;
 use super::node::Related;
+use super::node::volumes::VolumeSecrets;
 use super::rule::Rule;
 use super::webhook::{DecisionCache, Webhook};
 use super::{Attributes, node};
@@ -40,6 +41,7 @@ pub struct Authorizers {
     pub(super) webhook_cache: RefCell<DecisionCache>,
     /// Objects that a node may read, each with the pod that justifies it.
     pub(super) related: RefCell<ReviewCache<Related>>,
+    pub(super) volume_secrets: VolumeSecrets,
 }
 
 impl Default for Authorizers {
@@ -54,6 +56,7 @@ impl Authorizers {
             authorizers: RefCell::new(authorizers.into()),
             webhook_cache: RefCell::new(DecisionCache::new(WEBHOOK_DECISIONS)),
             related: RefCell::new(ReviewCache::new(RELATED_OBJECTS)),
+            volume_secrets: VolumeSecrets::default(),
         }
     }
 

@@ -9,21 +9,18 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_gate::abac::Policies;
 use mainstay_gate::configuration::authorization::{self, Kind};
 use mainstay_gate::kubeconfig;
-use mainstay_machinery::codec::yaml;
 
 use super::Settings;
 use super::authorizers::{Authorizer, Verdict};
 use super::webhook::Webhook;
+use crate::config_file::{self, Shape};
 use crate::external::{Reviewer, file_reload};
 use crate::registry::Registry;
 
 /// Reads an `AuthorizationConfiguration`. `policies` is the ABAC policy file, if there is one.
 pub fn read(content: &[u8], policies: Option<&Arc<Policies>>) -> Result<Vec<Authorizer>, String> {
-    let document = yaml::parse(content).map_err(|error| error.to_string())?;
-    if let Some(error) = document.strict_error() {
-        return Err(format!("strict decoding error: {error}"));
-    }
-    let configured = authorization::read(&document.node.into_value(), duration::parse)?;
+    let document = config_file::parse(content, Shape::Any)?;
+    let configured = authorization::read(&document, duration::parse)?;
     let authorizer = |one: authorization::Authorizer| {
         Ok(match one.kind {
             Kind::Node => Authorizer::Node,
@@ -72,9 +69,9 @@ pub fn reviewer(path: &Path, timeout: Duration) -> Result<Reviewer, String> {
         std::fs::read(path).map_err(|error| format!("{path}: {error}", path = path.display()))
     };
     let at = |reason: String| format!("{path}: {reason}", path = path.display());
-    let document = yaml::parse(&read(path)?).map_err(|error| at(error.to_string()))?;
+    let (document, _) = config_file::parse_leniently(&read(path)?, Shape::Any).map_err(at)?;
     let directory = path.parent().unwrap_or(Path::new(""));
     let beside = |name: &str| read(&directory.join(name));
-    let endpoint = kubeconfig::read(&document.node.into_value(), &beside).map_err(at)?;
+    let endpoint = kubeconfig::read(&document, &beside).map_err(at)?;
     Reviewer::new(endpoint, timeout).map_err(at)
 }

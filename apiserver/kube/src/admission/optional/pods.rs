@@ -34,13 +34,43 @@ fn containers(pod: &Object) -> impl Iterator<Item = &Value> {
     fields.flat_map(|field| object::list_at(pod, &["spec", field]))
 }
 
+fn has_new_images(attempt: WriteRequest<'_>, pod: &Object) -> bool {
+    fn images(pod: &Object) -> BTreeSet<&str> {
+        containers(pod).filter_map(|container| container["image"].as_str()).collect()
+    }
+    attempt.is_resource("", "pods")
+        && attempt.old.is_none_or(|old| !images(pod).is_subset(&images(old)))
+}
+
+/// The validating phase of AlwaysPullImages.
+pub(in super::super) fn check_pull_policies(
+    attempt: WriteRequest<'_>,
+    pod: &Object,
+) -> Result<(), ApiError> {
+    if !has_new_images(attempt, pod) {
+        return Ok(());
+    }
+    for list in ["initContainers", "containers", "ephemeralContainers", "volumes"] {
+        for (index, item) in object::list_at(pod, &["spec", list]).iter().enumerate() {
+            let (field, policy) = match list {
+                "volumes" if !item["image"].is_object() => continue,
+                "volumes" => ("image.pullPolicy", &item["image"]["pullPolicy"]),
+                _ => ("imagePullPolicy", &item["imagePullPolicy"]),
+            };
+            if policy != "Always" {
+                let reason = format!(
+                    "spec.{list}[{index}].{field}: Unsupported value: {policy}: supported values: \"Always\""
+                );
+                return Err(attempt.forbidden(pod, &reason));
+            }
+        }
+    }
+    Ok(())
+}
+
 /// AlwaysPullImages: a pod must not use a cached image that it has no credentials to pull.
 pub(in super::super) fn pull_always(attempt: WriteRequest<'_>, pod: &mut Object) {
-    let images = |pod: &Object| -> BTreeSet<String> {
-        containers(pod).map(|one| one["image"].as_str().unwrap_or("").to_owned()).collect()
-    };
-    let has_new = attempt.old.is_none_or(|old| !images(pod).is_subset(&images(old)));
-    if !attempt.is_resource("", "pods") || !has_new {
+    if !has_new_images(attempt, pod) {
         return;
     }
     let spec = object::map_mut(pod, "spec");
@@ -141,11 +171,24 @@ pub(in super::super) async fn restrict_tolerations(
         let merged = tolerations::merge(object::list(spec, "tolerations"), &added);
         spec.insert("tolerations", merged.into());
     }
-    let own = annotated(&namespace, ALLOWED_TOLERATIONS)?;
+    check_tolerations(attempt, pod).await
+}
+
+/// Enforces the allow list of PodTolerationRestriction.
+pub(in super::super) async fn check_tolerations(
+    attempt: WriteRequest<'_>,
+    pod: &Object,
+) -> Result<(), ApiError> {
+    if !attempt.is_resource("", "pods") {
+        return Ok(());
+    }
+    let settings = &attempt.registry.admission.tolerations;
+    let namespace = attempt.find("", "namespaces", "", &attempt.target.namespace).await?;
+    let own = annotated(&namespace.unwrap_or_default(), ALLOWED_TOLERATIONS)?;
     let scope = if own.is_some() { "namespace" } else { "cluster" };
     let allowed = own.as_ref().unwrap_or(&settings.allowed);
     let is_allowed = |one: &Value| allowed.iter().any(|wide| tolerations::covers(wide, one));
-    if allowed.is_empty() || object::list(spec, "tolerations").iter().all(is_allowed) {
+    if allowed.is_empty() || object::list_at(pod, &["spec", "tolerations"]).iter().all(is_allowed) {
         return Ok(());
     }
     Err(ApiError::internal(format!(

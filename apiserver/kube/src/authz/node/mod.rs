@@ -1,56 +1,60 @@
-//! What kubelets may do: their own node, and what the pods on it need.
+//! The Node authorizer: a kubelet may access its own Node and the objects that its pods use.
 
 mod relations;
+pub(crate) mod volumes;
 
+use std::sync::LazyLock;
+
+use mainstay_machinery::gates::{self, Gate};
 use mainstay_machinery::request::field_selector::FieldSelector;
 pub(crate) use relations::Related;
 
-use super::Attributes;
+use super::rule::Rule;
+use super::{Attributes, bootstrap_objects};
 use crate::authn::User;
 use crate::registry::Registry;
 
 const NODES_GROUP: &str = "system:nodes";
 const NODE_PREFIX: &str = "system:node:";
-const LEASE_NAMESPACE: &str = "kube-node-lease";
+pub(crate) const LEASE_NAMESPACE: &str = "kube-node-lease";
 const READS: [&str; 3] = ["get", "list", "watch"];
 const OWN: [&str; 5] = ["create", "delete", "get", "patch", "update"];
 
-/// The node that a user is; none for everybody else.
+/// The node name of a kubelet's user; `None` for any other user.
 pub fn node_of(user: &User) -> Option<&str> {
     user.name.strip_prefix(NODE_PREFIX).filter(|_| user.is_in(NODES_GROUP))
 }
 
-/// What the rules say of a request without looking at any object.
+/// The decision that follows from a request's attributes alone.
 #[derive(Debug, PartialEq, Eq)]
-enum First {
+enum Precheck {
     Allow,
     Refuse(String),
-    /// It depends on whether the object has to do with the node.
+    /// Allowed if the object is related to the node.
     Related,
-    /// What the role for nodes says.
-    ByRole,
+    /// Decided by the fixed rules for nodes.
+    FixedRules,
 }
 
-fn refuse(reason: impl Into<String>) -> First {
-    First::Refuse(reason.into())
+fn refuse(reason: impl Into<String>) -> Precheck {
+    Precheck::Refuse(reason.into())
 }
 
-/// Whether a node may do something; an error tells why not, an empty text that nothing is known of
-/// it here.
+/// Authorizes a node's request. The error is the reason for having no opinion, and may be empty.
 pub async fn authorize(
     registry: &Registry,
     node: &str,
-    requested: &Attributes<'_>,
+    request: &Attributes<'_>,
 ) -> Result<(), String> {
     if node.is_empty() {
         return Err(format!("unknown node for user {NODE_PREFIX:?}"));
     }
-    match first(node, requested) {
-        First::Allow => Ok(()),
-        First::Refuse(reason) => Err(reason),
-        First::ByRole => by_role(registry, requested),
-        First::Related if requested.name.is_empty() => Err("No Object name found".to_owned()),
-        First::Related => match relations::is_related(registry, node, requested).await {
+    match precheck(node, request) {
+        Precheck::Allow => Ok(()),
+        Precheck::Refuse(reason) => Err(reason),
+        Precheck::FixedRules => fixed_rules(request),
+        Precheck::Related if request.name.is_empty() => Err("No Object name found".to_owned()),
+        Precheck::Related => match relations::is_related(registry, node, request).await {
             Ok(true) => Ok(()),
             Ok(false) => {
                 Err(format!("no relationship found between node '{node}' and this object"))
@@ -60,119 +64,125 @@ pub async fn authorize(
     }
 }
 
-fn first(node: &str, requested: &Attributes<'_>) -> First {
-    match (requested.group, requested.resource) {
-        ("", "secrets" | "configmaps") => read(requested),
-        ("", "persistentvolumeclaims") if requested.subresource == "status" => match requested.verb
-        {
-            "update" | "patch" => First::Related,
+fn precheck(node: &str, request: &Attributes<'_>) -> Precheck {
+    match (request.group, request.resource) {
+        ("", "secrets" | "configmaps") => read(request),
+        ("", "persistentvolumeclaims") if request.subresource == "status" => match request.verb {
+            "update" | "patch" => Precheck::Related,
             _ => refuse("can only get/update/patch this type"),
         },
         ("", "persistentvolumeclaims" | "persistentvolumes")
         | ("resource.k8s.io", "resourceclaims")
-        | ("storage.k8s.io", "volumeattachments") => get(requested),
-        ("", "serviceaccounts") => match (requested.verb, requested.subresource) {
-            ("get", "") => read(requested),
-            ("create", "token") if !requested.name.is_empty() => First::Related,
-            ("create", _) if !requested.name.is_empty() => {
+        | ("storage.k8s.io", "volumeattachments") => get(request),
+        ("", "serviceaccounts") => match (request.verb, request.subresource) {
+            ("get", "") => read(request),
+            ("create", "token") if !request.name.is_empty() => Precheck::Related,
+            ("create", _) if !request.name.is_empty() => {
                 refuse("can only create token subresource of serviceaccount")
             }
             _ => refuse("can only create tokens for individual service accounts"),
         },
-        ("", "nodes") => own_node(node, requested),
-        ("", "pods") => pods(node, requested),
+        ("", "nodes") => own_node(node, request),
+        ("", "pods") => pods(node, request),
         ("coordination.k8s.io", "leases") => {
-            if !OWN.contains(&requested.verb) {
+            if !OWN.contains(&request.verb) {
                 refuse("can only get, create, update, patch, or delete a node lease")
-            } else if requested.namespace != LEASE_NAMESPACE {
+            } else if request.namespace != LEASE_NAMESPACE {
                 refuse(format!(
                     "can only access leases in the \"{LEASE_NAMESPACE}\" system namespace"
                 ))
-            } else if requested.verb != "create" && requested.name != node {
+            } else if request.verb != "create" && request.name != node {
                 refuse("can only access node lease with the same name as the requesting node")
             } else {
-                First::Allow
+                Precheck::Allow
             }
         }
         ("storage.k8s.io", "csinodes") => {
-            if !OWN.contains(&requested.verb) {
+            if !OWN.contains(&request.verb) {
                 refuse("can only get, create, update, patch, or delete a CSINode")
-            } else if !requested.subresource.is_empty() {
+            } else if !request.subresource.is_empty() {
                 refuse("cannot authorize CSINode subresources")
-            } else if requested.verb != "create" && requested.name != node {
+            } else if request.verb != "create" && request.name != node {
                 refuse("can only access CSINode with the same name as the requesting node")
             } else {
-                First::Allow
+                Precheck::Allow
             }
         }
-        ("resource.k8s.io", "resourceslices") => slices(node, requested),
-        _ => First::ByRole,
+        ("resource.k8s.io", "resourceslices") => slices(node, request),
+        ("certificates.k8s.io", "podcertificaterequests") => pod_certificates(node, request),
+        ("certificates.k8s.io", "clustertrustbundles")
+            if gates::is_on(Gate::ClusterTrustBundleProjection)
+                && READS.contains(&request.verb) =>
+        {
+            Precheck::Allow
+        }
+        _ => Precheck::FixedRules,
     }
 }
 
-fn read(requested: &Attributes<'_>) -> First {
-    if !READS.contains(&requested.verb) {
+fn read(request: &Attributes<'_>) -> Precheck {
+    if !READS.contains(&request.verb) {
         refuse("can only read resources of this type")
-    } else if !requested.subresource.is_empty() {
+    } else if !request.subresource.is_empty() {
         refuse("cannot read subresource")
-    } else if requested.namespace.is_empty() {
+    } else if request.namespace.is_empty() {
         refuse("can only read namespaced object of this type")
     } else {
-        First::Related
+        Precheck::Related
     }
 }
 
-fn get(requested: &Attributes<'_>) -> First {
-    if requested.verb != "get" {
+fn get(request: &Attributes<'_>) -> Precheck {
+    if request.verb != "get" {
         refuse("can only get individual resources of this type")
-    } else if !requested.subresource.is_empty() {
+    } else if !request.subresource.is_empty() {
         refuse("cannot get subresource")
     } else {
-        First::Related
+        Precheck::Related
     }
 }
 
-/// Which nodes may be changed is up to admission.
-fn own_node(node: &str, requested: &Attributes<'_>) -> First {
-    match (requested.subresource, requested.verb) {
-        ("", "create" | "update" | "patch") | ("status", "update" | "patch") => First::Allow,
-        ("", "get" | "list" | "watch") if requested.name == node => First::Allow,
-        ("", "get" | "list" | "watch") if requested.name.is_empty() => {
+/// NodeRestriction limits writes to the own Node.
+fn own_node(node: &str, request: &Attributes<'_>) -> Precheck {
+    match (request.subresource, request.verb) {
+        ("", "create" | "update" | "patch") | ("status", "update" | "patch") => Precheck::Allow,
+        ("", "get" | "list" | "watch") if request.name == node => Precheck::Allow,
+        ("", "get" | "list" | "watch") if request.name.is_empty() => {
             refuse(format!("node '{node}' cannot read all nodes, only its own Node object"))
         }
         ("", "get" | "list" | "watch") => refuse(format!(
             "node '{node}' cannot read '{}', only its own Node object",
-            requested.name
+            request.name
         )),
         _ => refuse(""),
     }
 }
 
-/// Which pods may be made and deleted is up to admission.
-fn pods(node: &str, requested: &Attributes<'_>) -> First {
-    match (requested.subresource, requested.verb) {
-        ("", "get") => First::Related,
-        ("", "list" | "watch") if selects_node(requested.fields, node) => First::Allow,
-        ("", "list" | "watch") if !requested.name.is_empty() => First::Related,
+/// NodeRestriction limits which pods may be written.
+fn pods(node: &str, request: &Attributes<'_>) -> Precheck {
+    match (request.subresource, request.verb) {
+        ("", "get") => Precheck::Related,
+        ("", "list" | "watch") if selects_node(request.fields, node) => Precheck::Allow,
+        ("", "list" | "watch") if !request.name.is_empty() => Precheck::Related,
         ("", "list" | "watch") => {
             refuse("can only list/watch pods with spec.nodeName field selector")
         }
         ("", "create" | "delete") | ("status", "update" | "patch") | ("eviction", "create") => {
-            First::Allow
+            Precheck::Allow
         }
         _ => refuse(""),
     }
 }
 
-fn slices(node: &str, requested: &Attributes<'_>) -> First {
-    match requested.verb {
-        _ if !requested.subresource.is_empty() => {
+fn slices(node: &str, request: &Attributes<'_>) -> Precheck {
+    match request.verb {
+        _ if !request.subresource.is_empty() => {
             refuse("cannot authorize ResourceSlice subresources")
         }
-        "create" => First::Allow,
-        "get" | "update" | "patch" | "delete" => First::Related,
-        "watch" | "list" | "deletecollection" if selects_node(requested.fields, node) => {
-            First::Allow
+        "create" => Precheck::Allow,
+        "get" | "update" | "patch" | "delete" => Precheck::Related,
+        "watch" | "list" | "deletecollection" if selects_node(request.fields, node) => {
+            Precheck::Allow
         }
         "watch" | "list" | "deletecollection" => refuse(
             "can only list/watch/deletecollection resourceslices with nodeName field selector",
@@ -183,19 +193,39 @@ fn slices(node: &str, requested: &Attributes<'_>) -> First {
     }
 }
 
-/// Whether a list or a watch is of the objects of one node.
+/// Whether a field selector restricts a request to the objects of `node`.
 fn selects_node(fields: &str, node: &str) -> bool {
     let fields = FieldSelector::parse(fields).unwrap_or_default();
     fields.exact("spec.nodeName") == Some(node)
 }
 
-/// Everything else is what the role for nodes says.
-fn by_role(registry: &Registry, requested: &Attributes<'_>) -> Result<(), String> {
-    let rules = registry.policy.rules_of_role("ClusterRole", "", "system:node");
-    match rules.iter().flat_map(|rules| rules.iter()).any(|rule| rule.allows(requested)) {
-        true => Ok(()),
-        false => Err(String::new()),
+fn pod_certificates(node: &str, request: &Attributes<'_>) -> Precheck {
+    match request.verb {
+        _ if !gates::is_on(Gate::PodCertificateRequest) => refuse(""),
+        _ if !request.subresource.is_empty() => {
+            refuse("nodes may not access the status subresource of PodCertificateRequests")
+        }
+        "create" => Precheck::Allow,
+        "get" => Precheck::Related,
+        "list" | "watch" if selects_node(request.fields, node) => Precheck::Allow,
+        "list" | "watch" => {
+            refuse("can only list/watch podcertificaterequests with nodeName field selector")
+        }
+        verb => refuse(format!("nodes may not {verb} podcertificaterequests")),
     }
+}
+
+/// Applies the default rules of the `system:node` role. Editing the stored role does not change
+/// what kubelets may do.
+fn fixed_rules(request: &Attributes<'_>) -> Result<(), String> {
+    static RULES: LazyLock<Vec<Rule>> = LazyLock::new(|| {
+        let role = bootstrap_objects().into_iter().find(|object| {
+            object["kind"] == "ClusterRole" && object["metadata"]["name"] == "system:node"
+        });
+        let role = role.expect("system:node is a default role");
+        Rule::read_all(role["rules"].as_array().expect("system:node has rules"))
+    });
+    if RULES.iter().any(|rule| rule.allows(request)) { Ok(()) } else { Err(String::new()) }
 }
 
 #[cfg(test)]
@@ -215,31 +245,31 @@ mod tests {
     }
 
     #[test]
-    fn what_is_known_without_looking() {
+    fn decisions_from_attributes_alone() {
         let base = Attributes { verb: "get", namespace: "n", name: "x", ..Attributes::default() };
         let of = |group, resource| Attributes { group, resource, ..base };
         let selected = "spec.nodeName=a";
-        for (requested, expected) in [
-            (of("", "secrets"), First::Related),
+        for (request, expected) in [
+            (of("", "secrets"), Precheck::Related),
             (
                 Attributes { verb: "update", ..of("", "secrets") },
                 refuse("can only read resources of this type"),
             ),
-            (of("storage.k8s.io", "volumeattachments"), First::Related),
+            (of("storage.k8s.io", "volumeattachments"), Precheck::Related),
             (
                 Attributes { verb: "list", ..of("resource.k8s.io", "resourceclaims") },
                 refuse("can only get individual resources of this type"),
             ),
-            (Attributes { name: "a", ..of("", "nodes") }, First::Allow),
+            (Attributes { name: "a", ..of("", "nodes") }, Precheck::Allow),
             (Attributes { subresource: "proxy", ..of("", "nodes") }, refuse("")),
             (
                 Attributes { verb: "list", fields: selected, name: "", ..of("", "pods") },
-                First::Allow,
+                Precheck::Allow,
             ),
-            (Attributes { verb: "list", ..of("", "pods") }, First::Related),
-            (of("apps", "deployments"), First::ByRole),
+            (Attributes { verb: "list", ..of("", "pods") }, Precheck::Related),
+            (of("apps", "deployments"), Precheck::FixedRules),
         ] {
-            assert_eq!(first("a", &requested), expected, "{requested:?}");
+            assert_eq!(precheck("a", &request), expected, "{request:?}");
         }
     }
 }

@@ -12,6 +12,7 @@ use mainstay_net::log;
 use mainstay_net::log::LogLevel;
 
 use super::{Encryption, kms};
+use crate::config_file::{self, Shape};
 use crate::random::Random;
 
 /// Probe intervals for healthy and unhealthy plugins.
@@ -64,8 +65,9 @@ fn read(path: &Path) -> Result<(Plan, String), String> {
 }
 
 fn parse(text: &str) -> Result<Plan, String> {
+    let document = config_file::parse(text.as_bytes(), Shape::Any)?;
     let configuration: EncryptionConfiguration =
-        serde_saphyr::from_str(text).map_err(|error| error.to_string())?;
+        mainstay_json::from_value(document).map_err(|error| error.to_string())?;
     configuration.plan()
 }
 

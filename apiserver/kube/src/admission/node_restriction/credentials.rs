@@ -1,0 +1,196 @@
+//! The credentials that a kubelet may request: tokens and certificates for itself and its pods.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use mainstay_json::Value;
+use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::status::{ApiError, quoted};
+use mainstay_net::pki::signing;
+
+use super::{Denial, WriteRequest, forbid};
+use crate::authz::authorizers::all_of;
+use crate::authz::{Attributes, decide};
+use crate::pod_references;
+
+const NODE_SIGNERS: [&str; 2] =
+    ["kubernetes.io/kubelet-serving", "kubernetes.io/kube-apiserver-client-kubelet"];
+
+/// In-tree volume sources and the CSI drivers that they are migrated to.
+const MIGRATED_DRIVERS: [(&str, &str); 7] = [
+    ("awsElasticBlockStore", "ebs.csi.aws.com"),
+    ("azureDisk", "disk.csi.azure.com"),
+    ("azureFile", "file.csi.azure.com"),
+    ("cinder", "cinder.csi.openstack.org"),
+    ("gcePersistentDisk", "pd.csi.storage.gke.io"),
+    ("portworxVolume", "pxd.portworx.com"),
+    ("vsphereVolume", "csi.vsphere.vmware.com"),
+];
+
+/// A kubelet requests node certificates in its own name only.
+pub(super) fn signing_request(node: &str, request: &Object) -> Result<(), Denial> {
+    if !NODE_SIGNERS.contains(&object::text_at(request, &["spec", "signerName"])) {
+        return Ok(());
+    }
+    let pem = BASE64.decode(object::text_at(request, &["spec", "request"])).unwrap_or_default();
+    let expected = format!("system:node:{node}");
+    match signing::requested(&pem) {
+        Ok(identity) if identity.common_name == expected => Ok(()),
+        Ok(_) => forbid(format!("can only create a node CSR with CN={expected}")),
+        Err(error) => forbid(format!("unable to parse csr: {error}")),
+    }
+}
+
+/// A kubelet's token is bound to one of its pods, and has an audience that the pod uses.
+pub(super) async fn token(
+    request: WriteRequest<'_>,
+    node: &str,
+    token_request: &Object,
+) -> Result<(), Denial> {
+    let bound = |field: &str| object::text_at(token_request, &["spec", "boundObjectRef", field]);
+    if bound("apiVersion") != "v1" || bound("kind") != "Pod" || bound("name").is_empty() {
+        return forbid("node requested token not bound to a pod");
+    }
+    let uid = bound("uid");
+    if uid.is_empty() {
+        return forbid("node requested token with a pod binding without a uid");
+    }
+    let pod = request.load("", "pods", &request.target.namespace, bound("name")).await?;
+    if uid != object::uid(&pod) {
+        return forbid(format!(
+            "the UID in the bound object reference ({uid}) does not match the UID in record. The object might have been deleted and then recreated"
+        ));
+    }
+    if object::text_at(&pod, &["spec", "nodeName"]) != node {
+        return forbid("node requested token bound to a pod scheduled on a different node");
+    }
+    let audience = match object::list_at(token_request, &["spec", "audiences"]) {
+        [] => "",
+        [audience] => audience.as_str().unwrap_or(""),
+        _ => return forbid("node may only request 0 or 1 audiences"),
+    };
+    match uses_audience(request, &pod, audience).await {
+        Ok(true) => Ok(()),
+        Ok(false) => authorize_audience(request, audience).await,
+        Err(error) => forbid(format!("error validating audience {}: {error}", quoted(audience))),
+    }
+}
+
+/// An administrator can grant further audiences, for image credential providers for example.
+async fn authorize_audience(request: WriteRequest<'_>, audience: &str) -> Result<(), Denial> {
+    let attributes = Attributes {
+        verb: "request-serviceaccounts-token-audience",
+        version: "v1",
+        resource: audience,
+        namespace: &request.target.namespace,
+        name: &request.target.name,
+        ..Attributes::default()
+    };
+    let user = &request.context.user;
+    let decision = decide(request.registry, user, &attributes).await;
+    if decision.is_allowed() {
+        return Ok(());
+    }
+    let reason = match decision.error.as_str() {
+        "" => format!("{} is not authorized to request tokens for this audience", user.name),
+        error => {
+            format!("error authorizing {} to request tokens for this audience: {error}", user.name)
+        }
+    };
+    forbid(format!("audience {} not found in pod spec volume, {reason}", quoted(audience)))
+}
+
+/// Whether a projected token or the CSI driver of one of the pod's volumes has this audience.
+async fn uses_audience(
+    request: WriteRequest<'_>,
+    pod: &Object,
+    audience: &str,
+) -> Result<bool, String> {
+    let mut errors = Vec::new();
+    for volume in pod_references::volumes(pod) {
+        let sources = pod_references::projections(volume).iter();
+        if sources.map(|source| &source["serviceAccountToken"]).any(|one| is_for(one, audience)) {
+            return Ok(true);
+        }
+        match csi_driver(request, pod, volume).await {
+            Ok(Some(driver)) => {
+                let requests = object::list_at(&driver, &["spec", "tokenRequests"]);
+                if requests.iter().any(|one| is_for(one, audience)) {
+                    return Ok(true);
+                }
+            }
+            Ok(None) => {}
+            Err(error) => errors.push(error.status().message.clone()),
+        }
+    }
+    if errors.is_empty() { Ok(false) } else { Err(all_of(&errors)) }
+}
+
+fn is_for(token: &Value, audience: &str) -> bool {
+    token.is_object() && token["audience"].as_str().unwrap_or("") == audience
+}
+
+/// The CSIDriver that mounts a volume of the pod, if one does.
+async fn csi_driver(
+    request: WriteRequest<'_>,
+    pod: &Object,
+    volume: &Value,
+) -> Result<Option<Object>, ApiError> {
+    let persistent;
+    let source = match pod_references::volume_claim(pod, volume) {
+        None => volume,
+        Some(claim) => {
+            let namespace = object::namespace(pod);
+            let claim = request.load("", "persistentvolumeclaims", namespace, &claim).await?;
+            let name = object::text_at(&claim, &["spec", "volumeName"]);
+            persistent = request.load("", "persistentvolumes", "", name).await?;
+            persistent.get("spec").unwrap_or(&Value::Null)
+        }
+    };
+    let migrated = MIGRATED_DRIVERS.iter().find(|(field, _)| source[*field].is_object());
+    match source["csi"]["driver"].as_str().or(migrated.map(|(_, driver)| *driver)) {
+        Some(name) => request.load("storage.k8s.io", "csidrivers", "", name).await.map(Some),
+        None => Ok(None),
+    }
+}
+
+/// Every identity in the request must be that of a pod which runs on the kubelet's node.
+pub(super) async fn pod_certificate_request(
+    request: WriteRequest<'_>,
+    node: &str,
+    object: &Object,
+) -> Result<(), Denial> {
+    let spec = |field: &str| object::text_at(object, &["spec", field]);
+    if spec("nodeName") != node {
+        return forbid(format!(
+            "PodCertificateRequest.Spec.NodeName={}, which is not the requesting node {}",
+            quoted(spec("nodeName")),
+            quoted(node)
+        ));
+    }
+    let namespace = request.target.namespace.as_str();
+    let pod_name = quoted(&format!("{namespace}/{}", spec("podName")));
+    let require = |field: &str, actual: &str| match spec(field) == actual {
+        true => Ok(()),
+        false => forbid(format!(
+            "PodCertificateRequest for pod {pod_name} contains {field} ({}) that differs from the running one ({})",
+            quoted(spec(field)),
+            quoted(actual)
+        )),
+    };
+    require("nodeUID", object::uid(&request.load("", "nodes", "", node).await?))?;
+    let pod = request.load("", "pods", namespace, spec("podName")).await?;
+    require("podUID", object::uid(&pod))?;
+    if object::text_at(&pod, &["spec", "nodeName"]) != node {
+        return forbid(format!(
+            "pod {pod_name} is not running on node {} named in the PodCertificateRequest",
+            quoted(node)
+        ));
+    }
+    if pod_references::is_mirror(&pod) {
+        return forbid(format!("pod {pod_name} is a mirror pod"));
+    }
+    let account = object::text_at(&pod, &["spec", "serviceAccountName"]);
+    require("serviceAccountName", account)?;
+    let account = request.load("", "serviceaccounts", namespace, account).await?;
+    require("serviceAccountUID", object::uid(&account))
+}

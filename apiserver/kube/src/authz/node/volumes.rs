@@ -1,0 +1,121 @@
+//! An index from each secret to the claims whose persistent volumes need it on a node. One
+//! StorageClass gives thousands of volumes the same secret, so a lookup must not read the volumes.
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_machinery::object::{self, Object};
+
+use crate::informer::{self, Event};
+use crate::pod_references::{NamespacedName, claim_of_volume, node_secrets_of_volume};
+use crate::registry::Registry;
+
+/// Claim names by namespace, each with the number of volumes that are bound to it.
+type Claims = HashMap<String, HashMap<String, usize>>;
+
+/// One core's index. It holds only the bound volumes that have such secrets.
+#[derive(Default)]
+pub(crate) struct VolumeSecrets(RefCell<Index>);
+
+#[derive(Default)]
+struct Index {
+    /// The claim and the secrets of each volume.
+    volumes: HashMap<String, (NamespacedName, Vec<NamespacedName>)>,
+    claims: HashMap<NamespacedName, Claims>,
+}
+
+impl VolumeSecrets {
+    /// The namespaces of the claims that need a secret.
+    pub(super) fn namespaces(&self, secret: &NamespacedName) -> Vec<String> {
+        self.0.borrow().claims.get(secret).into_iter().flat_map(HashMap::keys).cloned().collect()
+    }
+
+    pub(super) fn is_needed_by(
+        &self,
+        secret: &NamespacedName,
+        namespace: &str,
+        claim: &str,
+    ) -> bool {
+        let index = self.0.borrow();
+        let claims = index.claims.get(secret).and_then(|claims| claims.get(namespace));
+        claims.is_some_and(|claims| claims.contains_key(claim))
+    }
+}
+
+impl Index {
+    fn put(&mut self, volume: &Object) {
+        self.remove(object::name(volume));
+        let secrets = node_secrets_of_volume(volume);
+        let Some(claim) = claim_of_volume(volume).filter(|_| !secrets.is_empty()) else { return };
+        for secret in &secrets {
+            let claims = self.claims.entry(secret.clone()).or_default();
+            *claims.entry(claim.0.clone()).or_default().entry(claim.1.clone()).or_default() += 1;
+        }
+        self.volumes.insert(object::name(volume).to_owned(), (claim, secrets));
+    }
+
+    fn remove(&mut self, volume: &str) {
+        const INDEXED: &str = "put() indexed the volume's claim under each of its secrets";
+        let Some(((namespace, claim), secrets)) = self.volumes.remove(volume) else { return };
+        for secret in secrets {
+            let namespaces = self.claims.get_mut(&secret).expect(INDEXED);
+            let claims = namespaces.get_mut(&namespace).expect(INDEXED);
+            let count = claims.get_mut(&claim).expect(INDEXED);
+            *count -= 1;
+            if *count == 0 {
+                claims.remove(&claim);
+            }
+            if claims.is_empty() {
+                namespaces.remove(&namespace);
+            }
+            if namespaces.is_empty() {
+                self.claims.remove(&secret);
+            }
+        }
+    }
+}
+
+/// Keeps the index current until shutdown.
+pub(crate) async fn run(registry: &Registry, shutdown: &Shutdown) {
+    informer::run(registry, shutdown, "", &["persistentvolumes"], |_, event| {
+        let mut index = registry.authorizers.volume_secrets.0.borrow_mut();
+        match event {
+            Event::Found(volume) | Event::Set(volume) => index.put(volume),
+            Event::Removed(volume) => index.remove(object::name(volume)),
+            Event::Only(names) => {
+                let is_gone = |name: &&String| !names.contains(&(String::new(), (*name).clone()));
+                let gone: Vec<String> = index.volumes.keys().filter(is_gone).cloned().collect();
+                gone.iter().for_each(|name| index.remove(name));
+            }
+        }
+    })
+    .await;
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn a_claim_needs_a_secret_while_any_of_its_volumes_does() {
+        let secrets = VolumeSecrets::default();
+        let reference = json!({"namespace": "storage", "name": "s"});
+        for name in ["a", "b"] {
+            secrets.0.borrow_mut().put(&into_object(json!({"metadata": {"name": name}, "spec": {
+                "claimRef": {"namespace": "n", "name": "c"},
+                "csi": {"nodeStageSecretRef": reference, "nodeExpandSecretRef": reference},
+            }})));
+        }
+        let secret = ("storage".to_owned(), "s".to_owned());
+        secrets.0.borrow_mut().remove("a");
+        assert_eq!(secrets.namespaces(&secret), ["n"]);
+        assert!(secrets.is_needed_by(&secret, "n", "c"));
+        assert!(!secrets.is_needed_by(&secret, "n", "d"));
+        secrets.0.borrow_mut().remove("b");
+        assert!(secrets.0.borrow().claims.is_empty());
+    }
+}

@@ -1,0 +1,152 @@
+//! The reader of all configuration files: the first YAML or JSON document, checked against the
+//! fields that its kind has.
+//!
+//! As in kube-apiserver, an unknown or repeated field is an error, because a misspelt key would
+//! otherwise turn a protection off. Only the audit policy and kubeconfigs are read leniently.
+
+use std::path::Path;
+
+use mainstay_json::Value;
+use mainstay_machinery::codec::yaml;
+use mainstay_machinery::status::quoted;
+
+/// The expected structure of a value. Null is allowed everywhere and means unset.
+#[derive(Debug, Clone, Copy)]
+pub enum Shape {
+    Any,
+    Bool,
+    Number,
+    String,
+    List(&'static Shape),
+    /// An object with arbitrary keys.
+    Map(&'static Shape),
+    Struct(&'static [(&'static str, Shape)]),
+}
+
+impl Shape {
+    pub const STRINGS: Shape = Shape::List(&Shape::String);
+
+    /// Fails on a value of the wrong type and on an unknown field.
+    pub fn check(self, value: &Value) -> Result<(), String> {
+        let mut unknown = Vec::new();
+        self.visit(value, "", &mut unknown)?;
+        strict(&unknown)
+    }
+
+    fn visit(self, value: &Value, path: &str, unknown: &mut Vec<String>) -> Result<(), String> {
+        let child = |key: &str| if path.is_empty() { key.into() } else { format!("{path}.{key}") };
+        let expected = match (self, value) {
+            (Shape::Any, _)
+            | (_, Value::Null)
+            | (Shape::Bool, Value::Bool(_))
+            | (Shape::Number, Value::Number(_))
+            | (Shape::String, Value::String(_)) => return Ok(()),
+            (Shape::List(shape), Value::Array(items)) => {
+                return items.iter().enumerate().try_for_each(|(index, item)| {
+                    shape.visit(item, &format!("{path}[{index}]"), unknown)
+                });
+            }
+            (Shape::Map(shape), Value::Object(members)) => {
+                let mut members = members.iter();
+                return members.try_for_each(|(key, item)| shape.visit(item, &child(key), unknown));
+            }
+            (Shape::Struct(fields), Value::Object(members)) => {
+                for (key, item) in members {
+                    match fields.iter().find(|(name, _)| *name == key.as_str()) {
+                        Some((_, shape)) => shape.visit(item, &child(key), unknown)?,
+                        None => unknown.push(format!("unknown field {}", quoted(&child(key)))),
+                    }
+                }
+                return Ok(());
+            }
+            (Shape::Bool, _) => "true or false",
+            (Shape::Number, _) => "a number",
+            (Shape::String, _) => "a string",
+            (Shape::List(_), _) => "a list",
+            (Shape::Map(_) | Shape::Struct(_), _) => "an object",
+        };
+        Err(format!("{}: must be {expected}", if path.is_empty() { "the document" } else { path }))
+    }
+}
+
+fn strict(problems: &[String]) -> Result<(), String> {
+    match problems {
+        [] => Ok(()),
+        _ => Err(format!("strict decoding error: {}", problems.join(", "))),
+    }
+}
+
+/// Parses a document. Members that are null are dropped.
+pub fn parse(content: &[u8], shape: Shape) -> Result<Value, String> {
+    let (value, problems) = parse_leniently(content, shape)?;
+    strict(&problems).map(|()| value)
+}
+
+/// Like [`parse`], but returns the unknown and repeated fields instead of failing on them.
+pub(crate) fn parse_leniently(
+    content: &[u8],
+    shape: Shape,
+) -> Result<(Value, Vec<String>), String> {
+    let content = content.strip_prefix("\u{feff}".as_bytes()).unwrap_or(content);
+    let document = yaml::parse(content).map_err(|error| error.to_string())?;
+    let mut problems: Vec<String> = document.strict_error().into_iter().collect();
+    let mut value = document.node.into_value();
+    shape.visit(&value, "", &mut problems)?;
+    drop_nulls(&mut value);
+    Ok((value, problems))
+}
+
+/// Reads and parses a file. Errors begin with its path.
+pub fn read(path: &Path, shape: Shape) -> Result<Value, String> {
+    let content = std::fs::read(path).map_err(|error| error.to_string());
+    let value = content.and_then(|content| parse(&content, shape));
+    value.map_err(|reason| format!("{}: {reason}", path.display()))
+}
+
+fn drop_nulls(value: &mut Value) {
+    match value {
+        Value::Object(members) => members.retain(|_, member| {
+            drop_nulls(member);
+            !member.is_null()
+        }),
+        Value::Array(items) => items.iter_mut().for_each(drop_nulls),
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+
+    use super::*;
+
+    const SHAPE: Shape =
+        Shape::Struct(&[("rules", Shape::List(&Shape::Struct(&[("users", Shape::STRINGS)])))]);
+
+    #[test]
+    fn files_are_read_as_people_save_them() {
+        for text in [
+            "rules:\n- users: [a]\n",
+            "\u{feff}rules:\r\n- users: [a]\r\n",
+            "# comment\n---\nrules:\n- users: [a]\n---\n",
+            r#"{"rules": [{"users": ["a"]}]}"#,
+        ] {
+            let expected = json!({"rules": [{"users": ["a"]}]});
+            assert_eq!(parse(text.as_bytes(), SHAPE), Ok(expected), "{text}");
+        }
+        assert_eq!(parse(b"rules:\n- users:\n", SHAPE), Ok(json!({"rules": [{}]})));
+    }
+
+    #[test]
+    fn errors_name_the_field() {
+        for (text, expected) in [
+            ("rules: [{user: [a]}]", "strict decoding error: unknown field \"rules[0].user\""),
+            ("rules: [{users: a}]", "rules[0].users: must be a list"),
+            ("rules: []\nrules: []", "key \"rules\" already set in map"),
+            ("- a", "the document: must be an object"),
+        ] {
+            let error = parse(text.as_bytes(), SHAPE).unwrap_err();
+            assert!(error.contains(expected), "{error}");
+        }
+    }
+}
