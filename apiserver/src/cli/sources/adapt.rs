@@ -9,7 +9,8 @@ use super::Role;
 use super::settings::{Settings, Source, parse_bool};
 
 /// kube-apiserver's flags for reaching etcd, which `mainstay serve` does not need.
-const ETCD_CLIENT: [&str; 4] = ["etcd-servers", "etcd-cafile", "etcd-certfile", "etcd-keyfile"];
+const ETCD_CLIENT: [&str; 5] =
+    ["etcd-servers", "etcd-servers-overrides", "etcd-cafile", "etcd-certfile", "etcd-keyfile"];
 
 /// Parts of the names of Go's cipher suites that have no forward secrecy or no AEAD.
 const WEAK_CIPHERS: [&str; 3] = ["TLS_RSA_WITH_", "_CBC_SHA", "_RC4_"];
@@ -127,6 +128,9 @@ fn embedded_etcd(settings: &mut Settings) -> Result<(), String> {
         return Err(format!(
             "--etcd-prefix={prefix} requires an external etcd: use `mainstay apiserver`"
         ));
+    }
+    if settings.has("etcd-servers-overrides") {
+        return Err("--etcd-servers-overrides requires `mainstay apiserver`".to_owned());
     }
     let servers = settings.elements("etcd-servers");
     let mut listening = settings.elements("listen-client-urls");

@@ -49,7 +49,9 @@ fn every_upstream_flag_is_known_with_its_arity() {
                 {
                     problems.push(format!("{role:?} --{name} {kind}"));
                 }
-                if role == Role::Apiserver && is_store_only(name) {
+                if role == Role::Apiserver
+                    && flag.map(settings::canonical_name).is_some_and(is_store_only)
+                {
                     problems.push(format!("--{name} is refused without a store"));
                 }
             }
