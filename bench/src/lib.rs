@@ -5,6 +5,7 @@
 
 pub mod catchup;
 pub mod cli;
+mod cluster;
 pub mod compare;
 mod compat;
 pub mod data;
@@ -15,6 +16,8 @@ pub mod kube;
 pub mod limits;
 pub mod load;
 pub mod proc;
+mod report;
 pub mod result;
+mod scaling;
 pub mod start;
 pub mod sys;

@@ -79,3 +79,85 @@ pub const PROBES_MAX: usize = 4_096;
 pub const GAP_MAX: Duration = Duration::from_secs(60);
 /// How long writes are observed after the first acknowledgement that follows a kill.
 pub const GAP_TAIL: Duration = Duration::from_secs(1);
+
+/// Streams assumed per connection until the server's SETTINGS arrive, as in Go.
+pub(crate) const STREAMS_ASSUMED: usize = 100;
+/// How long after the window overdue requests are still sent. The rest count as failed.
+pub(crate) const LATE_SEND_GRACE: Duration = Duration::from_secs(1);
+/// A thread or machine above this share of its CPU time has none to spare.
+pub(crate) const SATURATED: f64 = 0.9;
+/// Other processes may use this many cores before a warning.
+pub(crate) const OTHER_CORES_MAX: f64 = 0.25;
+/// Retries after `Retry-After`, as in client-go.
+pub(crate) const RETRIES_MAX: u32 = 10;
+/// Objects per page of a list, as kubectl and informers request them.
+pub(crate) const LIST_PAGE: u64 = 500;
+/// What is kept of a list: enough for its metadata. The rest is only counted.
+pub(crate) const LIST_BEGINNING_BYTES: usize = 4096;
+/// The longest watch event: one with an object of the largest size.
+pub(crate) const EVENT_BYTES_MAX: usize = 8 * 1024 * 1024;
+/// Watches being opened at once by the built-in mixes.
+pub(crate) const WATCHES_OPENING_MAX: usize = 64;
+/// The TTL of the leases of keep-alive loads: short, in case the run is killed.
+pub(crate) const KEEP_ALIVE_TTL_SECONDS: u64 = 60;
+/// The assumed lifetime of a token that states none: well below etcd's default of five minutes.
+pub(crate) const TOKEN_LIFETIME: Duration = Duration::from_secs(60);
+/// The shortest time between refreshes of a credential.
+pub(crate) const CREDENTIAL_REFRESH_MIN: Duration = Duration::from_secs(1);
+/// Timeout of connecting to and reading `/metrics`.
+pub(crate) const SCRAPE_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a new custom resource may take to appear in discovery.
+pub(crate) const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(10);
+/// The largest load file: an object and its definition.
+pub(crate) const LOAD_FILE_BYTES_MAX: u64 = 4 * 1024 * 1024;
+/// The largest result file that `report` reads.
+pub(crate) const RESULT_FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
+/// Keys or names listed at once for deletion.
+pub(crate) const CLEANUP_PAGE: u64 = 2_000;
+/// Deletions in flight: enough to share syncs, and below one connection's stream limit.
+pub(crate) const CLEANUP_IN_FLIGHT: usize = 64;
+/// Deleting transactions in flight.
+pub(crate) const CLEANUP_TXNS_IN_FLIGHT: usize = 4;
+/// Operations per transaction: etcd's default limit.
+pub(crate) const TXN_OPERATIONS: usize = 128;
+
+/// Nodes of a simulated cluster; their names have seven digits.
+pub(crate) const NODES_MAX: u64 = 1_000_000;
+/// The largest `maxPods` in common use.
+pub(crate) const PODS_PER_NODE_MAX: u64 = 250;
+/// The watches of a kubelet and a kube-proxy before those of ConfigMaps and Secrets.
+pub(crate) const FIXED_WATCHES: u64 = 8;
+/// Watches per node; every pod names each watched ConfigMap and Secret.
+pub(crate) const WATCHES_PER_NODE_MAX: u64 = 250;
+/// Services, as in Kubernetes' scalability thresholds.
+pub(crate) const SERVICES_MAX: u64 = 10_000;
+/// Nodes with a connection of their own. Each takes about 100 KB and one of 28,000 local ports.
+pub(crate) const NODE_CONNECTIONS_MAX: u64 = 10_000;
+/// Nodes that share connections: few enough to spread the load over a server's cores.
+pub(crate) const NODES_PER_SHARED_CONNECTION: u64 = 50;
+/// Nodes being set up at once: enough to fill the server's batches, few enough for its queues.
+pub(crate) const SETUP_IN_FLIGHT: usize = 48;
+/// Nodes set up before they join the cluster.
+pub(crate) const SETUP_BATCH: u64 = 1_000;
+/// Timeout of an unmeasured request: an API server's own.
+pub(crate) const SETUP_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
+/// Timeout of an informer's list, and of opening its watch.
+pub(crate) const RELIST_TIMEOUT: Duration = Duration::from_secs(120);
+/// Setup ends when the machine has less memory available, before the kernel kills a process.
+pub(crate) const MEMORY_RESERVE_BYTES: u64 = 512 * 1024 * 1024;
+/// Waiting operations of one activity: the Leases of ten seconds of the largest single process.
+pub(crate) const OPERATIONS_IN_FLIGHT_MAX: usize = 200_000;
+/// How long an event waits for the response to its write: longer than any write's timeout.
+pub(crate) const UNCLAIMED_EVENT_AGE_MAX: Duration = Duration::from_secs(90);
+/// The first and the longest backoff of client-go's reflector, and when it forgets failures.
+pub(crate) const BACKOFF_FIRST: Duration = Duration::from_millis(800);
+/// See [`BACKOFF_FIRST`].
+pub(crate) const BACKOFF_MAX: Duration = Duration::from_secs(30);
+/// See [`BACKOFF_FIRST`].
+pub(crate) const BACKOFF_RESET: Duration = Duration::from_secs(120);
+/// Points of a simulation's timeline: about one per pixel.
+pub(crate) const TIMELINE_POINTS_MAX: u32 = 300;
+/// The shortest period of a periodic activity.
+pub(crate) const INTERVAL_MIN: Duration = Duration::from_millis(100);
+/// The longest duration in a simulation, which keeps all time arithmetic in range.
+pub(crate) const DURATION_MAX: Duration = Duration::from_secs(30 * 24 * 3600);

@@ -1,5 +1,6 @@
 //! Process statistics from `/proc`: CPU time, memory and bytes written.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
 
@@ -68,6 +69,27 @@ pub fn machine_busy_time() -> io::Result<Duration> {
         .ok_or_else(|| io::Error::other("/proc/stat has an unknown form"))
 }
 
+/// The CPU time of each thread of a process, by thread ID; empty if the process has ended.
+pub(crate) fn thread_cpu_times(pid: u32) -> BTreeMap<u32, Duration> {
+    let threads = std::fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
+    let time = |thread: std::fs::DirEntry| {
+        let stat = std::fs::read_to_string(thread.path().join("stat")).ok()?;
+        let id = thread.file_name().to_str()?.parse().ok()?;
+        Some((id, parse_cpu(&stat, sys::clock_ticks_per_second())?))
+    };
+    threads.filter_map(time).collect()
+}
+
+/// The memory that the machine can give to processes without swapping.
+pub(crate) fn available_memory() -> Option<u64> {
+    Some(labelled(&std::fs::read_to_string("/proc/meminfo").ok()?, "MemAvailable:")? * 1024)
+}
+
+fn labelled(text: &str, label: &str) -> Option<u64> {
+    let line = text.lines().find_map(|line| line.strip_prefix(label))?;
+    line.split_whitespace().next()?.parse().ok()
+}
+
 fn parse_machine(stat: &str, ticks_per_second: u64) -> Option<Duration> {
     const IDLE_AND_WAITING: [usize; 2] = [3, 4];
     const STOLEN: usize = 7; // what follows (guests) is counted in the first two already
@@ -81,16 +103,16 @@ fn parse_machine(stat: &str, ticks_per_second: u64) -> Option<Duration> {
     Some(Duration::from_nanos(ticks * 1_000_000_000 / ticks_per_second))
 }
 
-fn parse(stat: &str, status: &str, io: &str, ticks_per_second: u64) -> Option<Sample> {
+fn parse_cpu(stat: &str, ticks_per_second: u64) -> Option<Duration> {
     // The command name may hold spaces and brackets: fields count from the last bracket.
     let fields: Vec<&str> = stat[stat.rfind(')')? + 1..].split_whitespace().collect();
     let ticks = fields.get(11)?.parse::<u64>().ok()? + fields.get(12)?.parse::<u64>().ok()?;
-    let labelled = |text: &str, label: &str| {
-        let line = text.lines().find_map(|line| line.strip_prefix(label))?;
-        line.split_whitespace().next()?.parse::<u64>().ok()
-    };
+    Some(Duration::from_nanos(ticks * 1_000_000_000 / ticks_per_second))
+}
+
+fn parse(stat: &str, status: &str, io: &str, ticks_per_second: u64) -> Option<Sample> {
     Some(Sample {
-        cpu: Duration::from_nanos(ticks * 1_000_000_000 / ticks_per_second),
+        cpu: parse_cpu(stat, ticks_per_second)?,
         resident_bytes: labelled(status, "VmRSS:")? * 1024,
         resident_peak_bytes: labelled(status, "VmHWM:")? * 1024,
         written_bytes: labelled(io, "write_bytes:")?,

@@ -12,7 +12,7 @@ use crate::cli::{Cli, Command};
 use crate::compare::peer::{Peer, PeerKind};
 use crate::compare::statistics::Spread;
 use crate::kube::api_server::ApiServer;
-use crate::kube::objects::{self, LEASES};
+use crate::kube::objects::{self, OWN_LEASES};
 use crate::load::run::{self, Observer};
 use crate::{limits, proc};
 
@@ -60,7 +60,8 @@ pub fn run(options: &StartOptions) -> Result<ExitCode, String> {
         let mut starts = Vec::new();
         for _ in (0..options.rounds).progress() {
             api_server = api_server.restart(&peer, signal)?;
-            api_server.check(&format!("{LEASES}/{}", objects::node_name(options.leases - 1)))?;
+            api_server
+                .check(&format!("{OWN_LEASES}/{}", objects::node_name(options.leases - 1)))?;
             starts.push(Start::of(&api_server)?);
         }
         report(&format!("{} Leases, after a {how}", options.leases), &starts);

@@ -1,6 +1,6 @@
 //! The `mainstay-bench catchup` command.
 
-use std::path::Path;
+use crate::report::output;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -9,14 +9,11 @@ use clap::Parser;
 use super::measure;
 use super::report::{self, Report};
 use crate::cli::{self, CatchUpOptions, Cli, Command};
-use crate::compare::command::{peer_facts, peers_of};
+use crate::compare::command::{check_peers, peer_facts, peers_of};
 use crate::compare::facts::Facts;
-use crate::compare::peer::{Peer, PeerKind};
+use crate::compare::peer::Peer;
 use crate::limits;
 use crate::load::run::{End, Plan};
-
-/// etcd's default backend quota is 2 GiB.
-const ETCD_QUOTA: &str = "--quota-backend-bytes=17179869184";
 
 /// Runs the command.
 ///
@@ -30,7 +27,10 @@ pub fn run(options: &CatchUpOptions) -> Result<ExitCode, String> {
             options.members
         ));
     }
-    let peers: Vec<Peer> = peers_of(&options.peers)?.into_iter().map(with_quota).collect();
+    output::check_writable([&options.json, &options.output])?;
+    let peers: Vec<Peer> =
+        peers_of(&options.peers)?.into_iter().map(Peer::with_large_quota).collect();
+    check_peers(&peers, false)?;
     let (fill, load) = (fill_plan(options)?, load_plan(options)?);
     let mut report = Report {
         facts: Facts::collect(&options.dir),
@@ -45,26 +45,9 @@ pub fn run(options: &CatchUpOptions) -> Result<ExitCode, String> {
         report.outcomes.push(measure::measure(peer, options, &fill, &load)?);
     }
     print!("{}", report::text(&report));
-    let write = |path: &Path, bytes: &[u8]| {
-        std::fs::write(path, bytes)
-            .map_err(|error| format!("cannot write {}: {error}", path.display()))
-    };
-    if let Some(path) = &options.output {
-        write(path, report::page(&report).as_bytes())?;
-    }
-    if let Some(path) = &options.json {
-        let json = serde_json::to_vec_pretty(&report).map_err(|error| error.to_string())?;
-        write(path, &json)?;
-    }
+    output::write(&options.output, || report::page(&report))?;
+    output::write_json(&options.json, &report)?;
     Ok(ExitCode::SUCCESS)
-}
-
-fn with_quota(mut peer: Peer) -> Peer {
-    let given = peer.arguments.iter().any(|flag| flag.starts_with("--quota-backend-bytes"));
-    if peer.kind == PeerKind::Etcd && !given {
-        peer.arguments.push(ETCD_QUOTA.to_owned());
-    }
-    peer
 }
 
 /// Writes every key once, then reads one.
@@ -127,11 +110,11 @@ mod tests {
     #[test]
     fn etcd_gets_a_larger_quota() {
         for (peer, expected) in [
-            ("e=etcd:/e", vec![ETCD_QUOTA]),
+            ("e=etcd:/e", vec!["--quota-backend-bytes=17179869184"]),
             ("e=etcd:/e --quota-backend-bytes=1", vec!["--quota-backend-bytes=1"]),
             ("m=mainstay:/m", vec![]),
         ] {
-            assert_eq!(with_quota(Peer::parse(peer).unwrap()).arguments, expected);
+            assert_eq!(Peer::parse(peer).unwrap().with_large_quota().arguments, expected);
         }
     }
 }

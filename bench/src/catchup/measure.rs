@@ -104,7 +104,7 @@ pub fn measure(
             operations: measures.operations(),
             latency: Latencies::of(&measures.latencies),
         }),
-        failed: finished.measures.error_count() + finished.unsent,
+        failed: finished.measures.error_count(),
         points: watcher.points,
         marks: [since(joined.added), since(joined.caught_up)],
     })

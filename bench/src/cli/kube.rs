@@ -40,9 +40,14 @@ pub struct KubeOptions {
     /// the kubeconfig].
     #[arg(long, value_name = "DIR")]
     pub cert_dir: Option<PathBuf>,
-    /// What to send: lease, lease-watched, node-status, configmap, get, list, list-gzip, list-node, list-label,
-    /// list-metadata, list-stream, page, table, events, event-repeats, pods,
-    /// nodes, kubelets, watch, or a file; lease, lease-watched, get and list with -protobuf are the same in protobuf.
+    /// What to send: a built-in mix, a JSON file that weights their actions, or a YAML file with a
+    /// load on any resource.
+    ///
+    /// Writes: lease, lease-watched, kubelets, nodes, node-status, configmap, events, event-repeats,
+    /// pods, watch. Reads: get, list, list-gzip, list-node, list-label, list-metadata, list-stream,
+    /// page, table. lease, lease-watched, get and list also exist with the suffix -protobuf.
+    /// Everyday requests: pod-create, pod-status, apply-deployment, apply-custom, pods-by-label,
+    /// pods-table, pods-metadata, pods-protobuf, pods-json, pod-watch, lease-rebuilt.
     #[arg(long, default_value = "lease")]
     pub mix: String,
     /// Clients, each with one request in flight.
@@ -76,8 +81,7 @@ pub struct KubeOptions {
     /// Length of an interval of the HDR log.
     #[arg(long, value_parser = parse_duration, default_value = "1s")]
     pub interval: Duration,
-    /// Process IDs of the server (for example kube-apiserver and etcd), to report its CPU time per
-    /// request.
+    /// Process IDs of the server, to read its CPU time and memory from /proc instead of /metrics.
     #[arg(long, value_delimiter = ',', value_name = "PID")]
     pub server_pids: Vec<u32>,
     /// Output options.
@@ -91,8 +95,12 @@ impl KubeOptions {
     /// # Errors
     /// Names the option that is out of range, and the range.
     pub fn plan(&self) -> Result<Plan, String> {
+        self.plan_of(Mix::find(&self.mix)?)
+    }
+
+    pub(crate) fn plan_of(&self, mix: Mix) -> Result<Plan, String> {
         // Leaked once per workload on the command line.
-        let mix: &'static Mix = Box::leak(Box::new(Mix::find(&self.mix)?));
+        let mix: &'static Mix = Box::leak(Box::new(mix));
         let shared = self.connections.unwrap_or(self.clients.min(16));
         let connections = if mix.as_nodes { self.clients } else { shared };
         super::within("clients", self.clients, limits::CLIENTS_MAX)?;

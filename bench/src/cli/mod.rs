@@ -1,13 +1,19 @@
 //! The options of every command, and how they become a plan.
 
 mod cluster;
+pub(crate) mod connection;
+mod dispatch;
 mod kube;
+pub(crate) mod loads;
+pub(crate) mod simulation;
 
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 pub use cluster::{CatchUpOptions, FailoverOptions};
+pub use dispatch::run;
+pub(crate) use dispatch::{Given, check_peer_flags, parse_load};
 pub use kube::{KubeOptions, OutputOptions};
 
 use crate::limits;
@@ -70,7 +76,7 @@ pub enum WorkloadName {
 /// Options of `mainstay-bench etcd`.
 #[derive(Args, Clone, Debug)]
 pub struct EtcdOptions {
-    /// Client URLs of the servers.
+    /// Client URLs of the servers, http:// or https://.
     #[arg(long, value_delimiter = ',', default_value = "http://127.0.0.1:2379")]
     pub endpoints: Vec<String>,
     /// The workload.
@@ -104,7 +110,7 @@ pub struct EtcdOptions {
     /// Number of keys (nodes, for lease-flood).
     #[arg(long, default_value_t = 10_000)]
     pub key_space: u64,
-    /// What the keys start with (lease-flood uses /registry/leases/kube-node-lease/node-).
+    /// The prefix of all keys.
     #[arg(long, default_value = "/mainstay-bench/")]
     pub prefix: String,
     /// range: use serializable reads, which may be stale.
@@ -202,7 +208,8 @@ pub struct CompareOptions {
     /// Workloads.
     #[arg(long, value_enum, value_delimiter = ',', default_value = "put,lease-flood")]
     pub workloads: Vec<WorkloadName>,
-    /// Compare API servers instead, under these mixes of `mainstay-bench kube`.
+    /// Compare API servers instead, under these mixes of `mainstay-bench kube`; `everyday` stands for
+    /// all everyday requests.
     #[arg(long, value_delimiter = ',', value_name = "MIX", conflicts_with = "workloads")]
     pub kube: Vec<String>,
     /// Length of each measuring window.
@@ -257,6 +264,13 @@ fn within(name: &str, value: usize, max: usize) -> Result<(), String> {
     }
 }
 
+fn check_prefix(prefix: &str) -> Result<(), String> {
+    match prefix.is_empty() || !prefix.is_ascii() {
+        true => Err("--prefix must be ASCII text and not empty".to_owned()),
+        false => Ok(()),
+    }
+}
+
 fn check_times(
     rate: Option<f64>,
     interval: Duration,
@@ -291,9 +305,7 @@ impl EtcdOptions {
         within("watchers", self.watchers, limits::WATCHERS_MAX)?;
         within("watchers-per-stream", self.watchers_per_stream, limits::WATCHERS_MAX)?;
         check_times(self.rate, self.interval, self.request_timeout)?;
-        if self.prefix.is_empty() || !self.prefix.is_ascii() {
-            return Err("--prefix must be ASCII text and not empty".to_owned());
-        }
+        check_prefix(&self.prefix)?;
         let kind = self.kind()?;
         Ok(Plan {
             endpoints,

@@ -1,6 +1,7 @@
 //! Charts as inline SVG. Colours and type come from the page's style sheet (classes `c0` to `c3`
 //! for the peers), so that they follow light and dark.
 
+use crate::report::html::COLOURS;
 use std::fmt::Write;
 
 use super::comparison::{CurvePoint, Unit};
@@ -76,7 +77,7 @@ pub fn curves(title: &str, curves: &[Curve<'_>]) -> String {
         escape(title)
     );
     grid(&mut out, &plane);
-    for (number, curve) in curves.iter().enumerate() {
+    for (number, curve) in (0..COLOURS).cycle().zip(curves) {
         let low = curve.points.iter().map(|point| (point.percentile, point.latency_us.min));
         let high = curve.points.iter().rev().map(|point| (point.percentile, point.latency_us.max));
         let middle = curve.points.iter().map(|point| (point.percentile, point.latency_us.median));
@@ -88,7 +89,7 @@ pub fn curves(title: &str, curves: &[Curve<'_>]) -> String {
             plane.path(middle)
         );
     }
-    for (number, curve) in curves.iter().enumerate() {
+    for (number, curve) in (0..COLOURS).cycle().zip(curves) {
         for percentile in DOTS {
             dot(&mut out, &plane, number, curve, percentile);
         }
@@ -137,7 +138,7 @@ fn grid(out: &mut String, plane: &Plane) {
 }
 
 /// Formats a tick without trailing zeros.
-fn tick_label(microseconds: f64) -> String {
+pub(crate) fn tick_label(microseconds: f64) -> String {
     let (value, unit) = match microseconds {
         us if us < 1e3 => (us, "µs"),
         us if us < 1e6 => (us / 1e3, "ms"),

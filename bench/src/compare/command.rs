@@ -1,32 +1,78 @@
 //! The `mainstay-bench compare` command: alternates between the servers in each round and writes
 //! the report.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use clap::{Parser, ValueEnum};
+use clap::{Args, ValueEnum};
 
 use super::comparison::{Comparison, PeerFacts};
 use super::facts::{self, Facts};
-use super::measure::{self, Request};
+use super::measure::{self, Measured, Request};
 use super::page;
 use super::peer::{MemberConfig, Peer, PeerKind};
-use crate::cli::{self, Cli, Command, CompareOptions, PeerOptions};
-use crate::load::run::Plan;
-use crate::result::summary::{grouped, microseconds};
+use crate::cli::connection::EtcdConnection;
+use crate::cli::{self, CompareOptions, PeerOptions};
+use crate::kube::resource_load::EVERYDAY;
+use crate::load::job::Job;
+use crate::load::run::End;
+use crate::report::{self, output};
+use crate::result::summary::{grouped, microseconds, printable};
 use crate::{interrupt, limits};
 
 /// Rough time for starting, preparing and stopping a server, for the estimate only.
 const OVERHEAD: Duration = Duration::from_secs(2);
+
+/// Load options that the caller sets itself, or that concern a running server.
+const RESERVED: [&str; 17] = [
+    "endpoints",
+    "kubeconfig",
+    "context",
+    "cert_dir",
+    "server_pids",
+    "metrics_urls",
+    "duration",
+    "total",
+    "warmup",
+    "json",
+    "hdr_log",
+    "percentiles",
+    "page",
+    "label",
+    "quiet",
+    "allow_errors",
+    "keep_data",
+];
+
+// Further options of `compare`.
+#[derive(Args, Clone, Debug, Default)]
+pub(crate) struct MoreCompareOptions {
+    /// Compare under this mix of `mainstay-bench etcd` instead, for example put=1,range=9. Repeat it
+    /// for several.
+    #[arg(long, conflicts_with_all = ["workloads", "kube"], value_name = "KIND=WEIGHT,...")]
+    mix: Vec<String>,
+}
 
 /// Runs the command.
 ///
 /// # Errors
 /// When a binary is missing, a server does not work, or the report cannot be written.
 pub fn run(options: &CompareOptions) -> Result<ExitCode, String> {
+    run_with(options, &MoreCompareOptions::default())
+}
+
+pub(crate) fn run_with(
+    options: &CompareOptions,
+    more: &MoreCompareOptions,
+) -> Result<ExitCode, String> {
     let peers = peers_of(&options.peers)?;
-    let plans = plans(options)?;
+    check_peers(&peers, !options.kube.is_empty())?;
+    let plans = plans(options, more)?;
+    let page_path = Some(options.output.clone());
+    output::check_writable([&page_path, &options.json])?;
+    let has_rates = plans.iter().any(|job| job.plan.rate != plans[0].plan.rate);
+    let mut results = Vec::new();
     cli::check_members(options.members, 1)?;
     let turns = turns(peers.len(), plans.len(), options.rounds);
     if turns.is_empty() || turns.len() > limits::RUNS_MAX {
@@ -60,13 +106,16 @@ pub fn run(options: &CompareOptions) -> Result<ExitCode, String> {
         }
         let request = Request {
             peer: &peers[turn.peer],
-            plan: plans[turn.plan].clone(),
+            plan: plans[turn.plan].plan.clone(),
             round: turn.round,
             idle: options.idle,
             members: options.members,
             parent: &options.dir,
         };
-        let run = measure::measure(&request)?;
+        let Measured { mut run, result, .. } = measure::measure_job(&request, &plans[turn.plan])?;
+        if let Some(rate) = run.figures.asked.rate.filter(|_| has_rates) {
+            run.workload += &format!(" at {}/s", grouped(rate, 0));
+        }
         if run.figures.interrupted {
             return Err("stopped; no report was written".to_owned());
         }
@@ -86,20 +135,44 @@ pub fn run(options: &CompareOptions) -> Result<ExitCode, String> {
                 count => format!("  {} ERRORS", grouped(count as f64, 0)),
             }
         );
+        for doubt in report::page::doubts(&result.saved()) {
+            eprintln!("      {}", printable(&doubt));
+        }
         comparison.runs.push(run);
+        results.push(result);
     }
-    write(&options.output, page::page(&comparison).as_bytes())?;
+    let saved: Vec<_> = results.iter().map(|result| result.saved()).collect();
+    eprint!("{}", report::rates::text(&saved));
+    output::write(&page_path, || page::page_with(&comparison, &saved))?;
     println!("{}", options.output.display());
-    if let Some(path) = &options.json {
-        let json = serde_json::to_vec_pretty(&comparison).map_err(|error| error.to_string())?;
-        write(path, &json)?;
+    let mut json = serde_json::json!(comparison);
+    for (number, result) in results.iter().enumerate() {
+        json["runs"][number]["figures"] = serde_json::json!(result);
     }
-    let failed = comparison.error_count() > 0 && !options.allow_errors;
+    output::write_json(&options.json, &json)?;
+    let is_empty = comparison.runs.iter().any(|run| run.figures.operations == 0);
+    let failed = is_empty || (comparison.error_count() > 0 && !options.allow_errors);
     Ok(if failed { ExitCode::FAILURE } else { ExitCode::SUCCESS })
 }
 
-fn write(path: &Path, bytes: &[u8]) -> Result<(), String> {
-    std::fs::write(path, bytes).map_err(|error| format!("cannot write {}: {error}", path.display()))
+/// Refuses peers that do not serve the API under test.
+pub(crate) fn check_peers(peers: &[Peer], is_kubernetes: bool) -> Result<(), String> {
+    let (unfit, api) = match is_kubernetes {
+        true => (PeerKind::Etcd, "Kubernetes"),
+        false => (PeerKind::KubeApiserver, "etcd"),
+    };
+    match peers.iter().find(|peer| peer.kind == unfit) {
+        Some(peer) => {
+            Err(format!("{} serves no {api} API; name other servers with --peer", peer.name))
+        }
+        None => Ok(()),
+    }
+}
+
+/// The given binary, else the one beside this program, else the one in PATH.
+pub(crate) fn mainstay_path(given: Option<&Path>) -> PathBuf {
+    let sibling = std::env::current_exe().ok().map(|path| path.with_file_name("mainstay"));
+    given.map(Path::to_owned).or(sibling.filter(|path| path.exists())).unwrap_or("mainstay".into())
 }
 
 /// One run in the sequence.
@@ -148,12 +221,7 @@ pub fn peers_of(options: &PeerOptions) -> Result<Vec<Peer>, String> {
             store: None,
         };
         peers.push(plain("etcd", PeerKind::Etcd, &options.etcd_bin));
-        let sibling = std::env::current_exe().ok().map(|path| path.with_file_name("mainstay"));
-        let mainstay = match (&options.mainstay_bin, sibling) {
-            (Some(path), _) => path.clone(),
-            (None, Some(path)) if path.exists() => path,
-            _ => "mainstay".into(),
-        };
+        let mainstay = mainstay_path(options.mainstay_bin.as_deref());
         peers.push(plain("mainstay", PeerKind::Mainstay, &mainstay));
     }
     if peers.len() > limits::PEERS_MAX {
@@ -193,7 +261,7 @@ fn program(peer: &Peer) -> impl std::fmt::Display {
 
 /// The version and command line of an API server. The ellipsis stands for the flags that
 /// `ApiServer::start` adds.
-fn api_server_facts(peer: &Peer) -> PeerFacts {
+pub(crate) fn api_server_facts(peer: &Peer) -> PeerFacts {
     let mut version = facts::version(&peer.path);
     if let Some(store) = &peer.store {
         version = format!("{version}, with {}", facts::version(&store.path));
@@ -203,48 +271,58 @@ fn api_server_facts(peer: &Peer) -> PeerFacts {
     PeerFacts { name: peer.name.clone(), version, command: command.trim_end().to_owned() }
 }
 
-/// One plan per workload and client count, with the options that `mainstay-bench etcd` (or `kube`)
-/// takes.
-fn plans(options: &CompareOptions) -> Result<Vec<Plan>, String> {
-    let mut plans = Vec::new();
-    for mix in &options.kube {
-        for clients in &options.clients {
-            plans.push(plan(options, ["kube", "--mix", mix], *clients)?);
-        }
+/// One job per workload, client count and rate.
+fn plans(options: &CompareOptions, more: &MoreCompareOptions) -> Result<Vec<Job>, String> {
+    let words = |command: &str, flag: &str, value: &str| [command, flag, value].map(str::to_owned);
+    let mixes = options.kube.iter().flat_map(|mix| match mix.as_str() {
+        "everyday" => EVERYDAY.map(|(name, _)| name).to_vec(),
+        mix => vec![mix],
+    });
+    let mut loads: Vec<_> = mixes.map(|mix| words("kube", "--mix", mix)).collect();
+    loads.extend(more.mix.iter().map(|mix| words("etcd", "--mix", mix)));
+    if loads.is_empty() {
+        let names = options.workloads.iter().filter_map(ValueEnum::to_possible_value);
+        loads.extend(names.map(|name| words("etcd", "--workload", name.get_name())));
     }
-    if !plans.is_empty() {
-        return Ok(plans);
+    let mut jobs = jobs(&loads, &options.clients, &options.load_options)?;
+    for Job { plan, .. } in &mut jobs {
+        (plan.end, plan.warm_up) = (End::After(options.duration), options.warmup);
     }
-    for workload in &options.workloads {
-        let name = workload.to_possible_value().map(|value| value.get_name().to_owned());
-        for clients in &options.clients {
-            let load = ["etcd", "--workload", name.as_deref().unwrap_or_default()];
-            plans.push(plan(options, load, *clients)?);
-        }
-    }
-    Ok(plans)
+    Ok(jobs)
 }
 
-/// Builds the plan of one load from a subcommand, its first option and the common load options.
-fn plan(options: &CompareOptions, load: [&str; 3], clients: usize) -> Result<Plan, String> {
-    let mut words = vec!["mainstay-bench".to_owned()];
-    words.extend(load.map(str::to_owned));
-    words.extend(["--clients".to_owned(), clients.to_string()]);
-    words.extend(options.load_options.iter().cloned());
-    let cli = Cli::try_parse_from(words).map_err(|error| format!("load options: {error}"))?;
-    let mut plan = match cli.command {
-        Command::Etcd(load) => load.plan()?,
-        Command::Kube(load) => load.plan()?,
-        _ => return Err("load options: expected those of one load".to_owned()),
-    };
-    plan.end = crate::load::run::End::After(options.duration);
-    plan.warm_up = options.warmup;
-    Ok(plan)
+/// Builds jobs from loads, each a subcommand with its first option, and from the options for all of
+/// them. An option must affect at least one load.
+pub(crate) fn jobs(
+    loads: &[[String; 3]],
+    clients: &[usize],
+    options: &[String],
+) -> Result<Vec<Job>, String> {
+    let (mut jobs, mut ignored_by_all) = (Vec::new(), None::<Vec<&str>>);
+    let mut given = cli::Given::default();
+    for (load, clients) in
+        loads.iter().flat_map(|load| clients.iter().map(move |count| (load, count)))
+    {
+        let words = [load, &["--clients".to_owned(), clients.to_string()][..], options].concat();
+        let parsed;
+        (parsed, given) = cli::parse_load(&words)?;
+        let reserved = [&RESERVED[..], &EtcdConnection::FLAGS].concat();
+        given.refuse(true, &reserved, "among the load options behind --")?;
+        let load = parsed.load(&given)?;
+        ignored_by_all
+            .get_or_insert(load.ignored.clone())
+            .retain(|flag| load.ignored.contains(flag));
+        jobs.extend(load.jobs);
+    }
+    given.refuse(true, &ignored_by_all.unwrap_or_default(), "on any of these workloads")?;
+    Ok(jobs)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cli::{Cli, Command};
+    use clap::Parser;
 
     fn options(arguments: &str) -> CompareOptions {
         let words = ["bench", "compare"].into_iter().chain(arguments.split_whitespace());
@@ -277,11 +355,24 @@ mod tests {
     fn plans_take_load_options() {
         let options =
             options("--clients 1,64 --workloads put,lease-flood --duration 3s -- --value-size 99");
-        let plans = plans(&options).unwrap();
+        let jobs = plans(&options, &MoreCompareOptions::default()).unwrap();
+        let plans: Vec<_> = jobs.into_iter().map(|job| job.plan).collect();
         let actual: Vec<_> = plans.iter().map(|plan| (plan.kind.name(), plan.clients)).collect();
         assert_eq!(actual, [("put", 1), ("put", 64), ("lease-flood", 1), ("lease-flood", 64)]);
         assert_eq!(plans[0].value_size_bytes, 99);
         assert_eq!(plans[0].end, crate::load::run::End::After(Duration::from_secs(3)));
+    }
+
+    #[test]
+    fn load_options_without_effect_are_refused() {
+        for (arguments, expected) in [
+            ("-- --duration 1s", "--duration has no effect"),
+            ("-- --json x", "--json has no effect"),
+            ("--workloads put,range -- --watchers 5", "--watchers has no effect on any"),
+        ] {
+            let error = plans(&options(arguments), &MoreCompareOptions::default()).unwrap_err();
+            assert!(error.contains(expected), "{arguments}: {error}");
+        }
     }
 
     #[test]

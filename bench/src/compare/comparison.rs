@@ -1,6 +1,6 @@
 //! A comparison as data: the runs, the metrics that are read from them, and their spreads.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::facts::Facts;
 use super::statistics::Spread;
@@ -43,7 +43,7 @@ pub struct Run {
 }
 
 /// A server under test.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct PeerFacts {
     /// Its name.
     pub name: String,
@@ -268,7 +268,7 @@ impl Comparison {
     }
 }
 
-fn distinct<T: PartialEq>(values: impl Iterator<Item = T>) -> Vec<T> {
+pub(crate) fn distinct<T: PartialEq>(values: impl Iterator<Item = T>) -> Vec<T> {
     let mut found = Vec::new();
     for value in values {
         if !found.contains(&value) {

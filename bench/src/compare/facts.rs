@@ -5,13 +5,13 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// Timeout of `--version`.
 const VERSION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Facts about the machine.
-#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
 pub struct Facts {
     /// Processor model.
     pub processor: String,
@@ -42,7 +42,9 @@ impl Facts {
             kernel: format!("Linux {}", read("/proc/sys/kernel/osrelease").trim()),
             filesystem: mount_of(&read("/proc/self/mounts"), &directory).unwrap_or_default(),
             tool_version: env!("CARGO_PKG_VERSION").to_owned(),
-            command: shell_words(std::env::args()),
+            command: shell_words(without_passwords(
+                std::env::args_os().map(|word| word.to_string_lossy().into_owned()),
+            )),
         }
     }
 }
@@ -72,8 +74,24 @@ fn mount_of(mounts: &str, path: &Path) -> Option<String> {
     Some(format!("{} on {} ({})", mount.1, mount.2, mount.3))
 }
 
+/// Masks the passwords of `--password` and `--user`, because reports are shared.
+fn without_passwords(words: impl Iterator<Item = String>) -> impl Iterator<Item = String> {
+    let mut previous = String::new();
+    words.map(move |word| {
+        let flag = std::mem::replace(&mut previous, word.clone());
+        let visible = match word.split_once('=') {
+            _ if flag == "--password" => Some(0),
+            Some(("--password", _)) => Some("--password=".len()),
+            Some(("--user", _)) => word.find(':').map(|colon| colon + 1),
+            _ if flag == "--user" => word.find(':').map(|colon| colon + 1),
+            _ => None,
+        };
+        visible.map_or(word.clone(), |length| format!("{}PASSWORD", &word[..length]))
+    })
+}
+
 /// Joins words into a shell command, quoting where needed.
-fn shell_words(words: impl Iterator<Item = String>) -> String {
+pub(crate) fn shell_words(words: impl Iterator<Item = String>) -> String {
     let plain = |word: &str| {
         !word.is_empty()
             && word.chars().all(|c| c.is_ascii_alphanumeric() || "-_=./:,@%+".contains(c))
@@ -131,6 +149,16 @@ mod tests {
     fn commands_can_be_typed_again() {
         let words = ["bench", "--peer", "a=etcd:/x --y", "it's", ""].map(str::to_owned);
         assert_eq!(shell_words(words.into_iter()), r"bench --peer 'a=etcd:/x --y' 'it'\''s' ''");
+    }
+
+    #[test]
+    fn passwords_are_masked() {
+        let words = "--user a:b --user=a:b --user a --password b --password=b --seed 1".split(' ');
+        let masked: Vec<_> = without_passwords(words.map(str::to_owned)).collect();
+        assert_eq!(
+            masked.join(" "),
+            "--user a:PASSWORD --user=a:PASSWORD --user a --password PASSWORD --password=PASSWORD --seed 1"
+        );
     }
 
     #[test]

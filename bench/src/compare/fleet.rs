@@ -4,12 +4,12 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 
 use super::peer::{MemberConfig, Peer};
 use super::server::{DATA, ScratchDirectory, Server, free_ports};
 use crate::limits;
-use crate::load::grpc::{CallError, Channel, Endpoint, Method};
+use crate::load::grpc::{CallError, Channel, Endpoint, Method, frame};
 use crate::load::wire;
 
 /// gRPC's retryable status code.
@@ -29,6 +29,10 @@ pub struct Fleet {
     parent: PathBuf,
     label: String,
     ports: Vec<[u16; 2]>,
+    /// The Kubernetes port of each member; empty for stores.
+    secure_ports: Vec<u16>,
+    /// It is one server without cluster flags.
+    is_single_node: bool,
     states: Vec<MemberState>,
     ready_after: Duration,
 }
@@ -53,32 +57,65 @@ impl Fleet {
     /// # Errors
     /// A member does not start or respond; includes the end of its log.
     pub fn start(peer: &Peer, parent: &Path, label: &str, members: usize) -> Result<Self, String> {
+        let started = Instant::now();
+        let mut fleet = Self::launch(peer, parent, label, members, false)?;
+        (0..members).try_for_each(|member| fleet.wait_ready(member))?;
+        let single = fleet.running().next().filter(|_| members == 1);
+        fleet.ready_after = single.map_or(started.elapsed(), |(_, server)| server.ready_after());
+        Ok(fleet)
+    }
+
+    /// Starts the members without waiting for them. With `kubernetes` they run `mainstay serve`.
+    pub(crate) fn launch(
+        peer: &Peer,
+        parent: &Path,
+        label: &str,
+        members: usize,
+        kubernetes: bool,
+    ) -> Result<Self, String> {
+        let secure_ports = (0..members).filter(|_| kubernetes).map(|_| Ok(free_ports()?[0]));
         let mut fleet = Self {
             peer: peer.clone(),
             parent: parent.to_owned(),
             label: label.to_owned(),
-            ports: Vec::new(),
+            ports: (0..members).map(|_| free_ports()).collect::<Result<_, _>>()?,
+            secure_ports: secure_ports.collect::<Result<_, String>>()?,
+            is_single_node: members == 1,
             states: Vec::new(),
             ready_after: Duration::ZERO,
         };
-        if members == 1 {
-            let server = Server::start(peer, ScratchDirectory::create(parent, label)?)?;
-            fleet.ready_after = server.ready_after();
-            fleet.states.push(MemberState::Running(server));
-            return Ok(fleet);
-        }
-        let started = Instant::now();
-        for _ in 0..members {
-            fleet.ports.push(free_ports()?);
-        }
         for member in 0..members {
             let directory = fleet.directory(member)?;
             let server = fleet.spawn(member, directory, "new")?;
             fleet.states.push(MemberState::Running(server));
         }
-        (0..members).try_for_each(|member| fleet.wait_ready(member))?;
-        fleet.ready_after = started.elapsed();
         Ok(fleet)
+    }
+
+    pub(crate) fn secure_ports(&self) -> &[u16] {
+        &self.secure_ports
+    }
+
+    /// The data directory of the first running member.
+    pub(crate) fn first_data(&self) -> Option<PathBuf> {
+        self.running().next()?.1.data()
+    }
+
+    /// The time since the first running member was started.
+    pub(crate) fn first_age(&self) -> Duration {
+        self.running().next().map_or(Duration::ZERO, |(_, server)| server.age())
+    }
+
+    /// Stops a member with `signal` and starts it again, without waiting for it.
+    pub(crate) fn respawn(&mut self, member: usize, signal: i32) -> Result<(), String> {
+        let directory = match std::mem::replace(&mut self.states[member], MemberState::Gone) {
+            MemberState::Running(server) => server.end(signal),
+            MemberState::Down(directory) => Some(directory),
+            MemberState::Gone => None,
+        };
+        let directory = directory.ok_or("the member's directory is gone")?;
+        self.states[member] = MemberState::Running(self.spawn(member, directory, "new")?);
+        Ok(())
     }
 
     fn directory(&self, member: usize) -> Result<ScratchDirectory, String> {
@@ -100,7 +137,15 @@ impl Fleet {
         let (name, cluster) = (format!("m{member}"), self.initial_cluster());
         let ports = self.ports[member];
         let config = MemberConfig { name: &name, ports, cluster: &cluster, state };
-        let flags = self.peer.member_flags(&directory.path().join(DATA), &config);
+        let data = directory.path().join(DATA);
+        let mut flags = match self.is_single_node {
+            true => self.peer.flags(&data, ports),
+            false => self.peer.member_flags(&data, &config),
+        };
+        if let Some(port) = self.secure_ports.get(member) {
+            let serve = ["serve", "--bind-address=127.0.0.1", &format!("--secure-port={port}")];
+            flags.splice(..1, serve.map(str::to_owned));
+        }
         Server::spawn(&self.peer, &flags, ports[0], directory)
     }
 
@@ -287,17 +332,13 @@ fn status(endpoint: &Endpoint) -> Option<Status> {
 
 /// Makes one unary call on a new connection.
 fn call(endpoint: &Endpoint, method: Method, message: &[u8]) -> Result<Bytes, CallError> {
-    let mut frame = BytesMut::with_capacity(message.len() + 5);
-    frame.extend_from_slice(&[0]);
-    frame.extend_from_slice(&(message.len() as u32).to_be_bytes());
-    frame.extend_from_slice(message);
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
         .map_err(|error| CallError::Transport(error.to_string()))?;
     let work = async {
         let channel = Channel::open(endpoint).await?;
-        channel.unary(method, frame.freeze(), limits::SERVER_PROBE_TIMEOUT).await
+        channel.unary(method, frame(message), limits::SERVER_PROBE_TIMEOUT).await
     };
     tokio::task::LocalSet::new().block_on(&runtime, work)
 }

@@ -1,16 +1,19 @@
 //! One measurement of one server: start it, let it idle, load it, stop it.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use super::comparison::Run;
-use super::fleet::Fleet;
 use super::peer::Peer;
-use crate::kube::api_server::ApiServer;
-use crate::load::command::Cpu;
+use super::subject::Subject;
+
+use crate::load::job::Job;
+use crate::load::recorder::Metrics;
 use crate::load::run::{self, Kind, Observer, Plan};
 use crate::proc::{self, Sample};
-use crate::result::figures::Figures;
+use crate::result::cost::CostSource;
+use crate::result::saved::{Collector, RunResult};
 
 /// What to measure.
 #[derive(Clone, Debug)]
@@ -29,53 +32,12 @@ pub struct Request<'a> {
     pub parent: &'a Path,
 }
 
-/// The system under test: a store, or an API server with its store.
-enum Subject {
-    Store(Fleet),
-    Door(ApiServer),
-}
-
-impl Subject {
-    /// Starts the servers and sets the plan's endpoints.
-    fn start(request: &Request<'_>, label: &str, plan: &mut Plan) -> Result<Self, String> {
-        if let Kind::Kube(_) = plan.kind {
-            let api_server = ApiServer::start(request.peer, request.parent, label)?;
-            plan.endpoints = vec![api_server.target().endpoint.clone()];
-            plan.target = Some(api_server.target().clone());
-            return Ok(Self::Door(api_server));
-        }
-        let fleet = Fleet::start(request.peer, request.parent, label, request.members)?;
-        plan.endpoints = fleet.endpoints()?;
-        Ok(Self::Store(fleet))
-    }
-
-    fn processes(&self) -> Vec<u32> {
-        match self {
-            Self::Store(fleet) => fleet.processes(),
-            Self::Door(api_server) => api_server.processes(),
-        }
-    }
-
-    fn log_end(&self) -> String {
-        match self {
-            Self::Store(fleet) => fleet.log_end(),
-            Self::Door(api_server) => api_server.log_end(),
-        }
-    }
-
-    fn ready_after(&self) -> Duration {
-        match self {
-            Self::Store(fleet) => fleet.ready_after(),
-            Self::Door(api_server) => api_server.ready_after(),
-        }
-    }
-
-    fn stop(self) {
-        match self {
-            Self::Store(fleet) => fleet.stop(),
-            Self::Door(api_server) => api_server.stop(),
-        }
-    }
+/// Everything that one measurement yields.
+pub(crate) struct Measured {
+    pub(crate) run: Run,
+    pub(crate) result: RunResult,
+    /// The busiest thread's share of the servers' CPU time.
+    pub(crate) busiest_thread_share: f64,
 }
 
 /// Runs the measurement on a fresh server.
@@ -83,13 +45,21 @@ impl Subject {
 /// # Errors
 /// When the server does not start, ends on the way, or cannot be reached.
 pub fn measure(request: &Request<'_>) -> Result<Run, String> {
-    let mut plan = request.plan.clone();
-    let label = format!("{}-{}-{}", plan.kind.name(), plan.clients, request.round);
-    let subject = Subject::start(request, &label, &mut plan)?;
+    Ok(measure_job(request, &Job::of(&request.plan))?.run)
+}
+
+/// Like [`measure`], with `job` in place of the request's plan.
+pub(crate) fn measure_job(request: &Request<'_>, job: &Job) -> Result<Measured, String> {
+    let (mut job, peer) = (job.clone(), request.peer);
+    let label = format!("{}-{}", job.plan.clients, request.round);
+    let is_kubernetes = matches!(job.plan.kind, Kind::Kube(_));
+    let subject = Subject::start(peer, is_kubernetes, request.parent, &label, request.members)?;
+    subject.aim(&mut job.plan)?;
+    let missing_keys = job.missing_keys();
 
     let (idle_cpu_percent, idle) = idle(&subject, request.idle)?;
     let mut sampler = Sampler::new(subject.processes());
-    let finished = run::run(&plan, &mut sampler).map_err(|error| {
+    let finished = run::run_job(&job, &mut sampler).map_err(|error| {
         format!("{}: {error}; its log:\n{}", request.peer.name, subject.log_end())
     })?;
     let (begin, end) = sampler.samples(&request.peer.name, &subject)?;
@@ -98,13 +68,15 @@ pub fn measure(request: &Request<'_>) -> Result<Run, String> {
 
     let window_seconds = finished.window.as_secs_f64().max(1e-9);
     let server_cpu = end.cpu.saturating_sub(begin.cpu);
-    let known = server_cpu + sampler.cpu.spent();
-    let other = sampler.machine_busy().saturating_sub(known);
+    let busiest_thread_share =
+        sampler.busiest_thread.as_secs_f64() / server_cpu.as_secs_f64().max(1e-9);
+    let mut result = sampler.collector.finish(&job, &finished, &peer.name);
+    result.details.warnings.extend(missing_keys);
     let operations = finished.window_operations.max(1) as f64;
-    Ok(Run {
+    let run = Run {
         peer: request.peer.name.clone(),
-        workload: plan.kind.name().to_owned(),
-        clients: plan.clients,
+        workload: job.name.to_owned(),
+        clients: job.plan.clients,
         round: request.round,
         start_ms: ready_after.as_secs_f64() * 1e3,
         idle_resident_bytes: idle.resident_bytes as f64,
@@ -113,10 +85,11 @@ pub fn measure(request: &Request<'_>) -> Result<Run, String> {
         resident_peak_bytes: end.resident_peak_bytes as f64,
         cpu_us_per_operation: server_cpu.as_secs_f64() * 1e6 / operations,
         cpu_cores: server_cpu.as_secs_f64() / window_seconds,
-        other_cores: other.as_secs_f64() / window_seconds,
+        other_cores: result.details.costs.other_cores.unwrap_or_default(),
         written_bytes_per_operation: (end.written_bytes - begin.written_bytes) as f64 / operations,
-        figures: Figures::of(&plan, &finished, sampler.cpu.spent()),
-    })
+        figures: result.figures.clone(),
+    };
+    Ok(Measured { run, result, busiest_thread_share: busiest_thread_share.min(1.0) })
 }
 
 /// Lets the server idle. Returns its CPU use in percent of one core, and a final sample.
@@ -136,19 +109,21 @@ struct Sampler {
     processes: Vec<u32>,
     begin: Option<Sample>,
     end: Option<Sample>,
-    machine: [Duration; 2],
-    cpu: Cpu,
+    /// The CPU time of each thread when the window began.
+    threads: BTreeMap<u32, Duration>,
+    busiest_thread: Duration,
+    collector: Collector,
 }
 
 impl Sampler {
     fn new(processes: Vec<u32>) -> Self {
-        let machine = [Duration::ZERO; 2];
-        Self { processes, begin: None, end: None, machine, cpu: Cpu::default() }
+        let collector = Collector::new(CostSource::Processes(processes.clone()));
+        let (threads, busiest_thread) = (BTreeMap::new(), Duration::ZERO);
+        Self { processes, begin: None, end: None, threads, busiest_thread, collector }
     }
 
-    /// Busy time of all cores of the machine during the window.
-    fn machine_busy(&self) -> Duration {
-        self.machine[1].saturating_sub(self.machine[0])
+    fn thread_times(&self) -> BTreeMap<u32, Duration> {
+        self.processes.iter().flat_map(|process| proc::thread_cpu_times(*process)).collect()
     }
 
     fn samples(&self, name: &str, subject: &Subject) -> Result<(Sample, Sample), String> {
@@ -162,13 +137,20 @@ impl Observer for Sampler {
     fn begin(&mut self) {
         self.processes.iter().for_each(|process| proc::reset_resident_peak(*process));
         self.begin = proc::sample_all(&self.processes).ok();
-        self.cpu.begin();
-        self.machine[0] = proc::machine_busy_time().unwrap_or_default();
+        self.threads = self.thread_times();
+        self.collector.begin();
+    }
+
+    fn interval(&mut self, start: Duration, length: Duration, metrics: &Metrics) {
+        self.collector.interval(start, length, metrics);
     }
 
     fn end(&mut self) {
-        self.machine[1] = proc::machine_busy_time().unwrap_or_default();
-        self.cpu.end();
+        self.collector.end();
+        let spent = |(thread, time): (u32, Duration)| {
+            time.saturating_sub(self.threads.get(&thread).copied().unwrap_or_default())
+        };
+        self.busiest_thread = self.thread_times().into_iter().map(spent).max().unwrap_or_default();
         self.end = proc::sample_all(&self.processes).ok();
     }
 }

@@ -14,3 +14,4 @@ pub mod scale;
 pub mod server;
 pub mod sheet;
 pub mod statistics;
+pub(crate) mod subject;

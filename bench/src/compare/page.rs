@@ -1,5 +1,11 @@
 //! The comparison as one self-contained HTML page, for light and dark themes, print and phones.
 
+use crate::limits::OTHER_CORES_MAX;
+use crate::report::latency::{self, Subject};
+use crate::report::page::doubts;
+use crate::report::{html, rates};
+use crate::result::saved::SavedRun;
+use crate::result::warnings;
 use std::fmt::Write;
 
 use time::OffsetDateTime;
@@ -13,14 +19,16 @@ use crate::result::summary::grouped;
 /// With fewer rounds, two ranges may be disjoint by chance, so no difference is coloured.
 const ROUNDS_TO_JUDGE: usize = 3;
 
-/// Other processes may use this many cores before the page warns of them.
-const OTHER_CORES_MAX: f64 = 0.25;
-
 const STYLE: &str = include_str!("page.css");
 
 /// The whole page.
 #[must_use]
 pub fn page(comparison: &Comparison) -> String {
+    page_with(comparison, &[])
+}
+
+/// The page with histograms and timelines. `saved` has the details of each of the runs.
+pub(crate) fn page_with(comparison: &Comparison, saved: &[SavedRun]) -> String {
     let names: Vec<&str> = comparison.peers.iter().map(|peer| peer.name.as_str()).collect();
     let title = match comparison.members {
         1 => format!("{}, side by side", names.join(" and ")),
@@ -34,9 +42,10 @@ pub fn page(comparison: &Comparison) -> String {
     );
     introduction(&mut out, comparison);
     short(&mut out, comparison);
+    rates::sections(&mut out, saved);
     idle(&mut out, comparison, &names);
     for workload in comparison.workloads() {
-        workload_section(&mut out, comparison, workload, &names);
+        workload_section(&mut out, comparison, saved, workload, &names);
     }
     numbers(&mut out, comparison);
     method(&mut out, comparison);
@@ -64,11 +73,11 @@ fn introduction(out: &mut String, comparison: &Comparison) {
         );
     }
     out.push_str("</ul>\n");
-    warnings(out, comparison);
+    warn(out, comparison);
 }
 
 /// Warnings about the validity of the results, shown first.
-fn warnings(out: &mut String, comparison: &Comparison) {
+fn warn(out: &mut String, comparison: &Comparison) {
     let others = Spread::of(comparison.runs.iter().map(|run| run.other_cores));
     if let Some(others) = others.filter(|others| others.max > OTHER_CORES_MAX) {
         let _ = write!(
@@ -81,12 +90,21 @@ fn warnings(out: &mut String, comparison: &Comparison) {
     }
     let errors = comparison.error_count();
     if errors > 0 {
+        let unsent: u64 = comparison.runs.iter().map(|run| run.figures.unsent).sum();
         let _ = write!(
             out,
-            "<p class=\"alarm\">{} requests failed: the numbers of these runs are not comparable. \
-             The table below says which.</p>",
-            grouped(errors as f64, 0)
+            "<p class=\"alarm\">{} requests failed, {} of them unsent: the numbers of these runs \
+             are not comparable. The sections below say which.</p>",
+            grouped(errors as f64, 0),
+            grouped(unsent as f64, 0)
         );
+    }
+    let limited = comparison.runs.iter().filter(|run| warnings::loader_was_the_limit(&run.figures));
+    if let limited @ 1.. = limited.count() {
+        let text = format!(
+            "The load generator was the limit in {limited} runs, which understate their server."
+        );
+        html::alarms(out, &[text]);
     }
 }
 
@@ -124,8 +142,14 @@ fn short(out: &mut String, comparison: &Comparison) {
             for clients in comparison.clients(workload) {
                 let _ = write!(out, "<tr><th>{}</th>", escape(&load_label(workload, clients)));
                 for metric in comparison::SHORT {
-                    let read =
-                        |of: &PeerFacts| comparison.spread(metric, &of.name, workload, clients);
+                    // A ratio of runs with failures would compare different parts of the load.
+                    let read = |of: &PeerFacts| {
+                        let mut runs = comparison.cell(&of.name, workload, clients);
+                        let is_complete = runs.all(|run| run.figures.error_count() == 0);
+                        comparison
+                            .spread(metric, &of.name, workload, clients)
+                            .filter(|_| is_complete)
+                    };
                     let _ = write!(
                         out,
                         "<td>{}</td>",
@@ -176,27 +200,37 @@ fn idle(out: &mut String, comparison: &Comparison, names: &[&str]) {
     out.push_str("</div>\n");
 }
 
-fn workload_section(out: &mut String, comparison: &Comparison, workload: &str, names: &[&str]) {
-    let _ = write!(
-        out,
-        "<h2>{}</h2>\n<p class=\"soft\">{}</p>\n<div class=\"grid-cards\">",
-        escape(workload),
-        escape(&describe(comparison, workload))
-    );
+fn workload_section(
+    out: &mut String,
+    comparison: &Comparison,
+    saved: &[SavedRun],
+    workload: &str,
+    names: &[&str],
+) {
+    html::heading(out, workload);
+    html::paragraph(out, &describe(comparison, workload));
     let counts = comparison.clients(workload);
-    for clients in &counts {
-        let title = format!("Latency, {}", clients_label(*clients));
+    for &clients in &counts {
+        let title = format!("Latency, {}", clients_label(clients));
         let curves: Vec<Curve<'_>> = names
             .iter()
-            .map(|name| Curve { name, points: comparison.curve(name, workload, *clients) })
+            .map(|name| Curve { name, points: comparison.curve(name, workload, clients) })
             .collect();
-        let _ = write!(
-            out,
-            "<div class=\"card\"><h3>{title}</h3><p>lower is better</p>{}</div>",
-            chart::curves(&title, &curves)
-        );
+        let curves = html::Card::new(&title, "lower is better", &chart::curves(&title, &curves));
+        let mut subjects = Vec::new();
+        let _ = write!(out, "<h3 class=\"part\">{}</h3>", clients_label(clients));
+        for (colour, name) in names.iter().enumerate() {
+            let is_own =
+                |run: &Run| run.peer == *name && run.workload == workload && run.clients == clients;
+            let rounds = comparison.runs.iter().zip(saved).filter(|(run, _)| is_own(run));
+            let rounds: Vec<_> = rounds.map(|(_, saved)| saved).collect();
+            html::alarms(out, &comparison::distinct(rounds.iter().flat_map(|run| doubts(run))));
+            subjects.push(Subject::of_rounds(name, colour, &rounds));
+        }
+        let [over_time, throughput] = latency::timelines(&subjects, &[]);
+        html::cards(out, &[curves, latency::histograms(&subjects), over_time, throughput]);
     }
-    out.push_str("</div>\n<div class=\"grid-cards wide\">");
+    out.push_str("<div class=\"grid-cards wide\">");
     for metric in comparison::BARS {
         let groups: Vec<BarGroup> = counts
             .iter()
@@ -228,7 +262,7 @@ fn describe(comparison: &Comparison, workload: &str) -> String {
         return String::new();
     };
     let requested = &run.figures.asked;
-    let what = match workload {
+    let what = match requested.workload {
         "put" => "Puts of random keys",
         "txn-put" => {
             "Optimistic updates of random keys: write if the revision is still the known one, else read and repeat"
@@ -269,7 +303,22 @@ fn describe(comparison: &Comparison, workload: &str) -> String {
         }
         "kube-nodes" => "Heartbeats of nodes that hold 18 watches each",
         "kube-watch" => "From when the update of a ConfigMap is due to its arrival at a watcher",
-        _ => "",
+        "kube-pod-create" => "Creations of pods that all differ",
+        "kube-pod-status" => "Strategic merge patches of pods’ status",
+        "kube-apply-deployment" => "Server-side applies of Deployments",
+        "kube-apply-custom" => "Server-side applies of custom resources with a CEL rule",
+        "kube-pods-by-label" => "Lists of the 20 pods that have a label",
+        "kube-pods-table" => "Lists of all pods as a table",
+        "kube-pods-metadata" => "Lists of the metadata of all pods, in protobuf",
+        "kube-pods-protobuf" => "Lists of all pods in protobuf",
+        "kube-pods-json" => "Lists of all pods in JSON",
+        "kube-pod-watch" => {
+            "From when a pod’s status patch is due to its arrival at each of 100 protobuf watchers"
+        }
+        "kube-lease-rebuilt" => {
+            "Updates of Leases by clients that do not send back the stored object"
+        }
+        other => other,
     };
     let pace = match requested.rate {
         Some(rate) => format!(
@@ -368,8 +417,8 @@ fn method(out: &mut String, comparison: &Comparison) {
             out,
             "<p>A server is a cluster of {} members on this machine, all on the same disk. What it \
              spends (processor time, memory, bytes written) is the sum over its members. The \
-             clients’ connections are spread over the members, the first one goes to the leader: a \
-             single client asks the leader, most of many ask a follower.</p>",
+             clients’ connections are spread over the members. With the etcd API the first one goes to \
+             the leader. Each kube-apiserver counts together with one member of etcd.</p>",
             comparison.members
         );
     }

@@ -73,6 +73,16 @@ impl Peer {
         Ok(Self { name, kind, path, arguments, store: None })
     }
 
+    /// Raises the backend quota of its etcd from 2 GiB to 16 GiB, unless a flag sets it.
+    pub(crate) fn with_large_quota(mut self) -> Self {
+        let given = self.arguments.iter().any(|flag| flag.starts_with("--quota-backend-bytes"));
+        if self.kind == PeerKind::Etcd && !given {
+            self.arguments.push("--quota-backend-bytes=17179869184".to_owned());
+        }
+        self.store = self.store.map(|store| Box::new(store.with_large_quota()));
+        self
+    }
+
     /// Locates the binary, in PATH if it is a plain name.
     ///
     /// # Errors

@@ -125,6 +125,11 @@ impl Server {
         self.child.id()
     }
 
+    /// The time since it was started.
+    pub(crate) fn age(&self) -> Duration {
+        self.started.elapsed()
+    }
+
     /// Its client endpoint.
     #[must_use]
     pub fn endpoint(&self) -> &Endpoint {

@@ -22,7 +22,7 @@ pub fn head(title: &str, facts: &Facts, peers: &[PeerFacts]) -> String {
         escape(facts.filesystem.split(" (").next().unwrap_or_default()),
         title = escape(title),
     );
-    for (number, peer) in peers.iter().enumerate() {
+    for (number, peer) in (0..crate::report::html::COLOURS).cycle().zip(peers) {
         let _ = write!(
             out,
             "<li class=\"key key{number}\"><i></i><span>{} <span class=\"soft\">{}</span></span></li>",
@@ -62,7 +62,7 @@ pub fn foot(out: &mut String, facts: &Facts, peers: &[PeerFacts]) {
         "<h2>How</h2>\n<dl><dt>Command</dt><dd><code>{}</code></dd>",
         escape(&facts.command)
     );
-    for peer in peers {
+    for peer in peers.iter().filter(|peer| !peer.command.is_empty()) {
         let _ = write!(
             out,
             "<dt>{}</dt><dd><code>{}</code></dd>",

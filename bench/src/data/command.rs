@@ -1,5 +1,6 @@
 //! The `mainstay-bench data` command.
 
+use crate::report::output;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use clap::Parser;
 use super::measure;
 use super::report::{self, Report};
 use crate::cli::{Cli, Command, DataOptions};
-use crate::compare::command::{peer_facts, peers_of};
+use crate::compare::command::{check_peers, peer_facts, peers_of};
 use crate::compare::facts::Facts;
 use crate::interrupt;
 use crate::load::run::{End, Plan};
@@ -19,6 +20,8 @@ use crate::load::run::{End, Plan};
 /// When a binary is missing, a server does not work, or the report cannot be written.
 pub fn run(options: &DataOptions) -> Result<ExitCode, String> {
     let peers = peers_of(&options.peers)?;
+    check_peers(&peers, false)?;
+    output::check_writable([&options.json, &options.output])?;
     let (fill, rewrite) = (fill_plan(options)?, rewrite_plan(options)?);
     let mut report = Report {
         facts: Facts::collect(&options.dir),
@@ -47,17 +50,8 @@ pub fn run(options: &DataOptions) -> Result<ExitCode, String> {
         check_interrupt()?;
     }
     print!("{}", report::text(&report));
-    let write = |path: &std::path::Path, bytes: &[u8]| {
-        std::fs::write(path, bytes)
-            .map_err(|error| format!("cannot write {}: {error}", path.display()))
-    };
-    if let Some(path) = &options.output {
-        write(path, report::page(&report).as_bytes())?;
-    }
-    if let Some(path) = &options.json {
-        let json = serde_json::to_vec_pretty(&report).map_err(|error| error.to_string())?;
-        write(path, &json)?;
-    }
+    output::write(&options.output, || report::page(&report))?;
+    output::write_json(&options.json, &report)?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -1,12 +1,12 @@
 //! The `mainstay-bench failover` command.
 
-use std::path::Path;
+use crate::report::output;
 use std::process::ExitCode;
 
 use super::measure;
 use super::report::{self, Report};
 use crate::cli::{self, FailoverOptions};
-use crate::compare::command::{peer_facts, peers_of};
+use crate::compare::command::{check_peers, peer_facts, peers_of};
 use crate::compare::facts::Facts;
 use crate::limits;
 
@@ -16,6 +16,8 @@ use crate::limits;
 /// When a binary is missing, a cluster does not work, or the report cannot be written.
 pub fn run(options: &FailoverOptions) -> Result<ExitCode, String> {
     let peers = peers_of(&options.peers)?;
+    check_peers(&peers, false)?;
+    output::check_writable([&options.json, &options.output])?;
     // Two members cannot lose one.
     cli::check_members(options.members, 3)?;
     if options.kills == 0 || options.kills > limits::KILLS_MAX {
@@ -35,16 +37,7 @@ pub fn run(options: &FailoverOptions) -> Result<ExitCode, String> {
         report.outcomes.push(measure::measure(peer, options)?);
     }
     print!("{}", report::text(&report));
-    let write = |path: &Path, bytes: &[u8]| {
-        std::fs::write(path, bytes)
-            .map_err(|error| format!("cannot write {}: {error}", path.display()))
-    };
-    if let Some(path) = &options.output {
-        write(path, report::page(&report).as_bytes())?;
-    }
-    if let Some(path) = &options.json {
-        let json = serde_json::to_vec_pretty(&report).map_err(|error| error.to_string())?;
-        write(path, &json)?;
-    }
+    output::write(&options.output, || report::page(&report))?;
+    output::write_json(&options.json, &report)?;
     Ok(ExitCode::SUCCESS)
 }

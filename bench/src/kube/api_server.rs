@@ -1,5 +1,7 @@
 //! An API server under test: Mainstay, or a kube-apiserver with its own etcd.
 
+use crate::compare::fleet::Fleet;
+use crate::load::grpc::Endpoint;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -11,13 +13,20 @@ use rcgen::{
 use super::client::{ApiRequest, Client, JSON};
 use super::config::{self, Target};
 use crate::compare::peer::{Peer, PeerKind};
-use crate::compare::server::{DATA, ScratchDirectory, Server, free_ports};
+use crate::compare::server::{ScratchDirectory, Server, free_ports};
 use crate::{interrupt, limits};
 
 /// The servers behind one API endpoint.
 pub struct ApiServer {
-    servers: Vec<Server>,
+    peer: Peer,
+    /// The kube-apiservers, each with its flags and port; empty for Mainstay. They are declared
+    /// first, so that they end before their store.
+    fronts: Vec<(Server, Vec<String>, u16)>,
+    /// The members of Mainstay, or of etcd.
+    store: Fleet,
+    kubeconfig: PathBuf,
     target: Target,
+    endpoints: Vec<Endpoint>,
     ready_after: Duration,
 }
 
@@ -27,20 +36,40 @@ impl ApiServer {
     /// # Errors
     /// A process cannot be started or is not ready in time; includes the end of its log.
     pub fn start(peer: &Peer, parent: &Path, label: &str) -> Result<Self, String> {
+        Self::start_cluster(peer, parent, label, 1)
+    }
+
+    /// Starts `members` Mainstays, or as many kube-apiservers on as many members of etcd.
+    pub(crate) fn start_cluster(
+        peer: &Peer,
+        parent: &Path,
+        label: &str,
+        members: usize,
+    ) -> Result<Self, String> {
         let started = Instant::now();
-        let mut servers = Vec::new();
-        let kubeconfig = match (peer.kind, &peer.store) {
+        let (store, fronts, kubeconfig, ports) = match (peer.kind, &peer.store) {
             (PeerKind::Mainstay, _) => {
-                start_mainstay(peer, ScratchDirectory::create(parent, label)?, &mut servers)?
+                let store = Fleet::launch(peer, parent, label, members, true)?;
+                let data = store.first_data().ok_or("no member runs")?;
+                let ports = store.secure_ports().to_vec();
+                (store, Vec::new(), data.join("admin.kubeconfig"), ports)
             }
-            (PeerKind::KubeApiserver, Some(store)) => {
-                let directory = ScratchDirectory::create(parent, &format!("{label}-etcd"))?;
-                servers.push(Server::start(store, directory)?);
-                start_kube_apiserver(peer, parent, label, &mut servers)?
+            (PeerKind::KubeApiserver, Some(etcd)) => {
+                let store = Fleet::start(etcd, parent, &format!("{label}-etcd"), members)?;
+                let (fronts, kubeconfig) = start_kube_apiservers(peer, parent, label, &store)?;
+                let ports = fronts.iter().map(|(.., port)| *port).collect();
+                (store, fronts, kubeconfig, ports)
             }
             _ => return Err(format!("{} serves no Kubernetes API", peer.name)),
         };
-        Self::when_ready(peer, servers, &kubeconfig, started)
+        let endpoint = |port| Endpoint::parse(&format!("127.0.0.1:{port}"));
+        let endpoints: Vec<_> = ports.into_iter().map(endpoint).collect::<Result<_, _>>()?;
+        let target = wait_ready(&kubeconfig, &endpoints, started).map_err(|error| {
+            let log = fronts.first().map_or_else(|| store.log_end(), |(front, ..)| front.log_end());
+            format!("{}: {error}; the end of its log:\n{log}", peer.name)
+        })?;
+        let (peer, ready_after) = (peer.clone(), started.elapsed());
+        Ok(Self { peer, fronts, store, kubeconfig, target, endpoints, ready_after })
     }
 
     /// Stops a Mainstay with `signal` and restarts it on its directory.
@@ -49,11 +78,33 @@ impl ApiServer {
     /// As [`ApiServer::start`].
     pub fn restart(mut self, peer: &Peer, signal: i32) -> Result<Self, String> {
         assert_eq!(peer.kind, PeerKind::Mainstay);
-        let directory = self.servers.pop().and_then(|server| server.end(signal));
+        self.respawn(signal)?;
         let started = Instant::now();
-        let kubeconfig =
-            start_mainstay(peer, directory.ok_or("its directory is gone")?, &mut self.servers)?;
-        Self::when_ready(peer, self.servers, &kubeconfig, started)
+        self.target = wait_ready(&self.kubeconfig, &self.endpoints, started).map_err(|error| {
+            format!("{}: {error}; the end of its log:\n{}", peer.name, self.log_end())
+        })?;
+        self.ready_after = self.store.first_age();
+        Ok(self)
+    }
+
+    /// Stops the first API server with `signal` and starts it again, without waiting for it.
+    pub(crate) fn respawn(&mut self, signal: i32) -> Result<(), String> {
+        if self.fronts.is_empty() {
+            return self.store.respawn(0, signal);
+        }
+        let (front, flags, port) = self.fronts.remove(0);
+        let directory = front.end(signal).ok_or("its directory is gone")?;
+        self.fronts.insert(0, (Server::spawn(&self.peer, &flags, port, directory)?, flags, port));
+        Ok(())
+    }
+
+    pub(crate) fn store(&mut self) -> &mut Fleet {
+        &mut self.store
+    }
+
+    /// The address of each API server.
+    pub(crate) fn endpoints(&self) -> &[Endpoint] {
+        &self.endpoints
     }
 
     /// Checks that a GET of `path` succeeds.
@@ -62,19 +113,6 @@ impl ApiServer {
     /// The request's error.
     pub fn check(&self, path: &str) -> Result<(), String> {
         probe(&event_loop()?, &self.target, path)
-    }
-
-    fn when_ready(
-        peer: &Peer,
-        servers: Vec<Server>,
-        kubeconfig: &Path,
-        started: Instant,
-    ) -> Result<Self, String> {
-        let target = wait_ready(kubeconfig, started).map_err(|error| {
-            let log = servers.last().map(Server::log_end).unwrap_or_default();
-            format!("{}: {error}; the end of its log:\n{log}", peer.name)
-        })?;
-        Ok(Self { servers, target, ready_after: started.elapsed() })
     }
 
     /// Its address and the administrator's credentials.
@@ -86,7 +124,8 @@ impl ApiServer {
     /// All its processes.
     #[must_use]
     pub fn processes(&self) -> Vec<u32> {
-        self.servers.iter().map(Server::process).collect()
+        let fronts = self.fronts.iter().map(|(front, ..)| front.process());
+        self.store.processes().into_iter().chain(fronts).collect()
     }
 
     /// From the first start to being ready.
@@ -98,51 +137,53 @@ impl ApiServer {
     /// The last lines that its processes logged.
     #[must_use]
     pub fn log_end(&self) -> String {
-        self.servers.iter().map(Server::log_end).collect::<Vec<_>>().join("\n")
+        let fronts = self.fronts.iter().map(|(front, ..)| front.log_end());
+        [self.store.log_end()].into_iter().chain(fronts).collect::<Vec<_>>().join("\n")
     }
 
     /// Stops all processes, the API server first.
     pub fn stop(self) {
-        self.servers.into_iter().rev().for_each(Server::stop);
+        self.fronts.into_iter().for_each(|(front, ..)| front.stop());
+        self.store.stop();
     }
 }
 
-fn start_mainstay(
-    peer: &Peer,
-    directory: ScratchDirectory,
-    servers: &mut Vec<Server>,
-) -> Result<PathBuf, String> {
-    let data = directory.path().join(DATA);
-    let [secure, client] = free_ports()?;
-    let mut flags: Vec<String> = vec!["serve".to_owned(), "--bind-address=127.0.0.1".to_owned()];
-    flags.push(format!("--data-dir={}", data.display()));
-    flags.push(format!("--secure-port={secure}"));
-    flags.push(format!("--listen-client-urls=http://127.0.0.1:{client}"));
-    flags.extend(peer.arguments.iter().cloned());
-    servers.push(Server::spawn(peer, &flags, client, directory)?);
-    Ok(data.join("admin.kubeconfig"))
-}
+type Fronts = Vec<(Server, Vec<String>, u16)>;
 
-fn start_kube_apiserver(
+/// Starts one per member of `store`, all with the certificates in the first one's directory.
+/// Returns them and the administrator's kubeconfig.
+fn start_kube_apiservers(
     peer: &Peer,
     parent: &Path,
     label: &str,
-    servers: &mut Vec<Server>,
-) -> Result<PathBuf, String> {
-    let directory = ScratchDirectory::create(parent, label)?;
-    let at = directory.path().to_owned();
-    let [secure, _] = free_ports()?;
-    let store = servers.first().ok_or("a kube-apiserver needs an etcd")?;
-    let kubeconfig = write_identities(&at, secure)?;
-    let file = |flag: &str, name: &str| format!("--{flag}={}", at.join(name).display());
+    store: &Fleet,
+) -> Result<(Fronts, PathBuf), String> {
+    let urls: Vec<_> =
+        store.endpoints()?.iter().map(|at| format!("http://{}", at.authority())).collect();
+    let (mut fronts, mut identities) = (Vec::new(), PathBuf::new());
+    for member in 0..store.size() {
+        let directory = ScratchDirectory::create(parent, &format!("{label}-api{member}"))?;
+        let [port, _] = free_ports()?;
+        if member == 0 {
+            directory.path().clone_into(&mut identities);
+            write_identities(&identities, port)?;
+        }
+        let flags = kube_apiserver_flags(peer, &identities, &urls.join(","), port);
+        fronts.push((Server::spawn(peer, &flags, port, directory)?, flags, port));
+    }
+    Ok((fronts, identities.join("kubeconfig")))
+}
+
+fn kube_apiserver_flags(peer: &Peer, identities: &Path, etcd: &str, port: u16) -> Vec<String> {
+    let file = |flag: &str, name: &str| format!("--{flag}={}", identities.join(name).display());
     let mut flags = vec![
-        format!("--etcd-servers=http://{}", store.endpoint().authority()),
-        format!("--secure-port={secure}"),
+        format!("--etcd-servers={etcd}"),
+        format!("--secure-port={port}"),
         "--bind-address=127.0.0.1".to_owned(),
         "--authorization-mode=Node,RBAC".to_owned(),
         // The default of kubeadm and of Mainstay.
         "--enable-admission-plugins=NodeRestriction".to_owned(),
-        "--service-cluster-ip-range=10.0.0.0/24".to_owned(),
+        "--service-cluster-ip-range=10.0.0.0/16".to_owned(),
         "--service-account-issuer=https://kubernetes.default.svc.cluster.local".to_owned(),
         file("tls-cert-file", "server.crt"),
         file("tls-private-key-file", "server.key"),
@@ -151,12 +192,11 @@ fn start_kube_apiserver(
         file("service-account-signing-key-file", "server.key"),
     ];
     flags.extend(peer.arguments.iter().cloned());
-    servers.push(Server::spawn(peer, &flags, secure, directory)?);
-    Ok(kubeconfig)
+    flags
 }
 
 /// Writes a CA, a server certificate, and an administrator's certificate with a kubeconfig.
-fn write_identities(directory: &Path, port: u16) -> Result<PathBuf, String> {
+fn write_identities(directory: &Path, port: u16) -> Result<(), String> {
     let failed = |error: rcgen::Error| format!("cannot make certificates: {error}");
     let write = |name: &str, text: &str| {
         std::fs::write(directory.join(name), text)
@@ -197,12 +237,11 @@ fn write_identities(directory: &Path, port: u16) -> Result<PathBuf, String> {
              certificate-authority: pki/ca.crt}}}}]\n\
              users: [{{name: c, user: {{client-certificate: admin.crt, client-key: admin.key}}}}]\n"
         ),
-    )?;
-    Ok(directory.join("kubeconfig"))
+    )
 }
 
-/// Waits for `/readyz`.
-fn wait_ready(kubeconfig: &Path, started: Instant) -> Result<Target, String> {
+/// Waits for `/readyz` of all members.
+fn wait_ready(kubeconfig: &Path, members: &[Endpoint], started: Instant) -> Result<Target, String> {
     let runtime = event_loop()?;
     let mut last_error = String::from("no response yet");
     let mut known = None;
@@ -211,7 +250,11 @@ fn wait_ready(kubeconfig: &Path, started: Instant) -> Result<Target, String> {
             return Err("stopped while waiting for it".to_owned());
         }
         let target = read_if_changed(kubeconfig, &mut known);
-        match target.and_then(|target| probe(&runtime, target, "/readyz").map(|()| target)) {
+        let all_ready = |target: &Target| {
+            (0..members.len())
+                .try_for_each(|member| probe(&runtime, &target.member(members, member), "/readyz"))
+        };
+        match target.and_then(|target| all_ready(target).map(|()| target)) {
             Ok(target) => return Ok(target.clone()),
             Err(error) => last_error = error,
         }

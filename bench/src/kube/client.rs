@@ -1,18 +1,18 @@
-//! Requests to an API server over one HTTP/2 connection.
-
-use std::time::Duration;
-
-use bytes::{Bytes, BytesMut};
-use h2::RecvStream;
-use http::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_TYPE, USER_AGENT};
-use http::{HeaderValue, Method, Request, StatusCode, Version};
+//! Requests to an API server over HTTP/2.
 
 use super::config::Target;
-#[doc(hidden)]
-pub use crate::compat::kube_client::*;
+use super::protobuf;
 use crate::limits;
-use crate::load::grpc::CallError;
-use crate::load::link::Link;
+use crate::load::grpc::{CallError, Endpoint, error_text};
+use crate::load::link::{Link, StreamPermit};
+use crate::load::runtime::within;
+use bytes::{Bytes, BytesMut};
+use h2::RecvStream;
+use http::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_TYPE, RETRY_AFTER, USER_AGENT};
+use http::uri::{Authority, Scheme};
+use http::{HeaderName, HeaderValue, Method, Request, StatusCode, Uri, Version};
+use std::rc::Rc;
+use std::time::Duration;
 
 /// The JSON media type.
 pub const JSON: HeaderValue = HeaderValue::from_static("application/json");
@@ -21,6 +21,9 @@ pub const PROTOBUF: HeaderValue = HeaderValue::from_static("application/vnd.kube
 /// A strategic merge patch.
 pub const STRATEGIC_MERGE: HeaderValue =
     HeaderValue::from_static("application/strategic-merge-patch+json");
+
+pub(super) const IMPERSONATE_USER: HeaderName = HeaderName::from_static("impersonate-user");
+pub(super) const IMPERSONATE_GROUP: HeaderName = HeaderName::from_static("impersonate-group");
 
 /// A request to an API server.
 pub struct ApiRequest<'a> {
@@ -50,13 +53,34 @@ impl<'a> ApiRequest<'a> {
     pub fn get(path: &'a str) -> Self {
         Self::json(Method::GET, path, Bytes::new())
     }
+
+    /// A request with a protobuf body.
+    pub(crate) fn protobuf(method: Method, path: &'a str, body: Vec<u8>) -> Self {
+        Self { content_type: PROTOBUF, ..Self::json(method, path, body) }
+    }
+
+    /// A strategic merge patch.
+    pub(crate) fn patch(path: &'a str, body: impl Into<Bytes>) -> Self {
+        Self { content_type: STRATEGIC_MERGE, ..Self::json(Method::PATCH, path, body) }
+    }
 }
 
-/// Requests over one connection. Lives on one thread.
+/// A client with one identity. Lives on one thread.
 pub struct Client {
-    link: Link,
-    authority: String,
+    link: Rc<Link>,
     accept: HeaderValue,
+    /// The impersonated user, and possibly its group.
+    impersonated: Option<(HeaderValue, Option<HeaderValue>)>,
+}
+
+/// A response whose body has not been read.
+pub(crate) struct Response {
+    pub(crate) status: StatusCode,
+    pub(crate) is_protobuf: bool,
+    /// In seconds.
+    retry_after: Option<u16>,
+    body: RecvStream,
+    _permit: StreamPermit,
 }
 
 impl Client {
@@ -66,11 +90,31 @@ impl Client {
     /// # Errors
     /// [`CallError::Connect`] with the system's reason, or a timeout.
     pub async fn open(target: &Target, accept: HeaderValue) -> Result<Self, CallError> {
-        let link = Link::open(&target.endpoint, Some(&target.tls)).await?;
-        Ok(Self { link, authority: target.endpoint.authority().to_owned(), accept })
+        let link = Rc::new(Link::open(&target.endpoint, Some(&target.tls)).await?);
+        Ok(Self { link, accept, impersonated: None })
     }
 
-    /// The underlying connection.
+    /// A client that connects on first use. `members` are the endpoints of the target's cluster;
+    /// `number` spreads clients over them.
+    pub(crate) fn lazy(
+        target: &Target,
+        members: &[Endpoint],
+        number: usize,
+        accept: HeaderValue,
+    ) -> Self {
+        let mut endpoints: Vec<_> = members.iter().map(|member| target.at(member)).collect();
+        endpoints.rotate_left(number % members.len());
+        Self { link: Rc::new(Link::lazy(endpoints)), accept, impersonated: None }
+    }
+
+    /// A client on the same connections that impersonates `user`.
+    pub(crate) fn impersonating(&self, user: &str, group: Option<&'static str>) -> Self {
+        let user = HeaderValue::from_str(user).expect("the benchmark's user names are ASCII");
+        let impersonated = Some((user, group.map(HeaderValue::from_static)));
+        Self { link: self.link.clone(), accept: self.accept.clone(), impersonated }
+    }
+
+    /// The underlying connections.
     #[must_use]
     pub fn link(&self) -> &Link {
         &self.link
@@ -82,22 +126,26 @@ impl Client {
     /// No complete response arrived in time.
     pub async fn ask(
         &self,
-        ask: ApiRequest<'_>,
+        request: ApiRequest<'_>,
         timeout: Duration,
     ) -> Result<(StatusCode, Bytes), CallError> {
-        let work = async {
-            let (status, body) = self.start(ask).await?;
-            Ok((status, read(body).await?))
-        };
-        tokio::time::timeout(timeout, work).await.unwrap_or(Err(CallError::Timeout))
+        within(timeout, async {
+            let response = self.send(&request).await?;
+            Ok((response.status, response.read().await?))
+        })
+        .await
     }
 
     /// Sends a request and returns the body of a successful response.
     ///
     /// # Errors
     /// No complete response arrived in time, or its status is an error.
-    pub async fn call(&self, ask: ApiRequest<'_>, timeout: Duration) -> Result<Bytes, CallError> {
-        let (status, body) = self.ask(ask, timeout).await?;
+    pub async fn call(
+        &self,
+        request: ApiRequest<'_>,
+        timeout: Duration,
+    ) -> Result<Bytes, CallError> {
+        let (status, body) = self.ask(request, timeout).await?;
         success(status, &body)?;
         Ok(body)
     }
@@ -106,26 +154,147 @@ impl Client {
     ///
     /// # Errors
     /// The connection broke.
-    pub async fn start(&self, ask: ApiRequest<'_>) -> Result<(StatusCode, RecvStream), CallError> {
-        let request = Request::builder()
-            .method(ask.method)
-            .version(Version::HTTP_2)
-            .uri(format!("https://{}{}", self.authority, ask.path))
-            .header(ACCEPT, ask.accept.as_ref().unwrap_or(&self.accept))
-            .header(USER_AGENT, HeaderValue::from_static("mainstay-bench"));
-        let request = match ask.body.is_empty() {
-            true => request,
-            false => request.header(CONTENT_TYPE, ask.content_type),
-        };
-        let request = if ask.gzip { request.header(ACCEPT_ENCODING, "gzip") } else { request };
-        let request = request.body(()).map_err(|_| CallError::Protocol("the path makes no URI"))?;
-        let (response, mut stream) =
-            self.link.ready().await?.send_request(request, ask.body.is_empty())?;
-        if !ask.body.is_empty() {
-            stream.send_data(ask.body, true)?;
-        }
+    pub async fn start(
+        &self,
+        request: ApiRequest<'_>,
+    ) -> Result<(StatusCode, RecvStream), CallError> {
+        let Response { status, body, .. } = self.send(&request).await?;
+        Ok((status, body))
+    }
+
+    /// Sends a request once.
+    pub(crate) async fn send(&self, request: &ApiRequest<'_>) -> Result<Response, CallError> {
+        let head = |authority: &Authority| self.head(request, authority);
+        let (response, permit) = self.link.send(head, request.body.clone()).await?;
         let (head, body) = response.await?.into_parts();
-        Ok((head.status, body))
+        let seconds = head.headers.get(RETRY_AFTER).and_then(|value| value.to_str().ok());
+        let retry_after = seconds.and_then(|text| text.parse().ok());
+        let media_type = head.headers.get(CONTENT_TYPE).map_or(&[][..], HeaderValue::as_bytes);
+        let is_protobuf = media_type.starts_with(b"application/vnd.kubernetes.protobuf");
+        Ok(Response { status: head.status, is_protobuf, retry_after, body, _permit: permit })
+    }
+
+    /// Sends a request, and again after each `Retry-After`, as client-go does. An error status is an
+    /// error.
+    pub(crate) async fn send_retrying(
+        &self,
+        request: &ApiRequest<'_>,
+        on_retry: impl Fn(),
+    ) -> Result<Response, CallError> {
+        let mut retries = 0;
+        loop {
+            let response = self.send(request).await?;
+            let status = response.status;
+            let is_retryable = status == StatusCode::TOO_MANY_REQUESTS || status.is_server_error();
+            match response.retry_after.filter(|_| is_retryable && retries < limits::RETRIES_MAX) {
+                None => return response.successful().await,
+                Some(seconds) => {
+                    drop(response.read().await);
+                    retries += 1;
+                    on_retry();
+                    tokio::time::sleep(Duration::from_secs(seconds.into())).await;
+                }
+            }
+        }
+    }
+
+    /// The body of a request that is not measured, such as one of setup or cleanup.
+    pub(crate) async fn fetch(
+        &self,
+        request: ApiRequest<'_>,
+        timeout: Duration,
+    ) -> Result<Bytes, CallError> {
+        within(timeout, async { self.send_retrying(&request, || ()).await?.read().await }).await
+    }
+
+    /// Like [`Client::fetch`], for a JSON response.
+    pub(crate) async fn fetch_json(
+        &self,
+        request: ApiRequest<'_>,
+        timeout: Duration,
+    ) -> Result<serde_json::Value, CallError> {
+        let accept = request.accept.clone().or(Some(JSON));
+        let body = self.fetch(ApiRequest { accept, ..request }, timeout).await?;
+        serde_json::from_slice(&body).map_err(|_| CallError::Protocol("the response is not JSON"))
+    }
+
+    fn head(
+        &self,
+        request: &ApiRequest<'_>,
+        authority: &Authority,
+    ) -> Result<Request<()>, CallError> {
+        let endpoint = self.link.endpoint();
+        let uri = Uri::builder()
+            .scheme(Scheme::HTTPS)
+            .authority(authority.clone())
+            .path_and_query([endpoint.base_path(), request.path].concat())
+            .build();
+        let mut head = Request::new(());
+        *head.uri_mut() = uri.map_err(|_| CallError::Protocol("the path makes no URI"))?;
+        *head.method_mut() = request.method.clone();
+        *head.version_mut() = Version::HTTP_2;
+        let headers = head.headers_mut();
+        headers.insert(ACCEPT, request.accept.as_ref().unwrap_or(&self.accept).clone());
+        headers.insert(USER_AGENT, HeaderValue::from_static("mainstay-bench"));
+        if !request.body.is_empty() {
+            headers.insert(CONTENT_TYPE, request.content_type.clone());
+        }
+        if request.gzip {
+            headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("gzip"));
+        }
+        endpoint.add_headers(headers);
+        if let Some((user, group)) = &self.impersonated {
+            headers.insert(IMPERSONATE_USER, user.clone());
+            headers.remove(IMPERSONATE_GROUP);
+            headers.extend(group.clone().map(|group| (IMPERSONATE_GROUP, group)));
+        }
+        Ok(head)
+    }
+}
+
+impl Response {
+    /// Turns an error status into an error with the server's message.
+    pub(crate) async fn successful(self) -> Result<Self, CallError> {
+        match self.status {
+            status if status.is_success() => Ok(self),
+            status => Err(refusal(status, &self.read().await?)),
+        }
+    }
+
+    /// The next part of the body, or `None` at its end.
+    pub(crate) async fn chunk(&mut self) -> Result<Option<Bytes>, CallError> {
+        let Some(chunk) = self.body.data().await.transpose()? else { return Ok(None) };
+        self.body.flow_control().release_capacity(chunk.len())?;
+        Ok(Some(chunk))
+    }
+
+    /// The whole body.
+    pub(crate) async fn read(mut self) -> Result<Bytes, CallError> {
+        let first = self.chunk().await?.unwrap_or_default();
+        let mut joined = BytesMut::new();
+        while let Some(chunk) = self.chunk().await? {
+            if chunk.is_empty() {
+                continue;
+            }
+            if joined.is_empty() {
+                joined.extend_from_slice(&first);
+            }
+            if joined.len() + chunk.len() > limits::RESPONSE_BYTES_MAX {
+                return Err(CallError::Protocol("the response is larger than the limit"));
+            }
+            joined.extend_from_slice(&chunk);
+        }
+        Ok(if joined.is_empty() { first } else { joined.freeze() })
+    }
+
+    /// Reads a body of any length and returns only its beginning.
+    pub(crate) async fn drain(mut self) -> Result<Vec<u8>, CallError> {
+        let mut beginning = Vec::new();
+        while let Some(chunk) = self.chunk().await? {
+            let room = limits::LIST_BEGINNING_BYTES - beginning.len();
+            beginning.extend_from_slice(&chunk[..chunk.len().min(room)]);
+        }
+        Ok(beginning)
     }
 }
 
@@ -134,33 +303,26 @@ impl Client {
 /// # Errors
 /// [`CallError::Refused`].
 pub fn success(status: StatusCode, body: &[u8]) -> Result<(), CallError> {
-    if status.is_success() {
-        return Ok(());
-    }
-    let refusal: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
-    let message =
-        refusal["message"].as_str().map_or_else(|| String::from_utf8_lossy(body), Into::into);
-    let message = message.chars().take(limits::ERROR_MESSAGE_CHARS_MAX).collect();
-    Err(CallError::Refused { status: status.as_u16(), message })
+    if status.is_success() { Ok(()) } else { Err(refusal(status, body)) }
 }
 
-async fn read(mut body: RecvStream) -> Result<Bytes, CallError> {
-    let mut whole = Bytes::new();
-    let mut joined = BytesMut::new();
-    while let Some(chunk) = body.data().await {
-        let chunk = chunk?;
-        body.flow_control().release_capacity(chunk.len())?;
-        if whole.is_empty() && joined.is_empty() {
-            whole = chunk; // the usual case: one chunk holds everything
-            continue;
-        }
-        if joined.is_empty() {
-            joined.extend_from_slice(&whole);
-        }
-        if joined.len() + chunk.len() > limits::RESPONSE_BYTES_MAX {
-            return Err(CallError::Protocol("the response is larger than the limit"));
-        }
-        joined.extend_from_slice(&chunk);
-    }
-    Ok(if joined.is_empty() { whole } else { joined.freeze() })
+fn refusal(status: StatusCode, body: &[u8]) -> CallError {
+    let json: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
+    let message = json["message"].as_str().map(str::as_bytes);
+    let message = message.or_else(|| Some(protobuf::status(body)?.1)).unwrap_or(body);
+    CallError::Refused { status: status.as_u16(), message: error_text(message) }
 }
+
+/// Turns the given error statuses into `None`.
+pub(crate) fn tolerate<T>(
+    statuses: &[u16],
+    result: Result<T, CallError>,
+) -> Result<Option<T>, CallError> {
+    match result {
+        Err(CallError::Refused { status, .. }) if statuses.contains(&status) => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+#[doc(hidden)]
+pub use crate::compat::kube_client::*;

@@ -10,20 +10,22 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use http::{HeaderValue, Method, StatusCode};
 use time::OffsetDateTime;
-use tokio::sync::oneshot;
+use tokio::sync::{Barrier, oneshot};
 use tokio::task::JoinSet;
 
-use super::client::{ApiRequest, Client, JSON, PROTOBUF, STRATEGIC_MERGE, success};
+use super::cleanup::Housekeeper;
+use super::client::{ApiRequest, Client, JSON, PROTOBUF, success, tolerate};
 use super::lists::Lister;
 use super::mix::{Action, Mix};
 use super::nodes::Authority;
-use super::objects::{self, CONFIG_MAPS, EVENTS, LEASES, NODES, PODS, SERVICE_ACCOUNTS};
+use super::objects::{self, CONFIG_MAPS, EVENTS, NODES, PODS};
 use super::protobuf;
 use super::watchers::{self, Watch};
 use crate::limits;
 use crate::load::grpc::CallError;
 use crate::load::random::Random;
-use crate::load::run::Event;
+use crate::load::run::{Event, Plan};
+use crate::load::runtime::{concurrently, within};
 use crate::load::worker::{Context, Shared, Start};
 
 /// Runs the clients of thread `number`.
@@ -37,59 +39,64 @@ pub async fn run(
     start: oneshot::Receiver<Start>,
     events: &Sender<Event>,
 ) -> Result<(), String> {
+    run_in_team(number, shared, mix, &Barrier::new(1), start, events).await
+}
+
+/// Like [`run`]. All threads pass `prepared` before any opens a watch.
+pub(crate) async fn run_in_team(
+    number: usize,
+    shared: &Arc<Shared>,
+    mix: &'static Mix,
+    prepared: &Barrier,
+    start: oneshot::Receiver<Start>,
+    events: &Sender<Event>,
+) -> Result<(), String> {
     let plan = &shared.plan;
-    let connections = (number..plan.connections).step_by(plan.threads).count();
     // Nodes connect after their objects have been created.
-    let connections = if mix.as_nodes { connections.min(16) } else { connections };
-    let connected = connect(shared, mix, connections).await.map_err(|error| error.to_string())?;
-    create_namespaces(shared, &connected[0]).await.map_err(|error| error.to_string())?;
-    let mut workers = Vec::new();
-    let mut preparing = JoinSet::new();
-    for (position, client) in (number..plan.clients).step_by(plan.threads).enumerate() {
-        let connection = connected[position % connections].clone();
-        let mut worker = Worker::new(shared.clone(), connection, mix, client as u64);
-        preparing.spawn_local(async move { worker.prepare().await.map(|()| worker) });
-    }
-    while let Some(prepared) = preparing.join_next().await {
-        let prepared = prepared.map_err(|error| error.to_string())?;
-        workers.push(prepared.map_err(|error| format!("cannot prepare: {error}"))?);
-    }
+    let connections =
+        if mix.as_nodes { plan.connections.min(16 * plan.threads) } else { plan.connections };
+    let connected = connect(number, plan, connections, accept(mix)).await;
+    let connected = connected.map_err(|error| error.to_string())?;
+    let failed = |error| format!("cannot prepare: {error}");
+    let namespace_uid: Rc<str> = create_namespaces(plan, mix).await.map_err(failed)?.into();
+    let workers =
+        (number..plan.clients).step_by(plan.threads).enumerate().map(|(position, client)| {
+            let connection = connected[position % connected.len()].clone();
+            let mut worker = Worker::new(shared.clone(), connection, mix, client as u64);
+            let namespace_uid = namespace_uid.clone();
+            async move { worker.prepare(&namespace_uid).await.map(|()| worker) }
+        });
+    let mut workers = concurrently(usize::MAX, workers).await.map_err(failed)?;
     if mix.as_nodes {
         become_nodes(shared, &mut workers).await.map_err(|error| error.to_string())?;
     }
+    prepared.wait().await;
     let watches = open_watches(number, shared, mix, &connected).await;
     let (measuring, idle) = watches.map_err(|error| format!("cannot watch: {error}"))?;
     drop(events.send(Event::Ready));
     let Ok(start) = start.await else { return Ok(()) }; // another thread failed
     let context = Context::new(number, shared, start)?;
-    tokio::time::sleep_until(start.start.into()).await;
 
     // Background tasks end when this function returns.
     let mut background = JoinSet::new();
-    measuring
-        .into_iter()
-        .for_each(|watch| drop(background.spawn_local(watch.measure(context.clone()))));
     idle.into_iter().for_each(|watch| drop(background.spawn_local(watch.idle(context.clone()))));
-    let mut working = JoinSet::new();
-    workers.into_iter().for_each(|worker| drop(working.spawn_local(worker.run(context.clone()))));
-    let all_ended = async { while working.join_next().await.is_some() {} };
-    tokio::select! {
-        () = all_ended => {}
-        () = context.drive() => {}
-    }
+    let clients = workers.into_iter().map(|worker| worker.run(context.clone()));
+    watchers::run_measured(&context, measuring, clients).await;
     Ok(())
 }
 
-async fn connect(
-    shared: &Shared,
-    mix: &Mix,
+/// Opens this thread's share of `connections`, which are spread over the members.
+pub(crate) async fn connect(
+    thread: usize,
+    plan: &Plan,
     connections: usize,
+    accept: HeaderValue,
 ) -> Result<Vec<Rc<Client>>, CallError> {
-    let target =
-        shared.plan.target.as_ref().ok_or(CallError::Protocol("no API server is named"))?;
+    let target = plan.target.as_ref().ok_or(CallError::Protocol("no API server is named"))?;
     let mut connected = Vec::new();
-    for _ in 0..connections {
-        connected.push(Rc::new(Client::open(target, accept(mix)).await?));
+    for connection in (thread..connections).step_by(plan.threads) {
+        let target = target.member(&plan.endpoints, connection);
+        connected.push(Rc::new(Client::open(&target, accept.clone()).await?));
     }
     assert!(!connected.is_empty(), "a thread has at least one connection");
     Ok(connected)
@@ -103,22 +110,21 @@ async fn become_nodes(shared: &Shared, workers: &mut [Worker]) -> Result<(), Box
     let target = shared.plan.target.as_ref().ok_or("no API server is named")?;
     let authority = Authority::read(&target.certificates)?;
     for worker in workers {
-        let target = authority.as_node(target, worker.number)?;
+        let member = target.member(&shared.plan.endpoints, worker.number as usize);
+        let target = authority.as_node(&member, worker.number)?;
         worker.client = Rc::new(Client::open(&target, accept(worker.mix)).await?);
     }
     Ok(())
 }
 
-/// Creates the namespaces, and the service account that a controller would create.
-async fn create_namespaces(shared: &Shared, client: &Client) -> Result<(), CallError> {
-    for (path, object) in [
-        ("/api/v1/namespaces", objects::namespace(objects::NAMESPACE)),
-        ("/api/v1/namespaces", objects::namespace(objects::LEASE_NAMESPACE)),
-        (SERVICE_ACCOUNTS, objects::service_account()),
-    ] {
-        create(client, shared, path, object).await?;
+/// Creates the namespaces, and returns the UID of the load's own; empty if it may not be read.
+async fn create_namespaces(plan: &Plan, mix: &Mix) -> Result<String, CallError> {
+    let housekeeper = Housekeeper::of(plan)?;
+    if mix.as_nodes {
+        housekeeper.create_lease_namespace().await?;
     }
-    Ok(())
+    let namespace = housekeeper.create_namespace(objects::NAMESPACE).await?;
+    Ok(namespace["metadata"]["uid"].as_str().unwrap_or_default().to_owned())
 }
 
 /// Creates an object unless it exists. Returns the created object.
@@ -128,11 +134,8 @@ async fn create(
     path: &str,
     object: String,
 ) -> Result<Option<Bytes>, CallError> {
-    let ask = ApiRequest::json(Method::POST, path, object);
-    match client.ask(ask, shared.plan.request_timeout).await? {
-        (StatusCode::CONFLICT, _) => Ok(None),
-        (status, body) => success(status, &body).map(|()| Some(body)),
-    }
+    let request = ApiRequest::json(Method::POST, path, object);
+    tolerate(&[409], client.fetch(request, shared.plan.request_timeout).await)
 }
 
 type Watches = (Vec<Watch>, Vec<Watch>);
@@ -152,15 +155,16 @@ async fn open_watches(
     }
     for watcher in (number..mix.lease_watchers).step_by(plan.threads) {
         let client = &connected[watcher / plan.threads % connected.len()];
-        idle.push(Watch::open(client, &format!("{LEASES}?watch=true"), timeout).await?);
+        idle.push(Watch::open(client, &format!("{}?watch=true", mix.leases()), timeout).await?);
     }
     let nodes = if mix.watches_per_node > 0 { plan.key_space } else { 0 };
-    for node in (number as u64..nodes).step_by(plan.threads) {
-        let client = &connected[node as usize / plan.threads % connected.len()];
-        for slot in 0..mix.watches_per_node {
-            idle.push(Watch::open(client, &watchers::path(node, slot), timeout).await?);
-        }
-    }
+    let of_nodes = (number as u64..nodes).step_by(plan.threads).flat_map(|node| {
+        (0..mix.watches_per_node).map(move |slot| {
+            let client = connected[node as usize / plan.threads % connected.len()].clone();
+            async move { Watch::open(&client, &watchers::path(node, slot), timeout).await }
+        })
+    });
+    idle.extend(concurrently(limits::WATCHES_OPENING_MAX, of_nodes).await?);
     Ok((measuring, idle))
 }
 
@@ -212,10 +216,10 @@ impl Worker {
     }
 
     /// Creates this client's share of the objects that the mix needs.
-    async fn prepare(&mut self) -> Result<(), CallError> {
+    async fn prepare(&mut self, namespace_uid: &str) -> Result<(), CallError> {
         let (keys, step) = (self.shared.plan.key_space, self.shared.plan.clients as u64);
         for number in (self.number..keys).step_by(step as usize) {
-            if self.mix.has(&[Action::NodeStatus]) || self.mix.watches_per_node > 0 {
+            if self.mix.needs_nodes() {
                 create(&self.client, &self.shared, NODES, objects::node(number)).await?;
             }
             if self.mix.has(&Action::READ_PODS) {
@@ -228,8 +232,17 @@ impl Worker {
                 self.events.objects.push((number, Bytes::new()));
             }
             if self.mix.has(&[Action::Lease]) {
-                let lease = self.own(LEASES, &lease_path(number), objects::lease(number)).await?;
-                self.leases.objects.push((number, lease));
+                // An owner that exists, or a garbage collector would delete the Lease.
+                let owner = ["Namespace", objects::NAMESPACE, namespace_uid];
+                let owner = Some(owner).filter(|_| !namespace_uid.is_empty());
+                let namespace =
+                    if self.mix.as_nodes { objects::LEASE_NAMESPACE } else { objects::NAMESPACE };
+                let lease = objects::owned_lease(number, namespace, owner);
+                let lease =
+                    self.own(self.mix.leases(), &lease_path(self.mix, number), lease).await?;
+                if !self.mix.as_nodes || number == self.number {
+                    self.leases.objects.push((number, lease));
+                }
             }
             if self.mix.has(&[Action::ConfigMap]) {
                 let path = config_map_path(number);
@@ -250,13 +263,12 @@ impl Worker {
 
     async fn run(mut self, context: Rc<Context>) {
         while let Some(intended) = context.next().await {
-            let generation = self.client.link().generation();
             let point = self.random.below(self.mix.total());
             let result = self.act(&context, self.mix.at(point), intended).await;
             if let Err(error) = result {
-                context.recorder().with(|measures| measures.failure(&error.to_string()));
+                context.recorder().with(|metrics| metrics.failure(&error.to_string()));
                 if error.breaks_connection() {
-                    self.client.link().recover(generation).await;
+                    tokio::time::sleep(limits::RECONNECT_PAUSE).await;
                 }
             }
         }
@@ -280,8 +292,16 @@ impl Worker {
                     true => Change { part: "lease", what: What::RenewTime(now) },
                     false => Change { part: "lease", what: What::Member("renewTime", &text) },
                 };
-                let owned = &mut self.leases;
-                update(&self.client, context, owned, lease_path, change, intended).await
+                let (owned, mix) = (&mut self.leases, self.mix);
+                update(
+                    &self.client,
+                    context,
+                    owned,
+                    |number| lease_path(mix, number),
+                    change,
+                    intended,
+                )
+                .await
             }
             Action::ConfigMap => {
                 let due = intended.saturating_duration_since(context.start()).as_nanos();
@@ -296,9 +316,11 @@ impl Worker {
                 // the time advances by a second per millisecond.
                 let passed = intended.saturating_duration_since(context.start()).as_millis();
                 let passed = Duration::from_secs(u64::try_from(passed).unwrap_or(0));
-                let ask =
-                    patch(&path, objects::node_status_patch(OffsetDateTime::now_utc() + passed));
-                self.timed(context, "node-status", ask, intended).await
+                let request = ApiRequest::patch(
+                    &path,
+                    objects::node_status_patch(OffsetDateTime::now_utc() + passed),
+                );
+                self.timed(context, "node-status", request, intended).await
             }
             Action::GetPod => {
                 let path = format!("{PODS}/{}", pod_name(number));
@@ -325,8 +347,8 @@ impl Worker {
             Action::StreamPods => lister.stream().await.map(listed),
             Action::Event => {
                 let (pod, own) = (pod_name(number), self.new_name());
-                let ask = ApiRequest::json(Method::POST, EVENTS, objects::event(&own, &pod));
-                self.timed(context, "event", ask, intended).await
+                let request = ApiRequest::json(Method::POST, EVENTS, objects::event(&own, &pod));
+                self.timed(context, "event", request, intended).await
             }
             Action::EventRepeat => self.repeat_event(context, intended).await,
             Action::Pod => self.pod(context, intended).await,
@@ -347,8 +369,8 @@ impl Worker {
             .ok_or(CallError::Protocol("more clients than objects"))?;
         let path = format!("{EVENTS}/{}", pod_name(*number));
         self.repeats += 1;
-        let ask = patch(&path, objects::event_patch(1 + self.repeats));
-        self.timed(context, "event-repeat", ask, intended).await
+        let request = ApiRequest::patch(&path, objects::event_patch(1 + self.repeats));
+        self.timed(context, "event-repeat", request, intended).await
     }
 
     /// A unique object name.
@@ -367,9 +389,9 @@ impl Worker {
         let (binding, status) = (format!("{path}/binding"), format!("{path}/status"));
         let bind = ApiRequest::json(Method::POST, &binding, objects::binding(&name, &node));
         self.timed(context, "pod-bind", bind, Instant::now()).await?;
-        let run = patch(&status, objects::pod_status_patch());
+        let run = ApiRequest::patch(&status, objects::pod_status_patch());
         self.timed(context, "pod-status", run, Instant::now()).await?;
-        let delete = ApiRequest::json(Method::DELETE, &path, r#"{"gracePeriodSeconds":0}"#);
+        let delete = ApiRequest::json(Method::DELETE, &path, objects::DELETE_NOW);
         self.timed(context, "pod-delete", delete, Instant::now()).await
     }
 
@@ -377,10 +399,11 @@ impl Worker {
         &self,
         context: &Context,
         part: &'static str,
-        ask: ApiRequest<'_>,
+        request: ApiRequest<'_>,
         intended: Instant,
     ) -> Result<(), CallError> {
-        self.client.call(ask, self.shared.plan.request_timeout).await?;
+        let call = async { self.client.send(&request).await?.successful().await?.drain().await };
+        within(self.shared.plan.request_timeout, call).await?;
         record(context, part, intended);
         Ok(())
     }
@@ -402,7 +425,7 @@ enum What<'a> {
 
 impl What<'_> {
     /// The update request: the object as received, with the change applied.
-    fn ask<'p>(&self, path: &'p str, object: &[u8]) -> Option<ApiRequest<'p>> {
+    fn request<'p>(&self, path: &'p str, object: &[u8]) -> Option<ApiRequest<'p>> {
         match self {
             What::Member(member, text) => {
                 let body = objects::with_member(object, member, text)?;
@@ -424,7 +447,7 @@ async fn update(
     client: &Client,
     context: &Context,
     owned: &mut Owned,
-    path: fn(u64) -> String,
+    path: impl Fn(u64) -> String,
     change: Change<'_>,
     intended: Instant,
 ) -> Result<(), CallError> {
@@ -434,13 +457,13 @@ async fn update(
         owned.objects.get_mut(turn).ok_or(CallError::Protocol("more clients than objects"))?;
     let path = path(*number);
     for _ in 0..limits::CONFLICT_RETRIES_MAX {
-        let ask = change
+        let request = change
             .what
-            .ask(&path, object)
+            .request(&path, object)
             .ok_or(CallError::Protocol("the server's object lacks a field that was written"))?;
-        match client.ask(ask, timeout).await? {
+        match client.ask(request, timeout).await? {
             (StatusCode::CONFLICT, _) => {
-                context.recorder().with(|measures| measures.conflicts += 1);
+                context.recorder().with(|metrics| metrics.conflicts += 1);
                 *object = client.call(ApiRequest::get(&path), timeout).await?;
             }
             (status, body) => {
@@ -454,29 +477,17 @@ async fn update(
     Err(CallError::Conflicts(limits::CONFLICT_RETRIES_MAX))
 }
 
-/// Records a completed request. It counts as an operation unless watch events are measured.
+/// Records a completed request. Watchers of the built-in mixes see ConfigMaps.
 fn record(context: &Context, part: &'static str, intended: Instant) {
-    let latency = intended.elapsed();
-    let events = context.shared().plan.kind.measures_events();
-    context.recorder().with(|measures| {
-        measures.part(part, latency);
-        match events {
-            true => measures.puts += 1,
-            false => measures.success(latency),
-        }
-    });
-}
-
-fn patch(path: &str, body: String) -> ApiRequest<'_> {
-    ApiRequest { content_type: STRATEGIC_MERGE, ..ApiRequest::json(Method::PATCH, path, body) }
+    watchers::record(context, part, intended, part == "configmap");
 }
 
 fn pod_name(number: u64) -> String {
     format!("bench-{number:07}")
 }
 
-fn lease_path(number: u64) -> String {
-    format!("{LEASES}/{}", objects::node_name(number))
+fn lease_path(mix: &Mix, number: u64) -> String {
+    format!("{}/{}", mix.leases(), objects::node_name(number))
 }
 
 fn config_map_path(number: u64) -> String {

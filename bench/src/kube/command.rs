@@ -14,7 +14,7 @@ pub fn run(options: &KubeOptions) -> Result<ExitCode, String> {
     let mut plan = options.plan()?;
     let mut target = config::read(&options.kubeconfig)?;
     target.certificates = options.cert_dir.clone().unwrap_or(target.certificates);
-    plan.endpoints = vec![target.endpoint.clone()];
+    plan.endpoints = vec![target.at(&target.endpoint)];
     plan.target = Some(target);
     command::run_plan(&plan, &options.output, &options.server_pids)
 }

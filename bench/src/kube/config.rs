@@ -1,18 +1,18 @@
-//! Reads the server address, CA and client certificate from a kubeconfig.
+//! Reads a kubeconfig: the server's address, its CA, and the user's credentials.
 
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
-
-use base64::Engine;
-use base64::prelude::BASE64_STANDARD;
-use futures_rustls::rustls::crypto::aws_lc_rs;
-use futures_rustls::rustls::pki_types::pem::PemObject;
-use futures_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
-use futures_rustls::rustls::{CipherSuite, ClientConfig, RootCertStore};
-use serde::Deserialize;
-
+use super::client::{IMPERSONATE_GROUP, IMPERSONATE_USER};
+use super::exec_plugin::ExecPlugin;
+use crate::limits;
+use crate::load::credential::Credential;
 use crate::load::grpc::Endpoint;
 use crate::load::link::Tls;
+use crate::load::tls::TlsSettings;
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use http::header::AUTHORIZATION;
+use http::{HeaderMap, HeaderValue, Uri};
+use serde::Deserialize;
+use std::path::{Path, PathBuf};
 
 /// An API server and our identity there.
 #[derive(Clone, Debug)]
@@ -25,16 +25,26 @@ pub struct Target {
     pub certificates: PathBuf,
 }
 
-#[derive(Deserialize)]
+impl Target {
+    /// This target at the `number`-th of `members`, counted round-robin.
+    pub(crate) fn member(&self, members: &[Endpoint], number: usize) -> Self {
+        let member = members.get(number % members.len().max(1)).unwrap_or(&self.endpoint);
+        Self { endpoint: self.at(member), ..self.clone() }
+    }
+
+    /// A member of the same cluster, with this target's TLS settings and credentials.
+    pub(crate) fn at(&self, member: &Endpoint) -> Endpoint {
+        self.endpoint.with_authority(member.authority()).with_tls(self.tls.clone())
+    }
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "kebab-case")]
 struct Kubeconfig {
-    #[serde(rename = "current-context", default)]
-    current_context: String,
-    #[serde(default)]
-    contexts: Vec<NamedContext>,
-    #[serde(default)]
-    clusters: Vec<NamedCluster>,
-    #[serde(default)]
-    users: Vec<NamedUser>,
+    current_context: Option<String>,
+    contexts: Option<Vec<NamedContext>>,
+    clusters: Option<Vec<NamedCluster>>,
+    users: Option<Vec<NamedUser>>,
 }
 
 #[derive(Deserialize)]
@@ -46,6 +56,7 @@ struct NamedContext {
 #[derive(Deserialize)]
 struct Context {
     cluster: String,
+    #[serde(default)]
     user: String,
 }
 
@@ -55,27 +66,41 @@ struct NamedCluster {
     cluster: Cluster,
 }
 
-#[derive(Deserialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "kebab-case")]
 struct Cluster {
     server: String,
     certificate_authority: Option<String>,
     certificate_authority_data: Option<String>,
+    insecure_skip_tls_verify: bool,
+    tls_server_name: Option<String>,
+    proxy_url: Option<String>,
 }
 
 #[derive(Deserialize)]
 struct NamedUser {
     name: String,
+    #[serde(default)]
     user: User,
 }
 
-#[derive(Deserialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "kebab-case")]
 struct User {
     client_certificate: Option<String>,
     client_certificate_data: Option<String>,
     client_key: Option<String>,
     client_key_data: Option<String>,
+    token: Option<String>,
+    #[serde(rename = "tokenFile")]
+    token_file: Option<String>,
+    username: Option<String>,
+    password: Option<String>,
+    exec: Option<ExecPlugin>,
+    auth_provider: Option<serde_json::Value>,
+    #[serde(rename = "as")]
+    impersonated: Option<String>,
+    as_groups: Vec<String>,
 }
 
 /// Reads the current context of the kubeconfig at `path`.
@@ -83,107 +108,194 @@ struct User {
 /// # Errors
 /// Says which part is missing or unreadable.
 pub fn read(path: &Path) -> Result<Target, String> {
-    let text = std::fs::read_to_string(path)
-        .map_err(|error| format!("cannot read {}: {error}", path.display()))?;
-    let base = path.parent().unwrap_or(Path::new("."));
-    parse(&text, base).map_err(|error| format!("{}: {error}", path.display()))
+    read_context(path, None)
 }
 
-fn parse(text: &str, base: &Path) -> Result<Target, String> {
-    let config: Kubeconfig = serde_saphyr::from_str(text).map_err(|error| error.to_string())?;
-    let current = &config.current_context;
-    let context = config.contexts.iter().find(|context| &context.name == current);
-    let context = &context.ok_or_else(|| format!("no context {current:?}"))?.context;
-    let cluster = config.clusters.iter().find(|cluster| cluster.name == context.cluster);
-    let cluster = &cluster.ok_or_else(|| format!("no cluster {:?}", context.cluster))?.cluster;
-    let user = config.users.iter().find(|user| user.name == context.user);
-    let user = &user.ok_or_else(|| format!("no user {:?}", context.user))?.user;
+/// Reads a context, the current one by default. As for kubectl, `paths` may list several files,
+/// separated by colons, and the first definition of a name wins.
+pub(crate) fn read_context(paths: &Path, context: Option<&str>) -> Result<Target, String> {
+    let listed: Vec<PathBuf> = std::env::split_paths(paths).filter(|path| path.exists()).collect();
+    let listed = if paths.exists() || listed.is_empty() { vec![paths.to_owned()] } else { listed };
+    let mut files = Vec::new();
+    for path in &listed {
+        let text = std::fs::read_to_string(path)
+            .map_err(|error| format!("cannot read {}: {error}", path.display()))?;
+        let config = parse(&text).map_err(|error| format!("{}: {error}", path.display()))?;
+        files.push((config, path.parent().unwrap_or(Path::new("."))));
+    }
+    select(&files, context).map_err(|error| format!("{}: {error}", paths.display()))
+}
 
-    let authority = cluster
-        .server
-        .strip_prefix("https://")
-        .ok_or_else(|| format!("server {:?} is no https:// URL", cluster.server))?;
-    let endpoint = Endpoint::parse(authority)?;
-    let host = endpoint.authority().rsplit_once(':').map_or("", |(host, _)| host);
-    let host = host.trim_start_matches('[').trim_end_matches(']').to_owned();
-    let name = ServerName::try_from(host).map_err(|error| error.to_string())?;
+fn parse(text: &str) -> Result<Kubeconfig, String> {
+    // The lines after the first quote the file, which holds secrets.
+    serde_saphyr::from_str(text)
+        .map_err(|error| error.to_string().lines().next().unwrap_or_default().to_owned())
+}
 
-    let file = |data: &Option<String>, path: &Option<String>, what: &str| {
-        pem(data.as_deref(), path.as_deref(), base).map_err(|error| format!("{what}: {error}"))
+/// Each file comes with the directory that its relative paths start from.
+fn select(files: &[(Kubeconfig, &Path)], context: Option<&str>) -> Result<Target, String> {
+    let mut current = files.iter().filter_map(|(file, _)| file.current_context.as_deref());
+    let name = context.or_else(|| current.find(|name| !name.is_empty())).unwrap_or_default();
+    let mut contexts = files.iter().flat_map(|(file, _)| file.contexts.iter().flatten());
+    let context = contexts.find(|context| context.name == name);
+    let context = &context.ok_or_else(|| format!("no context {name:?}"))?.context;
+    let cluster = files.iter().find_map(|(file, base)| {
+        let named = file.clusters.iter().flatten().find(|named| named.name == context.cluster)?;
+        Some((&named.cluster, *base))
+    });
+    let (cluster, base) = cluster.ok_or_else(|| format!("no cluster {:?}", context.cluster))?;
+    let user = files.iter().find_map(|(file, base)| {
+        let named = file.users.iter().flatten().find(|named| named.name == context.user)?;
+        Some((&named.user, *base))
+    });
+    let (user, user_base) = user.ok_or_else(|| format!("no user {:?}", context.user))?;
+    if cluster.proxy_url.as_ref().is_some_and(|url| !url.is_empty()) {
+        return Err("proxy-url is not supported: a proxy would be measured too".to_owned());
+    }
+    let endpoint = endpoint(&cluster.server)?;
+    let authorities = (&cluster.certificate_authority_data, &cluster.certificate_authority);
+    let mut settings = TlsSettings {
+        authorities: pem("certificate-authority", authorities, base)?,
+        identity: user.identity(user_base)?,
+        skip_verification: cluster.insecure_skip_tls_verify,
+        server_name: cluster.tls_server_name.clone(),
     };
-    let authorities = file(
-        &cluster.certificate_authority_data,
-        &cluster.certificate_authority,
-        "certificate-authority",
-    )?;
-    let certificate =
-        file(&user.client_certificate_data, &user.client_certificate, "client-certificate")?;
-    let key = file(&user.client_key_data, &user.client_key, "client-key")?;
-    let config = client_config(&authorities, &certificate, &key)?;
-    Ok(Target {
-        endpoint,
-        tls: Tls { config: Arc::new(config), name },
-        certificates: base.join("pki"),
-    })
+    let credential = user.credential(user_base, &cluster.server, &mut settings)?;
+    let tls = settings.build(&endpoint)?;
+    let endpoint = endpoint.with_headers(user.impersonation()?, credential);
+    Ok(Target { endpoint, tls, certificates: base.join("pki") })
 }
 
-fn pem(data: Option<&str>, path: Option<&str>, base: &Path) -> Result<Vec<u8>, String> {
-    match (data, path) {
+fn endpoint(server: &str) -> Result<Endpoint, String> {
+    let uri = server.parse::<Uri>().ok().filter(|uri| uri.scheme_str() == Some("https"));
+    let uri = uri.ok_or_else(|| format!("server {server:?} is no https:// URL"))?;
+    let authority = format!("{}:{}", uri.host().unwrap_or_default(), uri.port_u16().unwrap_or(443));
+    Ok(Endpoint::parse(&authority)?.with_base_path(uri.path().trim_end_matches('/')))
+}
+
+impl User {
+    fn identity(&self, base: &Path) -> Result<Option<(Vec<u8>, Vec<u8>)>, String> {
+        let certificate = (&self.client_certificate_data, &self.client_certificate);
+        let certificate = pem("client-certificate", certificate, base)?;
+        match (certificate, pem("client-key", (&self.client_key_data, &self.client_key), base)?) {
+            (Some(_), None) => Err("client-key: missing".to_owned()),
+            (None, Some(_)) => Err("client-certificate: missing".to_owned()),
+            (certificate, key) => Ok(certificate.zip(key)),
+        }
+    }
+
+    /// The `Authorization` header. An exec plugin may supply a client certificate instead.
+    fn credential(
+        &self,
+        base: &Path,
+        server: &str,
+        settings: &mut TlsSettings,
+    ) -> Result<Option<Credential>, String> {
+        if let Some(path) = &self.token_file {
+            let path = base.join(path);
+            let issue = move || match std::fs::read_to_string(&path) {
+                Ok(token) => Ok((format!("Bearer {}", token.trim()), Some(limits::TOKEN_LIFETIME))),
+                Err(error) => Err(format!("tokenFile: {}: {error}", path.display())),
+            };
+            return Credential::refreshed(AUTHORIZATION, issue()?, issue).map(Some);
+        }
+        if let Some(token) = &self.token {
+            return Credential::fixed(AUTHORIZATION, &format!("Bearer {token}")).map(Some);
+        }
+        if let Some((name, password)) = self.username.as_ref().zip(self.password.as_ref()) {
+            let basic = BASE64_STANDARD.encode(format!("{name}:{password}"));
+            return Credential::fixed(AUTHORIZATION, &format!("Basic {basic}")).map(Some);
+        }
+        if self.auth_provider.is_some() {
+            return Err("auth-provider is not supported; use an exec plugin or a token".to_owned());
+        }
+        let Some(plugin) = &self.exec else { return Ok(None) };
+        plugin.credential(base, server, settings)
+    }
+
+    fn impersonation(&self) -> Result<HeaderMap, String> {
+        let users = self.impersonated.iter().map(|user| (IMPERSONATE_USER, user));
+        let groups = self.as_groups.iter().map(|group| (IMPERSONATE_GROUP, group));
+        let header = |(name, text): (_, &String)| match HeaderValue::from_str(text) {
+            Ok(value) => Ok((name, value)),
+            Err(_) => Err(format!("cannot impersonate {text:?}: not a valid header value")),
+        };
+        users.chain(groups).map(header).collect()
+    }
+}
+
+/// PEM data that is given inline as base64, or as a path.
+fn pem(
+    name: &str,
+    source: (&Option<String>, &Option<String>),
+    base: &Path,
+) -> Result<Option<Vec<u8>>, String> {
+    let result = match source {
         (Some(data), _) => BASE64_STANDARD.decode(data).map_err(|error| error.to_string()),
         (None, Some(path)) => {
             std::fs::read(base.join(path)).map_err(|error| format!("{path}: {error}"))
         }
-        (None, None) => Err("missing (only client certificates can be used here)".to_owned()),
-    }
-}
-
-fn client_config(
-    authorities: &[u8],
-    certificate: &[u8],
-    key: &[u8],
-) -> Result<ClientConfig, String> {
-    let certificates = |pem: &[u8]| {
-        CertificateDer::pem_slice_iter(pem)
-            .map(|one| one.map(CertificateDer::into_owned))
-            .collect::<Result<Vec<_>, _>>()
-            .map_err(|error| format!("no certificate: {error}"))
+        (None, None) => return Ok(None),
     };
-    let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(certificates(authorities)?);
-    let key = PrivateKeyDer::from_pem_slice(key).map_err(|error| format!("no key: {error}"))?;
-    // Prefer the cipher that Go's clients prefer, so that all servers use the same one.
-    let mut provider = aws_lc_rs::default_provider();
-    provider
-        .cipher_suites
-        .sort_by_key(|suite| suite.suite() != CipherSuite::TLS13_AES_128_GCM_SHA256);
-    let mut config = ClientConfig::builder_with_provider(Arc::new(provider))
-        .with_safe_default_protocol_versions()
-        .map_err(|error| error.to_string())?
-        .with_root_certificates(roots)
-        .with_client_auth_cert(certificates(certificate)?, key)
-        .map_err(|error| error.to_string())?;
-    config.alpn_protocols = vec![b"h2".to_vec()];
-    Ok(config)
+    result.map(Some).map_err(|error| format!("{name}: {error}"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    const COMPLETE: &str = "current-context: a\n\
+        contexts: [{name: a, context: {cluster: c, user: u}}]\n\
+        clusters: [{name: c, cluster: {server: 'https://localhost/k8s/c-1/', \
+        insecure-skip-tls-verify: true}}]\n\
+        users: [{name: u, user: {token: x}}]\n";
+
+    fn target(texts: &[&str]) -> Result<Target, String> {
+        let files: Vec<_> =
+            texts.iter().map(|text| (parse(text).unwrap(), Path::new("."))).collect();
+        select(&files, None)
+    }
+
+    fn headers(texts: &[&str]) -> HeaderMap {
+        let mut headers = HeaderMap::new();
+        target(texts).unwrap().endpoint.add_headers(&mut headers);
+        headers
+    }
+
     #[test]
-    fn what_is_missing_is_named() {
-        let whole = "current-context: a\ncontexts: [{name: a, context: {cluster: c, user: u}}]\n\
-                     clusters: [{name: c, cluster: {server: 'https://127.0.0.1:6443'}}]\n\
-                     users: [{name: u, user: {token: x}}]\n";
-        for (text, expected) in [
-            (whole.replace("{name: a,", "{name: b,"), "no context \"a\""),
-            (whole.replace("{name: c,", "{name: d,"), "no cluster \"c\""),
-            (whole.replace("{name: u,", "{name: v,"), "no user \"u\""),
-            (whole.replace("https:", "http:"), "is no https:// URL"),
-            (whole.to_owned(), "certificate-authority: missing"),
+    fn what_is_missing_or_unsupported_is_named() {
+        for (from, to, expected) in [
+            ("{name: a,", "{name: b,", "no context \"a\""),
+            ("{name: c,", "{name: d,", "no cluster \"c\""),
+            ("{name: u,", "{name: v,", "no user \"u\""),
+            ("https:", "http:", "is no https:// URL"),
+            ("token: x", "client-key-data: eA==", "client-certificate: missing"),
+            ("token: x", "tokenFile: absent", "tokenFile"),
+            ("token: x", "auth-provider: {name: oidc}", "auth-provider"),
+            ("token: x", "exec: {command: /bin/false, apiVersion: v}", "exec plugin"),
+            ("insecure-skip-tls-verify: true", "proxy-url: 'http://localhost:1'", "proxy-url"),
+            ("insecure-skip-tls-verify: true", "certificate-authority-data: eA==", "no PEM"),
         ] {
-            let error = parse(&text, Path::new(".")).map(|_| ()).unwrap_err();
+            let error = target(&[&COMPLETE.replace(from, to)]).map(drop).unwrap_err();
             assert!(error.contains(expected), "{error}");
         }
+    }
+
+    #[test]
+    fn port_and_path_follow_the_url() {
+        let endpoint = target(&[COMPLETE]).unwrap().endpoint;
+        assert_eq!((endpoint.authority(), endpoint.base_path()), ("localhost:443", "/k8s/c-1"));
+    }
+
+    #[test]
+    fn tokens_come_from_the_first_file_that_defines_the_user_or_from_a_plugin() {
+        assert_eq!(headers(&[COMPLETE])[AUTHORIZATION], "Bearer x");
+        let first = "users: [{name: u, user: {token: y, as: bob, as-groups: [g]}}]";
+        let merged = headers(&[first, COMPLETE]);
+        assert_eq!(merged[AUTHORIZATION], "Bearer y");
+        assert!(merged[IMPERSONATE_USER] == "bob" && merged[IMPERSONATE_GROUP] == "g");
+        let plugin = r#"users: [{name: u, user: {exec: {apiVersion: v, command: sh,
+            env: [{name: T, value: z}], args: [-c, 'echo "{\"status\":{\"token\":\"$T\"}}"']}}}]"#;
+        assert_eq!(headers(&[plugin, COMPLETE])[AUTHORIZATION], "Bearer z");
     }
 }

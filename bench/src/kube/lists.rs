@@ -1,12 +1,13 @@
 //! Lists as kubelets, controllers and kubectl send them, with `resourceVersion=0` where they use
 //! it, which kube-apiserver serves from its watch cache.
 
+use crate::load::runtime::within;
 use std::time::Duration;
 
 use http::HeaderValue;
 use memchr::memmem;
 
-use super::client::{ApiRequest, Client, success};
+use super::client::{ApiRequest, Client};
 use super::objects::{self, PODS};
 use crate::load::grpc::CallError;
 
@@ -34,7 +35,7 @@ impl Lister<'_> {
 
     pub(super) async fn table(&self) -> Result<(), CallError> {
         let accept = "application/json;as=Table;g=meta.k8s.io;v=v1";
-        self.expect(&format!("{PODS}?limit=500"), Some(accept), "cells").await
+        self.expect(&format!("{PODS}?limit=500"), Some(accept), "columnDefinitions").await
     }
 
     pub(super) async fn metadata(&self) -> Result<(), CallError> {
@@ -50,9 +51,12 @@ impl Lister<'_> {
         accept: Option<&'static str>,
         word: &str,
     ) -> Result<(), CallError> {
-        let ask =
+        let request =
             ApiRequest { accept: accept.map(HeaderValue::from_static), ..ApiRequest::get(path) };
-        let list = self.client.call(ask, self.timeout).await?;
+        let list = within(self.timeout, async {
+            self.client.send(&request).await?.successful().await?.drain().await
+        })
+        .await?;
         memmem::find(&list, word.as_bytes())
             .map(drop)
             .ok_or(CallError::Protocol("the list lacks its pods"))
@@ -65,11 +69,9 @@ impl Lister<'_> {
             "{PODS}?watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true"
         );
         let work = async {
-            let (status, mut body) = self.client.start(ApiRequest::get(&path)).await?;
+            let mut body = self.client.send(&ApiRequest::get(&path)).await?.successful().await?;
             let mut tail = Vec::new();
-            while let Some(chunk) = body.data().await.transpose()? {
-                success(status, &chunk)?;
-                body.flow_control().release_capacity(chunk.len())?;
+            while let Some(chunk) = body.chunk().await? {
                 tail.drain(..tail.len().saturating_sub(END.len()));
                 tail.extend_from_slice(&chunk);
                 if memmem::find(&tail, END).is_some() {

@@ -171,7 +171,8 @@ impl Mix {
     }
 
     fn read(path: &Path) -> Result<Self, String> {
-        let known = Self::BUILT_IN.join(", ");
+        let everyday = super::resource_load::EVERYDAY.map(|(name, _)| name);
+        let known = [&Self::BUILT_IN[..], &everyday].concat().join(", ");
         let failed = |reason: &dyn std::fmt::Display| {
             format!(
                 "{} is neither a built-in mix ({known}) nor a file of one: {reason}",
@@ -220,6 +221,16 @@ impl Mix {
     #[must_use]
     pub fn total(&self) -> u64 {
         self.actions.values().map(|weight| u64::from(*weight)).sum()
+    }
+
+    /// Whether it needs Node objects.
+    pub(crate) fn needs_nodes(&self) -> bool {
+        self.has(&[Action::NodeStatus]) || self.watches_per_node > 0
+    }
+
+    /// The collection of its Leases. NodeRestriction lets nodes write them in one namespace only.
+    pub(crate) fn leases(&self) -> &'static str {
+        if self.as_nodes { super::objects::LEASES } else { super::objects::OWN_LEASES }
     }
 
     /// Whether any of these actions is part of it.

@@ -39,14 +39,19 @@ impl Authority {
     /// # Errors
     /// The certificate cannot be signed.
     pub fn as_node(&self, target: &Target, number: u64) -> Result<Target, Box<dyn Error>> {
+        self.sign_node(target, &format!("system:node:{}", objects::node_name(number)))
+    }
+
+    /// The same server with a certificate for the node user `name`, and no other credential.
+    pub(crate) fn sign_node(&self, target: &Target, name: &str) -> Result<Target, Box<dyn Error>> {
         let mut parameters = CertificateParams::default();
-        let name = format!("system:node:{}", objects::node_name(number));
         parameters.distinguished_name.push(DnType::CommonName, name);
         parameters.distinguished_name.push(DnType::OrganizationName, "system:nodes");
         parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         let key = KeyPair::generate()?;
         let chain = vec![parameters.signed_by(&key, &self.0)?.into()];
         let mut target = target.clone();
+        target.endpoint = target.endpoint.with_headers(http::HeaderMap::new(), None);
         let config = Arc::make_mut(&mut target.tls.config);
         let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
         let identity = CertifiedKey::from_der(chain, key, config.crypto_provider())?;

@@ -21,6 +21,13 @@ pub const NODES: &str = "/api/v1/nodes";
 /// Path of the Leases.
 pub const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
 
+/// Path of the Leases in the load's own namespace.
+pub(crate) const OWN_LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/mainstay-bench/leases";
+/// `DeleteOptions` without a grace period.
+pub(crate) const DELETE_NOW: &str = r#"{"gracePeriodSeconds":0}"#;
+/// The width of a [`stamp`].
+pub(crate) const STAMP_DIGITS: usize = 20;
+
 /// Path of the service accounts.
 pub const SERVICE_ACCOUNTS: &str = "/api/v1/namespaces/mainstay-bench/serviceaccounts";
 
@@ -63,19 +70,19 @@ pub fn service_account() -> String {
     r#"{"apiVersion":"v1","kind":"ServiceAccount","metadata":{"name":"default"}}"#.to_owned()
 }
 
-/// A node as a kubelet registers it.
+/// A node as a kubelet registers it, but cordoned, so that a live cluster sends it no pods.
 #[must_use]
 pub fn node(number: u64) -> String {
     let (name, now) = (node_name(number), time(OffsetDateTime::now_utc()));
     let resources = r#"{"cpu":"8","ephemeral-storage":"100Gi","memory":"32Gi","pods":"110"}"#;
     format!(
-        r#"{{"apiVersion":"v1","kind":"Node","metadata":{{"name":"{name}","labels":{{"kubernetes.io/hostname":"{name}","kubernetes.io/os":"linux","kubernetes.io/arch":"amd64"}}}},"status":{{"capacity":{resources},"allocatable":{resources},"addresses":[{{"type":"InternalIP","address":"10.1.0.1"}},{{"type":"Hostname","address":"{name}"}}],"conditions":[{}]}}}}"#,
+        r#"{{"apiVersion":"v1","kind":"Node","metadata":{{"name":"{name}","labels":{{"kubernetes.io/hostname":"{name}","kubernetes.io/os":"linux","kubernetes.io/arch":"amd64"}}}},"spec":{{"unschedulable":true}},"status":{{"capacity":{resources},"allocatable":{resources},"addresses":[{{"type":"InternalIP","address":"10.1.0.1"}},{{"type":"Hostname","address":"{name}"}}],"conditions":[{}]}}}}"#,
         conditions(&now)
     )
 }
 
 /// Type, status and reason of a healthy node's conditions.
-const CONDITIONS: [(&str, &str, &str); 4] = [
+pub(crate) const CONDITIONS: [(&str, &str, &str); 4] = [
     ("MemoryPressure", "False", "KubeletHasSufficientMemory"),
     ("DiskPressure", "False", "KubeletHasNoDiskPressure"),
     ("PIDPressure", "False", "KubeletHasSufficientPID"),
@@ -108,10 +115,28 @@ pub fn node_status_patch(at: OffsetDateTime) -> String {
 /// A node's Lease. The holder's identity and the times are what a kubelet writes.
 #[must_use]
 pub fn lease(number: u64) -> String {
+    let uid = "5b1c0f4e-8d0a-4a57-9f3e-2f6f0b7d9a11";
+    owned_lease(number, LEASE_NAMESPACE, Some(["Node", &node_name(number), uid]))
+}
+
+/// A node's Lease in any namespace. `owner` is the kind, name and UID of a core object.
+pub(crate) fn owned_lease(number: u64, namespace: &str, owner: Option<[&str; 3]>) -> String {
     let (name, now) = (node_name(number), micro_time(OffsetDateTime::now_utc()));
+    let owner = owner.map_or_else(String::new, |[kind, name, uid]| {
+        format!(r#"{{"apiVersion":"v1","kind":"{kind}","name":"{name}","uid":"{uid}"}}"#)
+    });
     format!(
-        r#"{{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{{"name":"{name}","namespace":"{LEASE_NAMESPACE}","ownerReferences":[{{"apiVersion":"v1","kind":"Node","name":"{name}","uid":"5b1c0f4e-8d0a-4a57-9f3e-2f6f0b7d9a11"}}]}},"spec":{{"holderIdentity":"{name}","leaseDurationSeconds":40,"renewTime":"{now}"}}}}"#
+        r#"{{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{{"name":"{name}","namespace":"{namespace}","ownerReferences":[{owner}]}},"spec":{{"holderIdentity":"{name}","leaseDurationSeconds":40,"renewTime":"{now}"}}}}"#
     )
+}
+
+/// Percent-encodes the value of a query parameter.
+pub(crate) fn query_value(text: &str) -> String {
+    let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-_.".contains(&byte) {
+        true => char::from(byte).to_string(),
+        false => format!("%{byte:02X}"),
+    };
+    text.bytes().map(encode).collect()
 }
 
 /// A ConfigMap of 512 bytes of data with a stamp of nanoseconds.
@@ -127,7 +152,7 @@ pub fn config_map(number: u64) -> String {
 /// A fixed-width timestamp.
 #[must_use]
 pub fn stamp(nanoseconds: u64) -> String {
-    format!("{nanoseconds:020}")
+    format!("{nanoseconds:0STAMP_DIGITS$}")
 }
 
 /// A typical pod: two containers, requests and limits, a few labels. A bound pod also has its
@@ -142,7 +167,7 @@ pub fn pod(name: &str, node: Option<&str>) -> String {
         )
     };
     format!(
-        r#"{{"apiVersion":"v1","kind":"Pod","metadata":{{"name":"{name}","namespace":"{NAMESPACE}","labels":{{{label}"app":"bench","tier":"web"}}}},"spec":{{{bound}"automountServiceAccountToken":false,"containers":[{},{}]}}}}"#,
+        r#"{{"apiVersion":"v1","kind":"Pod","metadata":{{"name":"{name}","namespace":"{NAMESPACE}","labels":{{{label}"app":"bench","tier":"web"}}}},"spec":{{{bound}"schedulerName":"mainstay-bench","automountServiceAccountToken":false,"containers":[{},{}]}}}}"#,
         container("server"),
         container("sidecar")
     )

@@ -2,7 +2,7 @@
 
 use time::OffsetDateTime;
 
-use crate::load::wire::{Field, Fields, put_varint};
+use crate::load::wire::{self, Field, Fields, put_varint};
 
 /// The magic prefix of every object.
 const PREFIX: &[u8] = b"k8s\0";
@@ -57,6 +57,48 @@ fn bytes(out: &mut Vec<u8>, field: u64, value: &[u8]) {
 fn number(out: &mut Vec<u8>, field: u64, value: u64) {
     put_varint(out, field << 3);
     put_varint(out, value);
+}
+
+/// The object inside an envelope.
+fn object(document: &[u8]) -> Option<&[u8]> {
+    wire::message(document.strip_prefix(PREFIX)?, 2).ok()?
+}
+
+fn metadata_text(document: &[u8], field: u64) -> Option<&str> {
+    let metadata = wire::message(object(document)?, 1).ok()??;
+    std::str::from_utf8(wire::message(metadata, field).ok()??).ok()
+}
+
+/// An object's `metadata.resourceVersion`.
+pub(crate) fn resource_version(document: &[u8]) -> Option<u64> {
+    metadata_text(document, 6)?.parse().ok()
+}
+
+/// An object's `metadata.uid`.
+pub(crate) fn uid(document: &[u8]) -> Option<&str> {
+    metadata_text(document, 5)
+}
+
+/// The code and message of a `Status`.
+pub(crate) fn status(document: &[u8]) -> Option<(u16, &[u8])> {
+    let status = object(document)?;
+    let code = wire::number(status, 6).ok()?.try_into().ok()?;
+    Some((code, wire::message(status, 3).ok()?.unwrap_or_default()))
+}
+
+/// The type and the object of a watch event.
+pub(crate) fn watch_event(event: &[u8]) -> Option<(&[u8], &[u8])> {
+    let object = wire::message(wire::message(event, 2).ok()??, 1).ok()??;
+    Some((wire::message(event, 1).ok()??, object))
+}
+
+/// The resource version and continue token of a list, from its first bytes.
+pub(crate) fn list_metadata(beginning: &[u8]) -> Option<(u64, &str)> {
+    let mut envelope = Fields::of(beginning.strip_prefix(PREFIX)?);
+    let _type_meta = envelope.next()?;
+    let metadata = wire::message(envelope.truncated_bytes()?, 1).ok()??;
+    let text = |field| std::str::from_utf8(wire::message(metadata, field).ok()??).ok();
+    Some((text(2)?.parse().ok()?, text(3).unwrap_or_default()))
 }
 
 #[cfg(test)]

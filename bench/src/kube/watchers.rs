@@ -1,19 +1,16 @@
-//! Watches beside the load: those that every kubelet holds, and watchers of ConfigMaps that measure
-//! how long an event takes.
+//! Watches beside the load: those that every kubelet holds, and watchers that measure how long an
+//! event takes.
 
+use super::client::{ApiRequest, Client, JSON};
+use super::events::EventStream;
+use super::objects::{self, CONFIG_MAPS};
+use crate::load::grpc::CallError;
+use crate::load::runtime::within;
+use crate::load::worker::Context;
+use http::HeaderValue;
+use std::cell::Cell;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
-
-use bytes::BytesMut;
-use h2::RecvStream;
-
-use super::client::{ApiRequest, Client};
-use super::objects::{self, CONFIG_MAPS, string_member};
-use crate::load::grpc::CallError;
-use crate::load::worker::Context;
-
-/// The longest accepted line: an event with an object of the largest size.
-const EVENT_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// The path of watch number `slot` of a node: its pods, itself, what every kubelet watches, then
 /// ConfigMaps by name, as for those that its pods use.
@@ -33,7 +30,10 @@ pub fn path(node: u64, slot: usize) -> String {
 
 /// A watch that is open.
 pub struct Watch {
-    body: RecvStream,
+    events: EventStream,
+    /// The text before the timestamp in each measured event.
+    stamp_marker: &'static [u8],
+    received: Rc<Cell<u64>>,
 }
 
 impl Watch {
@@ -42,10 +42,19 @@ impl Watch {
     /// # Errors
     /// When it is refused or does not begin in time.
     pub async fn open(client: &Client, path: &str, timeout: Duration) -> Result<Self, CallError> {
-        let opened = tokio::time::timeout(timeout, client.start(ApiRequest::get(path))).await;
-        let (status, body) = opened.unwrap_or(Err(CallError::Timeout))?;
-        super::client::success(status, b"a watch was refused")?;
-        Ok(Self { body })
+        Self::open_as(client, path, None, timeout).await
+    }
+
+    async fn open_as(
+        client: &Client,
+        path: &str,
+        accept: Option<HeaderValue>,
+        timeout: Duration,
+    ) -> Result<Self, CallError> {
+        let request = ApiRequest { accept, ..ApiRequest::get(path) };
+        let response = within(timeout, client.send_retrying(&request, || ())).await?;
+        let events = EventStream::new(response);
+        Ok(Self { events, stamp_marker: b"\"stamp\":\"", received: Rc::default() })
     }
 
     /// Opens a watch of all ConfigMaps, from now on.
@@ -53,61 +62,104 @@ impl Watch {
     /// # Errors
     /// As [`Watch::open`].
     pub async fn config_maps(client: &Client, timeout: Duration) -> Result<Self, CallError> {
-        let list = client.call(ApiRequest::get(&format!("{CONFIG_MAPS}?limit=1")), timeout).await?;
-        let revision = string_member(&list, "resourceVersion")
-            .and_then(|at| std::str::from_utf8(&list[at]).ok())
-            .ok_or(CallError::Protocol("a list without a resourceVersion"))?;
-        Self::open(client, &format!("{CONFIG_MAPS}?watch=true&resourceVersion={revision}"), timeout)
-            .await
+        Self::from_now(client, CONFIG_MAPS, JSON, timeout).await
+    }
+
+    /// Opens a watch of a collection that skips the existing objects.
+    pub(crate) async fn from_now(
+        client: &Client,
+        collection: &str,
+        accept: HeaderValue,
+        timeout: Duration,
+    ) -> Result<Self, CallError> {
+        let first = format!("{collection}?limit=1");
+        let list = client.fetch_json(ApiRequest::get(&first), timeout).await?;
+        let revision = list["metadata"]["resourceVersion"].as_str();
+        let revision = revision.ok_or(CallError::Protocol("a list without a resourceVersion"))?;
+        let path = format!("{collection}?watch=true&resourceVersion={revision}");
+        Self::open_as(client, &path, Some(accept), timeout).await
+    }
+
+    /// Sets the text that precedes the timestamp in each event.
+    pub(crate) fn with_stamp_marker(self, stamp_marker: &'static [u8]) -> Self {
+        Self { stamp_marker, ..self }
     }
 
     /// Reads and discards events; the watch exists to load the server. Its end counts as a failure,
     /// because the server would then have less work than the mix specifies.
     pub async fn idle(mut self, context: Rc<Context>) {
-        while let Some(Ok(chunk)) = self.body.data().await {
-            if self.body.flow_control().release_capacity(chunk.len()).is_err() {
-                break;
-            }
-        }
-        context.recorder().with(|measures| measures.failure("a watch ended"));
+        while let Ok(Some(_)) = self.events.next().await {}
+        context.recorder().with(|metrics| metrics.failure("a watch ended"));
     }
 
     /// Records how long each event took from when its write was due, until the run ends.
     pub async fn measure(mut self, context: Rc<Context>) {
-        let mut lines = BytesMut::new();
-        while let Some(chunk) = self.body.data().await {
-            let taken = chunk.and_then(|chunk| {
-                self.body.flow_control().release_capacity(chunk.len())?;
-                lines.extend_from_slice(&chunk);
-                Ok(())
+        let marker = memchr::memmem::Finder::new(self.stamp_marker);
+        let failure = loop {
+            let event = match self.events.next().await {
+                Ok(Some(event)) => event,
+                Ok(None) => break "a watch ended".to_owned(),
+                Err(error) => break error.to_string(),
+            };
+            let now = Instant::now();
+            let stamp = marker.find(&event).and_then(|at| {
+                let digits =
+                    event.get(at + self.stamp_marker.len()..)?.get(..objects::STAMP_DIGITS)?;
+                std::str::from_utf8(digits).ok()?.parse().ok()
             });
-            if let Err(error) = taken {
-                let error = CallError::from(error).to_string();
-                return context.recorder().with(|measures| measures.failure(&error));
-            }
-            record(&context, &mut lines);
-            if lines.len() > EVENT_BYTES_MAX {
-                let kind = "a watch sent no line in time";
-                return context.recorder().with(|measures| measures.failure(kind));
-            }
-        }
-        context.recorder().with(|measures| measures.failure("a watch ended"));
+            self.received.set(self.received.get() + 1);
+            context.recorder().with(|metrics| match stamp {
+                Some(stamp) => {
+                    let due = context.start() + Duration::from_nanos(stamp);
+                    metrics.success(now.saturating_duration_since(due));
+                }
+                None => metrics.failure("an event without a stamp"),
+            });
+        };
+        context.recorder().with(|metrics| metrics.failure(&failure));
     }
 }
 
-/// Records whole lines and leaves the rest.
-fn record(context: &Context, lines: &mut BytesMut) {
-    let now = Instant::now();
-    while let Some(end) = lines.iter().position(|byte| *byte == b'\n') {
-        let line = lines.split_to(end + 1);
-        let stamp = string_member(&line, "stamp")
-            .and_then(|at| std::str::from_utf8(&line[at]).ok()?.parse::<u64>().ok());
-        context.recorder().with(|measures| match stamp {
-            Some(stamp) => {
-                let due = context.start() + Duration::from_nanos(stamp);
-                measures.success(now.saturating_duration_since(due));
-            }
-            None => measures.failure("an event without a stamp"),
-        });
+/// Runs `clients` while `watches` measure the events of their writes. Then waits for the event of
+/// every acknowledged write, and counts those that do not arrive as failures.
+pub(crate) async fn run_measured(
+    context: &Rc<Context>,
+    watches: Vec<Watch>,
+    clients: impl Iterator<Item = impl Future<Output = ()> + 'static>,
+) {
+    let counts: Vec<_> = watches.iter().map(|watch| watch.received.clone()).collect();
+    let mut measuring = tokio::task::JoinSet::new();
+    for watch in watches {
+        measuring.spawn_local(watch.measure(context.clone()));
+    }
+    context.run_clients(clients).await;
+    let missing = || -> u64 {
+        let written = context.shared().puts_expected.borrow().unwrap_or(0);
+        counts.iter().map(|received| written.saturating_sub(received.get())).sum()
+    };
+    let deadline = Instant::now() + context.shared().plan.request_timeout;
+    while missing() > 0 && Instant::now() < deadline && !measuring.is_empty() {
+        tokio::time::sleep(Duration::from_millis(5)).await;
+        while measuring.try_join_next().is_some() {}
+    }
+    if let missing @ 1.. = missing() {
+        context.recorder().with(|metrics| metrics.failures("watch events missing", missing));
+    }
+}
+
+/// Records a completed request. It counts as an operation unless watch events are measured; then
+/// `causes_event` makes every watcher expect one more.
+pub(crate) fn record(context: &Context, part: &'static str, intended: Instant, causes_event: bool) {
+    let latency = intended.elapsed();
+    let measures_events = context.shared().plan.kind.measures_events();
+    context.recorder().with(|metrics| {
+        metrics.part(part, latency);
+        match measures_events {
+            true => metrics.puts += 1,
+            false => metrics.success(latency),
+        }
+    });
+    if measures_events && causes_event {
+        context.shared().puts_expected.send_modify(|count| *count.get_or_insert(0) += 1);
     }
 }

@@ -1,22 +1,27 @@
-//! The `mainstay-bench etcd` command: runs a plan with a progress bar, prints the summary and
-//! writes the output files.
+//! The `mainstay-bench etcd` and `kube` commands: run a load on a running server with a progress
+//! bar, print the summary, write the output files, and remove what the load wrote.
 
+use super::job::Job;
+use super::recorder::Metrics;
+use super::run::{self, End, Observer, Plan};
+use crate::cli::connection::cost_source;
+use crate::cli::loads::RunOptions;
+use crate::cli::{EtcdOptions, OutputOptions};
+use crate::compare::facts::Facts;
+use crate::report::{self, output};
+use crate::result::cost::CostSource;
+use crate::result::figures::Parameters;
+use crate::result::hdr_log::HdrLog;
+use crate::result::percentiles::distribution;
+use crate::result::saved::{Collector, RunResult};
+use crate::result::summary::{grouped, summary_with};
+use crate::{interrupt, proc};
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::fs::File;
 use std::io::{BufWriter, IsTerminal};
 use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
-
-use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-
-use super::recorder::Metrics;
-use super::run::{self, End, Observer, Plan};
-use crate::cli::{EtcdOptions, OutputOptions};
-use crate::proc::{self, Sample};
-use crate::result::figures::{Figures, Parameters};
-use crate::result::hdr_log::HdrLog;
-use crate::result::percentiles::distribution;
-use crate::result::summary::{grouped, summary};
 
 /// Runs the command.
 ///
@@ -26,42 +31,84 @@ pub fn run(options: &EtcdOptions) -> Result<ExitCode, String> {
     run_plan(&options.plan()?, &options.output, &[])
 }
 
-/// Runs any plan; with the server's processes it also says what the load costs them.
+/// Runs any plan. `server` names the processes whose cost is reported.
 ///
 /// # Errors
 /// When the server cannot be reached, a process is not there, or a file cannot be written.
 pub fn run_plan(plan: &Plan, options: &OutputOptions, server: &[u32]) -> Result<ExitCode, String> {
-    let log = match &options.hdr_log {
-        Some(path) => Some(HdrLog::new(BufWriter::new(create(path)?))),
-        None => None,
-    };
-    proc::sample_all(server).map_err(|error| format!("--server-pids: {error}"))?;
-    let bar = bar(plan, options.quiet);
-    let server = Server { processes: server.to_vec(), samples: [Sample::default(); 2] };
-    let mut observer = RunObserver { plan, bar, log, cpu: Cpu::default(), server };
-    let finished = run::run(plan, &mut observer).map_err(|error| error.to_string())?;
-    observer.bar.finish_and_clear();
-    let figures = Figures::of(plan, &finished, observer.cpu.spent());
-    print!("{}", summary(&figures));
-    print!("{}", observer.server.summary(finished.window_operations));
-    if let (Some(mut log), Some(path)) = (observer.log.take(), &options.hdr_log) {
-        log.finish().map_err(|error| format!("{}: {error}", path.display()))?;
-    }
-    if let Some(path) = &options.percentiles {
-        std::fs::write(path, distribution(&finished.measures.latencies))
-            .map_err(|error| format!("cannot write {}: {error}", path.display()))?;
-    }
-    if let Some(path) = &options.json {
-        serde_json::to_writer_pretty(BufWriter::new(create(path)?), &figures)
-            .map_err(|error| format!("{}: {error}", path.display()))?;
-    }
-    let failed = figures.error_count() > 0 && !options.allow_errors;
-    let empty = figures.operations == 0;
-    Ok(if failed || empty || figures.interrupted { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+    run_jobs(&[Job::of(plan)], options, &RunOptions::default(), server)
 }
 
-fn create(path: &Path) -> Result<File, String> {
-    File::create(path).map_err(|error| format!("cannot write {}: {error}", path.display()))
+/// Runs jobs that differ only in their rate.
+pub(crate) fn run_jobs(
+    jobs: &[Job],
+    options: &OutputOptions,
+    more: &RunOptions,
+    pids: &[u32],
+) -> Result<ExitCode, String> {
+    let costs = cost_source(pids, &more.metrics_urls, &jobs[0].plan.endpoints)?;
+    output::check_writable([&options.json, &options.hdr_log, &options.percentiles, &more.page])?;
+    let measured = jobs.iter().take_while(|_| !interrupt::requested());
+    let results = measured.map(|job| run_job(job, options, more, costs.clone()));
+    let outcome = results.collect::<Result<Vec<_>, _>>().and_then(|results| {
+        write_results(&results, options, more)?;
+        let is_sound = |RunResult { figures, .. }: &RunResult| {
+            (figures.error_count() == 0 || options.allow_errors) && figures.operations > 0
+        };
+        Ok(results.iter().all(is_sound) && !interrupt::requested())
+    });
+    let is_unreachable = outcome.as_ref().is_err_and(|error| error.contains("cannot connect"));
+    if !more.keep_data
+        && !is_unreachable
+        && let Err(error) = jobs[0].clean_up()
+    {
+        eprintln!("mainstay-bench: the load's data may be left on the server: {error}");
+    }
+    Ok(if outcome? { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+fn run_job(
+    job: &Job,
+    options: &OutputOptions,
+    more: &RunOptions,
+    costs: CostSource,
+) -> Result<RunResult, String> {
+    let create = |path: &Path| match File::create(path) {
+        Ok(file) => Ok(HdrLog::new(BufWriter::new(file))),
+        Err(error) => Err(format!("cannot write {}: {error}", path.display())),
+    };
+    let log = options.hdr_log.as_deref().map(create).transpose()?;
+    let missing_keys = job.missing_keys();
+    let (plan, collector) = (&job.plan, Collector::new(costs));
+    let mut observer = RunObserver { job, bar: bar(plan, options.quiet), log, collector };
+    let finished = run::run_job(job, &mut observer).map_err(|error| error.to_string())?;
+    observer.bar.finish_and_clear();
+    let label = more.label.as_deref().unwrap_or_default();
+    let mut result = observer.collector.finish(job, &finished, label);
+    result.details.machine = Some(Facts::collect(Path::new(".")));
+    result.details.warnings.extend(missing_keys);
+    print!("{}", summary_with(&result.figures, &result.details.costs, &result.details.warnings));
+    if let Some((mut log, path)) = observer.log.zip(options.hdr_log.as_ref()) {
+        log.finish().map_err(|error| format!("{}: {error}", path.display()))?;
+    }
+    output::write(&options.percentiles, || distribution(&finished.measures.latencies))?;
+    Ok(result)
+}
+
+fn write_results(
+    results: &[RunResult],
+    options: &OutputOptions,
+    more: &RunOptions,
+) -> Result<(), String> {
+    let name = |result: &RunResult| result.figures.asked.endpoints.join(", ");
+    let runs: Vec<_> =
+        results.iter().map(|result| result.saved().or_labelled(&name(result))).collect();
+    print!("{}", report::rates::text(&runs));
+    output::write(&more.page, || report::page::page(&runs, &[]))?;
+    match results {
+        [only] => output::write_json(&options.json, only),
+        _ => output::write_json(&options.json, &serde_json::json!({"runs": results})),
+    }
 }
 
 /// The loader's own processor time within the measuring window.
@@ -89,72 +136,46 @@ impl Cpu {
     }
 }
 
-/// Samples of the server's processes, if known, at both ends of the window.
-struct Server {
-    processes: Vec<u32>,
-    samples: [Sample; 2],
-}
-
-impl Server {
-    fn sample(&mut self, moment: usize) {
-        self.samples[moment] = proc::sample_all(&self.processes).unwrap_or_default();
-    }
-
-    fn summary(&self, operations: u64) -> String {
-        let [begin, end] = self.samples;
-        if self.processes.is_empty() || operations == 0 {
-            return String::new();
-        }
-        let cpu_us = end.cpu.saturating_sub(begin.cpu).as_secs_f64() * 1e6 / operations as f64;
-        let resident = end.resident_bytes as f64 / f64::from(1 << 20);
-        format!(
-            "  server   {} us of processor time per operation, {} MiB resident\n",
-            grouped(cpu_us, 1),
-            grouped(resident, 0)
-        )
-    }
-}
-
 struct RunObserver<'a> {
-    plan: &'a Plan,
+    job: &'a Job,
     bar: ProgressBar,
     log: Option<HdrLog<BufWriter<File>>>,
-    cpu: Cpu,
-    server: Server,
+    collector: Collector,
 }
 
 impl Observer for RunObserver<'_> {
     fn begin(&mut self) {
-        self.cpu.begin();
-        self.server.sample(0);
+        self.collector.begin();
         if let Some(log) = &mut self.log {
-            let parameters = serde_json::to_string(&Parameters::of(self.plan)).unwrap_or_default();
+            let parameters =
+                Parameters { workload: self.job.name, ..Parameters::of(&self.job.plan) };
+            let parameters = serde_json::to_string(&parameters).unwrap_or_default();
             log.begin(&format!("mainstay-bench, nanoseconds, {parameters}"), SystemTime::now());
         }
     }
 
-    fn interval(&mut self, start: Duration, length: Duration, measures: &Metrics) {
-        let rate = measures.operations() as f64 / length.as_secs_f64().max(1e-9);
-        let errors = match measures.error_count() {
+    fn interval(&mut self, start: Duration, length: Duration, metrics: &Metrics) {
+        self.collector.interval(start, length, metrics);
+        let rate = metrics.operations() as f64 / length.as_secs_f64().max(1e-9);
+        let errors = match metrics.error_count() {
             0 => String::new(),
             count => format!(", {count} errors"),
         };
         self.bar.set_message(format!("{} a second{errors}", grouped(rate, 0)));
         if let Some(log) = &mut self.log {
-            log.interval(start, length, measures);
+            log.interval(start, length, metrics);
         }
     }
 
     fn progress(&mut self, elapsed: Duration, operations: u64) {
-        self.bar.set_position(match self.plan.end {
+        self.bar.set_position(match self.job.plan.end {
             End::After(_) => elapsed.as_millis() as u64,
             End::Total(_) => operations,
         });
     }
 
     fn end(&mut self) {
-        self.server.sample(1);
-        self.cpu.end();
+        self.collector.end();
     }
 }
 

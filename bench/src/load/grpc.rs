@@ -8,8 +8,11 @@ use h2::{RecvStream, SendStream};
 use http::{HeaderMap, HeaderValue, Method as HttpMethod, Request, Uri, Version};
 use thiserror::Error;
 
-use super::link::Link;
+use super::credential::Credential;
+use super::link::{Link, Tls};
+use super::runtime::within;
 use super::template::GRPC_PREFIX_BYTES;
+use super::wire::WireError;
 use crate::limits;
 
 /// The calls that workloads make.
@@ -87,6 +90,31 @@ impl CallError {
     }
 }
 
+impl From<WireError> for CallError {
+    fn from(_: WireError) -> Self {
+        Self::Protocol("the response is no valid message")
+    }
+}
+
+/// A server's error message as a kind of error: bounded, without control characters, and with each
+/// long number masked, so that failures which differ only in an object's name count together.
+pub(crate) fn error_text(message: &[u8]) -> String {
+    let message = &message[..message.len().min(4 * limits::ERROR_MESSAGE_CHARS_MAX)];
+    let text = crate::result::summary::printable(String::from_utf8_lossy(message).trim_end());
+    let mask = |word: &str| {
+        let end = word.trim_end_matches(|last: char| !last.is_alphanumeric());
+        let digits = end.bytes().filter(u8::is_ascii_digit).count();
+        if digits > 4 { ["#", &word[end.len()..]].concat() } else { word.to_owned() }
+    };
+    let words = text.split_inclusive(|letter: char| !letter.is_alphanumeric());
+    words.map(mask).collect::<String>().chars().take(limits::ERROR_MESSAGE_CHARS_MAX).collect()
+}
+
+/// A message with its gRPC prefix.
+pub(crate) fn frame(message: &[u8]) -> Bytes {
+    [&[0][..], &(message.len() as u32).to_be_bytes(), message].concat().into()
+}
+
 impl From<h2::Error> for CallError {
     fn from(error: h2::Error) -> Self {
         Self::Transport(error.to_string())
@@ -94,10 +122,25 @@ impl From<h2::Error> for CallError {
 }
 
 /// Where a server listens.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct Endpoint {
     authority: String,
+    tls: Option<Tls>,
+    /// Precedes every path, for an API server behind a gateway.
+    base_path: String,
+    /// Sent with every request, like `credential`.
+    headers: HeaderMap,
+    credential: Option<Credential>,
 }
+
+/// Endpoints are equal if they have the same address.
+impl PartialEq for Endpoint {
+    fn eq(&self, other: &Self) -> bool {
+        self.authority == other.authority
+    }
+}
+
+impl Eq for Endpoint {}
 
 impl Endpoint {
     /// Parses `http://host:port` or `host:port`.
@@ -106,14 +149,49 @@ impl Endpoint {
     /// Says what is wrong with the text: `https`, a path, or a missing port.
     pub fn parse(text: &str) -> Result<Self, String> {
         if text.starts_with("https://") {
-            return Err(format!("{text}: TLS is not measured, use the plain http:// endpoint"));
+            return Err(format!(
+                "{text}: TLS settings are needed, which this caller does not give"
+            ));
         }
         let authority = text.strip_prefix("http://").unwrap_or(text).trim_end_matches('/');
         let port = authority.rsplit_once(':').and_then(|(_, port)| port.parse::<u16>().ok());
         if authority.contains('/') || port.is_none() {
             return Err(format!("{text:?} is no endpoint, expected http://HOST:PORT"));
         }
-        Ok(Self { authority: authority.to_owned() })
+        let (authority, base_path) = (authority.to_owned(), String::new());
+        Ok(Self { authority, tls: None, base_path, headers: HeaderMap::new(), credential: None })
+    }
+
+    pub(crate) fn with_authority(&self, authority: &str) -> Self {
+        Self { authority: authority.to_owned(), ..self.clone() }
+    }
+
+    pub(crate) fn with_tls(&self, tls: Tls) -> Self {
+        Self { tls: Some(tls), ..self.clone() }
+    }
+
+    pub(crate) fn with_base_path(self, base_path: &str) -> Self {
+        Self { base_path: base_path.to_owned(), ..self }
+    }
+
+    pub(crate) fn with_headers(self, headers: HeaderMap, credential: Option<Credential>) -> Self {
+        Self { headers, credential, ..self }
+    }
+
+    pub(crate) fn tls(&self) -> Option<&Tls> {
+        self.tls.as_ref()
+    }
+
+    pub(crate) fn base_path(&self) -> &str {
+        &self.base_path
+    }
+
+    /// Adds the headers that identify the user.
+    pub(crate) fn add_headers(&self, headers: &mut HeaderMap) {
+        for (name, value) in &self.headers {
+            headers.append(name, value.clone());
+        }
+        self.credential.iter().for_each(|credential| credential.add_to(headers));
     }
 
     /// `host:port`.
@@ -140,11 +218,8 @@ impl Channel {
         let mut headers = HeaderMap::new();
         headers.insert("content-type", HeaderValue::from_static("application/grpc"));
         headers.insert("te", HeaderValue::from_static("trailers"));
-        let uris = METHODS.map(|(_, path)| format!("http://{}{path}", endpoint.authority).parse());
-        if uris.iter().any(Result::is_err) {
-            return Err(CallError::Protocol("the endpoint makes no valid URI"));
-        }
-        let uris = uris.map(Result::unwrap_or_default);
+        let uris = METHODS.map(|(_, path)| uri(endpoint, path).unwrap_or_default());
+        uri(endpoint, "/")?;
         Ok(Self { link, uris, headers })
     }
 
@@ -164,13 +239,16 @@ impl Channel {
         frame: Bytes,
         timeout: Duration,
     ) -> Result<Bytes, CallError> {
-        tokio::time::timeout(timeout, self.unary_unbounded(method, frame))
-            .await
-            .unwrap_or(Err(CallError::Timeout))
+        within(timeout, self.call(self.uris[method as usize].clone(), frame)).await
     }
 
-    async fn unary_unbounded(&self, method: Method, frame: Bytes) -> Result<Bytes, CallError> {
-        let (response, mut stream) = self.start(method).await?;
+    /// A unary call of any method, without a timeout.
+    pub(crate) async fn unary_at(&self, path: &str, frame: Bytes) -> Result<Bytes, CallError> {
+        self.call(uri(self.link.endpoint(), path)?, frame).await
+    }
+
+    async fn call(&self, uri: Uri, frame: Bytes) -> Result<Bytes, CallError> {
+        let (response, mut stream) = self.start(uri).await?;
         stream.send_data(frame, true)?;
         let (head, body) = response.await?.into_parts();
         check_head(&head)?;
@@ -186,7 +264,16 @@ impl Channel {
         method: Method,
         first_frame: Bytes,
     ) -> Result<(SendStream<Bytes>, FrameReader), CallError> {
-        let (response, mut stream) = self.start(method).await?;
+        self.stream_at(METHODS[method as usize].1, first_frame).await
+    }
+
+    /// A bidirectional call of any method.
+    pub(crate) async fn stream_at(
+        &self,
+        path: &str,
+        first_frame: Bytes,
+    ) -> Result<(SendStream<Bytes>, FrameReader), CallError> {
+        let (response, mut stream) = self.start(uri(self.link.endpoint(), path)?).await?;
         stream.send_data(first_frame, false)?;
         let (head, body) = response.await?.into_parts();
         check_head(&head)?;
@@ -195,15 +282,22 @@ impl Channel {
 
     async fn start(
         &self,
-        method: Method,
+        uri: Uri,
     ) -> Result<(h2::client::ResponseFuture, SendStream<Bytes>), CallError> {
         let mut request = Request::new(());
         *request.method_mut() = HttpMethod::POST;
         *request.version_mut() = Version::HTTP_2;
-        *request.uri_mut() = self.uris[method as usize].clone();
+        *request.uri_mut() = uri;
         *request.headers_mut() = self.headers.clone();
+        self.link.endpoint().add_headers(request.headers_mut());
         Ok(self.link.ready().await?.send_request(request, false)?)
     }
+}
+
+fn uri(endpoint: &Endpoint, path: &str) -> Result<Uri, CallError> {
+    let scheme = if endpoint.tls.is_some() { "https" } else { "http" };
+    let uri = format!("{scheme}://{}{path}", endpoint.authority).parse();
+    uri.map_err(|_| CallError::Protocol("the endpoint makes no valid URI"))
 }
 
 fn check_head(head: &http::response::Parts) -> Result<(), CallError> {
@@ -222,8 +316,7 @@ fn check_status(headers: &HeaderMap) -> Result<(), CallError> {
         Some(0) => Ok(()),
         Some(code) => {
             let message = headers.get("grpc-message").map_or(&b""[..], HeaderValue::as_bytes);
-            let message = String::from_utf8_lossy(message);
-            let message = message.chars().take(limits::ERROR_MESSAGE_CHARS_MAX).collect();
+            let message = error_text(message);
             Err(CallError::Status { code, message })
         }
         None => Err(CallError::Protocol("no grpc-status in the trailers")),
@@ -333,6 +426,15 @@ mod tests {
             let parsed = Endpoint::parse(text).ok();
             assert_eq!(parsed.as_ref().map(Endpoint::authority), expected, "{text}");
         }
+    }
+
+    #[test]
+    fn error_texts_group_by_cause_and_cannot_control_a_terminal() {
+        assert_eq!(
+            error_text(b"pods \"bench-0000017\" of v1: 3 left"),
+            "pods \"bench-#\" of v1: 3 left"
+        );
+        assert_eq!(error_text(b"a\x1b[2Jb\n"), "a\u{fffd}[2Jb");
     }
 
     #[test]

@@ -1,19 +1,25 @@
-//! One HTTP/2 connection, plain or over TLS, opened again after it broke. Lives on one thread.
+//! HTTP/2 connections to one server, plain or over TLS. Lives on one thread.
+//!
+//! [`Link::ready`] always uses the first connection, so that a load has exactly the connections
+//! that it was given. `Link::send` behaves like Go's HTTP/2 transport: it replaces a broken
+//! connection, and opens another one when the server's stream limit is reached.
 
-use std::cell::{Cell, RefCell};
-use std::sync::Arc;
-
+use super::grpc::{CallError, Endpoint};
+use crate::limits;
 use bytes::Bytes;
 use futures_rustls::TlsConnector;
 use futures_rustls::rustls::ClientConfig;
 use futures_rustls::rustls::pki_types::ServerName;
-use h2::client::SendRequest;
+use h2::client::{ResponseFuture, SendRequest};
+use http::Request;
+use http::uri::Authority;
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Instant;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_util::compat::{FuturesAsyncReadCompatExt, TokioAsyncReadCompatExt};
-
-use super::grpc::{CallError, Endpoint};
-use crate::limits;
 
 /// The TLS settings of a connection.
 #[derive(Clone, Debug)]
@@ -24,36 +30,69 @@ pub struct Tls {
     pub name: ServerName<'static>,
 }
 
-/// The connection.
+/// The connections to a server, or to whichever member of a cluster accepts them.
 pub struct Link {
-    endpoint: Endpoint,
-    tls: Option<Tls>,
-    sender: RefCell<SendRequest<Bytes>>,
+    /// In order of preference.
+    endpoints: Vec<Endpoint>,
+    connections: RefCell<Vec<Rc<Connection>>>,
     generation: Cell<u64>,
-    reconnecting: tokio::sync::Mutex<()>,
+    /// Held while dialing. Has the last failure, which those who waited share.
+    dialing: tokio::sync::Mutex<Option<(Instant, CallError)>>,
+}
+
+struct Connection {
+    sender: SendRequest<Bytes>,
+    authority: Authority,
+    streams: Cell<usize>,
+    /// It accepts no more streams.
+    closed: Rc<Cell<bool>>,
+}
+
+/// Counts one stream against its connection's limit until it is dropped.
+pub(crate) struct StreamPermit(Rc<Connection>);
+
+impl Drop for StreamPermit {
+    fn drop(&mut self) {
+        self.0.streams.set(self.0.streams.get() - 1);
+    }
 }
 
 impl Link {
-    /// Opens the connection; must run inside a tokio `LocalSet`.
+    /// Opens the first connection; must run inside a tokio `LocalSet`.
     ///
     /// # Errors
     /// [`CallError::Connect`] with the system's reason, or a timeout.
     pub async fn open(endpoint: &Endpoint, tls: Option<&Tls>) -> Result<Self, CallError> {
-        Ok(Self {
-            endpoint: endpoint.clone(),
-            tls: tls.cloned(),
-            sender: RefCell::new(connect(endpoint, tls).await?),
-            generation: Cell::new(0),
-            reconnecting: tokio::sync::Mutex::new(()),
-        })
+        let endpoint = tls.map_or_else(|| endpoint.clone(), |tls| endpoint.with_tls(tls.clone()));
+        let connection = connect(&endpoint, false).await?;
+        let link = Self::lazy(vec![endpoint]);
+        link.connections.borrow_mut().push(connection);
+        Ok(link)
     }
 
-    /// A sender that may open another stream.
+    /// A link that connects on first use, to the first of `endpoints` that accepts.
+    pub(crate) fn lazy(endpoints: Vec<Endpoint>) -> Self {
+        assert!(!endpoints.is_empty(), "a link has an endpoint");
+        Self {
+            endpoints,
+            connections: RefCell::default(),
+            generation: Cell::new(0),
+            dialing: tokio::sync::Mutex::new(None),
+        }
+    }
+
+    /// The preferred endpoint.
+    pub(crate) fn endpoint(&self) -> &Endpoint {
+        &self.endpoints[0]
+    }
+
+    /// A sender of the first connection that may open another stream.
     ///
     /// # Errors
     /// [`CallError::Transport`] when the connection broke.
     pub async fn ready(&self) -> Result<SendRequest<Bytes>, CallError> {
-        let mut sender = self.sender.borrow().clone();
+        let sender = self.connections.borrow().first().map(|first| first.sender.clone());
+        let mut sender = sender.ok_or_else(|| CallError::Transport("not connected".to_owned()))?;
         std::future::poll_fn(|context| sender.poll_ready(context)).await?;
         Ok(sender)
     }
@@ -68,50 +107,140 @@ impl Link {
     /// failure is not reported: the next call fails and is counted.
     pub async fn recover(&self, failed_generation: u64) {
         tokio::time::sleep(limits::RECONNECT_PAUSE).await;
-        let _one_at_a_time = self.reconnecting.lock().await;
+        let _one_at_a_time = self.dialing.lock().await;
         if self.generation.get() != failed_generation {
             return;
         }
-        if let Ok(sender) = connect(&self.endpoint, self.tls.as_ref()).await {
-            self.sender.replace(sender);
+        if let Ok(connection) = connect(self.endpoint(), false).await {
+            self.connections.replace(vec![connection]);
             self.generation.set(failed_generation + 1);
         }
     }
+
+    /// Sends a request on a connection that has a free stream, and dials if there is none.
+    pub(crate) async fn send(
+        &self,
+        head: impl Fn(&Authority) -> Result<Request<()>, CallError>,
+        body: Bytes,
+    ) -> Result<(ResponseFuture, StreamPermit), CallError> {
+        let mut may_retry = true;
+        loop {
+            let permit = match self.free_stream() {
+                Some(permit) => permit,
+                None => Box::pin(self.dial()).await?,
+            };
+            let connection = &permit.0;
+            let request = head(&connection.authority)?;
+            match connection.sender.clone().send_request(request, body.is_empty()) {
+                Ok((response, mut stream)) => {
+                    if !body.is_empty() {
+                        stream.send_data(body, true)?;
+                    }
+                    return Ok((response, permit));
+                }
+                // GOAWAY, or a break that the connection's task has yet to see. Nothing was sent.
+                Err(error) => {
+                    connection.closed.set(true);
+                    if !std::mem::take(&mut may_retry) {
+                        return Err(error.into());
+                    }
+                }
+            }
+        }
+    }
+
+    fn free_stream(&self) -> Option<StreamPermit> {
+        let connections = self.connections.borrow();
+        // Older connections are usually full of watches.
+        let free = connections.iter().rev().find(|connection| {
+            !connection.closed.get()
+                && connection.streams.get() < connection.sender.current_max_send_streams()
+        })?;
+        free.streams.set(free.streams.get() + 1);
+        Some(StreamPermit(free.clone()))
+    }
+
+    async fn dial(&self) -> Result<StreamPermit, CallError> {
+        let waiting_since = Instant::now();
+        let mut last_failure = self.dialing.lock().await;
+        if let Some(permit) = self.free_stream() {
+            return Ok(permit);
+        }
+        if let Some((_, error)) = last_failure.as_ref().filter(|(at, _)| *at > waiting_since) {
+            return Err(error.clone());
+        }
+        let mut result = connect(self.endpoint(), true).await;
+        for endpoint in &self.endpoints[1..] {
+            if result.is_err() {
+                result = connect(endpoint, true).await;
+            }
+        }
+        let connection =
+            result.inspect_err(|error| *last_failure = Some((Instant::now(), error.clone())))?;
+        connection.streams.set(1);
+        let mut connections = self.connections.borrow_mut();
+        connections.retain(|connection| !connection.closed.get());
+        connections.push(connection.clone());
+        Ok(StreamPermit(connection))
+    }
 }
 
-async fn connect(endpoint: &Endpoint, tls: Option<&Tls>) -> Result<SendRequest<Bytes>, CallError> {
-    let failed =
-        |reason: String| CallError::Connect { endpoint: endpoint.authority().to_owned(), reason };
+/// With `await_settings`, the server's stream limit is known when this returns.
+async fn connect(endpoint: &Endpoint, await_settings: bool) -> Result<Rc<Connection>, CallError> {
     let opening = async {
-        let stream = TcpStream::connect(endpoint.authority())
-            .await
-            .map_err(|error| failed(error.to_string()))?;
-        stream.set_nodelay(true).map_err(|error| failed(error.to_string()))?;
-        let Some(tls) = tls else {
-            return handshake(stream).await.map_err(|error| failed(error.to_string()));
+        let authority = endpoint.authority().parse()?;
+        let stream = TcpStream::connect(endpoint.authority()).await?;
+        stream.set_nodelay(true)?;
+        let closed = Rc::new(Cell::new(false));
+        let sender = match endpoint.tls() {
+            None => handshake(stream, closed.clone(), await_settings).await?,
+            Some(tls) => {
+                let connector = TlsConnector::from(tls.config.clone());
+                let stream = connector.connect(tls.name.clone(), stream.compat()).await?;
+                if stream.get_ref().1.alpn_protocol().is_some_and(|protocol| protocol != b"h2") {
+                    return Err("the server does not speak HTTP/2".into());
+                }
+                handshake(stream.compat(), closed.clone(), await_settings).await?
+            }
         };
-        let stream = TlsConnector::from(tls.config.clone())
-            .connect(tls.name.clone(), stream.compat())
-            .await
-            .map_err(|error| failed(error.to_string()))?;
-        handshake(stream.compat()).await.map_err(|error| failed(error.to_string()))
+        Ok(Rc::new(Connection { sender, authority, streams: Cell::new(0), closed }))
     };
-    tokio::time::timeout(limits::CONNECT_TIMEOUT, opening)
-        .await
-        .unwrap_or_else(|_| Err(failed("timed out".to_owned())))
+    let opened: Result<_, Box<dyn std::error::Error>> =
+        tokio::time::timeout(limits::CONNECT_TIMEOUT, Box::pin(opening))
+            .await
+            .unwrap_or_else(|_| Err("timed out".into()));
+    opened.map_err(|error| CallError::Connect {
+        endpoint: endpoint.authority().to_owned(),
+        reason: error.to_string(),
+    })
 }
 
-async fn handshake<S>(stream: S) -> Result<SendRequest<Bytes>, h2::Error>
+async fn handshake<S>(
+    stream: S,
+    closed: Rc<Cell<bool>>,
+    await_settings: bool,
+) -> Result<SendRequest<Bytes>, h2::Error>
 where
     S: AsyncRead + AsyncWrite + Unpin + 'static,
 {
-    let (sender, connection) = h2::client::Builder::new()
+    let (sender, mut connection) = h2::client::Builder::new()
         .enable_push(false)
         .initial_window_size(limits::STREAM_WINDOW_BYTES)
         .initial_connection_window_size(limits::CONNECTION_WINDOW_BYTES)
+        .initial_max_send_streams(limits::STREAMS_ASSUMED)
+        // Events that cross the cancellation of many watches are no attack by the server.
+        .max_local_error_reset_streams(None)
         .handshake(stream)
         .await?;
+    let pings = await_settings.then(|| connection.ping_pong()).flatten();
     // The driver ends with the connection; callers see its error on their own streams.
-    tokio::task::spawn_local(async move { drop(connection.await) });
+    tokio::task::spawn_local(async move {
+        drop((&mut connection).await);
+        closed.set(true);
+    });
+    if let Some(mut pings) = pings {
+        // SETTINGS is the server's first frame, so it precedes the acknowledgement.
+        pings.ping(h2::Ping::opaque()).await?;
+    }
     Ok(sender)
 }

@@ -3,14 +3,21 @@
 //! `mainstay-bench etcd`.
 
 pub mod command;
+pub(crate) mod credential;
+pub(crate) mod etcd_client;
 pub mod grpc;
+pub(crate) mod job;
 pub mod lease_object;
 pub mod link;
+pub(crate) mod mixed;
 pub mod pacer;
 pub mod random;
 pub mod recorder;
 pub mod run;
+pub(crate) mod runtime;
+pub(crate) mod scrape;
 pub mod template;
+pub(crate) mod tls;
 pub mod watch;
 pub mod wire;
 pub mod worker;

@@ -91,6 +91,23 @@ impl Pacer {
         woken.await.ok().map(|()| intended)
     }
 
+    /// Gives up the slots before `end` that no client has taken, and returns their number.
+    pub(crate) fn abandon(&self, end: Instant) -> u64 {
+        let Schedule { rate, threads, .. } = self.schedule;
+        let length = end.saturating_duration_since(self.start);
+        let estimate = (Schedule::due(rate, length) / threads).saturating_sub(1);
+        let mut slot = self.next_slot.get().max(estimate);
+        while self.schedule.intended(slot) < length {
+            slot += 1;
+        }
+        slot - self.next_slot.replace(slot)
+    }
+
+    /// Ends the wait of all clients; their slots are not sent.
+    pub(crate) fn release(&self) {
+        self.waiting.borrow_mut().clear();
+    }
+
     /// Wakes clients until the task is dropped.
     ///
     /// # Errors

@@ -29,6 +29,17 @@ impl Random {
         ((u128::from(self.bits()) * u128::from(bound)) >> 64) as u64
     }
 
+    /// The index of one of `weights`, with a probability proportional to it.
+    pub(crate) fn weighted(&mut self, weights: &[u32]) -> usize {
+        let point = self.below(weights.iter().copied().map(u64::from).sum());
+        let mut sum = 0;
+        let is_beyond = |weight: &u32| {
+            sum += u64::from(*weight);
+            sum > point
+        };
+        weights.iter().position(is_beyond).expect("the point is below the sum")
+    }
+
     /// `length` printable characters, 6 bits of entropy each (a value that does not compress away).
     pub fn text(&mut self, length: usize) -> Vec<u8> {
         const ALPHABET: &[u8; 64] =

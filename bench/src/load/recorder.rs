@@ -11,6 +11,9 @@ use hdrhistogram::Histogram;
 pub use crate::compat::load_recorder::*;
 use crate::limits::{ERROR_KINDS_MAX, LATENCY_DIGITS, LATENCY_NS_MAX};
 
+/// The kind of failure of an open-loop request that was due in the window and never sent.
+pub(crate) const UNSENT: &str = "unsent: all clients were still waiting after the window's end";
+
 /// The measurements of some stretch of time.
 #[derive(Clone, Debug)]
 pub struct Metrics {
@@ -62,7 +65,8 @@ impl Metrics {
 
     /// Counts several failures of one kind.
     pub fn failures(&mut self, kind: &str, count: u64) {
-        let known = self.errors.contains_key(kind) || self.errors.len() < ERROR_KINDS_MAX;
+        let known =
+            self.errors.contains_key(kind) || self.errors.len() < ERROR_KINDS_MAX || kind == UNSENT;
         let kind = if known { kind } else { "other" };
         match self.errors.get_mut(kind) {
             Some(total) => *total += count,

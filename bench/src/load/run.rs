@@ -8,8 +8,9 @@ use std::time::{Duration, Instant, SystemTime};
 use thiserror::Error;
 
 use super::grpc::Endpoint;
+use super::job::Job;
 use super::recorder::{self, Metrics, Recorder};
-use super::worker::{self, Shared, Start};
+use super::worker::{self, Shared, Start, Team};
 use crate::kube::config::Target;
 use crate::kube::mix::Mix;
 use crate::{interrupt, limits};
@@ -142,7 +143,7 @@ pub struct Finished {
     pub window_operations: u64,
     /// Everything recorded since it began, including requests that completed after its end.
     pub measures: Metrics,
-    /// Requests that an open loop should have sent within the window but could not.
+    /// Requests that were due in an open loop but never sent. They are also among the errors.
     pub unsent: u64,
     /// A signal stopped the run early.
     pub interrupted: bool,
@@ -181,6 +182,27 @@ pub enum Event {
 /// When a server cannot be reached or the keys cannot be prepared. Errors of single requests
 /// are counted, not returned.
 pub fn run(plan: &Plan, observer: &mut dyn Observer) -> Result<Finished, RunError> {
+    run_job(&Job::of(plan), observer)
+}
+
+/// Like [`run`]. When it returns, no thread sends any more requests.
+pub(crate) fn run_job(job: &Job, observer: &mut dyn Observer) -> Result<Finished, RunError> {
+    let (team, mut threads) = (Arc::new(Team::new(job)), Vec::new());
+    let window = run_threads(&job.plan, &team, &mut threads, observer);
+    team.cancel();
+    let panics = threads.into_iter().filter_map(|thread| thread.join().err()).count();
+    match window? {
+        _ if panics > 0 => Err(RunError::Prepare("a loader thread panicked".to_owned())),
+        window => Ok(window.finish(observer)),
+    }
+}
+
+fn run_threads<'a>(
+    plan: &'a Plan,
+    team: &Arc<Team>,
+    threads: &mut Vec<std::thread::JoinHandle<()>>,
+    observer: &mut dyn Observer,
+) -> Result<Window<'a>, RunError> {
     let shared = Arc::new(Shared {
         plan: plan.clone(),
         stop: AtomicBool::new(false),
@@ -191,15 +213,14 @@ pub fn run(plan: &Plan, observer: &mut dyn Observer) -> Result<Finished, RunErro
     });
     let (events_in, events) = mpsc::channel();
     let mut starts = Vec::new();
-    let mut threads = Vec::new();
     for number in 0..plan.threads {
         let (start_in, start) = tokio::sync::oneshot::channel();
         starts.push(start_in);
-        let (shared, events_in) = (shared.clone(), events_in.clone());
+        let (shared, team, events_in) = (shared.clone(), team.clone(), events_in.clone());
         let thread = std::thread::Builder::new()
             .name(format!("load-{number}"))
             .spawn(move || {
-                let result = worker::run_thread(number, &shared, start, &events_in);
+                let result = worker::run_in_team(number, &shared, &team, start, &events_in);
                 drop(events_in.send(Event::Ended(result))); // nobody listens after a failure
             })
             .map_err(RunError::Thread)?;
@@ -218,16 +239,10 @@ pub fn run(plan: &Plan, observer: &mut dyn Observer) -> Result<Finished, RunErro
         let _ = start_in.send(Start { start, deadline }); // a thread that failed has reported it
     }
     let mut window = Window::new(plan, shared.clone(), start);
-    let error = window.watch(&events, deadline, observer);
-    if let Some(error) = error {
-        return Err(RunError::Prepare(error));
+    match window.watch(&events, deadline, observer) {
+        Some(error) => Err(RunError::Prepare(error)),
+        None => Ok(window),
     }
-    for thread in threads {
-        if thread.join().is_err() {
-            return Err(RunError::Prepare("a loader thread panicked".to_owned()));
-        }
-    }
-    Ok(window.finish(observer))
 }
 
 fn wait_ready(events: &Receiver<Event>, threads: usize) -> Result<(), RunError> {
@@ -262,9 +277,9 @@ struct Window<'a> {
     begin: Instant,
     began_at: SystemTime,
     begun: bool,
-    issued_at_begin: u64,
+
     interval_start: Instant,
-    closed: Option<(Duration, u64, u64)>, // length, operations, unsent
+    closed: Option<(Duration, u64)>, // length, operations
     total: Metrics,
     interrupted: bool,
 }
@@ -278,7 +293,7 @@ impl<'a> Window<'a> {
             begin,
             began_at: SystemTime::now(),
             begun: false,
-            issued_at_begin: 0,
+
             interval_start: begin,
             closed: None,
             total: Metrics::default(),
@@ -344,7 +359,6 @@ impl<'a> Window<'a> {
             drop(recorder::collect(&self.shared.recorders));
             self.begin = Instant::now();
             self.interval_start = self.begin;
-            self.issued_at_begin = self.shared.issued.load(Ordering::Relaxed);
         }
         observer.begin();
     }
@@ -363,16 +377,7 @@ impl<'a> Window<'a> {
         }
         observer.end();
         self.end_interval(now, observer);
-        let length = now - self.begin;
-        let issued = self.shared.issued.load(Ordering::Relaxed) - self.issued_at_begin;
-        let due = match (self.plan.rate, self.plan.end) {
-            // A run may end before its time.
-            (Some(rate), End::After(duration)) => {
-                super::pacer::Schedule::due(rate, duration.min(length))
-            }
-            _ => 0,
-        };
-        self.closed = Some((length, self.total.operations(), due.saturating_sub(issued)));
+        self.closed = Some((now - self.begin, self.total.operations()));
     }
 
     fn finish(mut self, observer: &mut dyn Observer) -> Finished {
@@ -390,7 +395,8 @@ impl<'a> Window<'a> {
             );
         }
         self.total.add(&stragglers);
-        let (window, window_operations, unsent) = self.closed.unwrap_or_default();
+        let (window, window_operations) = self.closed.unwrap_or_default();
+        let unsent = self.total.errors.get(recorder::UNSENT).copied().unwrap_or_default();
         Finished {
             began_at: self.began_at,
             window,

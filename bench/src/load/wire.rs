@@ -36,6 +36,13 @@ impl<'a> Fields<'a> {
         Self { rest: message }
     }
 
+    /// The available part of the next field, which is length-delimited and may be cut off.
+    pub(crate) fn truncated_bytes(mut self) -> Option<&'a [u8]> {
+        (self.varint().ok()? & 7 == 2).then_some(())?;
+        let length = usize::try_from(self.varint().ok()?).ok()?;
+        Some(&self.rest[..length.min(self.rest.len())])
+    }
+
     fn varint(&mut self) -> Result<u64, WireError> {
         let mut value = 0u64;
         for (position, byte) in self.rest.iter().enumerate().take(10) {

@@ -5,22 +5,26 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::Sender;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use bytes::{Bytes, BytesMut};
-use tokio::sync::oneshot;
+use tokio::sync::{Barrier, oneshot};
 
+use super::etcd_client::EtcdClient;
 use super::grpc::{CallError, Channel, Method};
+use super::job::{Driver, Job};
 use super::lease_object::lease_value;
 use super::pacer::{Pacer, Schedule};
 use super::random::Random;
-use super::recorder::Recorder;
+use super::recorder::{Recorder, UNSENT};
 use super::run::{End, Event, Kind, Plan};
+use super::runtime::block_on;
 use super::template::{self, KeyShape, Template, UpdateTemplates};
 use super::workload::{
-    KeyChoice, Outcome, Puts, Ranges, Revisions, Updates, Workload, lease_shape, stamped_value,
+    KeyChoice, Outcome, Puts, Ranges, Revisions, Updates, Workload, stamped_value,
 };
-use super::{watch, wire};
+use super::{mixed, watch, wire};
+use crate::kube;
 use crate::limits;
 
 /// What all threads of a run share.
@@ -37,6 +41,31 @@ pub struct Shared {
     pub puts_expected: tokio::sync::watch::Sender<Option<u64>>,
     /// One per thread.
     pub recorders: Vec<Arc<Recorder>>,
+}
+
+/// What the threads of a run share beyond the plan.
+pub(crate) struct Team {
+    driver: Driver,
+    compact_every: Option<Duration>,
+    /// Passed when all threads have created their objects.
+    prepared: Barrier,
+    cancelled: tokio::sync::watch::Sender<bool>,
+}
+
+impl Team {
+    pub(crate) fn new(job: &Job) -> Self {
+        Self {
+            driver: job.driver.clone(),
+            compact_every: job.compact_every,
+            prepared: Barrier::new(job.plan.threads),
+            cancelled: tokio::sync::watch::Sender::new(false),
+        }
+    }
+
+    /// Ends the threads that are still running.
+    pub(crate) fn cancel(&self) {
+        self.cancelled.send_replace(true);
+    }
 }
 
 /// The signal to begin.
@@ -58,29 +87,64 @@ pub fn run_thread(
     start: oneshot::Receiver<Start>,
     events: &Sender<Event>,
 ) -> Result<(), String> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .map_err(|error| format!("cannot start an event loop: {error}"))?;
-    let local = tokio::task::LocalSet::new();
-    let work = async {
-        if let Kind::Kube(mix) = shared.plan.kind {
-            return crate::kube::clients::run(number, shared, mix, start, events).await;
+    let team = Team { prepared: Barrier::new(1), ..Team::new(&Job::of(&shared.plan)) };
+    run_in_team(number, shared, &team, start, events)
+}
+
+pub(crate) fn run_in_team(
+    number: usize,
+    shared: &Arc<Shared>,
+    team: &Team,
+    start: oneshot::Receiver<Start>,
+    events: &Sender<Event>,
+) -> Result<(), String> {
+    let (plan, mut cancelled) = (&shared.plan, team.cancelled.subscribe());
+    let compact = async {
+        if let Some(period) = team.compact_every.filter(|_| number == 0) {
+            let client = EtcdClient::new(&plan.endpoints, plan.request_timeout);
+            client.compact_periodically(period, &shared.recorders[0]).await;
         }
-        let channels = connect(number, &shared.plan).await.map_err(|error| error.to_string())?;
-        if let Kind::Watch { .. } = shared.plan.kind {
-            return watch::run(number, shared, &channels, start, events).await;
-        }
-        if shared.plan.prepare {
-            prepare(number, shared, &channels).await.map_err(|error| error.to_string())?;
-        }
-        drop(events.send(Event::Ready));
-        let Ok(start) = start.await else { return Ok(()) }; // another thread failed
-        let context = Context::new(number, shared, start)?;
-        run_clients(&context, &channels).await;
-        Ok(())
+        std::future::pending().await
     };
-    local.block_on(&runtime, work)
+    block_on(async {
+        tokio::select! {
+            result = Box::pin(work(number, shared, team, start, events)) => result,
+            never = Box::pin(compact) => never,
+            _ = cancelled.wait_for(|cancelled| *cancelled) => Ok(()),
+        }
+    })
+}
+
+async fn work(
+    number: usize,
+    shared: &Arc<Shared>,
+    team: &Team,
+    start: oneshot::Receiver<Start>,
+    events: &Sender<Event>,
+) -> Result<(), String> {
+    let prepared = &team.prepared;
+    if let Driver::Resources(load) = &team.driver {
+        return kube::resource_load::clients::run(number, shared, load, prepared, start, events)
+            .await;
+    }
+    if let Kind::Kube(mix) = shared.plan.kind {
+        return kube::clients::run_in_team(number, shared, mix, prepared, start, events).await;
+    }
+    let channels = connect(number, &shared.plan).await.map_err(|error| error.to_string())?;
+    if let Kind::Watch { .. } = shared.plan.kind {
+        return watch::run(number, shared, &channels, start, events).await;
+    }
+    if shared.plan.prepare {
+        prepare(number, shared, &channels).await.map_err(|error| error.to_string())?;
+    }
+    drop(events.send(Event::Ready));
+    let Ok(start) = start.await else { return Ok(()) }; // another thread failed
+    let context = Context::new(number, shared, start)?;
+    match &team.driver {
+        Driver::EtcdMix(mix) => mixed::run_clients(&context, &channels, mix).await,
+        _ => run_clients(&context, &channels).await,
+    }
+    Ok(())
 }
 
 async fn connect(number: usize, plan: &Plan) -> Result<Vec<Rc<Channel>>, CallError> {
@@ -97,7 +161,9 @@ async fn connect(number: usize, plan: &Plan) -> Result<Vec<Rc<Channel>>, CallErr
 #[must_use]
 pub fn key_shape(plan: &Plan) -> KeyShape {
     match plan.kind {
-        Kind::LeaseFlood => lease_shape(plan.key_space),
+        Kind::LeaseFlood => {
+            KeyShape::new(&format!("{}leases/kube-node-lease/node-", plan.prefix), plan.key_space)
+        }
         _ => KeyShape::new(&plan.prefix, plan.key_space),
     }
 }
@@ -186,25 +252,70 @@ impl Context {
     /// Waits for the next operation's slot. Returns its intended time, or `None` at the end of the
     /// run.
     pub async fn next(&self) -> Option<Instant> {
+        let now = Instant::now();
+        let grace_began = now.checked_sub(limits::LATE_SEND_GRACE).unwrap_or(self.start.start);
         if self.shared.stop.load(Ordering::Relaxed) {
-            return None;
+            return self
+                .start
+                .deadline
+                .and_then(|deadline| self.give_up(deadline.min(grace_began)));
         }
         if let End::Total(total) = self.shared.plan.end
             && self.shared.issued.load(Ordering::Relaxed) >= total
         {
             return None;
         }
-        let intended = match &self.pacer {
-            Some(pacer) => pacer.next(self.start.deadline).await?,
-            None => Instant::now(),
+        let intended = match (&self.pacer, self.start.deadline) {
+            (Some(_), Some(deadline)) if grace_began >= deadline => return self.give_up(deadline),
+            (Some(pacer), deadline) => pacer.next(deadline).await?,
+            (None, Some(deadline)) if now >= deadline => return None,
+            (None, _) => now,
         };
-        if self.start.deadline.is_some_and(|deadline| Instant::now() >= deadline) {
-            return None;
-        }
         let issued = self.shared.issued.fetch_add(1, Ordering::Relaxed);
         match self.shared.plan.end {
             End::Total(total) if issued >= total => None,
             _ => Some(intended),
+        }
+    }
+
+    /// Counts the requests that were due before `end` and are still unsent as failed.
+    fn give_up(&self, end: Instant) -> Option<Instant> {
+        if let unsent @ 1.. = self.pacer.as_ref()?.abandon(end) {
+            self.recorder.with(|metrics| metrics.failures(UNSENT, unsent));
+        }
+        None
+    }
+
+    /// The numbers of this thread's clients.
+    pub(crate) fn clients(&self) -> impl Iterator<Item = usize> + use<> {
+        (self.number..self.shared.plan.clients).step_by(self.shared.plan.threads)
+    }
+
+    /// The source of one client's random choices.
+    pub(crate) fn random(&self, client: usize) -> Random {
+        Random::new(self.shared.plan.seed.wrapping_mul(0x1000_0001).wrapping_add(client as u64))
+    }
+
+    /// Runs clients from the start of the run until all have ended.
+    pub(crate) async fn run_clients(
+        &self,
+        clients: impl Iterator<Item = impl Future<Output = ()> + 'static>,
+    ) {
+        tokio::time::sleep_until(self.start.start.into()).await;
+        let mut running = tokio::task::JoinSet::new();
+        for client in clients {
+            running.spawn_local(client);
+        }
+        let all_ended = async {
+            while let Some(result) = running.join_next().await {
+                if let Err(error) = result {
+                    self.recorder.with(|metrics| metrics.failure(&format!("client: {error}")));
+                }
+            }
+        };
+        tokio::select! {
+            () = all_ended => {}
+            () = self.drive() => {}
         }
     }
 
@@ -234,11 +345,20 @@ impl Context {
 
     /// Wakes paced clients; never returns for a closed loop.
     pub async fn drive(&self) {
-        if let Some(pacer) = &self.pacer
-            && let Err(error) = pacer.drive().await
-        {
-            self.recorder.with(|measures| measures.failure(&format!("timer: {error}")));
-            self.shared.stop.store(true, Ordering::Relaxed);
+        if let Some(pacer) = &self.pacer {
+            let stopped = async {
+                while !self.shared.stop.load(Ordering::Relaxed) {
+                    tokio::time::sleep(Duration::from_millis(100)).await;
+                }
+            };
+            tokio::select! {
+                () = stopped => {}
+                Err(error) = pacer.drive() => {
+                    self.recorder.with(|metrics| metrics.failure(&format!("timer: {error}")));
+                    self.shared.stop.store(true, Ordering::Relaxed);
+                }
+            }
+            pacer.release();
         }
         std::future::pending::<()>().await;
     }
@@ -247,25 +367,12 @@ impl Context {
 async fn run_clients(context: &Rc<Context>, channels: &[Rc<Channel>]) {
     let plan = &context.shared.plan;
     let requests = Requests::new(plan);
-    tokio::time::sleep_until(context.start.start.into()).await;
-    let mut clients = tokio::task::JoinSet::new();
-    for (position, client) in (context.number..plan.clients).step_by(plan.threads).enumerate() {
+    let clients = context.clients().enumerate().map(|(position, client)| {
         let workload = requests.workload(plan, client, &context.shared.revisions);
-        let random = Random::new(plan.seed.wrapping_mul(0x1000_0001).wrapping_add(client as u64));
         let channel = channels[position % channels.len()].clone();
-        clients.spawn_local(run_client(context.clone(), channel, workload, random));
-    }
-    let all_ended = async {
-        while let Some(result) = clients.join_next().await {
-            if let Err(error) = result {
-                context.recorder.with(|measures| measures.failure(&format!("client: {error}")));
-            }
-        }
-    };
-    tokio::select! {
-        () = all_ended => {}
-        () = context.drive() => {}
-    }
+        run_client(context.clone(), channel, workload, context.random(client))
+    });
+    context.run_clients(clients).await;
 }
 
 /// The requests of a run, encoded once.
@@ -336,7 +443,7 @@ async fn run_client(
 }
 
 /// Runs one operation, retrying on conflict. Returns the number of conflicts.
-async fn operation(
+pub(super) async fn operation(
     context: &Context,
     channel: &Channel,
     workload: &mut dyn Workload,

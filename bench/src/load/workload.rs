@@ -177,7 +177,8 @@ pub fn stamped_value(length: usize, random: &mut Random) -> Vec<u8> {
     value
 }
 
-/// Where the keys of the lease flood live: those of a Kubernetes cluster's node heartbeats.
+/// The keys of a Kubernetes cluster's node heartbeats. The lease flood writes them under its own
+/// prefix.
 #[must_use]
 pub fn lease_shape(key_space: u64) -> KeyShape {
     KeyShape::new("/registry/leases/kube-node-lease/node-", key_space)

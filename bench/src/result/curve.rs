@@ -2,10 +2,10 @@
 //! distance to 100 % halves again and again, as many as the number of operations can support.
 
 use hdrhistogram::Histogram;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// One point of the curve.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Serialize)]
 pub struct Point {
     /// Percentile, 0 to 100.
     pub percentile: f64,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, UNIX_EPOCH};
 
 use hdrhistogram::Histogram;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::curve::{self, Point};
 #[doc(hidden)]
@@ -12,7 +12,7 @@ pub use crate::compat::result_figures::*;
 use crate::load::run::{End, Finished, Kind, Plan};
 
 /// Latencies in microseconds.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Serialize)]
 pub struct Latencies {
     /// Smallest.
     pub min_us: f64,
@@ -168,7 +168,7 @@ pub struct Figures {
     pub conflicts: u64,
     /// Puts of a watch run.
     pub puts: u64,
-    /// Requests that the open loop could not send in time for the window's end.
+    /// Requests that were due in an open loop but never sent. They are also among `errors`.
     pub unsent: u64,
     /// Processor time of the loader per operation in the window.
     pub loader_cpu_us_per_operation: f64,

@@ -1,8 +1,12 @@
 //! The results of a run: as data (`figures`, `curve`), for a terminal (`summary`), and in
 //! HdrHistogram's formats (`hdr_log`, `percentiles`).
 
+pub(crate) mod cost;
 pub mod curve;
 pub mod figures;
 pub mod hdr_log;
+pub(crate) mod histogram;
 pub mod percentiles;
+pub(crate) mod saved;
 pub mod summary;
+pub(crate) mod warnings;

@@ -1,5 +1,7 @@
 //! The result of a run in words, for a terminal.
 
+use super::cost::Costs;
+use super::warnings::warnings;
 use std::fmt::Write;
 
 use super::figures::{Figures, Parameters};
@@ -7,6 +9,11 @@ use super::figures::{Figures, Parameters};
 /// Formats the load, throughput, latency and errors of a run.
 #[must_use]
 pub fn summary(figures: &Figures) -> String {
+    summary_with(figures, &Costs::default(), &warnings(figures))
+}
+
+/// The summary with the server's cost and the given warnings.
+pub(crate) fn summary_with(figures: &Figures, costs: &Costs, warnings: &[String]) -> String {
     let mut out = String::new();
     let requested = &figures.asked;
     let operation = if requested.watchers.is_some() { "events" } else { "operations" };
@@ -19,6 +26,11 @@ pub fn summary(figures: &Figures) -> String {
         grouped(figures.operations_per_second, 0),
     );
     let _ = writeln!(out, "  load     {}", load(requested));
+    let late = figures.operations as f64 - figures.operations_per_second * figures.window_seconds;
+    if requested.rate.is_some() && late > figures.operations as f64 / 20.0 {
+        let late = grouped(late, 0);
+        let _ = writeln!(out, "  late     {late} completed after the window; the rate omits them");
+    }
     let latency = &figures.latency;
     if figures.operations > 0 {
         let _ = writeln!(
@@ -49,27 +61,36 @@ pub fn summary(figures: &Figures) -> String {
         "  loader   {} us of processor time per operation",
         grouped(figures.loader_cpu_us_per_operation, 1)
     );
+    if let Some(server) = costs.server.as_ref().filter(|_| figures.operations > 0) {
+        let _ = writeln!(
+            out,
+            "  server   {} us of processor time per operation, {} MiB resident, from {}",
+            grouped(server.cpu_us_per_operation, 1),
+            grouped(server.resident_bytes / f64::from(1 << 20), 0),
+            server.source
+        );
+    }
+    if let Some(reason) = &costs.server_unknown {
+        let _ = writeln!(out, "  server   cost unknown: {reason}");
+    }
     if figures.puts > 0 {
         let _ = writeln!(out, "  puts     {}", grouped(figures.puts as f64, 0));
     }
     if figures.conflicts > 0 {
         let _ = writeln!(out, "  conflicts {} (repeated)", grouped(figures.conflicts as f64, 0));
     }
-    // A request or two at the very end of the window says nothing.
-    if figures.unsent * 1000 > figures.operations {
-        let _ = writeln!(
-            out,
-            "  unsent   {}: the server could not keep up with the rate, or more clients are needed",
-            grouped(figures.unsent as f64, 0)
-        );
-    }
     for (kind, count) in &figures.errors {
         let _ = writeln!(out, "  error    {} x {kind}", grouped(*count as f64, 0));
     }
-    if figures.interrupted {
-        let _ = writeln!(out, "  stopped before its end");
+    for warning in warnings {
+        let _ = writeln!(out, "  warning  {warning}");
     }
     out
+}
+
+/// Text from a server or a file with its control characters replaced, for a terminal.
+pub(crate) fn printable(text: &str) -> String {
+    text.replace(char::is_control, "\u{fffd}")
 }
 
 fn load(requested: &Parameters) -> String {

@@ -1,0 +1,116 @@
+//! How to reach a running server: etcdctl's TLS and login flags, and where its cost is read.
+
+use super::Given;
+use crate::limits;
+use crate::load::etcd_client::log_in;
+use crate::load::grpc::Endpoint;
+use crate::load::tls::TlsSettings;
+use crate::proc;
+use crate::result::cost::CostSource;
+use clap::Args;
+use http::HeaderMap;
+use std::path::PathBuf;
+
+// The flags and environment variables of etcdctl.
+#[derive(Args, Clone, Debug, Default)]
+pub(crate) struct EtcdConnection {
+    /// CA bundle that verifies etcd's certificate [default: the system's].
+    #[arg(long, env = "ETCDCTL_CACERT", value_name = "FILE")]
+    cacert: Option<PathBuf>,
+    /// Client certificate for etcd.
+    #[arg(long, env = "ETCDCTL_CERT", value_name = "FILE", requires = "key")]
+    cert: Option<PathBuf>,
+    /// Key of the client certificate.
+    #[arg(long, env = "ETCDCTL_KEY", value_name = "FILE", requires = "cert")]
+    key: Option<PathBuf>,
+    /// Do not verify etcd's certificate.
+    #[arg(long)]
+    insecure_skip_tls_verify: bool,
+    /// Log in to etcd as this user.
+    #[arg(long, env = "ETCDCTL_USER", hide_env_values = true, value_name = "NAME[:PASSWORD]")]
+    user: Option<String>,
+    /// The password of --user.
+    #[arg(long, env = "ETCDCTL_PASSWORD", hide_env_values = true, requires = "user")]
+    password: Option<String>,
+}
+
+impl EtcdConnection {
+    pub(crate) const FLAGS: [&str; 6] =
+        ["cacert", "cert", "key", "insecure_skip_tls_verify", "user", "password"];
+
+    /// Parses the URLs, and logs in if a user is given. As for etcdctl, an address without a scheme
+    /// uses TLS if any TLS flag is set.
+    pub(crate) fn endpoints(
+        &self,
+        urls: &[String],
+        given: &Given,
+    ) -> Result<Vec<Endpoint>, String> {
+        let implies_tls =
+            self.cacert.is_some() || self.cert.is_some() || self.insecure_skip_tls_verify;
+        let uses_tls =
+            |url: &str| url.starts_with("https://") || (implies_tls && !url.contains("://"));
+        let all_plain = !urls.iter().any(|url| uses_tls(url));
+        given.refuse(all_plain, &Self::FLAGS[..4], "with http:// endpoints")?;
+        given.refuse(
+            self.insecure_skip_tls_verify,
+            &["cacert"],
+            "with --insecure-skip-tls-verify",
+        )?;
+        let mut endpoints = Vec::new();
+        for url in urls {
+            let endpoint = Endpoint::parse(url.strip_prefix("https://").unwrap_or(url))?;
+            endpoints.push(match uses_tls(url) {
+                true => endpoint.with_tls(self.tls()?.build(&endpoint)?),
+                false => endpoint,
+            });
+        }
+        let Some(user) = &self.user else { return Ok(endpoints) };
+        let (name, password) = match &self.password {
+            Some(password) => (user.as_str(), password.as_str()),
+            None => user.split_once(':').ok_or("--user needs NAME:PASSWORD, or --password")?,
+        };
+        let credential = log_in(&endpoints, name, password, limits::CONNECT_TIMEOUT)?;
+        let with_token = |at: Endpoint| at.with_headers(HeaderMap::new(), Some(credential.clone()));
+        Ok(endpoints.into_iter().map(with_token).collect())
+    }
+
+    fn tls(&self) -> Result<TlsSettings, String> {
+        let read = |flag: &str, path: &Option<PathBuf>| {
+            let read = |path: &PathBuf| {
+                std::fs::read(path).map_err(|error| format!("--{flag} {}: {error}", path.display()))
+            };
+            path.as_ref().map(read).transpose()
+        };
+        Ok(TlsSettings {
+            authorities: read("cacert", &self.cacert)?,
+            identity: read("cert", &self.cert)?.zip(read("key", &self.key)?),
+            skip_verification: self.insecure_skip_tls_verify,
+            server_name: None,
+        })
+    }
+}
+
+/// Where the cost of the servers at `endpoints` is read. An `https` URL gets their TLS settings,
+/// but no token.
+pub(crate) fn cost_source(
+    pids: &[u32],
+    metrics_urls: &[String],
+    endpoints: &[Endpoint],
+) -> Result<CostSource, String> {
+    if !pids.is_empty() {
+        proc::sample_all(pids).map_err(|error| format!("--server-pids: {error}"))?;
+        return Ok(CostSource::Processes(pids.to_vec()));
+    }
+    let parse = |url: &String| {
+        let url = url.trim_end_matches("/metrics");
+        let Some(authority) = url.strip_prefix("https://") else { return Endpoint::parse(url) };
+        let endpoint = Endpoint::parse(authority)?;
+        let mut tls =
+            TlsSettings { skip_verification: true, ..TlsSettings::default() }.build(&endpoint)?;
+        tls.config = endpoints[0].tls().ok_or("https needs a server that uses TLS")?.config.clone();
+        Ok(endpoint.with_tls(tls))
+    };
+    let named: Result<Vec<_>, String> = metrics_urls.iter().map(parse).collect();
+    let named = named.map_err(|error| format!("--metrics-urls: {error}"))?;
+    Ok(CostSource::Metrics(if named.is_empty() { endpoints.to_vec() } else { named }))
+}

@@ -1,0 +1,315 @@
+//! The options of `mainstay-bench cluster`.
+
+use super::connection::EtcdConnection;
+use super::{Given, parse_duration};
+use crate::cluster::verdict::Objectives;
+use crate::limits;
+use clap::{Args, ValueEnum};
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// Options of `mainstay-bench cluster`.
+#[derive(Args, Clone, Debug)]
+pub(crate) struct ClusterOptions {
+    /// Number of nodes; with --find-max, the first number to try.
+    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=limits::NODES_MAX))]
+    pub(crate) nodes: u64,
+    /// The API that receives the load.
+    #[arg(long, value_enum, default_value = "kubernetes")]
+    pub(crate) api: Api,
+    /// What happens a quarter into the measuring window.
+    #[arg(long, value_enum, default_value = "steady")]
+    pub(crate) scenario: Scenario,
+    /// Length of each measuring window.
+    #[arg(long, value_parser = parse_duration, default_value = "30s")]
+    pub(crate) duration: Duration,
+    /// Load before each measuring window; it is not measured.
+    #[arg(long, value_parser = parse_duration, default_value = "2s")]
+    pub(crate) warmup: Duration,
+    /// Start no further setup or step for a server after this time.
+    #[arg(long, value_parser = parse_duration, default_value = "1h")]
+    pub(crate) time_limit: Duration,
+    /// Seed for the contents of objects.
+    #[arg(long, default_value_t = 1)]
+    pub(crate) seed: u64,
+    /// Write a page with tables and charts to this file.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) output: Option<PathBuf>,
+    /// Write all figures to this file as JSON, for `mainstay-bench report`.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) json: Option<PathBuf>,
+
+    #[command(flatten, next_help_heading = "The simulated cluster")]
+    pub(crate) shape: Shape,
+    /// How kubelets and controllers authenticate.
+    #[arg(long, value_enum, default_value = "auto")]
+    pub(crate) identity: Identity,
+
+    /// Limit on the p99 of writes and of reads of one object.
+    #[arg(long, value_parser = parse_duration, default_value = "1s", help_heading = "Verdict")]
+    request_slo: Duration,
+    /// Limit on the p99 of lists.
+    #[arg(long, value_parser = parse_duration, default_value = "30s", help_heading = "Verdict")]
+    list_slo: Duration,
+    /// Limit on the p99 of watch delivery and of pod startup.
+    #[arg(long, value_parser = parse_duration, default_value = "5s", help_heading = "Verdict")]
+    watch_slo: Duration,
+    /// Search for the largest number of nodes that holds the SLOs.
+    #[arg(long, help_heading = "Verdict", conflicts_with_all = ["scenario", "shard", "start_at"])]
+    pub(crate) find_max: bool,
+    /// The largest number of nodes that --find-max tries.
+    #[arg(long, default_value_t = 100_000, requires = "find_max", help_heading = "Verdict")]
+    pub(crate) max_nodes: u64,
+    /// End the search when a size that fails is within this many percent of one that holds.
+    #[arg(long, default_value_t = 10, requires = "find_max", help_heading = "Verdict")]
+    pub(crate) precision: u8,
+
+    #[command(flatten, next_help_heading = "A running server")]
+    pub(crate) running: RunningServer,
+
+    /// Start this server on an empty directory, instead of using a running one. Repeat it to compare
+    /// servers. KIND is mainstay, kube-apiserver or (with --api etcd) etcd.
+    #[arg(long, value_name = "NAME=KIND:PATH [FLAGS]", help_heading = "Servers to start")]
+    pub(crate) peer: Vec<String>,
+    /// The etcd behind a kube-apiserver, a path or a name in PATH.
+    #[arg(long, default_value = "etcd", requires = "peer", help_heading = "Servers to start")]
+    pub(crate) etcd_bin: PathBuf,
+    /// Members of each control plane.
+    #[arg(long, default_value_t = 1, requires = "peer", help_heading = "Servers to start")]
+    pub(crate) members: usize,
+    /// Parent directory of the temporary data directories; selects the disk under test.
+    #[arg(long, default_value = ".", requires = "peer", help_heading = "Servers to start")]
+    pub(crate) dir: PathBuf,
+}
+
+// How to reach a server that is already running.
+#[derive(Args, Clone, Debug)]
+pub(crate) struct RunningServer {
+    /// The kubeconfig that names the server and the credentials.
+    #[arg(long, env = "KUBECONFIG", default_value = "mainstay-data/admin.kubeconfig")]
+    pub(crate) kubeconfig: PathBuf,
+    /// The kubeconfig's context [default: the current one].
+    #[arg(long)]
+    pub(crate) context: Option<String>,
+    /// Directory with ca.crt and ca.key, to sign node certificates [default: pki beside the kubeconfig].
+    #[arg(long, value_name = "DIR")]
+    pub(crate) cert_dir: Option<PathBuf>,
+    /// With --api etcd: client URLs of the servers.
+    #[arg(long, value_delimiter = ',', default_value = "http://127.0.0.1:2379")]
+    pub(crate) endpoints: Vec<String>,
+    /// With --api etcd: the prefix of all keys.
+    #[arg(long, default_value = "/mainstay-bench/")]
+    pub(crate) prefix: String,
+    #[command(flatten)]
+    pub(crate) etcd: EtcdConnection,
+    /// Process IDs of the server, to read its CPU time and memory from /proc instead of /metrics.
+    #[arg(long, value_delimiter = ',', value_name = "PID")]
+    pub(crate) server_pids: Vec<u32>,
+    /// Read CPU time and memory from these URLs instead of the server's own /metrics.
+    #[arg(long, value_delimiter = ',', value_name = "URL", conflicts_with = "server_pids")]
+    pub(crate) metrics_urls: Vec<String>,
+    /// Leave the nodes, pods and other objects on the server.
+    #[arg(long)]
+    pub(crate) keep_data: bool,
+    /// Simulate only this part of the nodes, for example 2/4. `mainstay-bench report` merges the
+    /// parts' JSON files.
+    #[arg(long, value_name = "I/N", value_parser = Shard::parse, default_value = "1/1")]
+    pub(crate) shard: Shard,
+    /// After the setup, wait until this Unix time, so that all shards measure together.
+    #[arg(long, value_name = "SECONDS")]
+    pub(crate) start_at: Option<u64>,
+}
+
+// What each node has and how often things change. An interval of 0s turns its activity off.
+#[derive(Args, Clone, Debug, Deserialize, PartialEq, Serialize)]
+pub(crate) struct Shape {
+    /// Running pods on each node. Kubernetes' own scalability tests use 30.
+    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u64).range(..=limits::PODS_PER_NODE_MAX))]
+    pub(crate) pods_per_node: u64,
+    /// Watches of each node's kubelet and kube-proxy. Those beyond 8 are of the ConfigMaps and
+    /// Secrets that its pods use.
+    #[arg(long, default_value_t = 18, value_parser = clap::value_parser!(u64).range(..=limits::WATCHES_PER_NODE_MAX))]
+    pub(crate) watches_per_node: u64,
+    /// Pods replaced per second for every 1,000 nodes.
+    #[arg(long, default_value_t = 2.0)]
+    pub(crate) pod_churn: f64,
+    /// Services, each with an EndpointSlice of 20 endpoints.
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u64).range(..=limits::SERVICES_MAX))]
+    pub(crate) services: u64,
+    /// Time between a node's Lease renewals.
+    #[arg(long, value_parser = parse_duration, default_value = "10s")]
+    #[serde(with = "seconds", rename = "lease_interval_seconds")]
+    pub(crate) lease_interval: Duration,
+    /// Time between a node's status updates (0s: none).
+    #[arg(long, value_parser = parse_duration, default_value = "5m")]
+    #[serde(with = "seconds", rename = "status_interval_seconds")]
+    pub(crate) status_interval: Duration,
+    /// Time between EndpointSlice updates, each of which goes to every node (0s: none).
+    #[arg(long, value_parser = parse_duration, default_value = "10s")]
+    #[serde(with = "seconds", rename = "endpoint_interval_seconds")]
+    pub(crate) endpoint_interval: Duration,
+    /// Time between lists of all pods and of all nodes; a page of pods is listed ten times as often
+    /// (0s: none).
+    #[arg(long, value_parser = parse_duration, default_value = "30s")]
+    #[serde(with = "seconds", rename = "list_interval_seconds")]
+    pub(crate) list_interval: Duration,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, Serialize, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Api {
+    /// The requests and watches of kubelets and controllers.
+    Kubernetes,
+    /// The transactions, watches and ranges that an API server would make of them.
+    Etcd,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, Serialize, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Scenario {
+    /// Nothing.
+    Steady,
+    /// The (first) API server is killed and restarted; needs --peer.
+    Restart,
+    /// The Raft leader is killed; needs --peer and --members 3.
+    LeaderKill,
+    /// All informers list again at once.
+    Relist,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Identity {
+    /// The first of the following that is possible.
+    Auto,
+    /// Each node has a certificate and a connection, as far as the open-file limit allows.
+    Certificates,
+    /// Nodes share connections and impersonate their users.
+    Impersonation,
+    /// Everything uses the kubeconfig's user.
+    Shared,
+}
+
+/// The part of a cluster that one process simulates: every `count`-th node.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Shard {
+    /// From 1.
+    pub(crate) number: u64,
+    pub(crate) count: u64,
+}
+
+impl Shard {
+    fn parse(text: &str) -> Result<Self, String> {
+        let parsed = text.split_once('/').and_then(|(number, count)| {
+            Some(Self { number: number.parse().ok()?, count: count.parse().ok()? })
+        });
+        let parsed = parsed.filter(|shard| (1..=shard.count).contains(&shard.number));
+        parsed.ok_or_else(|| "expected I/N with I from 1 to N, for example 2/4".to_owned())
+    }
+
+    pub(crate) fn is_first(self) -> bool {
+        self.number == 1
+    }
+
+    /// The cluster-wide number of this shard's `index`-th node.
+    pub(crate) fn node(self, index: u64) -> u64 {
+        index * self.count + self.number - 1
+    }
+
+    /// How many of a cluster's nodes are this shard's.
+    pub(crate) fn share(self, nodes: u64) -> u64 {
+        (nodes + self.count - self.number) / self.count
+    }
+}
+
+impl ClusterOptions {
+    pub(crate) fn objectives(&self) -> Objectives {
+        Objectives {
+            request_seconds: self.request_slo.as_secs_f64(),
+            list_seconds: self.list_slo.as_secs_f64(),
+            watch_seconds: self.watch_slo.as_secs_f64(),
+        }
+    }
+
+    /// Refuses values that are out of range, and flags that would have no effect.
+    pub(crate) fn check(&self, given: &Given) -> Result<(), String> {
+        const KUBERNETES: [&str; 3] = ["kubeconfig", "context", "cert_dir"];
+        const ETCD: [&str; 2] = ["endpoints", "prefix"];
+        const RUNNING: [&str; 5] =
+            ["server_pids", "metrics_urls", "keep_data", "shard", "start_at"];
+        let (shape, is_etcd, starts) = (&self.shape, self.api == Api::Etcd, !self.peer.is_empty());
+        let connection = EtcdConnection::FLAGS;
+        let of_running = [&KUBERNETES[..], &["endpoints"], &connection, &RUNNING].concat();
+        given.refuse(starts, &of_running, "with --peer, which starts its own server")?;
+        let of_kubernetes = [&KUBERNETES[..], &["identity", "watches_per_node"]].concat();
+        given.refuse(is_etcd, &of_kubernetes, "with --api etcd")?;
+        given.refuse(!is_etcd, &[&ETCD[..], &connection].concat(), "without --api etcd")?;
+        let signs = matches!(self.identity, Identity::Auto | Identity::Certificates);
+        given.refuse(!signs, &["cert_dir"], "with this --identity")?;
+        given.refuse(shape.pods_per_node == 0, &["pod_churn"], "with --pods-per-node 0")?;
+        given.refuse(shape.services == 0, &["endpoint_interval"], "with --services 0")?;
+        super::check_members(self.members, 1)?;
+        super::check_prefix(&self.running.prefix)?;
+        let times = [self.duration, self.warmup, self.time_limit, self.request_slo, self.list_slo];
+        let intervals = [shape.status_interval, shape.endpoint_interval, shape.list_interval];
+        let too_often = |period: &Duration| !period.is_zero() && *period < limits::INTERVAL_MIN;
+        let problem = if self.duration < Duration::from_secs(1) {
+            "--duration must be at least 1s"
+        } else if [self.request_slo, self.list_slo, self.watch_slo].contains(&Duration::ZERO) {
+            "--request-slo, --list-slo and --watch-slo must be over 0"
+        } else if times.iter().chain(&intervals).any(|time| *time > limits::DURATION_MAX)
+            || self.watch_slo.max(shape.lease_interval) > limits::DURATION_MAX
+        {
+            "no duration may exceed 30 days"
+        } else if shape.lease_interval < limits::INTERVAL_MIN || intervals.iter().any(too_often) {
+            "--lease-interval and the other intervals must be at least 100ms"
+        } else if shape.pod_churn != 0.0 && !(0.001..=10_000.0).contains(&shape.pod_churn) {
+            "--pod-churn must be 0, or from 0.001 to 10000"
+        } else if self.find_max && !(self.nodes..=limits::NODES_MAX).contains(&self.max_nodes) {
+            "--max-nodes must be from --nodes to 1000000"
+        } else if self.running.shard.count > self.nodes {
+            "--shard has more parts than --nodes"
+        } else if matches!(self.scenario, Scenario::Restart | Scenario::LeaderKill) && !starts {
+            "this --scenario kills a server, so it needs one that --peer starts"
+        } else if self.scenario == Scenario::LeaderKill && self.members < 3 {
+            "--scenario leader-kill needs --members 3 or more"
+        } else if shape.pods_per_node == 0
+            && given.has("watches_per_node")
+            && shape.watches_per_node > limits::FIXED_WATCHES
+        {
+            "--watches-per-node over 8 needs pods: a node may watch only what its pods use"
+        } else {
+            return Ok(());
+        };
+        Err(problem.to_owned())
+    }
+}
+
+mod seconds {
+    use serde::{Deserialize, Deserializer, Serializer, de};
+    use std::time::Duration;
+
+    pub(super) fn serialize<S: Serializer>(time: &Duration, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_f64(time.as_secs_f64())
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Duration, D::Error> {
+        Duration::try_from_secs_f64(f64::deserialize(from)?).map_err(de::Error::custom)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn shards_partition_the_nodes() {
+        let shards = (1..=3).map(|number| Shard { number, count: 3 });
+        let mut nodes: Vec<u64> = shards
+            .flat_map(|shard| (0..shard.share(10)).map(move |index| shard.node(index)))
+            .collect();
+        nodes.sort_unstable();
+        assert_eq!(nodes, (0..10).collect::<Vec<_>>());
+        assert!(Shard::parse("0/2").is_err() && Shard::parse("3/2").is_err());
+    }
+}

@@ -1,0 +1,215 @@
+//! Lists and watches like client-go's reflector: it resumes a watch that ended, lists again when
+//! its revision has expired, and backs off after errors.
+
+use super::backend::{Source, Stream, WatchMessage};
+use super::ledger::{Finding, Topic};
+use super::recorder::Recorder;
+use super::request::{Row, Watched};
+use super::result::Class;
+use crate::limits;
+use crate::load::grpc::CallError;
+use crate::load::runtime::within;
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+use tokio::sync::{Notify, mpsc};
+use tokio::task::JoinHandle;
+
+const RELIST: Row = ("relist", Class::List);
+
+/// A topic that writers and informers share.
+pub(super) struct SharedTopic {
+    resource: Watched,
+    topic: RefCell<Topic>,
+    advanced: Notify,
+}
+
+impl SharedTopic {
+    pub(super) fn new(resource: Watched) -> Rc<Self> {
+        Rc::new(Self { resource, topic: RefCell::default(), advanced: Notify::new() })
+    }
+
+    pub(super) fn acknowledge(&self, revision: u64, due: Instant, recorder: &Recorder) {
+        self.topic.borrow_mut().acknowledge(revision, due, self.report_to(recorder));
+    }
+
+    /// Waits until every watcher has received something newer than `revision`.
+    pub(super) async fn beyond(&self, revision: u64) {
+        while !self.topic.borrow().is_beyond(revision) {
+            self.advanced.notified().await;
+        }
+    }
+
+    pub(super) fn is_delivered(&self) -> bool {
+        self.topic.borrow().undelivered().next().is_none()
+    }
+
+    /// Counts the events that have not arrived as failures.
+    pub(super) fn fail_undelivered(&self, recorder: &Recorder) {
+        for due in self.topic.borrow().undelivered() {
+            recorder.failure(self.resource.row(), due, "not delivered by the end of the run");
+        }
+    }
+
+    fn report_to(&self, recorder: &Recorder) -> impl Fn(Finding) {
+        move |finding| recorder.finding(self.resource.row(), finding)
+    }
+}
+
+/// One watcher's cursor in a topic.
+pub(super) struct Subscription {
+    shared: Rc<SharedTopic>,
+    watcher: usize,
+}
+
+impl Subscription {
+    pub(super) fn to(shared: &Rc<SharedTopic>) -> Rc<Self> {
+        let watcher = shared.topic.borrow_mut().subscribe();
+        Rc::new(Self { shared: shared.clone(), watcher })
+    }
+
+    fn update(&self, change: impl FnOnce(&mut Topic, usize)) {
+        change(&mut self.shared.topic.borrow_mut(), self.watcher);
+        self.shared.advanced.notify_waiters();
+    }
+}
+
+impl Drop for Subscription {
+    fn drop(&mut self) {
+        self.update(Topic::unsubscribe);
+    }
+}
+
+/// A running informer; dropping it ends it.
+pub(super) struct Informer {
+    task: JoinHandle<()>,
+    pub(super) subscription: Option<Rc<Subscription>>,
+}
+
+impl Drop for Informer {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}
+
+impl Informer {
+    /// Starts an informer. `connected` is dropped once it watches for the first time.
+    pub(super) fn start<S: Source>(
+        source: S,
+        subscription: Option<Rc<Subscription>>,
+        recorder: &Rc<Recorder>,
+        connected: Option<mpsc::Sender<()>>,
+    ) -> Self {
+        let state = State {
+            source,
+            subscription: subscription.clone(),
+            recorder: recorder.clone(),
+            revision: 0,
+            needs_list: true,
+            failures: 0,
+            connected,
+        };
+        Self { task: tokio::task::spawn_local(state.run()), subscription }
+    }
+}
+
+struct State<S> {
+    source: S,
+    subscription: Option<Rc<Subscription>>,
+    recorder: Rc<Recorder>,
+    revision: u64,
+    needs_list: bool,
+    /// Recent failures, which set the backoff.
+    failures: u32,
+    connected: Option<mpsc::Sender<()>>,
+}
+
+impl<S: Source> State<S> {
+    async fn run(mut self) {
+        let mut error = None;
+        loop {
+            // Boxed, so that a waiting informer does not carry the state of connecting.
+            let mut stream = Box::pin(self.connect(error.take())).await;
+            let opened = Instant::now();
+            error = loop {
+                match stream.next().await {
+                    Ok(Some(message)) => self.receive(message),
+                    Ok(None) => break None,
+                    Err(error) if error.breaks_connection() => break None,
+                    Err(error) => break Some(error),
+                }
+            };
+            match opened.elapsed() {
+                lived if lived > limits::BACKOFF_RESET => self.failures = 0,
+                // Resuming at once would be a busy loop.
+                lived if lived < Duration::from_secs(1) && error.is_none() => {
+                    error = Some(CallError::Transport("the watch ended at once".to_owned()));
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// Opens a watch, after a list if one is needed. `error` ended the previous watch.
+    async fn connect(&mut self, mut error: Option<CallError>) -> S::Stream {
+        let recorder = self.recorder.clone();
+        let _disconnected = recorder.disconnected();
+        loop {
+            if let Some(error) = error.take() {
+                let is_throttled = matches!(error, CallError::Refused { status: 429, .. });
+                self.needs_list |= !error.breaks_connection() && !is_throttled;
+                recorder.watch_error(&error);
+                tokio::time::sleep(backoff(self.failures, recorder.jitter())).await;
+                self.failures += 1;
+            }
+            match self.open().await {
+                Ok(stream) => {
+                    self.connected = None;
+                    return stream;
+                }
+                Err(failure) => error = Some(failure),
+            }
+        }
+    }
+
+    async fn open(&mut self) -> Result<S::Stream, CallError> {
+        if self.needs_list {
+            let started = Instant::now();
+            let listed = within(limits::RELIST_TIMEOUT, self.source.list(self.revision)).await;
+            self.recorder.outcome(RELIST, started, &listed);
+            // After a restore from a backup, the server may never reach the old revision.
+            let (revision, stream) = listed.inspect_err(|error| {
+                if matches!(error, CallError::Refused { status: 410 | 504, .. }) {
+                    self.revision = 0;
+                }
+            })?;
+            (self.revision, self.needs_list) = (revision, false);
+            if let Some(subscription) = &self.subscription {
+                let found = subscription.shared.report_to(&self.recorder);
+                subscription.update(|topic, id| topic.list(id, revision, Instant::now(), found));
+            }
+            if let Some(stream) = stream {
+                return Ok(stream);
+            }
+        } else {
+            self.recorder.count(|counts| counts.watches_resumed += 1);
+        }
+        within(limits::RELIST_TIMEOUT, self.source.watch(self.revision)).await
+    }
+
+    fn receive(&mut self, message: WatchMessage) {
+        let (WatchMessage::Event(revision) | WatchMessage::Bookmark(revision)) = message;
+        self.revision = revision;
+        let Some(subscription) = &self.subscription else { return };
+        let found = subscription.shared.report_to(&self.recorder);
+        subscription.update(|topic, watcher| match message {
+            WatchMessage::Event(_) => topic.event(watcher, revision, Instant::now(), found),
+            WatchMessage::Bookmark(_) => topic.bookmark(watcher, revision, found),
+        });
+    }
+}
+
+/// client-go's backoff: doubling up to a limit, and extended by up to the same again.
+fn backoff(failures: u32, jitter: f64) -> Duration {
+    (limits::BACKOFF_FIRST * (1 << failures.min(8))).min(limits::BACKOFF_MAX).mul_f64(1.0 + jitter)
+}

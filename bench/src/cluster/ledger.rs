@@ -1,0 +1,210 @@
+//! Matches acknowledged writes with watch events by revision, to time the events and to find lost
+//! ones. An event may arrive before its write's response, so either side can complete a match.
+
+use crate::limits;
+use std::collections::BTreeMap;
+use std::time::Instant;
+
+/// What the ledger concludes. Each finding names when the write was due.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Finding {
+    Delivered {
+        due: Instant,
+        at: Instant,
+    },
+    /// A watch went past an acknowledged write without its event.
+    Lost {
+        due: Instant,
+    },
+    /// A watch sent an event that is not newer than its previous message.
+    OutOfOrder,
+}
+
+/// The writes that some watchers must all receive.
+#[derive(Default)]
+pub(super) struct Topic {
+    /// When each acknowledged write was due, until every watcher is past it.
+    acknowledged: BTreeMap<u64, Instant>,
+    /// Arrival times of events whose write is unacknowledged or someone else's.
+    unclaimed: BTreeMap<u64, Vec<Instant>>,
+    cursors: Vec<Cursor>,
+    unused: Vec<usize>,
+}
+
+/// The default belongs to a watcher that has not listed yet, or is gone.
+#[derive(Clone, Copy, Default)]
+struct Cursor {
+    is_active: bool,
+    /// The revision of its latest list.
+    listed: u64,
+    /// The revision of its latest message.
+    position: u64,
+}
+
+impl Topic {
+    pub(super) fn subscribe(&mut self) -> usize {
+        self.unused.pop().unwrap_or_else(|| {
+            self.cursors.push(Cursor::default());
+            self.cursors.len() - 1
+        })
+    }
+
+    pub(super) fn unsubscribe(&mut self, watcher: usize) {
+        self.cursors[watcher] = Cursor::default();
+        self.unused.push(watcher);
+    }
+
+    fn active(&self) -> impl Iterator<Item = &Cursor> {
+        self.cursors.iter().filter(|cursor| cursor.is_active)
+    }
+
+    /// Whether every watcher has received something newer than `revision`.
+    pub(super) fn is_beyond(&self, revision: u64) -> bool {
+        self.active().all(|cursor| cursor.position > revision)
+    }
+
+    /// Records the response to a write.
+    pub(super) fn acknowledge(
+        &mut self,
+        revision: u64,
+        due: Instant,
+        mut found: impl FnMut(Finding),
+    ) {
+        let arrivals = self.unclaimed.remove(&revision).unwrap_or_default();
+        let is_past = |cursor: &&Cursor| cursor.listed < revision && revision <= cursor.position;
+        let lost = self.active().filter(is_past).count().saturating_sub(arrivals.len());
+        arrivals.into_iter().for_each(|at| found(Finding::Delivered { due, at }));
+        (0..lost).for_each(|_| found(Finding::Lost { due }));
+        self.acknowledged.insert(revision, due);
+        let slowest = self.active().map(|cursor| cursor.position).min().unwrap_or(u64::MAX);
+        while let Some(oldest) = self.acknowledged.first_entry().filter(|at| *at.key() <= slowest) {
+            oldest.remove();
+        }
+    }
+
+    /// Records a list. A relist delivers the writes that the watcher had not received.
+    pub(super) fn list(
+        &mut self,
+        watcher: usize,
+        revision: u64,
+        at: Instant,
+        mut found: impl FnMut(Finding),
+    ) {
+        if self.cursors[watcher].is_active {
+            self.ahead(watcher, revision).for_each(|due| found(Finding::Delivered { due, at }));
+        }
+        self.cursors[watcher] = Cursor { is_active: true, listed: revision, position: revision };
+    }
+
+    pub(super) fn bookmark(
+        &mut self,
+        watcher: usize,
+        revision: u64,
+        mut found: impl FnMut(Finding),
+    ) {
+        self.ahead(watcher, revision).for_each(|due| found(Finding::Lost { due }));
+        let position = &mut self.cursors[watcher].position;
+        *position = revision.max(*position);
+    }
+
+    pub(super) fn event(
+        &mut self,
+        watcher: usize,
+        revision: u64,
+        at: Instant,
+        mut found: impl FnMut(Finding),
+    ) {
+        if revision <= self.cursors[watcher].position {
+            return found(Finding::OutOfOrder);
+        }
+        self.bookmark(watcher, revision - 1, &mut found);
+        self.cursors[watcher].position = revision;
+        if let Some(&due) = self.acknowledged.get(&revision) {
+            return found(Finding::Delivered { due, at });
+        }
+        self.unclaimed.entry(revision).or_default().push(at);
+        while let Some(oldest) = self.unclaimed.first_entry()
+            && at.saturating_duration_since(oldest.get()[0]) > limits::UNCLAIMED_EVENT_AGE_MAX
+        {
+            oldest.remove();
+        }
+    }
+
+    /// When each write was due that a watcher still waits for, once per watcher.
+    pub(super) fn undelivered(&self) -> impl Iterator<Item = Instant> {
+        let waiting = (0..self.cursors.len()).filter(|watcher| self.cursors[*watcher].is_active);
+        waiting.flat_map(|watcher| self.ahead(watcher, u64::MAX))
+    }
+
+    /// The acknowledged writes after a watcher's position, up to `revision`.
+    fn ahead(&self, watcher: usize, revision: u64) -> impl Iterator<Item = Instant> {
+        let after = self.acknowledged.range(self.cursors[watcher].position.saturating_add(1)..);
+        after.take_while(move |(at, _)| **at <= revision).map(|(_, due)| *due)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Plays a history on two watchers that listed at revision 1: `w5` acknowledges a write, and
+    /// `e5`, `b5` and `l5` are an event, a bookmark and a list of the first watcher. The second
+    /// receives nothing. Returns the first one's delivered, lost, reordered and pending counts.
+    fn play(history: &str) -> [usize; 4] {
+        let (mut topic, now, mut counts) = (Topic::default(), Instant::now(), [0; 4]);
+        let mut count = |finding| match finding {
+            Finding::Delivered { .. } => counts[0] += 1,
+            Finding::Lost { .. } => counts[1] += 1,
+            Finding::OutOfOrder => counts[2] += 1,
+        };
+        let (first, second) = (topic.subscribe(), topic.subscribe());
+        topic.list(first, 1, now, &mut count);
+        topic.list(second, 1, now, &mut count);
+        for step in history.split(' ') {
+            let revision = step[1..].parse().unwrap();
+            match &step[..1] {
+                "w" => topic.acknowledge(revision, now, &mut count),
+                "e" => topic.event(first, revision, now, &mut count),
+                "b" => topic.bookmark(first, revision, &mut count),
+                _ => topic.list(first, revision, now, &mut count),
+            }
+        }
+        topic.unsubscribe(second);
+        counts[3] = topic.undelivered().count();
+        counts
+    }
+
+    #[test]
+    fn every_write_is_delivered_lost_or_pending() {
+        for (history, expected) in [
+            ("w2 e2 w3 e3", [2, 0, 0, 0]),
+            ("e2 e3 w3 w2", [2, 0, 0, 0]),
+            ("e2 w3 e3", [1, 0, 0, 0]),
+            ("w2 w3 e3", [1, 1, 0, 0]),
+            ("e3 w3 w2", [1, 1, 0, 0]),
+            ("w2 b2", [0, 1, 0, 0]),
+            ("b4 w2", [0, 1, 0, 0]),
+            ("w2 e2 e2", [1, 0, 1, 0]),
+            ("w2 w3 e2", [1, 0, 0, 1]),
+            ("w2 w3 l3 w4 e4", [3, 0, 0, 0]),
+            ("l3 w2", [0, 0, 0, 0]),
+        ] {
+            assert_eq!(play(history), expected, "{history}");
+        }
+    }
+
+    #[test]
+    fn memory_does_not_grow_with_the_history() {
+        let (mut topic, start) = (Topic::default(), Instant::now());
+        let watcher = topic.subscribe();
+        topic.list(watcher, 1, start, drop);
+        for revision in 2..1000 {
+            let now = start + limits::UNCLAIMED_EVENT_AGE_MAX * revision as u32;
+            topic.event(watcher, revision, now, drop);
+            if revision % 2 == 0 {
+                topic.acknowledge(revision, now, drop);
+            }
+        }
+        assert!(topic.acknowledged.len() + topic.unclaimed.len() <= 2);
+    }
+}

@@ -1,0 +1,236 @@
+//! The page of cluster simulations.
+
+use super::result::{Class, ClusterReport, Measurement, ServerResult};
+use super::text::{self, count};
+use super::verdict::p99_us;
+use crate::cli::simulation::Scenario;
+use crate::compare::chart::{escape, ratio_text};
+use crate::compare::comparison::Unit;
+use crate::compare::sheet;
+use crate::report::html::{self, Cell};
+use crate::report::latency;
+use crate::report::plot::{Axis, Plot, Series};
+use std::fmt::Write;
+
+/// Renders a report. `violations` are the thresholds that it missed.
+pub(crate) fn page(report: &ClusterReport, violations: &[String]) -> String {
+    let searched = report.servers.iter().any(|server| server.search.is_some());
+    let title = match report.scenario {
+        _ if searched => "The largest cluster within Kubernetes' SLOs".to_owned(),
+        Scenario::Steady => "A simulated cluster against Kubernetes' SLOs".to_owned(),
+        scenario => format!("A simulated cluster: {}", text::fault_name(scenario)),
+    };
+    let peers: Vec<_> = report.servers.iter().map(|server| server.peer.clone()).collect();
+    let mut out = sheet::head(&title, &report.machine, &peers);
+    html::alarms(&mut out, violations);
+    answers(&mut out, report);
+    html::paragraph(&mut out, &text::description(report));
+    if report.servers.iter().any(|server| server.measurements.len() > 1) {
+        sizes(&mut out, report);
+    }
+    let largest = |server| text::decisive(server).next();
+    let shown: Vec<_> = report.servers.iter().map(|server| (server, largest(server))).collect();
+    latencies(&mut out, report, &shown);
+    for server in &report.servers {
+        text::decisive(server).for_each(|one| details(&mut out, report, server, one));
+    }
+    html::heading(&mut out, "Method");
+    html::paragraph(
+        &mut out,
+        "Requests are sent on a fixed schedule, and latency counts from the time at which each was \
+         due. Watch delivery counts from the time at which the write was due until its event \
+         arrived. Each row must keep its 99th percentile within its limit, with failures counted \
+         as slower than any limit, and no event may be lost. Kubernetes sets no limit for watch \
+         delivery; that of pod startup is used. CPU time per request includes the watch events.",
+    );
+    sheet::foot(&mut out, &report.machine, &peers);
+    out
+}
+
+/// One card per server with its result, and everything that casts doubt on it.
+fn answers(out: &mut String, report: &ClusterReport) {
+    let max_nodes = |server: &ServerResult| server.search.as_ref().map(|search| search.max_nodes);
+    let base = report.servers.first().and_then(max_nodes).filter(|nodes| *nodes > 0);
+    out.push_str("<div class=\"grid-cards\">");
+    for (number, server) in report.servers.iter().enumerate() {
+        let is_bound = server.search.as_ref().is_some_and(|one| one.lower_bound_because.is_some());
+        let (figure, class) = match (max_nodes(server), server.largest_holding()) {
+            (Some(nodes), _) => {
+                (format!("{}{} nodes", if is_bound { "≥ " } else { "" }, count(nodes)), "")
+            }
+            (None, Some(_)) => ("SLOs held".to_owned(), " good"),
+            (None, None) => ("SLOs missed".to_owned(), " bad"),
+        };
+        let ratio = max_nodes(server).zip(base).filter(|_| number > 0);
+        let ratio =
+            ratio.map(|(own, base)| ratio_text(own as f64 / base as f64)).unwrap_or_default();
+        let _ = write!(
+            out,
+            "<div class=\"card\"><h3 class=\"key key{}\"><i></i>{}</h3>\
+             <div class=\"figure{class}\">{figure} <small>{ratio}</small></div><p>{}.</p>",
+            number % html::COLOURS,
+            escape(&server.peer.name),
+            escape(&text::answer(server)),
+        );
+        if let Some(first) = text::first_to_give_way(server) {
+            let _ = write!(out, "<p><b>What gives way first:</b> {}.</p>", escape(&first));
+        }
+        out.push_str("</div>");
+    }
+    out.push_str("</div>\n");
+    for server in &report.servers {
+        let name = &server.peer.name;
+        for one in text::decisive(server) {
+            let warning = |text| format!("{name}, {} nodes: {text}.", count(one.nodes));
+            html::alarms(out, &one.verdict.warnings.iter().map(warning).collect::<Vec<_>>());
+        }
+        server.notes.iter().for_each(|note| html::paragraph(out, &format!("{name}: {note}")));
+    }
+}
+
+/// The worst p99 of a class's rows.
+fn worst_p99_us(measurement: &Measurement, class: Class) -> f64 {
+    let rows = measurement.rows.iter().filter(|row| row.class == class);
+    rows.map(p99_us).fold(0.0, f64::max)
+}
+
+fn sorted(server: &ServerResult) -> Vec<&Measurement> {
+    let mut measurements: Vec<_> = server.measurements.iter().collect();
+    measurements.sort_by_key(|measurement| measurement.nodes);
+    measurements
+}
+
+/// Charts and a table over the cluster size.
+fn sizes(out: &mut String, report: &ClusterReport) {
+    let plot = |y: Axis, read: &dyn Fn(&Measurement) -> Option<f64>| {
+        let series = report.servers.iter().enumerate().map(|(colour, server)| {
+            let points =
+                sorted(server).into_iter().filter_map(|one| Some((one.nodes as f64, read(one)?)));
+            Series::new(&server.peer.name, colour, points.collect()).with_dots()
+        });
+        Plot::new(Axis::count("nodes").logarithmic(), y, series.collect())
+    };
+    html::heading(out, "By cluster size");
+    let latency = |class, title| {
+        let mut plot = plot(Axis::latency(), &|one| Some(worst_p99_us(one, class)));
+        plot.limit = Some(report.objectives.limit_us(class));
+        plot.card(title, "p99 of the slowest row; a size where over 1 % failed has no point")
+    };
+    let cards = [
+        latency(Class::Write, "Writes"),
+        latency(Class::Watch, "Watch delivery"),
+        plot(Axis::count("cores"), &|one| Some(one.costs.server.as_ref()?.cpu_cores))
+            .card("Server CPU", "cores busy"),
+        plot(Axis::bytes(), &|one| Some(one.costs.server.as_ref()?.resident_bytes))
+            .card("Server memory", "resident at the end of the window"),
+    ];
+    html::cards(out, &cards);
+    let columns = [
+        "Server",
+        "Nodes",
+        "Setup",
+        "Write p99",
+        "List p99",
+        "Watch p99",
+        "Server cores",
+        "Server memory",
+        "Loader cores",
+        "Loader memory",
+        "Verdict",
+    ];
+    let row = |server: &ServerResult, one: &Measurement| {
+        let p99 = |class| match worst_p99_us(one, class) {
+            0.0 => Cell::plain("–"),
+            value if value.is_finite() => Cell::bad_if(
+                value > report.objectives.limit_us(class),
+                Unit::Microseconds.format(value),
+            ),
+            _ => Cell::bad_if(true, "failed"),
+        };
+        let cost = one.costs.server.as_ref();
+        let known = |text: Option<String>| Cell::plain(text.unwrap_or_else(|| "–".to_owned()));
+        vec![
+            Cell::plain(&server.peer.name),
+            Cell::plain(count(one.nodes)),
+            Cell::plain(format!("{:.0} s", one.setup_seconds)),
+            p99(Class::Write),
+            p99(Class::List),
+            p99(Class::Watch),
+            known(cost.map(|cost| format!("{:.2}", cost.cpu_cores))),
+            known(cost.map(|cost| Unit::Bytes.format(cost.resident_bytes))),
+            known(cost.map(|_| format!("{:.2}", one.costs.loader_cores))),
+            known(cost.map(|_| Unit::Bytes.format(one.costs.loader_resident_peak_bytes))),
+            Cell::bad_if(
+                !one.verdict.holds,
+                one.verdict.violations.first().map_or("holds", String::as_str),
+            ),
+        ]
+    };
+    let rows = report
+        .servers
+        .iter()
+        .flat_map(|server| sorted(server).into_iter().map(move |one| row(server, one)));
+    html::table(out, &columns, rows);
+}
+
+/// Distributions and timelines of one measurement per server.
+fn latencies(
+    out: &mut String,
+    report: &ClusterReport,
+    shown: &[(&ServerResult, Option<&Measurement>)],
+) {
+    let present = || {
+        shown
+            .iter()
+            .enumerate()
+            .filter_map(|(colour, (server, one))| Some((colour, *server, (*one)?)))
+    };
+    let mut marks = Vec::new();
+    for (_, server, one) in present() {
+        let Some(fault) = &one.fault else { continue };
+        if marks.is_empty() {
+            marks.push((fault.at_seconds, text::fault_name(report.scenario).to_owned()));
+        }
+        marks.extend(
+            fault.recovered_seconds.map(|at| (at, format!("{} watches back", server.peer.name))),
+        );
+    }
+    for (class, title) in [(Class::Write, "Writes"), (Class::Watch, "Watch delivery")] {
+        let subjects = present().map(|(colour, server, one)| latency::Subject {
+            name: format!("{}, {} nodes", server.peer.name, count(one.nodes)),
+            colour,
+            histogram: one.histogram(class),
+            timeline: if class == Class::Write { &one.write_timeline } else { &one.watch_timeline },
+        });
+        let subjects: Vec<_> = subjects.collect();
+        if subjects.iter().all(|subject| subject.timeline.is_empty()) {
+            continue;
+        }
+        html::heading(out, title);
+        let names: Vec<_> = subjects.iter().map(|subject| subject.name.as_str()).collect();
+        html::paragraph(out, &names.join("; "));
+        let [over_time, throughput] = latency::timelines(&subjects, &marks);
+        let cards = [
+            latency::histograms(&subjects),
+            latency::percentiles(&subjects),
+            over_time,
+            throughput,
+        ];
+        html::cards(out, &cards);
+    }
+}
+
+fn details(out: &mut String, report: &ClusterReport, server: &ServerResult, one: &Measurement) {
+    html::heading(out, &format!("{}, {} nodes", server.peer.name, count(one.nodes)));
+    html::alarms(out, &one.verdict.violations);
+    let rows = one.rows.iter().map(|row| {
+        let (cells, holds) = text::cells(row, &report.objectives);
+        let is_bad = [false, row.failed > 0, false, !holds, false, false];
+        let cells = is_bad.into_iter().zip(cells).map(|(is_bad, text)| Cell::bad_if(is_bad, text));
+        std::iter::once(Cell::plain(&row.name)).chain(cells).collect()
+    });
+    if !one.rows.is_empty() {
+        html::table(out, &[&[""][..], &text::COLUMNS].concat(), rows);
+    }
+    html::definitions(out, text::facts(one, report.scenario));
+}

@@ -1,0 +1,256 @@
+//! The results of cluster simulations, as they are written to JSON and read back by `report`.
+
+use super::verdict::{Objectives, Verdict};
+use crate::cli::simulation::{Api, Scenario, Shape};
+use crate::compare::comparison::PeerFacts;
+use crate::compare::facts::Facts;
+use crate::result::cost::Costs;
+use crate::result::figures::Latencies;
+use crate::result::histogram::SavedHistogram;
+use crate::result::saved::TimePoint;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// Everything that one `mainstay-bench cluster` command measured.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct ClusterReport {
+    pub(crate) machine: Facts,
+    pub(crate) api: Api,
+    pub(crate) scenario: Scenario,
+    pub(crate) shape: Shape,
+    pub(crate) objectives: Objectives,
+    /// The shards that this report covers, from 1, and how many the run had.
+    pub(crate) shards: Vec<u64>,
+    pub(crate) shard_count: u64,
+    pub(crate) servers: Vec<ServerResult>,
+}
+
+/// The results of one control plane.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct ServerResult {
+    #[serde(flatten)]
+    pub(crate) peer: PeerFacts,
+    pub(crate) notes: Vec<String>,
+    /// One per cluster size, in the order in which they ran.
+    pub(crate) measurements: Vec<Measurement>,
+    /// Present with `--find-max`.
+    pub(crate) search: Option<SearchResult>,
+}
+
+/// The outcome of `--find-max`.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct SearchResult {
+    /// The largest size that held the SLOs; 0 if none did.
+    pub(crate) max_nodes: u64,
+    /// Why the search ended before the server's limit was found, if it did.
+    pub(crate) lower_bound_because: Option<String>,
+}
+
+/// Which objective applies to a row.
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Class {
+    Write,
+    Read,
+    List,
+    Watch,
+    Startup,
+}
+
+/// The requests of one verb and resource, or the events of one resource.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct RowResult {
+    pub(crate) name: String,
+    pub(crate) class: Class,
+    pub(crate) completed: u64,
+    pub(crate) failed: u64,
+    pub(crate) errors: BTreeMap<String, u64>,
+    /// Of the completed ones.
+    pub(crate) latency: Latencies,
+    pub(crate) histogram: SavedHistogram,
+}
+
+/// Incidents that are not requests.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Serialize)]
+pub(crate) struct Counts {
+    pub(crate) events_lost: u64,
+    pub(crate) events_out_of_order: u64,
+    /// Requests repeated after `Retry-After`, a conflict, or a node authorizer that lagged.
+    pub(crate) retries: u64,
+    pub(crate) watches_resumed: u64,
+    /// Failed attempts to list or watch, and watches that ended with an error.
+    pub(crate) watch_errors: u64,
+    /// Watches that were not open when the run ended.
+    pub(crate) watches_down: u64,
+}
+
+/// An injected fault, in seconds from the start of the window.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct Fault {
+    pub(crate) at_seconds: f64,
+    /// When the last watch was open again; `None` if that did not happen.
+    pub(crate) recovered_seconds: Option<f64>,
+}
+
+/// One measuring window at one cluster size.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+pub(crate) struct Measurement {
+    pub(crate) nodes: u64,
+    pub(crate) pods: u64,
+    pub(crate) watches: u64,
+    /// The number of nodes by how they authenticate.
+    pub(crate) identities: BTreeMap<String, u64>,
+    /// The size that setup started from, and how long it took.
+    pub(crate) setup_from_nodes: u64,
+    pub(crate) setup_seconds: f64,
+    /// Why this size could not be set up, or the run not be completed.
+    pub(crate) aborted: Option<Aborted>,
+    pub(crate) began_unix_seconds: f64,
+    pub(crate) window_seconds: f64,
+    pub(crate) rows: Vec<RowResult>,
+    pub(crate) counts: Counts,
+    pub(crate) write_timeline: Vec<TimePoint>,
+    pub(crate) watch_timeline: Vec<TimePoint>,
+    pub(crate) fault: Option<Fault>,
+    pub(crate) costs: Costs,
+    /// How late the load generator started its operations.
+    pub(crate) loader_lag_p99_us: f64,
+    pub(crate) verdict: Verdict,
+}
+
+/// Why a measurement is incomplete.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct Aborted {
+    pub(crate) reason: String,
+    /// The server failed, as opposed to a limit of the machine or the command.
+    pub(crate) by_server: bool,
+}
+
+impl RowResult {
+    pub(crate) fn new(
+        name: String,
+        class: Class,
+        histogram: SavedHistogram,
+        errors: BTreeMap<String, u64>,
+    ) -> Self {
+        let (completed, failed) = (histogram.0.len(), errors.values().sum());
+        Self { name, class, completed, failed, errors, latency: histogram.latencies(), histogram }
+    }
+}
+
+impl ServerResult {
+    /// The largest size that held the SLOs.
+    pub(crate) fn largest_holding(&self) -> Option<&Measurement> {
+        self.measurements.iter().filter(|one| one.verdict.holds).max_by_key(|one| one.nodes)
+    }
+
+    /// The smallest size that did not.
+    pub(crate) fn smallest_failing(&self) -> Option<&Measurement> {
+        self.measurements.iter().filter(|one| !one.verdict.holds).min_by_key(|one| one.nodes)
+    }
+}
+
+impl Measurement {
+    /// The latencies of all rows of a class.
+    pub(crate) fn histogram(&self, class: Class) -> SavedHistogram {
+        let mut all = SavedHistogram::default();
+        self.rows.iter().filter(|row| row.class == class).for_each(|row| all.add(&row.histogram));
+        all
+    }
+
+    /// Completed API requests, without watch events.
+    pub(crate) fn requests(&self) -> u64 {
+        let rows = self.rows.iter().filter(|row| row.class <= Class::List);
+        rows.map(|row| row.completed).sum()
+    }
+
+    /// Adds another shard of the same run.
+    fn merge(&mut self, other: &Self) {
+        self.nodes += other.nodes;
+        self.pods += other.pods;
+        self.watches += other.watches;
+        for (identity, nodes) in &other.identities {
+            *self.identities.entry(identity.clone()).or_default() += nodes;
+        }
+        self.setup_seconds = self.setup_seconds.max(other.setup_seconds);
+        self.aborted = self.aborted.take().or_else(|| other.aborted.clone());
+        for row in &other.rows {
+            let Some(own) = self.rows.iter_mut().find(|own| own.name == row.name) else {
+                self.rows.push(row.clone());
+                continue;
+            };
+            let (mut histogram, mut errors) = (own.histogram.clone(), own.errors.clone());
+            histogram.add(&row.histogram);
+            for (kind, count) in &row.errors {
+                *errors.entry(kind.clone()).or_default() += count;
+            }
+            *own = RowResult::new(row.name.clone(), row.class, histogram, errors);
+        }
+        let (counts, more) = (&mut self.counts, other.counts);
+        counts.events_lost += more.events_lost;
+        counts.events_out_of_order += more.events_out_of_order;
+        counts.retries += more.retries;
+        counts.watches_resumed += more.watches_resumed;
+        counts.watch_errors += more.watch_errors;
+        counts.watches_down += more.watches_down;
+        TimePoint::merge_all(&mut self.write_timeline, &other.write_timeline);
+        TimePoint::merge_all(&mut self.watch_timeline, &other.watch_timeline);
+        if let Some((fault, other)) = self.fault.as_mut().zip(other.fault.as_ref()) {
+            let both = fault.recovered_seconds.zip(other.recovered_seconds);
+            fault.recovered_seconds = both.map(|(one, other)| one.max(other));
+        }
+        self.loader_lag_p99_us = self.loader_lag_p99_us.max(other.loader_lag_p99_us);
+        let requests = self.requests();
+        self.costs.merge(&other.costs, requests as f64 / self.window_seconds);
+    }
+}
+
+impl ClusterReport {
+    /// Whether both simulate the same cluster and judge it alike.
+    pub(crate) fn is_comparable(&self, other: &Self) -> bool {
+        (&self.shape, self.api, self.scenario, self.objectives)
+            == (&other.shape, other.api, other.scenario, other.objectives)
+    }
+
+    /// Combines the shards of one run, and judges the whole again.
+    pub(crate) fn merge(mut shards: Vec<Self>) -> Result<Self, String> {
+        shards.sort_by_key(|shard| shard.shards.clone());
+        let numbers: Vec<u64> = shards.iter().flat_map(|shard| shard.shards.clone()).collect();
+        let mut shards = shards.into_iter();
+        let mut merged = shards.next().ok_or("there is nothing to merge")?;
+        if !numbers.iter().copied().eq(1..=merged.shard_count) {
+            let count = merged.shard_count;
+            return Err(format!(
+                "the files hold shards {numbers:?}; expected each of 1 to {count}"
+            ));
+        }
+        merged.shards = numbers;
+        for mut shard in shards {
+            if !shard.is_comparable(&merged) || shard.shard_count != merged.shard_count {
+                return Err("the shards ran with different options".to_owned());
+            }
+            let (all, one) = (merged.only_measurement()?, shard.only_measurement()?);
+            let apart = (all.began_unix_seconds - one.began_unix_seconds).abs();
+            if apart > (all.window_seconds / 10.0).max(1.0) {
+                return Err(format!(
+                    "the shards' windows began {apart:.0} s apart, so the server never had their \
+                     whole load; give all shards the same --start-at"
+                ));
+            }
+            all.merge(one);
+        }
+        let objectives = merged.objectives;
+        let all = merged.only_measurement()?;
+        all.verdict = objectives.judge(all);
+        Ok(merged)
+    }
+
+    fn only_measurement(&mut self) -> Result<&mut Measurement, String> {
+        match &mut self.servers[..] {
+            [ServerResult { measurements, .. }] if measurements.len() == 1 => {
+                Ok(&mut measurements[0])
+            }
+            _ => Err("a shard must hold one measurement of one server".to_owned()),
+        }
+    }
+}

@@ -1,0 +1,224 @@
+//! The results of cluster simulations in words, for the terminal and for the page.
+
+use super::result::{Class, ClusterReport, Measurement, RowResult, ServerResult};
+use super::verdict::{Objectives, p99_us};
+use crate::cli::simulation::{Api, Scenario};
+use crate::compare::comparison::Unit;
+use crate::result::summary::{grouped, microseconds, printable};
+use std::fmt::Write;
+use std::time::Duration;
+
+/// The columns of [`cells`].
+pub(super) const COLUMNS: [&str; 6] = ["completed", "failed", "p50", "p99", "max", "p99 limit"];
+
+pub(super) fn count(value: u64) -> String {
+    grouped(value as f64, 0)
+}
+
+/// One line about a measurement.
+pub(super) fn headline(measurement: &Measurement) -> String {
+    let nodes = count(measurement.nodes);
+    match (&measurement.aborted, measurement.verdict.violations.first()) {
+        (Some(aborted), _) => {
+            format!("{nodes} nodes were not measured in full: {}", aborted.reason)
+        }
+        (None, None) => format!("{nodes} nodes hold the SLOs"),
+        (None, Some(worst)) if measurement.verdict.loader_was_the_limit => {
+            format!("{nodes} nodes miss the SLOs, but the load generator was the limit: {worst}")
+        }
+        (None, Some(worst)) => format!("{nodes} nodes miss the SLOs: {worst}"),
+    }
+}
+
+/// The answer for one server.
+pub(super) fn answer(server: &ServerResult) -> String {
+    let Some(search) = &server.search else {
+        return server.measurements.iter().map(headline).collect::<Vec<_>>().join("; ");
+    };
+    match (search.max_nodes, &search.lower_bound_because) {
+        (0, None) => "no size held the SLOs".to_owned(),
+        (0, Some(reason)) => format!("no size was found to hold the SLOs ({reason})"),
+        (nodes, None) => format!("carries {} nodes within the SLOs", count(nodes)),
+        (nodes, Some(reason)) => {
+            format!("carries at least {} nodes within the SLOs ({reason})", count(nodes))
+        }
+    }
+}
+
+/// What fails at the smallest size that a search found too large.
+pub(super) fn first_to_give_way(server: &ServerResult) -> Option<String> {
+    let failing = server.smallest_failing().filter(|_| server.search.is_some())?;
+    let Some(cost) = failing.costs.server.as_ref() else { return Some(headline(failing)) };
+    Some(format!(
+        "{}. The server used {:.2} cores and {}, the load generator {:.2} cores",
+        headline(failing),
+        cost.cpu_cores,
+        Unit::Bytes.format(cost.resident_bytes),
+        failing.costs.loader_cores
+    ))
+}
+
+/// What was simulated.
+pub(super) fn description(report: &ClusterReport) -> String {
+    let shape = &report.shape;
+    let every = |what: &str, period: Duration| match period.is_zero() {
+        true => None,
+        false => Some(format!("{what} every {} s", period.as_secs_f64())),
+    };
+    let parts = [
+        Some(format!("Per node: {} pods", shape.pods_per_node)),
+        (report.api == Api::Kubernetes).then(|| format!("{} watches", shape.watches_per_node)),
+        every("a Lease renewal", shape.lease_interval),
+        every("a status update", shape.status_interval),
+    ];
+    let whole = [
+        (shape.pods_per_node > 0)
+            .then(|| format!("{} pods replaced per second per 1,000 nodes", shape.pod_churn)),
+        Some(format!("{} services", shape.services)),
+        every("an EndpointSlice update", shape.endpoint_interval).filter(|_| shape.services > 0),
+        every("lists of all pods and nodes", shape.list_interval),
+    ];
+    let join =
+        |parts: [Option<String>; 4]| parts.into_iter().flatten().collect::<Vec<_>>().join(", ");
+    let mut text = format!("{}. Cluster-wide: {}.", join(parts), join(whole));
+    if report.api == Api::Etcd {
+        text += " Sent straight to etcd, as one API server would send it.";
+    }
+    if report.shard_count > 1 {
+        let _ = write!(text, " Shards {:?} of {}.", report.shards, report.shard_count);
+    }
+    text
+}
+
+pub(super) fn fault_name(scenario: Scenario) -> &'static str {
+    match scenario {
+        Scenario::Steady => "fault",
+        Scenario::Restart => "server killed and restarted",
+        Scenario::LeaderKill => "leader killed",
+        Scenario::Relist => "all informers relist",
+    }
+}
+
+/// A row's figures, and whether it holds its objective. The p99 includes the failures.
+pub(super) fn cells(row: &RowResult, objectives: &Objectives) -> ([String; 6], bool) {
+    let (p99, limit) = (p99_us(row), objectives.limit_us(row.class));
+    let time = |value| if row.completed == 0 { "-".to_owned() } else { microseconds(value) };
+    let cells = [
+        count(row.completed),
+        count(row.failed),
+        time(row.latency.p50_us),
+        if p99.is_finite() { time(p99) } else { "failed".to_owned() },
+        time(row.latency.max_us),
+        microseconds(limit),
+    ];
+    (cells, p99 <= limit)
+}
+
+/// The facts of a measurement beside its rows.
+pub(super) fn facts(measurement: &Measurement, scenario: Scenario) -> Vec<(&'static str, String)> {
+    let (counts, costs) = (measurement.counts, &measurement.costs);
+    let identities = measurement.identities.iter();
+    let identities: Vec<_> =
+        identities.map(|(how, nodes)| format!("{} {how}", count(*nodes))).collect();
+    let (pods, watches) = (count(measurement.pods), count(measurement.watches));
+    let from = count(measurement.setup_from_nodes);
+    let mut facts = vec![
+        ("cluster", format!("{pods} pods, {watches} watches; nodes: {}", identities.join(", "))),
+        ("setup", format!("{:.1} s, from {from} nodes", measurement.setup_seconds)),
+    ];
+    if measurement.window_seconds <= 0.0 {
+        return facts;
+    }
+    let seconds = measurement.window_seconds;
+    let (requests, events) = (measurement.requests(), measurement.histogram(Class::Watch).0.len());
+    let rate = |total: u64| grouped(total as f64 / seconds, 0);
+    let load = format!("{} requests and {} checked events a second", rate(requests), rate(events));
+    facts.push(("load", format!("{load} for {seconds:.0} s; {} retries", count(counts.retries))));
+    facts.push((
+        "watches",
+        format!(
+            "{} events lost, {} out of order; {} resumed, {} errors, {} not open at the end",
+            count(counts.events_lost),
+            count(counts.events_out_of_order),
+            count(counts.watches_resumed),
+            count(counts.watch_errors),
+            count(counts.watches_down)
+        ),
+    ));
+    if let Some(fault) = &measurement.fault {
+        let recovery = match fault.recovered_seconds {
+            Some(at) => format!("all watches were open again {:.1} s later", at - fault.at_seconds),
+            None => "not all watches came back".to_owned(),
+        };
+        facts.push((
+            "fault",
+            format!("{} at {:.1} s; {recovery}", fault_name(scenario), fault.at_seconds),
+        ));
+    }
+    let spent = |cores: f64, bytes: f64| {
+        let each = grouped(cores * seconds * 1e6 / requests.max(1) as f64, 0);
+        format!("{cores:.2} cores ({each} us per request), {}", Unit::Bytes.format(bytes))
+    };
+    facts.push(match (&costs.server, &costs.server_unknown) {
+        (Some(cost), _) => (
+            "server",
+            format!(
+                "{} resident, from {}",
+                spent(cost.cpu_cores, cost.resident_bytes),
+                cost.source
+            ),
+        ),
+        (None, reason) => ("server", format!("unknown: {}", reason.as_deref().unwrap_or_default())),
+    });
+    let lag = microseconds(measurement.loader_lag_p99_us);
+    let own = spent(costs.loader_cores, costs.loader_resident_peak_bytes);
+    facts.push(("loader", format!("{own} at its peak; started requests {lag} late (p99)")));
+    for row in &measurement.rows {
+        let errors = row.errors.iter();
+        facts.extend(
+            errors.map(|(kind, times)| {
+                ("error", format!("{} x {}: {kind}", count(*times), row.name))
+            }),
+        );
+    }
+    facts
+}
+
+/// The measurements that are shown in full.
+pub(super) fn decisive(server: &ServerResult) -> impl Iterator<Item = &Measurement> {
+    server.largest_holding().into_iter().chain(server.smallest_failing())
+}
+
+/// The report for a terminal.
+pub(crate) fn report(report: &ClusterReport) -> String {
+    let mut lines = vec![description(report)];
+    let table_line = |name: &str, cells: &[String]| {
+        cells.iter().fold(format!("  {name:<24}"), |line, cell| format!("{line}{cell:>11}"))
+    };
+    for server in &report.servers {
+        for measurement in decisive(server) {
+            lines.extend([
+                String::new(),
+                format!("{}: {}", server.peer.name, headline(measurement)),
+            ]);
+            if !measurement.rows.is_empty() {
+                lines.push(table_line("", &COLUMNS.map(str::to_owned)));
+            }
+            for row in &measurement.rows {
+                let (cells, holds) = cells(row, &report.objectives);
+                lines.push(table_line(&row.name, &cells) + if holds { "" } else { "  MISSED" });
+            }
+            let warnings =
+                measurement.verdict.warnings.iter().map(|text| ("warning", text.clone()));
+            let facts = facts(measurement, report.scenario).into_iter().chain(warnings);
+            lines.extend(facts.map(|(name, text)| format!("  {name:<8} {text}")));
+        }
+        lines.extend(server.notes.iter().map(|note| format!("  note     {note}")));
+    }
+    lines.push(String::new());
+    for server in &report.servers {
+        lines.push(format!("{}: {}", server.peer.name, answer(server)));
+        lines.extend(first_to_give_way(server).map(|text| format!("  {text}")));
+    }
+    lines.iter().map(|line| printable(line) + "\n").collect()
+}

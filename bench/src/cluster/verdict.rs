@@ -1,0 +1,145 @@
+//! Judges a measurement by Kubernetes' scalability SLOs: a limit on the 99th percentile of each
+//! verb and resource. A failed request counts as slower than any limit.
+
+use super::result::{Class, Measurement, RowResult};
+use crate::limits;
+use crate::result::summary::{grouped, microseconds};
+use serde::{Deserialize, Serialize};
+
+/// The limits on the 99th percentile, in seconds.
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Serialize)]
+pub(crate) struct Objectives {
+    /// Writes and reads of one object.
+    pub(crate) request_seconds: f64,
+    pub(crate) list_seconds: f64,
+    /// Watch delivery and pod startup.
+    pub(crate) watch_seconds: f64,
+}
+
+/// Whether a measurement holds the objectives.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+pub(crate) struct Verdict {
+    pub(crate) holds: bool,
+    /// The worst first.
+    pub(crate) violations: Vec<String>,
+    /// The load generator could not keep its schedule, so a violation may not be the server's.
+    pub(crate) loader_was_the_limit: bool,
+    pub(crate) warnings: Vec<String>,
+}
+
+impl Objectives {
+    pub(crate) fn limit_us(&self, class: Class) -> f64 {
+        1e6 * match class {
+            Class::Write | Class::Read => self.request_seconds,
+            Class::List => self.list_seconds,
+            Class::Watch | Class::Startup => self.watch_seconds,
+        }
+    }
+
+    pub(crate) fn judge(&self, measurement: &Measurement) -> Verdict {
+        let mut violations: Vec<String> = Vec::new();
+        violations.extend(measurement.aborted.iter().map(|aborted| aborted.reason.clone()));
+        let counts = measurement.counts;
+        for (count, what) in [
+            (counts.events_lost, "watch events were lost"),
+            (counts.events_out_of_order, "watch events were repeated or out of order"),
+        ] {
+            violations.extend((count > 0).then(|| format!("{} {what}", grouped(count as f64, 0))));
+        }
+        let excess = |row: &RowResult| p99_us(row) / self.limit_us(row.class);
+        let mut slow: Vec<_> = measurement.rows.iter().filter(|row| excess(row) > 1.0).collect();
+        slow.sort_by(|one, other| {
+            excess(other).total_cmp(&excess(one)).then(other.failed.cmp(&one.failed))
+        });
+        violations.extend(slow.into_iter().map(|row| self.violation(row)));
+        if counts.watches_down.saturating_mul(100) > measurement.watches {
+            let down = grouped(counts.watches_down as f64, 0);
+            violations.push(format!("{down} watches were not open at the end"));
+        }
+        if violations.is_empty() && measurement.requests() == 0 {
+            violations.push("no request was due in the window; lengthen --duration".to_owned());
+        }
+        let (costs, lag_us) = (&measurement.costs, measurement.loader_lag_p99_us);
+        let loader_was_the_limit =
+            costs.loader_cores > limits::SATURATED || lag_us > self.limit_us(Class::Write) / 4.0;
+        let mut warnings = costs.warnings();
+        if loader_was_the_limit {
+            warnings.push(format!(
+                "the load generator was the limit: it used {:.2} of its one core and started \
+                 requests {} late (p99), which the latencies include; split it with --shard",
+                costs.loader_cores,
+                microseconds(lag_us)
+            ));
+        }
+        Verdict { holds: violations.is_empty(), violations, loader_was_the_limit, warnings }
+    }
+
+    fn violation(&self, row: &RowResult) -> String {
+        let name = &row.name;
+        if p99_us(row).is_finite() {
+            let limit = microseconds(self.limit_us(row.class));
+            return format!("{name}: p99 {}, limit {limit}", microseconds(p99_us(row)));
+        }
+        let commonest = row.errors.iter().max_by_key(|(_, count)| **count);
+        format!(
+            "{name}: {} of {} failed ({})",
+            grouped(row.failed as f64, 0),
+            grouped(row.failed as f64 + row.completed as f64, 0),
+            commonest.map_or("", |(kind, _)| kind)
+        )
+    }
+}
+
+/// The 99th percentile of everything that was due; infinite if more than 1 % failed.
+pub(crate) fn p99_us(row: &RowResult) -> f64 {
+    let rank = ((row.completed as f64 + row.failed as f64) * 0.99).ceil();
+    if rank > row.completed as f64 {
+        return f64::INFINITY;
+    }
+    row.histogram.0.value_at_quantile(rank / (row.completed as f64).max(1.0)) as f64 / 1e3
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::result::histogram::SavedHistogram;
+
+    const OBJECTIVES: Objectives =
+        Objectives { request_seconds: 1.0, list_seconds: 30.0, watch_seconds: 5.0 };
+
+    fn measurement(class: Class, fast: u64, slow: u64, failed: u64) -> Measurement {
+        let mut histogram = SavedHistogram::default();
+        histogram.0.record_n(1_000_000, fast).unwrap();
+        histogram.0.record_n(2_000_000_000, slow).unwrap();
+        let errors = (failed > 0).then(|| ("refused".to_owned(), failed)).into_iter().collect();
+        let rows = vec![RowResult::new("row".to_owned(), class, histogram, errors)];
+        Measurement { rows, ..Measurement::default() }
+    }
+
+    #[test]
+    fn slow_and_failed_requests_share_one_percent() {
+        for (class, fast, slow, failed, expected) in [
+            (Class::Write, 990, 10, 0, None),
+            (Class::Write, 990, 0, 10, None),
+            (Class::Write, 988, 6, 6, Some("row: p99 2.00 s, limit 1.00 s")),
+            (Class::Write, 980, 0, 20, Some("row: 20 of 1,000 failed (refused)")),
+            (Class::Read, 0, 0, 1, Some("row: 1 of 1 failed (refused)")),
+            (Class::List, 0, 10, 0, None),
+        ] {
+            let verdict = OBJECTIVES.judge(&measurement(class, fast, slow, failed));
+            assert_eq!(verdict.violations.first().map(String::as_str), expected);
+            assert_eq!(verdict.holds, expected.is_none());
+        }
+    }
+
+    #[test]
+    fn one_lost_event_or_an_empty_window_fails_and_a_late_loader_is_named() {
+        let mut lost = measurement(Class::Write, 1000, 0, 0);
+        lost.counts.events_lost = 1;
+        lost.loader_lag_p99_us = 300_000.0;
+        let verdict = OBJECTIVES.judge(&lost);
+        assert_eq!(verdict.violations, ["1 watch events were lost"]);
+        assert!(verdict.loader_was_the_limit && verdict.warnings[0].contains("was the limit"));
+        assert!(!OBJECTIVES.judge(&Measurement::default()).holds);
+    }
+}

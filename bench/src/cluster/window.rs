@@ -1,0 +1,223 @@
+//! One measuring window of a simulation: the open-loop schedules, the fault, and the wait for
+//! everything that was due.
+
+use super::backend::Backend;
+use super::request::{List, Request};
+use super::result::{Aborted, Fault, Measurement};
+use super::servers::FaultInjector;
+use super::simulation::Simulation;
+use crate::cli::simulation::Scenario;
+use crate::load::pacer::{Pacer, Schedule};
+use crate::result::cost::CostMeter;
+use crate::result::figures::Latencies;
+use crate::{interrupt, limits};
+use std::rc::Rc;
+use std::time::{Duration, Instant, SystemTime};
+use tokio::task::JoinSet;
+
+const POLL: Duration = Duration::from_millis(50);
+
+/// The timing of a window.
+#[derive(Clone, Copy)]
+pub(super) struct WindowPlan {
+    pub(super) warm_up: Duration,
+    pub(super) duration: Duration,
+    pub(super) scenario: Scenario,
+    /// How long events may take to arrive after the last request has ended.
+    pub(super) drain: Duration,
+}
+
+/// Something that the cluster does at a constant rate.
+#[derive(Clone, Copy)]
+enum Activity {
+    Leases,
+    NodeStatuses,
+    PodReplacements,
+    SliceUpdates,
+    Lists(List),
+}
+
+impl<B: Backend> Simulation<B> {
+    /// Runs the load and fills in what was measured.
+    pub(super) async fn measure(
+        self: &Rc<Self>,
+        plan: WindowPlan,
+        servers: &FaultInjector,
+        measurement: &mut Measurement,
+    ) -> Result<(), String> {
+        let start = Instant::now();
+        let (begin, end) = (start + plan.warm_up, start + plan.warm_up + plan.duration);
+        self.is_draining.set(false);
+        self.recorder.open(begin..end);
+        let mut activities = JoinSet::new();
+        for (activity, rate) in self.activities() {
+            // The first operation of a rare activity falls into the window, not into the warm-up.
+            let period = Duration::from_secs_f64(1.0 / rate);
+            let first = begin + period.min(plan.duration).mul_f64(activity.phase());
+            let earlier = (first - start).div_duration_f64(period).floor();
+            let schedule = Schedule { rate, thread: 0, threads: 1 };
+            let pacer = Pacer::new(schedule, first - period.mul_f64(earlier));
+            let pacer = pacer.map_err(|error| format!("cannot make a timer: {error}"))?;
+            activities.spawn_local(self.clone().perform(activity, pacer, end));
+        }
+        sleep_until(begin).await;
+        measurement.began_unix_seconds =
+            SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs_f64();
+        let mut meter = CostMeter::begin(servers.cost_source());
+        let mut fault_at = None;
+        if plan.scenario != Scenario::Steady && sleep_until(begin + plan.duration / 4).await {
+            meter.sample();
+            fault_at = Some(Instant::now());
+            match plan.scenario {
+                Scenario::Relist => self.relist(),
+                _ => meter.add_processes(&servers.inject().await?),
+            }
+        }
+        if !sleep_until(end).await {
+            self.recorder.shorten(Instant::now());
+            activities.abort_all();
+            let reason = "stopped by a signal".to_owned();
+            measurement.aborted = Some(Aborted { reason, by_server: false });
+        }
+        let ended = meter.end();
+        self.is_draining.set(true);
+        while let Some(joined) = activities.join_next().await {
+            joined.unwrap_or(Ok(()))?;
+        }
+        self.await_events(plan.drain).await;
+
+        let window = self.recorder.close();
+        measurement.window_seconds = window.length().as_secs_f64();
+        measurement.rows = window.rows();
+        measurement.counts = window.counts;
+        measurement.counts.watches_down = self.recorder.disconnected_count();
+        [measurement.write_timeline, measurement.watch_timeline] = window.timelines();
+        measurement.loader_lag_p99_us = Latencies::of(&window.lag.latencies).p99_us;
+        measurement.costs = ended.costs(measurement.requests());
+        measurement.fault = fault_at.map(|at| {
+            let recovered = self.recorder.last_connected.get().max(at) - begin;
+            let is_recovered = measurement.counts.watches_down == 0;
+            Fault {
+                at_seconds: (at - begin).as_secs_f64(),
+                recovered_seconds: is_recovered.then_some(recovered.as_secs_f64()),
+            }
+        });
+        Ok(())
+    }
+
+    /// Each activity with its rate per second. The first shard also does the cluster-wide ones.
+    fn activities(&self) -> Vec<(Activity, f64)> {
+        let (shape, nodes) = (&self.shape, self.nodes.borrow().len() as f64);
+        let every = |period: Duration, times: f64| match period.is_zero() {
+            true => 0.0,
+            false => times / period.as_secs_f64(),
+        };
+        let once = if self.shard.is_first() { 1.0 } else { 0.0 };
+        let churn = if shape.pods_per_node == 0 { 0.0 } else { shape.pod_churn * nodes / 1000.0 };
+        let slices = every(shape.endpoint_interval, once * shape.services.min(1) as f64);
+        let all = [
+            (Activity::Leases, every(shape.lease_interval, nodes)),
+            (Activity::NodeStatuses, every(shape.status_interval, nodes)),
+            (Activity::PodReplacements, churn),
+            (Activity::SliceUpdates, slices),
+            (Activity::Lists(List::PodPage), every(shape.list_interval, once * 10.0)),
+            (Activity::Lists(List::Pods), every(shape.list_interval, once)),
+            (Activity::Lists(List::Nodes), every(shape.list_interval, once)),
+        ];
+        all.into_iter().filter(|(_, rate)| *rate > 0.0).collect()
+    }
+
+    /// Starts an operation in each slot, whether or not earlier ones have ended, and waits for all.
+    async fn perform(
+        self: Rc<Self>,
+        activity: Activity,
+        pacer: Pacer,
+        end: Instant,
+    ) -> Result<(), String> {
+        let mut running = JoinSet::new();
+        let dispatch = async {
+            let mut turn = (self.recorder.jitter() * self.nodes.borrow().len() as f64) as usize;
+            while let Some(due) = pacer.next(Some(end)).await {
+                self.recorder.lag(due);
+                while running.try_join_next().is_some() {}
+                turn = (turn + 1) % self.nodes.borrow().len();
+                let (simulation, node) = (self.clone(), self.nodes.borrow()[turn].clone());
+                let request = match activity {
+                    Activity::Leases => Request::RenewLease,
+                    Activity::NodeStatuses => Self::node_status(&node),
+                    Activity::Lists(list) => Request::List(list),
+                    Activity::SliceUpdates => {
+                        let generation = self.next_serial();
+                        Request::UpdateSlice {
+                            service: generation % self.shape.services,
+                            generation,
+                        }
+                    }
+                    Activity::PodReplacements
+                        if running.len() < limits::OPERATIONS_IN_FLIGHT_MAX =>
+                    {
+                        running
+                            .spawn_local(async move { simulation.replace_pod(&node, due).await });
+                        continue;
+                    }
+                    Activity::PodReplacements => {
+                        self.recorder.failure(super::request::POD_STARTUP, due, TOO_MANY);
+                        continue;
+                    }
+                };
+                if running.len() >= limits::OPERATIONS_IN_FLIGHT_MAX {
+                    self.recorder.failure(request.row(), due, TOO_MANY);
+                    continue;
+                }
+                running
+                    .spawn_local(async move { drop(simulation.send(&node, request, due).await) });
+            }
+        };
+        tokio::select! {
+            () = dispatch => {}
+            failed = pacer.drive() => failed.map_err(|error| format!("timer: {error}"))?,
+        }
+        while running.join_next().await.is_some() {}
+        Ok(())
+    }
+
+    /// Waits until all watches are open and have the events of all acknowledged writes, and counts
+    /// the missing events.
+    async fn await_events(&self, timeout: Duration) {
+        let (mut pending, deadline) = (self.topics(), Instant::now() + timeout);
+        loop {
+            pending.retain(|topic| !topic.is_delivered());
+            let is_done = pending.is_empty() && self.recorder.disconnected_count() == 0;
+            if is_done || Instant::now() > deadline || interrupt::requested() {
+                break;
+            }
+            tokio::time::sleep(POLL).await;
+        }
+        pending.iter().for_each(|topic| topic.fail_undelivered(&self.recorder));
+    }
+}
+
+const TOO_MANY: &str = "not sent: too many earlier requests were still waiting";
+
+impl Activity {
+    /// Where in its period the activity falls, so that the heavy ones do not coincide.
+    fn phase(self) -> f64 {
+        match self {
+            Self::Lists(List::Pods) => 0.2,
+            Self::Lists(List::Nodes) => 0.7,
+            Self::Lists(List::PodPage) => 0.11,
+            Self::SliceUpdates => 0.5,
+            Self::NodeStatuses => 0.37,
+            Self::PodReplacements => 0.23,
+            Self::Leases => 0.0,
+        }
+    }
+}
+
+/// Returns false if a signal ended the wait.
+pub(super) async fn sleep_until(at: Instant) -> bool {
+    while !interrupt::requested() && Instant::now() < at {
+        tokio::time::sleep_until(at.min(Instant::now() + POLL).into()).await;
+    }
+    !interrupt::requested()
+}

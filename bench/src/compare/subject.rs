@@ -1,0 +1,90 @@
+//! The system under test, started by the benchmark: a store, or API servers with their store.
+
+use super::fleet::Fleet;
+use super::peer::Peer;
+use crate::kube::api_server::ApiServer;
+use crate::kube::config::Target;
+use crate::load::grpc::Endpoint;
+use crate::load::run::Plan;
+use std::path::Path;
+use std::time::Duration;
+
+pub(crate) enum Subject {
+    Store(Box<Fleet>),
+    Api(Box<ApiServer>),
+}
+
+impl Subject {
+    pub(crate) fn start(
+        peer: &Peer,
+        is_kubernetes: bool,
+        parent: &Path,
+        label: &str,
+        members: usize,
+    ) -> Result<Self, String> {
+        Ok(match is_kubernetes {
+            true => Self::Api(ApiServer::start_cluster(peer, parent, label, members)?.into()),
+            false => Self::Store(Fleet::start(peer, parent, label, members)?.into()),
+        })
+    }
+
+    /// The members' endpoints and, for API servers, the administrator's credentials.
+    pub(crate) fn address(&self) -> Result<(Vec<Endpoint>, Option<Target>), String> {
+        Ok(match self {
+            Self::Store(fleet) => (fleet.endpoints()?, None),
+            Self::Api(server) => (server.endpoints().to_vec(), Some(server.target().clone())),
+        })
+    }
+
+    /// Points a plan at these servers.
+    pub(crate) fn aim(&self, plan: &mut Plan) -> Result<(), String> {
+        (plan.endpoints, plan.target) = self.address()?;
+        Ok(())
+    }
+
+    pub(crate) fn processes(&self) -> Vec<u32> {
+        match self {
+            Self::Store(fleet) => fleet.processes(),
+            Self::Api(server) => server.processes(),
+        }
+    }
+
+    pub(crate) fn log_end(&self) -> String {
+        match self {
+            Self::Store(fleet) => fleet.log_end(),
+            Self::Api(server) => server.log_end(),
+        }
+    }
+
+    pub(crate) fn ready_after(&self) -> Duration {
+        match self {
+            Self::Store(fleet) => fleet.ready_after(),
+            Self::Api(server) => server.ready_after(),
+        }
+    }
+
+    /// Kills the first server that clients talk to and starts it again, without waiting for it.
+    pub(crate) fn crash_and_respawn(&mut self) -> Result<(), String> {
+        match self {
+            Self::Store(fleet) => fleet.respawn(fleet.leader()?, libc::SIGKILL),
+            Self::Api(server) => server.respawn(libc::SIGKILL),
+        }
+    }
+
+    /// Kills the Raft leader: a member of etcd, or a whole Mainstay.
+    pub(crate) fn kill_leader(&mut self) -> Result<(), String> {
+        let fleet = match self {
+            Self::Store(fleet) => fleet,
+            Self::Api(server) => server.store(),
+        };
+        fleet.kill(fleet.leader()?);
+        Ok(())
+    }
+
+    pub(crate) fn stop(self) {
+        match self {
+            Self::Store(fleet) => fleet.stop(),
+            Self::Api(server) => server.stop(),
+        }
+    }
+}

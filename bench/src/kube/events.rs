@@ -1,0 +1,108 @@
+//! Splits the body of a watch into events.
+
+use super::client::Response;
+use crate::limits;
+use crate::load::grpc::CallError;
+use bytes::{Buf, Bytes};
+
+/// How the events of a watch are delimited.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Framing {
+    /// JSON: one event per line.
+    Lines,
+    /// Protobuf: a big-endian length of four bytes before each event.
+    LengthPrefixed,
+}
+
+/// An open watch. It holds no buffer between events, because a simulation has millions of them.
+pub(crate) struct EventStream {
+    response: Response,
+    splitter: Splitter,
+}
+
+impl EventStream {
+    pub(crate) fn new(response: Response) -> Self {
+        let framing = if response.is_protobuf { Framing::LengthPrefixed } else { Framing::Lines };
+        Self { response, splitter: Splitter { framing, chunk: Bytes::new(), partial: Vec::new() } }
+    }
+
+    /// The next event without its delimiter, or `None` when the server ended the watch.
+    pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, CallError> {
+        loop {
+            if let Some(event) = self.splitter.next()? {
+                return Ok(Some(event));
+            }
+            match self.response.chunk().await? {
+                Some(chunk) => self.splitter.chunk = chunk,
+                None => return Ok(None),
+            }
+        }
+    }
+}
+
+struct Splitter {
+    framing: Framing,
+    /// The unread rest of the last chunk.
+    chunk: Bytes,
+    /// The beginning of an event that spans chunks.
+    partial: Vec<u8>,
+}
+
+impl Splitter {
+    fn next(&mut self) -> Result<Option<Bytes>, CallError> {
+        let Some(needed) = self.bytes_to_event_end().filter(|end| *end <= self.chunk.len()) else {
+            // Taking the chunk releases the connection's read buffer, which it points into.
+            self.partial.extend_from_slice(&std::mem::take(&mut self.chunk));
+            return match self.partial.len() > limits::EVENT_BYTES_MAX {
+                true => Err(CallError::Protocol("a watch event is larger than the limit")),
+                false => Ok(None),
+            };
+        };
+        let mut event = self.chunk.split_to(needed);
+        if !self.partial.is_empty() {
+            self.partial.extend_from_slice(&event);
+            event = std::mem::take(&mut self.partial).into();
+        }
+        match self.framing {
+            Framing::Lines => event.truncate(event.len() - 1),
+            Framing::LengthPrefixed => event.advance(4),
+        }
+        Ok(Some(event))
+    }
+
+    /// How many bytes the current event has from the start of `chunk`, if that is known.
+    fn bytes_to_event_end(&self) -> Option<usize> {
+        match self.framing {
+            Framing::Lines => Some(memchr::memchr(b'\n', &self.chunk)? + 1),
+            Framing::LengthPrefixed => {
+                let mut bytes = self.partial.iter().chain(&self.chunk).copied();
+                let prefix = [bytes.next()?, bytes.next()?, bytes.next()?, bytes.next()?];
+                (4 + u32::from_be_bytes(prefix) as usize).checked_sub(self.partial.len())
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn events_are_split_wherever_the_chunks_end() {
+        for (framing, stream) in [
+            (Framing::Lines, &b"abc\n\nz\n"[..]),
+            (Framing::LengthPrefixed, b"\0\0\0\x03abc\0\0\0\0\0\0\0\x01z"),
+        ] {
+            for step in 1..=stream.len() {
+                let mut splitter = Splitter { framing, chunk: Bytes::new(), partial: Vec::new() };
+                let mut events = Vec::new();
+                for chunk in stream.chunks(step) {
+                    splitter.chunk = Bytes::copy_from_slice(chunk);
+                    events.extend(std::iter::from_fn(|| splitter.next().unwrap()));
+                }
+                assert_eq!(events, [&b"abc"[..], b"", b"z"], "{framing:?}, chunks of {step}");
+                assert_eq!(splitter.partial.capacity(), 0);
+            }
+        }
+    }
+}

@@ -1,0 +1,209 @@
+//! `mainstay-bench etcd --mix`: reads, writes and lease keep-alives in given proportions.
+
+use super::etcd_client::{EtcdClient, LEASE_REVOKE, number_message};
+use super::grpc::{CallError, Channel, FrameReader, frame};
+use super::random::Random;
+use super::runtime::within;
+use super::template::{self, Template, UpdateTemplates};
+use super::wire;
+use super::worker::{self, Context};
+use super::workload::{KeyChoice, Puts, Ranges, Updates, Workload, stamped_value};
+use crate::limits;
+use bytes::Bytes;
+use h2::SendStream;
+use std::rc::Rc;
+use std::sync::Arc;
+
+const KEEP_ALIVE: &str = "/etcdserverpb.Lease/LeaseKeepAlive";
+
+/// A kind of request in a mix.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RequestKind {
+    Put,
+    TxnPut,
+    Range,
+    List,
+    KeepAlive,
+}
+
+const KINDS: [(&str, RequestKind); 5] = [
+    ("put", RequestKind::Put),
+    ("txn-put", RequestKind::TxnPut),
+    ("range", RequestKind::Range),
+    ("list", RequestKind::List),
+    ("keep-alive", RequestKind::KeepAlive),
+];
+
+/// Request kinds with their weights.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct EtcdMix {
+    parts: Vec<(&'static str, RequestKind, u32)>,
+    serializable: bool,
+}
+
+impl EtcdMix {
+    /// Parses `put=1,range=9`. A kind without a weight has weight 1.
+    pub(crate) fn parse(text: &str, serializable: bool) -> Result<Self, String> {
+        let mut parts: Vec<(&str, RequestKind, u32)> = Vec::new();
+        for part in text.split(',') {
+            let (name, weight) = part.split_once('=').unwrap_or((part, "1"));
+            let Some(&(name, kind)) = KINDS.iter().find(|(known, _)| *known == name) else {
+                let known = KINDS.map(|(name, _)| name).join(", ");
+                return Err(format!("--mix: unknown request kind {name:?}, expected {known}"));
+            };
+            let weight = weight.parse().ok().filter(|weight| *weight > 0);
+            let weight = weight.ok_or(format!("--mix: {name} needs a weight of at least 1"))?;
+            if parts.iter().any(|(_, known, _)| *known == kind) {
+                return Err(format!("--mix: {name} is given twice"));
+            }
+            parts.push((name, kind, weight));
+        }
+        Ok(Self { parts, serializable })
+    }
+
+    pub(crate) fn has(&self, kinds: &[RequestKind]) -> bool {
+        self.parts.iter().any(|(_, kind, _)| kinds.contains(kind))
+    }
+
+    /// Whether any request reads or writes keys.
+    pub(crate) fn uses_keys(&self) -> bool {
+        self.parts.iter().any(|(_, kind, _)| *kind != RequestKind::KeepAlive)
+    }
+}
+
+/// The encoded requests of a mix, shared by the clients of a thread.
+struct Templates {
+    put: Arc<Template>,
+    get: Arc<Template>,
+    list: Arc<Template>,
+    update: Arc<UpdateTemplates>,
+}
+
+/// Runs this thread's clients.
+pub(super) async fn run_clients(context: &Rc<Context>, channels: &[Rc<Channel>], mix: &EtcdMix) {
+    let plan = &context.shared().plan;
+    let shape = worker::key_shape(plan);
+    let value = stamped_value(plan.value_size_bytes, &mut Random::new(plan.seed));
+    let templates = Rc::new(Templates {
+        put: Arc::new(template::put(&shape, &value)),
+        get: Arc::new(template::get(&shape, mix.serializable)),
+        list: Arc::new(template::list(&shape, limits::LIST_PAGE, mix.serializable)),
+        update: Arc::new(UpdateTemplates::new(&shape, &value)),
+    });
+    let leases = Rc::new(EtcdClient::new(&plan.endpoints, plan.request_timeout));
+    let clients = context.clients().enumerate().map(|(position, number)| {
+        let channel = channels[position % channels.len()].clone();
+        let keeper = LeaseKeeper { client: leases.clone(), lease: None, stream: None };
+        run_client(context.clone(), channel, mix.clone(), templates.clone(), keeper, number)
+    });
+    context.run_clients(clients).await;
+}
+
+async fn run_client(
+    context: Rc<Context>,
+    channel: Rc<Channel>,
+    mix: EtcdMix,
+    templates: Rc<Templates>,
+    mut keeper: LeaseKeeper,
+    number: usize,
+) {
+    let shared = context.shared();
+    let (key_space, timeout) = (shared.plan.key_space, shared.plan.request_timeout);
+    let mut random = context.random(number);
+    let workload = |kind| -> Option<Box<dyn Workload>> {
+        Some(match kind {
+            RequestKind::Put => Box::new(Puts::new(templates.put.clone(), key_space)),
+            RequestKind::Range => Box::new(Ranges::new(templates.get.clone(), key_space)),
+            RequestKind::List => Box::new(Ranges::new(templates.list.clone(), key_space)),
+            RequestKind::TxnPut => Box::new(Updates::new(
+                templates.update.clone(),
+                shared.revisions.clone(),
+                KeyChoice::Random { key_space },
+            )),
+            RequestKind::KeepAlive => return None,
+        })
+    };
+    let mut workloads: Vec<_> = mix.parts.iter().map(|(_, kind, _)| workload(*kind)).collect();
+    let weights: Vec<u32> = mix.parts.iter().map(|(.., weight)| *weight).collect();
+    while let Some(intended) = context.next().await {
+        let (chosen, generation) = (random.weighted(&weights), channel.link().generation());
+        let result = match &mut workloads[chosen] {
+            Some(workload) => {
+                worker::operation(&context, &channel, workload.as_mut(), &mut random).await
+            }
+            None => within(timeout, keeper.keep_alive(&channel)).await.map(|()| 0),
+        };
+        let latency = intended.elapsed();
+        context.recorder().with(|metrics| match &result {
+            Ok(conflicts) => {
+                metrics.success(latency);
+                metrics.part(mix.parts[chosen].0, latency);
+                metrics.conflicts += u64::from(*conflicts);
+            }
+            Err(error) => metrics.failure(&error.to_string()),
+        });
+        if result.is_err_and(|error| error.breaks_connection()) {
+            channel.link().recover(generation).await;
+        }
+    }
+    if let Some(lease) = keeper.lease {
+        // If this fails, the lease expires.
+        drop(keeper.client.call(LEASE_REVOKE, &number_message(lease)).await);
+    }
+}
+
+/// One client's lease and its keep-alive stream, as an etcd session has them.
+struct LeaseKeeper {
+    client: Rc<EtcdClient>,
+    lease: Option<u64>,
+    stream: Option<(SendStream<Bytes>, FrameReader)>,
+}
+
+impl LeaseKeeper {
+    /// The first call also grants the lease and opens the stream.
+    async fn keep_alive(&mut self, channel: &Channel) -> Result<(), CallError> {
+        let lease = match self.lease {
+            Some(lease) => lease,
+            None => *self.lease.insert(self.client.grant(limits::KEEP_ALIVE_TTL_SECONDS).await?),
+        };
+        let request = frame(&number_message(lease));
+        // Taken, so that a failure or a timeout discards a stream with a response outstanding.
+        let (sender, mut reader) = match self.stream.take() {
+            Some((mut sender, reader)) => {
+                sender.send_data(request, false)?;
+                (sender, reader)
+            }
+            None => channel.stream_at(KEEP_ALIVE, request).await?,
+        };
+        let response = reader.next().await?;
+        let response = response.ok_or(CallError::Protocol("the keep-alive stream ended"))?;
+        self.stream = Some((sender, reader));
+        if wire::number(&response, 3)? == 0 {
+            self.lease = None;
+            return Err(CallError::Protocol("the lease has expired"));
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn mixes_are_parsed_or_refused_by_name() {
+        let mix = EtcdMix::parse("put=1,range=9,keep-alive", false).unwrap();
+        let weights: Vec<_> = mix.parts.iter().map(|(name, _, weight)| (*name, *weight)).collect();
+        assert_eq!(weights, [("put", 1), ("range", 9), ("keep-alive", 1)]);
+        assert!(!EtcdMix::parse("keep-alive", false).unwrap().uses_keys());
+        for (text, expected) in [
+            ("", "unknown request kind"),
+            ("get=1", "\"get\""),
+            ("put=0", "at least 1"),
+            ("put=x", "at least 1"),
+            ("put,put", "twice"),
+        ] {
+            assert!(EtcdMix::parse(text, false).unwrap_err().contains(expected), "{text}");
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! Reads a server's CPU time and memory from its `/metrics` page.
+
+use super::grpc::Endpoint;
+use crate::limits;
+use futures_rustls::rustls::{ClientConnection, StreamOwned};
+use std::error::Error;
+use std::io::{Read, Write};
+use std::net::{TcpStream, ToSocketAddrs};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The process metrics of one page.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct ProcessMetrics {
+    pub(crate) cpu: Duration,
+    pub(crate) resident_bytes: u64,
+}
+
+/// Fetches the page of `endpoint`, with its TLS settings and credentials.
+pub(crate) fn scrape(endpoint: &Endpoint) -> Result<ProcessMetrics, String> {
+    let result = fetch(endpoint).map_err(|error| error.to_string()).and_then(|page| parse(&page));
+    result.map_err(|error| format!("{}/metrics: {error}", endpoint.authority()))
+}
+
+/// HTTP/1.0, because etcd serves only gRPC over cleartext HTTP/2, and because it rules out chunks.
+fn fetch(endpoint: &Endpoint) -> Result<String, Box<dyn Error>> {
+    let (authority, base) = (endpoint.authority(), endpoint.base_path());
+    let mut request = format!("GET {base}/metrics HTTP/1.0\r\nhost: {authority}\r\n").into_bytes();
+    let mut headers = http::HeaderMap::new();
+    endpoint.add_headers(&mut headers);
+    for (name, value) in &headers {
+        request.extend([name.as_str().as_bytes(), b": ", value.as_bytes(), b"\r\n"].concat());
+    }
+    request.extend(b"\r\n");
+    let mut connected = Err(std::io::Error::other("the name has no address"));
+    for address in authority.to_socket_addrs()? {
+        connected =
+            connected.or_else(|_| TcpStream::connect_timeout(&address, limits::SCRAPE_TIMEOUT));
+    }
+    let socket = connected?;
+    socket.set_read_timeout(Some(limits::SCRAPE_TIMEOUT))?;
+    let Some(tls) = endpoint.tls() else { return exchange(socket, &request) };
+    let mut config = (*tls.config).clone();
+    config.alpn_protocols = vec![b"http/1.1".to_vec()];
+    let session = ClientConnection::new(Arc::new(config), tls.name.clone())?;
+    exchange(StreamOwned::new(session, socket), &request)
+}
+
+fn exchange(mut stream: impl Read + Write, request: &[u8]) -> Result<String, Box<dyn Error>> {
+    stream.write_all(request)?;
+    let mut page = Vec::new();
+    match stream.take(limits::RESPONSE_BYTES_MAX as u64).read_to_end(&mut page) {
+        // Not every server sends a TLS close_notify.
+        Err(error) if error.kind() != std::io::ErrorKind::UnexpectedEof => Err(error.into()),
+        _ => Ok(String::from_utf8_lossy(&page).into_owned()),
+    }
+}
+
+fn parse(response: &str) -> Result<ProcessMetrics, String> {
+    match response.split(' ').nth(1).and_then(|status| status.parse::<u16>().ok()) {
+        Some(200) => {}
+        Some(status) => return Err(format!("HTTP {status}")),
+        None => return Err("no HTTP response".to_owned()),
+    }
+    let value = |name: &str| {
+        let mut lines = response.lines().filter_map(|line| line.strip_prefix(name));
+        let text = lines.find_map(|rest| rest.strip_prefix(' ')?.split(' ').next());
+        text.and_then(|text| text.parse::<f64>().ok()).ok_or(format!("no {name}"))
+    };
+    let cpu = Duration::try_from_secs_f64(value("process_cpu_seconds_total")?);
+    Ok(ProcessMetrics {
+        cpu: cpu.map_err(|error| format!("process_cpu_seconds_total: {error}"))?,
+        resident_bytes: value("process_resident_memory_bytes")? as u64,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn process_metrics_are_read_or_their_absence_is_named() {
+        let page = "HTTP/1.0 200 OK\r\n\r\n# HELP process_cpu_seconds_total x\n\
+                    process_cpu_seconds_total 1.5\nprocess_resident_memory_bytes 2.5e+07\n";
+        let expected =
+            ProcessMetrics { cpu: Duration::from_millis(1500), resident_bytes: 25_000_000 };
+        assert_eq!(parse(page), Ok(expected));
+        assert_eq!(parse("HTTP/1.0 403 Forbidden\r\n\r\n"), Err("HTTP 403".to_owned()));
+        assert!(parse("HTTP/1.0 200 OK\r\n\r\n").unwrap_err().contains("process_cpu"));
+        assert!(parse(&page.replace("1.5", "-1")).is_err());
+    }
+}

@@ -1,0 +1,59 @@
+//! The `mainstay-bench report` command.
+
+use super::files::{self, Saved};
+use super::thresholds::Thresholds;
+use super::{output, page};
+use crate::cluster;
+use crate::result::summary::printable;
+use clap::Args;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+/// The exit code for a missed threshold; 1 is an error and 2 a wrong command line.
+const THRESHOLD_MISSED: u8 = 3;
+
+/// Options of `mainstay-bench report`.
+#[derive(Args, Clone, Debug)]
+pub(crate) struct ReportOptions {
+    /// JSON files of `etcd`, `kube`, `compare` or `cluster`. The shards of a cluster are merged.
+    #[arg(required = true, value_name = "FILE")]
+    files: Vec<PathBuf>,
+    /// Add up runs that several load generators made at the same time, instead of comparing them.
+    #[arg(long)]
+    merge: bool,
+    /// Write a page with tables and charts to this file.
+    #[arg(long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Write the combined results to this file as JSON.
+    #[arg(long, value_name = "FILE")]
+    json: Option<PathBuf>,
+    #[command(flatten, next_help_heading = "Thresholds (exit code 3 if one is missed)")]
+    thresholds: Thresholds,
+}
+
+pub(crate) fn run(options: &ReportOptions) -> Result<ExitCode, String> {
+    let violations = match files::read(&options.files)? {
+        Saved::Cluster(report) => {
+            if options.merge && report.shard_count == 1 {
+                return Err(
+                    "--merge: these results of `cluster` are not shards of one run".to_owned()
+                );
+            }
+            let violations = options.thresholds.check_cluster(&report)?;
+            print!("{}", cluster::text::report(&report));
+            output::write(&options.output, || cluster::page::page(&report, &violations))?;
+            output::write_json(&options.json, &report)?;
+            violations
+        }
+        Saved::Runs(runs) => {
+            let runs = if options.merge { vec![files::merge(runs)?] } else { runs };
+            let violations = options.thresholds.check_runs(&runs)?;
+            print!("{}", page::text(&runs));
+            output::write(&options.output, || page::page(&runs, &violations))?;
+            output::write_json(&options.json, &serde_json::json!({"runs": runs}))?;
+            violations
+        }
+    };
+    violations.iter().for_each(|violation| println!("MISSED: {}", printable(violation)));
+    Ok(if violations.is_empty() { ExitCode::SUCCESS } else { THRESHOLD_MISSED.into() })
+}

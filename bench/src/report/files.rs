@@ -1,0 +1,153 @@
+//! Reads the JSON files of `etcd`, `kube`, `compare` and `cluster`, and merges concurrent runs.
+
+use super::page::load_title;
+use crate::cluster::result::ClusterReport;
+use crate::limits;
+use crate::result::cost::ServerCost;
+use crate::result::curve::curve;
+use crate::result::saved::{SavedRun, TimePoint};
+use crate::result::warnings::failure_warning;
+use serde::Deserialize;
+use serde_json::Value;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+/// The contents of some files, which must all be of one kind.
+pub(super) enum Saved {
+    Runs(Vec<SavedRun>),
+    Cluster(Box<ClusterReport>),
+}
+
+pub(super) fn read(paths: &[PathBuf]) -> Result<Saved, String> {
+    let (mut runs, mut clusters) = (Vec::new(), Vec::new());
+    for path in paths {
+        // Files with the same name in different directories are told apart by their paths.
+        let is_unique =
+            paths.iter().filter(|other| other.file_stem() == path.file_stem()).count() == 1;
+        let name =
+            path.file_stem().filter(|_| is_unique).unwrap_or(path.as_os_str()).to_string_lossy();
+        let failed = |error: String| format!("{}: {error}", path.display());
+        let document = load(path).map_err(failed)?;
+        if document["servers"].is_array() {
+            let report =
+                ClusterReport::deserialize(&document).map_err(|error| failed(error.to_string()))?;
+            clusters.push((name, report));
+        } else {
+            runs.extend(runs_of(&document, &name, paths.len() > 1).map_err(failed)?);
+        }
+    }
+    match (runs.is_empty(), clusters.is_empty()) {
+        (false, true) => Ok(Saved::Runs(runs)),
+        (true, false) => combine(clusters).map(|report| Saved::Cluster(Box::new(report))),
+        (true, true) => Err("the files hold no runs".to_owned()),
+        (false, false) => Err("results of `cluster` cannot be compared with other runs".to_owned()),
+    }
+}
+
+fn load(path: &Path) -> Result<Value, String> {
+    let mut bytes = Vec::new();
+    let file = std::fs::File::open(path).map_err(|error| error.to_string())?;
+    file.take(limits::RESULT_FILE_BYTES_MAX)
+        .read_to_end(&mut bytes)
+        .map_err(|error| error.to_string())?;
+    serde_json::from_slice(&bytes).map_err(|error| format!("not a JSON result file: {error}"))
+}
+
+fn runs_of(document: &Value, name: &str, has_siblings: bool) -> Result<Vec<SavedRun>, String> {
+    let entries = document["runs"].as_array().map_or(std::slice::from_ref(document), Vec::as_slice);
+    let run = |entry: &Value| {
+        let mut run =
+            SavedRun::deserialize(entry.get("figures").unwrap_or(entry)).map_err(|error| {
+                format!("not a result of mainstay-bench etcd, kube, compare or cluster: {error}")
+            })?;
+        if let Some(peer) = entry["peer"].as_str() {
+            run.details.label =
+                if has_siblings { format!("{name}: {peer}") } else { peer.to_owned() };
+            run.details.machine = Deserialize::deserialize(&document["facts"]).ok();
+            let number = |key: &str| entry[key].as_f64().unwrap_or_default();
+            run.details.costs.server.get_or_insert(ServerCost {
+                source: "/proc".to_owned(),
+                cpu_cores: number("cpu_cores"),
+                cpu_us_per_operation: number("cpu_us_per_operation"),
+                resident_bytes: number("resident_bytes"),
+            });
+        }
+        // Older versions did not count unsent requests as errors.
+        if run.unsent > run.failed() {
+            run.errors.insert(crate::load::recorder::UNSENT.to_owned(), run.unsent);
+        }
+        Ok(run.or_labelled(name))
+    };
+    entries.iter().map(run).collect()
+}
+
+/// Merges the shards of one run, or puts the servers of separate runs side by side.
+fn combine(named: Vec<(impl std::fmt::Display, ClusterReport)>) -> Result<ClusterReport, String> {
+    if named.iter().any(|(_, report)| report.shards.len() as u64 != report.shard_count) {
+        return ClusterReport::merge(named.into_iter().map(|(_, report)| report).collect());
+    }
+    let has_siblings = named.len() > 1;
+    let mut reports = named.into_iter().map(|(name, mut report)| {
+        for server in report.servers.iter_mut().filter(|_| has_siblings) {
+            server.peer.name = format!("{name}: {}", server.peer.name);
+        }
+        report
+    });
+    let mut all = reports.next().expect("there is a file");
+    for report in reports {
+        if !report.is_comparable(&all) {
+            return Err("the files simulate different clusters, scenarios or SLOs".to_owned());
+        }
+        all.servers.extend(report.servers);
+    }
+    Ok(all)
+}
+
+/// Adds up runs that several load generators made at the same time against one server.
+pub(super) fn merge(runs: Vec<SavedRun>) -> Result<SavedRun, String> {
+    let mut runs = runs.into_iter();
+    let mut all = runs.next().expect("there is a run");
+    let first = all.clone();
+    let no_histogram = || "--merge needs histograms, which files of older versions lack".to_owned();
+    let mut histogram = all.details.histogram.take().ok_or_else(no_histogram)?;
+    for run in runs {
+        if run.parameters.workload != first.parameters.workload
+            || run.parameters.rate.is_some() != first.parameters.rate.is_some()
+        {
+            return Err(format!(
+                "--merge: {:?} and {:?} differ",
+                load_title(&first),
+                load_title(&run)
+            ));
+        }
+        let apart = (run.began_unix_seconds - first.began_unix_seconds).abs();
+        let unequal = (run.window_seconds - first.window_seconds).abs();
+        if apart.max(unequal) > (first.window_seconds / 10.0).max(1.0) {
+            return Err("--merge: the runs did not measure at the same time".to_owned());
+        }
+        histogram.add(&run.details.histogram.ok_or_else(no_histogram)?);
+        all.parameters.clients += run.parameters.clients;
+        all.parameters.rate =
+            all.parameters.rate.zip(run.parameters.rate).map(|(one, other)| one + other);
+        all.operations += run.operations;
+        all.operations_per_second += run.operations_per_second;
+        all.unsent += run.unsent;
+        for (kind, count) in run.errors {
+            *all.errors.entry(kind).or_default() += count;
+        }
+        all.details.costs.merge(&run.details.costs, all.operations_per_second);
+        all.details.warnings.extend(
+            run.details.warnings.iter().map(|text| format!("in {}, {text}", run.details.label)),
+        );
+        TimePoint::merge_all(&mut all.details.timeline, &run.details.timeline);
+    }
+    for warning in all.details.warnings.iter_mut().take(first.details.warnings.len()) {
+        *warning = format!("in {}, {warning}", first.details.label);
+    }
+    if all.failed() > 0 {
+        all.details.warnings.insert(0, failure_warning(all.operations, all.failed(), all.unsent));
+    }
+    (all.latency, all.curve) = (histogram.latencies(), curve(&histogram.0));
+    (all.details.histogram, all.details.label) = (Some(histogram), "merged".to_owned());
+    Ok(all)
+}

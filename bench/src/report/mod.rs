@@ -1,0 +1,13 @@
+//! `mainstay-bench report`, and the parts that all pages share: `plot` draws charts, `latency` and
+//! `rates` choose them, `html` lays them out, and `output` writes files. `files` reads saved
+//! results, `page` shows runs, and `thresholds` checks them.
+
+pub(crate) mod command;
+mod files;
+pub(crate) mod html;
+pub(crate) mod latency;
+pub(crate) mod output;
+pub(crate) mod page;
+pub(crate) mod plot;
+pub(crate) mod rates;
+mod thresholds;

@@ -1,0 +1,203 @@
+//! CPU time and memory of the servers and of the load generator during a measuring window.
+
+use crate::load::grpc::Endpoint;
+use crate::load::scrape::{ProcessMetrics, scrape};
+use crate::proc;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+
+/// Where the servers' cost is read.
+#[derive(Clone, Debug)]
+pub(crate) enum CostSource {
+    /// `/proc` of processes on this machine.
+    Processes(Vec<u32>),
+    /// The `/metrics` pages of these endpoints.
+    Metrics(Vec<Endpoint>),
+}
+
+/// What all server processes together spent in a window.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
+pub(crate) struct ServerCost {
+    /// `/proc` or `/metrics`.
+    pub(crate) source: String,
+    pub(crate) cpu_cores: f64,
+    pub(crate) cpu_us_per_operation: f64,
+    /// At the end of the window.
+    pub(crate) resident_bytes: f64,
+}
+
+/// What a window cost.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
+#[serde(default)]
+pub(crate) struct Costs {
+    pub(crate) server: Option<ServerCost>,
+    /// Why `server` is absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) server_unknown: Option<String>,
+    pub(crate) loader_cores: f64,
+    pub(crate) loader_resident_peak_bytes: f64,
+    /// Cores used by all other processes of the machine; known if the servers run on it.
+    pub(crate) other_cores: Option<f64>,
+    /// Cores that the load generator may use.
+    pub(crate) machine_cores: usize,
+}
+
+type Scraped = Result<Vec<ProcessMetrics>, String>;
+
+/// Measures a window. `/metrics` is fetched on other threads, so that a slow server cannot move the
+/// ends of the window.
+pub(crate) struct CostMeter {
+    source: CostSource,
+    began: Instant,
+    own: Duration,
+    machine: Duration,
+    /// The CPU time of each process at its first and latest sample.
+    processes: BTreeMap<u32, [Duration; 2]>,
+    first_scrape: Option<JoinHandle<Scraped>>,
+}
+
+/// A window that has ended.
+pub(crate) struct EndedWindow {
+    seconds: f64,
+    /// The load generator's CPU time.
+    pub(crate) own: Duration,
+    machine: Duration,
+    local: (Duration, u64),
+    scrapes: Option<[JoinHandle<Scraped>; 2]>,
+}
+
+impl CostMeter {
+    pub(crate) fn begin(source: CostSource) -> Self {
+        let mut processes = BTreeMap::new();
+        if let CostSource::Processes(pids) = &source {
+            let sample = |pid: &u32| Some((*pid, [proc::sample(*pid).ok()?.cpu; 2]));
+            processes.extend(pids.iter().filter_map(sample));
+        }
+        Self {
+            first_scrape: start_scrape(&source),
+            source,
+            began: Instant::now(),
+            own: proc::own_cpu_time(),
+            machine: proc::machine_busy_time().unwrap_or_default(),
+            processes,
+        }
+    }
+
+    /// Samples the local processes, before a fault ends some. Returns their resident memory.
+    pub(crate) fn sample(&mut self) -> u64 {
+        let mut resident = 0;
+        for (pid, [_, latest]) in &mut self.processes {
+            if let Ok(sample) = proc::sample(*pid) {
+                *latest = sample.cpu;
+                resident += sample.resident_bytes;
+            }
+        }
+        resident
+    }
+
+    /// Adds processes that were started within the window.
+    pub(crate) fn add_processes(&mut self, pids: &[u32]) {
+        for pid in pids {
+            self.processes.entry(*pid).or_default();
+        }
+    }
+
+    pub(crate) fn end(mut self) -> EndedWindow {
+        let resident = self.sample();
+        let cpu = self.processes.values().map(|[first, last]| last.saturating_sub(*first)).sum();
+        EndedWindow {
+            seconds: self.began.elapsed().as_secs_f64().max(1e-9),
+            own: proc::own_cpu_time().saturating_sub(self.own),
+            machine: proc::machine_busy_time().unwrap_or_default().saturating_sub(self.machine),
+            local: (cpu, resident),
+            scrapes: self.first_scrape.zip(start_scrape(&self.source)).map(Into::into),
+        }
+    }
+}
+
+fn start_scrape(source: &CostSource) -> Option<JoinHandle<Scraped>> {
+    let CostSource::Metrics(endpoints) = source else { return None };
+    let endpoints = endpoints.clone();
+    Some(std::thread::spawn(move || endpoints.iter().map(scrape).collect()))
+}
+
+impl EndedWindow {
+    /// The costs of a window in which `operations` completed.
+    pub(crate) fn costs(self, operations: u64) -> Costs {
+        let (source, spent, other) = match self.scrapes {
+            Some(scrapes) => ("/metrics", difference(scrapes), None),
+            None => (
+                "/proc",
+                Ok(self.local),
+                Some(self.machine.saturating_sub(self.own + self.local.0)),
+            ),
+        };
+        let own = proc::sample(std::process::id()).unwrap_or_default();
+        Costs {
+            server: spent.as_ref().ok().map(|(cpu, resident)| ServerCost {
+                source: source.to_owned(),
+                cpu_cores: cpu.as_secs_f64() / self.seconds,
+                cpu_us_per_operation: cpu.as_secs_f64() * 1e6 / operations.max(1) as f64,
+                resident_bytes: *resident as f64,
+            }),
+            server_unknown: spent.err(),
+            loader_cores: self.own.as_secs_f64() / self.seconds,
+            loader_resident_peak_bytes: own.resident_peak_bytes as f64,
+            other_cores: other.map(|other| other.as_secs_f64() / self.seconds),
+            machine_cores: std::thread::available_parallelism().map_or(1, usize::from),
+        }
+    }
+}
+
+fn difference(scrapes: [JoinHandle<Scraped>; 2]) -> Result<(Duration, u64), String> {
+    let [first, last] =
+        scrapes.map(|scrape| scrape.join().unwrap_or_else(|_| Err("a scrape panicked".to_owned())));
+    let (mut cpu, mut resident) = (Duration::ZERO, 0);
+    for (first, last) in first?.iter().zip(&last?) {
+        cpu += last.cpu.checked_sub(first.cpu).ok_or(
+            "the CPU time in /metrics went back: the server restarted, or the address leads to \
+             several servers",
+        )?;
+        resident += last.resident_bytes;
+    }
+    Ok((cpu, resident))
+}
+
+impl Costs {
+    /// Combines the views of two concurrent load generators, which together completed
+    /// `operations_per_second`. Both saw the same server; of their own cost the larger is kept.
+    pub(crate) fn merge(&mut self, other: &Self, operations_per_second: f64) {
+        self.server = self.server.take().or_else(|| other.server.clone());
+        if let Some(server) = &mut self.server {
+            server.cpu_us_per_operation = server.cpu_cores * 1e6 / operations_per_second.max(1e-9);
+        }
+        self.loader_cores = self.loader_cores.max(other.loader_cores);
+        self.loader_resident_peak_bytes =
+            self.loader_resident_peak_bytes.max(other.loader_resident_peak_bytes);
+    }
+
+    /// Warnings about a machine that the servers had to share.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let (Some(server), Some(others)) = (&self.server, self.other_cores) else {
+            return Vec::new();
+        };
+        let mut warnings = Vec::new();
+        if others > crate::limits::OTHER_CORES_MAX {
+            warnings.push(format!(
+                "other processes kept {others:.1} of this machine's {} cores busy",
+                self.machine_cores
+            ));
+        }
+        let busy = (server.cpu_cores + self.loader_cores) / self.machine_cores as f64;
+        if busy > crate::limits::SATURATED && self.loader_cores > server.cpu_cores / 2.0 {
+            warnings.push(format!(
+                "the machine was saturated, and the load generator took {:.1} cores beside the \
+                 server's {:.1}; on its own machine the server would do more",
+                self.loader_cores, server.cpu_cores
+            ));
+        }
+        warnings
+    }
+}

@@ -1,0 +1,186 @@
+//! The complete result of a run, as it is written to JSON and read back by `report`.
+
+use super::cost::{CostMeter, CostSource, Costs, EndedWindow};
+use super::curve::Point;
+use super::figures::{Figures, Latencies};
+use super::histogram::SavedHistogram;
+use super::warnings::warnings;
+use crate::compare::facts::Facts;
+use crate::load::job::Job;
+use crate::load::recorder::Metrics;
+use crate::load::run::{Finished, Observer};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// One interval of a run.
+#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Serialize)]
+pub(crate) struct TimePoint {
+    /// The end of the interval, from the start of the window.
+    pub(crate) seconds: f64,
+    pub(crate) operations_per_second: f64,
+    pub(crate) failures_per_second: f64,
+    /// 0 if nothing completed.
+    pub(crate) p50_us: f64,
+    pub(crate) p99_us: f64,
+}
+
+impl TimePoint {
+    /// Adds the same interval of a concurrent run. Percentiles become upper bounds.
+    pub(crate) fn merge_all(timeline: &mut Vec<Self>, other: &[Self]) {
+        for (point, other) in timeline.iter_mut().zip(other) {
+            point.operations_per_second += other.operations_per_second;
+            point.failures_per_second += other.failures_per_second;
+            point.p50_us = point.p50_us.max(other.p50_us);
+            point.p99_us = point.p99_us.max(other.p99_us);
+        }
+        timeline.extend(other.iter().skip(timeline.len()));
+    }
+}
+
+/// What a run's result has beyond its [`Figures`]. Files of older versions lack all of it.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(default)]
+pub(crate) struct Details {
+    /// The run's name in reports.
+    pub(crate) label: String,
+    pub(crate) machine: Option<Facts>,
+    #[serde(flatten)]
+    pub(crate) costs: Costs,
+    /// Reasons to doubt the figures.
+    pub(crate) warnings: Vec<String>,
+    pub(crate) timeline: Vec<TimePoint>,
+    pub(crate) histogram: Option<SavedHistogram>,
+}
+
+/// The result of a run.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct RunResult {
+    #[serde(flatten)]
+    pub(crate) figures: Figures,
+    #[serde(flatten)]
+    pub(crate) details: Details,
+}
+
+/// The parameters that reports use.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
+pub(crate) struct SavedParameters {
+    pub(crate) workload: String,
+    pub(crate) clients: usize,
+    pub(crate) rate: Option<f64>,
+    pub(crate) key_space: u64,
+    pub(crate) value_size_bytes: usize,
+}
+
+/// A [`RunResult`] as reports read it.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct SavedRun {
+    #[serde(rename = "asked")]
+    pub(crate) parameters: SavedParameters,
+    pub(crate) began_unix_seconds: f64,
+    pub(crate) window_seconds: f64,
+    pub(crate) operations: u64,
+    pub(crate) operations_per_second: f64,
+    pub(crate) latency: Latencies,
+    pub(crate) curve: Vec<Point>,
+    pub(crate) errors: BTreeMap<String, u64>,
+    pub(crate) unsent: u64,
+    #[serde(flatten)]
+    pub(crate) details: Details,
+}
+
+impl SavedRun {
+    /// Gives it this label unless it has one.
+    pub(crate) fn or_labelled(mut self, label: &str) -> Self {
+        if self.details.label.is_empty() {
+            label.clone_into(&mut self.details.label);
+        }
+        self
+    }
+
+    pub(crate) fn failed(&self) -> u64 {
+        self.errors.values().fold(0, |sum, count| sum.saturating_add(*count))
+    }
+}
+
+impl RunResult {
+    pub(crate) fn saved(&self) -> SavedRun {
+        let (figures, parameters) = (&self.figures, &self.figures.asked);
+        SavedRun {
+            parameters: SavedParameters {
+                workload: parameters.workload.to_owned(),
+                clients: parameters.clients,
+                rate: parameters.rate,
+                key_space: parameters.key_space,
+                value_size_bytes: parameters.value_size_bytes,
+            },
+            began_unix_seconds: figures.began_unix_seconds,
+            window_seconds: figures.window_seconds,
+            operations: figures.operations,
+            operations_per_second: figures.operations_per_second,
+            latency: figures.latency,
+            curve: figures.curve.clone(),
+            errors: figures.errors.clone(),
+            unsent: figures.unsent,
+            details: self.details.clone(),
+        }
+    }
+}
+
+/// Observes a run and assembles its result.
+pub(crate) struct Collector {
+    source: CostSource,
+    meter: Option<CostMeter>,
+    ended: Option<EndedWindow>,
+    timeline: Vec<TimePoint>,
+}
+
+impl Collector {
+    pub(crate) fn new(source: CostSource) -> Self {
+        Self { source, meter: None, ended: None, timeline: Vec::new() }
+    }
+
+    pub(crate) fn finish(self, job: &Job, finished: &Finished, label: &str) -> RunResult {
+        let loader_cpu = self.ended.as_ref().map_or(Duration::ZERO, |ended| ended.own);
+        let costs = self.ended.map(|ended| ended.costs(finished.window_operations));
+        let mut figures = Figures::of(&job.plan, finished, loader_cpu);
+        figures.asked.workload = job.name;
+        let costs = costs.unwrap_or_default();
+        let details = Details {
+            label: label.to_owned(),
+            machine: None,
+            warnings: [warnings(&figures), costs.warnings()].concat(),
+            costs,
+            timeline: self.timeline,
+            histogram: Some(SavedHistogram(finished.measures.latencies.clone())),
+        };
+        RunResult { figures, details }
+    }
+}
+
+impl Observer for Collector {
+    fn begin(&mut self) {
+        self.meter = Some(CostMeter::begin(self.source.clone()));
+    }
+
+    fn interval(&mut self, start: Duration, length: Duration, metrics: &Metrics) {
+        // A sliver at the end of the window has no meaningful rate.
+        let previous = self.timeline.first().map_or(0.0, |first| first.seconds);
+        let is_last = self.ended.is_some();
+        if is_last && (length.is_zero() || length.as_secs_f64() < previous / 4.0) {
+            return;
+        }
+        let (latency, seconds) = (Latencies::of(&metrics.latencies), length.as_secs_f64());
+        self.timeline.push(TimePoint {
+            seconds: (start + length).as_secs_f64(),
+            operations_per_second: metrics.operations() as f64 / seconds.max(1e-9),
+            failures_per_second: metrics.error_count() as f64 / seconds.max(1e-9),
+            p50_us: latency.p50_us,
+            p99_us: latency.p99_us,
+        });
+    }
+
+    fn end(&mut self) {
+        self.ended = self.meter.take().map(CostMeter::end);
+    }
+}

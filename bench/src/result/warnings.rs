@@ -1,0 +1,70 @@
+//! Reasons why the figures of a run could mislead. Every output shows them.
+
+use super::figures::Figures;
+use super::summary::{grouped, microseconds};
+use crate::limits;
+
+/// A closed-loop request slower than this, and than a tenth of the window, was a stall.
+const STALL_US: f64 = 500_000.0;
+
+fn loader_cores(figures: &Figures) -> f64 {
+    figures.loader_cpu_us_per_operation * figures.operations_per_second / 1e6
+}
+
+/// Whether the load generator's threads had no CPU time to spare.
+pub(crate) fn loader_was_the_limit(figures: &Figures) -> bool {
+    // Shorter windows are below the resolution of the kernel's CPU accounting.
+    figures.window_seconds >= 0.5
+        && loader_cores(figures) > figures.asked.threads as f64 * limits::SATURATED
+}
+
+/// The warnings that follow from the figures alone.
+pub(crate) fn warnings(figures: &Figures) -> Vec<String> {
+    let mut warnings = Vec::new();
+    let failed = figures.error_count();
+    if failed > 0 {
+        warnings.push(failure_warning(figures.operations, failed, figures.unsent));
+    }
+    let (threads, loader_cores) = (figures.asked.threads, loader_cores(figures));
+    if loader_was_the_limit(figures) {
+        warnings.push(format!(
+            "the load generator was the limit: its {threads} threads kept {loader_cores:.2} cores \
+             busy, so the server may be faster than this; add --threads or load machines"
+        ));
+    } else if figures.unsent > 0 {
+        warnings.push(format!(
+            "all {} clients were waiting for responses: the server cannot sustain this rate, or it \
+             needs more --clients",
+            figures.asked.clients
+        ));
+    }
+    let slowest = figures.latency.max_us;
+    let stalled = slowest > STALL_US.max(figures.window_seconds * 1e5)
+        && slowest > 10.0 * figures.latency.p99_us;
+    if figures.asked.rate.is_none() && stalled {
+        warnings.push(format!(
+            "a request took {}, and a closed loop sends nothing during a stall, so the percentiles \
+             understate it; use --rate",
+            microseconds(slowest)
+        ));
+    }
+    if figures.interrupted {
+        warnings.push("the run was stopped before its end".to_owned());
+    }
+    warnings
+}
+
+/// States how much of the load the latencies cover.
+pub(crate) fn failure_warning(completed: u64, failed: u64, unsent: u64) -> String {
+    let total = completed as f64 + failed as f64;
+    let unsent = match unsent {
+        0 => String::new(),
+        count => format!(", {} of them unsent", grouped(count as f64, 0)),
+    };
+    format!(
+        "{} of {} requests failed ({:.1} %{unsent}); the latencies cover only the others",
+        grouped(failed as f64, 0),
+        grouped(total, 0),
+        failed as f64 * 100.0 / total
+    )
+}

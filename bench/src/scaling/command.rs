@@ -1,0 +1,168 @@
+//! The `mainstay-bench scaling` command.
+
+use super::instructions;
+use super::report::{self, LoadResult, Report, Step};
+use crate::cli::{Given, parse_duration};
+use crate::compare::command::{jobs, mainstay_path, peer_facts};
+use crate::compare::facts::Facts;
+use crate::compare::measure::{self, Request};
+use crate::compare::peer::{Peer, PeerKind};
+use crate::compare::statistics::Spread;
+use crate::load::job::Job;
+use crate::load::run::End;
+use crate::report::output;
+use crate::{interrupt, limits};
+use clap::Args;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+/// Options of `mainstay-bench scaling`.
+#[derive(Args, Clone, Debug)]
+pub(crate) struct ScalingOptions {
+    /// The mainstay binary [default: the one beside this program, else the one in PATH].
+    #[arg(long)]
+    mainstay_bin: Option<PathBuf>,
+    /// A further flag for the server; repeat it for several.
+    #[arg(long, value_name = "FLAG", allow_hyphen_values = true)]
+    server_flag: Vec<String>,
+    /// Numbers of executors [default: 1 up to this machine's CPUs].
+    #[arg(long, value_delimiter = ',', value_parser = clap::value_parser!(u16).range(1..))]
+    cores: Vec<u16>,
+    /// Workloads of `mainstay-bench etcd`, and mixes of `mainstay-bench kube` as kube:MIX.
+    #[arg(long, value_delimiter = ',', default_value = "txn-put,range,kube:lease")]
+    loads: Vec<String>,
+    /// Clients, each with one request in flight.
+    #[arg(long, default_value_t = 128)]
+    clients: usize,
+    /// Length of each measuring window.
+    #[arg(long, value_parser = parse_duration, default_value = "5s")]
+    duration: Duration,
+    /// Load before each measuring window.
+    #[arg(long, value_parser = parse_duration, default_value = "1s")]
+    warmup: Duration,
+    /// Number of repetitions of each run (0: only count instructions).
+    #[arg(long, default_value_t = 3)]
+    rounds: usize,
+    /// Also count instructions per thread under callgrind with these numbers of executors, and
+    /// project the speedup. They may exceed this machine's CPUs.
+    #[arg(long, value_delimiter = ',', value_name = "CORES", value_parser = clap::value_parser!(u16).range(1..))]
+    instructions: Vec<u16>,
+    /// Operations per instruction count.
+    #[arg(long, default_value_t = 20_000, requires = "instructions", value_parser = clap::value_parser!(u64).range(1..=1_000_000_000))]
+    operations: u64,
+    /// Parent directory of the temporary data directories; selects the disk under test.
+    #[arg(long, default_value = ".")]
+    dir: PathBuf,
+    /// Write a page with tables and charts to this file.
+    #[arg(long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Write all figures to this file as JSON.
+    #[arg(long, value_name = "FILE")]
+    json: Option<PathBuf>,
+    /// Further options for the loads, behind `--`: for example `-- --connections 32 --threads 2`.
+    #[arg(last = true, value_name = "LOAD OPTIONS")]
+    load_options: Vec<String>,
+}
+
+pub(crate) fn run(options: &ScalingOptions, given: &Given) -> Result<ExitCode, String> {
+    given.refuse(options.rounds == 0, &["cores", "duration", "warmup"], "with --rounds 0")?;
+    if options.rounds == 0 && options.instructions.is_empty() {
+        return Err("--rounds 0 without --instructions measures nothing".to_owned());
+    }
+    if options.rounds > limits::RUNS_MAX {
+        return Err(format!("--rounds is over the limit of {}", limits::RUNS_MAX));
+    }
+    if options.server_flag.iter().any(|flag| flag.starts_with("--cores")) {
+        return Err("--server-flag: use --cores to set the numbers of executors".to_owned());
+    }
+    output::check_writable([&options.json, &options.output])?;
+    let (peer, facts) = (mainstay(options)?, Facts::collect(&options.dir));
+    let words = |load: &String| match load.strip_prefix("kube:") {
+        Some(mix) => ["kube", "--mix", mix].map(str::to_owned),
+        None => ["etcd", "--workload", load].map(str::to_owned),
+    };
+    let loads: Vec<_> = options.loads.iter().map(words).collect();
+    let jobs = jobs(&loads, &[options.clients], &options.load_options)?;
+    if jobs.len() != loads.len() {
+        return Err("load options: --rates does not apply to scaling".to_owned());
+    }
+    let cores = match options.cores.is_empty() {
+        true => (1..=facts.cores.max(1) as u16).collect(),
+        false => options.cores.clone(),
+    };
+    let mut report =
+        Report { facts, peer: peer_facts(&peer, 1), clients: options.clients, loads: Vec::new() };
+    for mut job in jobs {
+        (job.plan.end, job.plan.warm_up) = (End::After(options.duration), options.warmup);
+        let mut load = LoadResult { name: job.name, ..LoadResult::default() };
+        measure_steps(options, &peer, &job, &cores, &mut load)?;
+        for &executors in &options.instructions {
+            eprintln!("{}: counting instructions with --cores {executors}", job.name);
+            let peer = with_cores(&peer, executors);
+            let threads =
+                instructions::per_operation(&peer, &job, options.operations, &options.dir)?;
+            load.instructions.push(instructions::Count::new(executors, threads));
+        }
+        report.loads.push(load);
+    }
+    print!("{}", report::text(&report));
+    output::write(&options.output, || report::page(&report))?;
+    output::write_json(&options.json, &report)?;
+    let failed = report.loads.iter().flat_map(|load| &load.steps).any(|step| step.failed > 0);
+    Ok(if failed { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+}
+
+fn mainstay(options: &ScalingOptions) -> Result<Peer, String> {
+    let path = mainstay_path(options.mainstay_bin.as_deref());
+    let (name, arguments) = ("mainstay".to_owned(), options.server_flag.clone());
+    Peer { name, kind: PeerKind::Mainstay, path, arguments, store: None }.locate()
+}
+
+fn with_cores(peer: &Peer, cores: u16) -> Peer {
+    let mut peer = peer.clone();
+    peer.arguments.push(format!("--cores={cores}"));
+    peer
+}
+
+/// Runs all core counts in each round, so that drift of the machine affects them equally.
+fn measure_steps(
+    options: &ScalingOptions,
+    peer: &Peer,
+    job: &Job,
+    cores: &[u16],
+    load: &mut LoadResult,
+) -> Result<(), String> {
+    let mut rounds: Vec<Vec<_>> = cores.iter().map(|_| Vec::new()).collect();
+    for round in 0..options.rounds {
+        for (&count, measured) in cores.iter().zip(&mut rounds) {
+            let (peer, plan, parent) = (&with_cores(peer, count), job.plan.clone(), &options.dir);
+            let request = Request { peer, plan, round, idle: Duration::ZERO, members: 1, parent };
+            let one = measure::measure_job(&request, job)?;
+            if interrupt::requested() {
+                return Err("stopped; no report was written".to_owned());
+            }
+            eprintln!(
+                "{}, --cores {count}: {:.0}/s",
+                job.name, one.run.figures.operations_per_second
+            );
+            let doubts = crate::report::page::doubts(&one.result.saved());
+            load.warnings.extend(doubts.iter().map(|doubt| format!("--cores {count}, {doubt}")));
+            measured.push(one);
+        }
+    }
+    for (&cores, measured) in cores.iter().zip(&rounds).filter(|_| options.rounds > 0) {
+        let spread = |read: fn(&measure::Measured) -> f64| {
+            Spread::of(measured.iter().map(read)).unwrap_or_default()
+        };
+        load.steps.push(Step {
+            cores,
+            operations_per_second: spread(|one| one.run.figures.operations_per_second),
+            cpu_us_per_operation: spread(|one| one.run.cpu_us_per_operation),
+            busiest_thread_percent: spread(|one| one.busiest_thread_share * 100.0),
+            p99_us: spread(|one| one.run.figures.latency.p99_us),
+            failed: measured.iter().map(|one| one.run.figures.error_count()).sum(),
+        });
+    }
+    Ok(())
+}

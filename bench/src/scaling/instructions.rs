@@ -1,0 +1,127 @@
+//! Counts a server's instructions per thread under callgrind, which needs no CPU per executor, and
+//! projects from them how far the server scales.
+
+use crate::compare::facts::shell_words;
+use crate::compare::peer::{Peer, find};
+use crate::compare::server::ScratchDirectory;
+use crate::compare::subject::Subject;
+use crate::limits;
+use crate::load::job::Job;
+use crate::load::run::{self, End, Kind};
+use serde::Serialize;
+use std::collections::BTreeMap;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::time::Duration;
+
+/// Instructions per operation with one number of executors.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Count {
+    pub(super) cores: u16,
+    /// Of each thread, the busiest first.
+    pub(super) threads: Vec<f64>,
+    pub(super) total: f64,
+    /// What the busiest thread does beyond the mean of the other executors. Unevenly spread
+    /// connections add to it, so it is an upper bound. Unknown with one executor.
+    pub(super) serial: Option<f64>,
+}
+
+impl Count {
+    pub(super) fn new(cores: u16, mut threads: Vec<f64>) -> Self {
+        threads.sort_by(|one, other| other.total_cmp(one));
+        let others = threads.iter().take(cores.into()).skip(1).sum::<f64>() / f64::from(cores - 1);
+        let serial = threads.first().filter(|_| cores > 1).map(|busiest| busiest - others);
+        Self { cores, total: threads.iter().sum(), serial, threads }
+    }
+
+    pub(super) fn busiest(&self) -> f64 {
+        self.threads.first().copied().unwrap_or_default()
+    }
+}
+
+/// The instructions per operation of each thread: a run with `operations`, less one that only
+/// starts, prepares and stops.
+pub(super) fn per_operation(
+    peer: &Peer,
+    job: &Job,
+    operations: u64,
+    parent: &Path,
+) -> Result<Vec<f64>, String> {
+    let (baseline, few) = count(peer, job, 1, parent)?;
+    let (loaded, many) = count(peer, job, operations + 1, parent)?;
+    let own = |(thread, total): (&String, &u64)| {
+        let baseline = baseline.get(thread).copied().unwrap_or_default();
+        total.saturating_sub(baseline) as f64 / many.saturating_sub(few).max(1) as f64
+    };
+    Ok(loaded.iter().map(own).collect())
+}
+
+/// Returns the instructions of each thread, and the completed operations.
+fn count(
+    peer: &Peer,
+    job: &Job,
+    total: u64,
+    parent: &Path,
+) -> Result<(BTreeMap<String, u64>, u64), String> {
+    let valgrind = find(Path::new("valgrind")).ok_or("--instructions needs valgrind in PATH")?;
+    let directory = ScratchDirectory::create(parent, "callgrind")?;
+    let (script, counts) = (directory.path().join("server"), directory.path().join("counts"));
+    let failed = |error: std::io::Error| format!("{}: {error}", directory.path().display());
+    let words = [
+        valgrind.display().to_string(),
+        "--tool=callgrind".to_owned(),
+        "--separate-threads=yes".to_owned(),
+        // Otherwise a thread that polls for work keeps the others from running.
+        "--fair-sched=yes".to_owned(),
+        format!("--callgrind-out-file={}", counts.display()),
+        peer.path.display().to_string(),
+    ];
+    std::fs::write(&script, format!("#!/bin/sh\nexec {} \"$@\"\n", shell_words(words.into_iter())))
+        .and_then(|()| std::fs::set_permissions(&script, PermissionsExt::from_mode(0o700)))
+        .map_err(failed)?;
+    let mut peer = Peer { path: script, ..peer.clone() };
+    // valgrind runs one thread at a time, and does not switch while one waits in io_uring_enter.
+    peer.arguments.push("--io-backend=threads".to_owned());
+    let is_kubernetes = matches!(job.plan.kind, Kind::Kube(_));
+    let subject = Subject::start(&peer, is_kubernetes, parent, "counted", 1)?;
+    let mut job = job.clone();
+    subject.aim(&mut job.plan)?;
+    (job.plan.end, job.plan.warm_up) = (End::Total(total), Duration::ZERO);
+    job.plan.request_timeout = limits::SETUP_REQUEST_TIMEOUT;
+    let finished = run::run_job(&job, &mut ()).map_err(|error| error.to_string())?;
+    if finished.interrupted {
+        return Err("stopped; no report was written".to_owned());
+    }
+    if let Some((kind, count)) = finished.measures.errors.iter().next() {
+        return Err(format!("requests failed under callgrind: {count} x {kind}"));
+    }
+    subject.stop();
+    let mut threads = BTreeMap::new();
+    for entry in std::fs::read_dir(directory.path()).map_err(failed)? {
+        let path = entry.map_err(failed)?.path();
+        let text = String::from_utf8_lossy(&std::fs::read(&path).map_err(failed)?).into_owned();
+        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        threads.extend(summary(&text).map(|instructions| (name, instructions)));
+    }
+    if threads.is_empty() {
+        return Err("callgrind wrote no counts: the server did not stop in time".to_owned());
+    }
+    Ok((threads, finished.measures.operations()))
+}
+
+fn summary(profile: &str) -> Option<u64> {
+    profile.lines().find_map(|line| line.strip_prefix("totals: ")?.trim().parse().ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_serial_part_is_the_busiest_executors_excess() {
+        let count = Count::new(4, vec![100.0, 5.0, 160.0, 110.0, 90.0]);
+        assert_eq!((count.total, count.busiest(), count.serial), (465.0, 160.0, Some(60.0)));
+        assert_eq!(Count::new(1, vec![400.0, 5.0]).serial, None);
+        assert_eq!(summary("events: Ir\nsummary: 7\n\ntotals: 7\n"), Some(7));
+    }
+}
