@@ -31,6 +31,12 @@ fn every_mix_runs_without_errors() {
         ("pods", &["pod-bind", "pod-create", "pod-delete", "pod-status"]),
         ("nodes", &["lease"]),
         ("watch", &["configmap"]),
+        ("pod-create", &["create"]),
+        ("pod-watch", &["patch"]),
+        ("apply-deployment", &["apply"]),
+        ("apply-custom", &["apply"]),
+        ("pods-table", &["list"]),
+        ("lease-rebuilt", &["update"]),
     ] {
         let output = Command::new(mainstay_bench())
             .args(["kube", "--quiet", "--clients=4", "--objects=8", "--duration=1s"])
@@ -48,6 +54,26 @@ fn every_mix_runs_without_errors() {
         for part in parts {
             assert!(figures["parts"][part]["requests"].as_u64() > Some(0), "{mix}: {figures}");
         }
+    }
+}
+
+#[test]
+fn a_simulated_cluster_loses_no_event_and_leaves_nothing_behind() {
+    let directory = Directory::new();
+    let _server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
+    for (identity, scenario) in [("certificates", "steady"), ("impersonation", "relist")] {
+        let output = Command::new(mainstay_bench())
+            .args(["cluster", "--nodes=5", "--duration=2s", "--warmup=0s", "--pod-churn=400"])
+            .args(["--lease-interval=1s", "--status-interval=2s", "--endpoint-interval=1s"])
+            .args(["--request-slo=20s", "--watch-slo=20s"])
+            .args(["--identity", identity, "--scenario", scenario])
+            .env("KUBECONFIG", directory.path().join("admin.kubeconfig"))
+            .output()
+            .expect("mainstay-bench runs");
+        let printed = [output.stdout, output.stderr].concat();
+        let printed = String::from_utf8_lossy(&printed);
+        assert!(output.status.success() && printed.contains("pod startup"), "{printed}");
+        assert!(!printed.contains("may be left on the server"), "{printed}");
     }
 }
 

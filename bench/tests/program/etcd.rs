@@ -1,43 +1,16 @@
-//! The whole program against a real etcd, if one is in PATH: every workload, the files it writes,
-//! its exit codes, and a short comparison.
-#![allow(clippy::unwrap_used)] // helpers of tests are tests
+//! Against a real etcd: every workload, the files it writes, exit codes, cleanup, and comparisons.
 
-use std::io::Write;
-use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Command;
 use std::time::Duration;
 
-use mainstay_bench::compare::peer::{Peer, find};
 use mainstay_bench::compare::server::{ScratchDirectory, Server};
 use serde_json::Value;
 
-/// Starts etcd; without one says loudly what is not tested (the test harness hides `eprintln`).
-fn etcd(label: &str) -> Option<Server> {
-    if find(Path::new("etcd")).is_none() {
-        let _ = writeln!(
-            std::io::stderr(),
-            "\n*** NOT TESTED: {label}. etcd is not in PATH (Debian: apt-get install etcd-server)\n"
-        );
-        return None;
-    }
-    let peer = Peer::parse("etcd=etcd:etcd").unwrap().locate().unwrap();
-    let directory = ScratchDirectory::create(&std::env::temp_dir(), label).unwrap();
-    Some(Server::start(&peer, directory).unwrap())
-}
-
-/// Runs the program with the words of `arguments`.
-fn bench(arguments: &str) -> Output {
-    let words = arguments.split_whitespace();
-    Command::new(env!("CARGO_BIN_EXE_mainstay-bench")).args(words).output().unwrap()
-}
+use crate::{bench, bench_in, etcd, has, read_json, scratch};
 
 fn signal(server: &Server, name: &str) {
     let process = server.process().to_string();
     assert!(Command::new("kill").args([name, &process]).status().unwrap().success());
-}
-
-fn read_json(path: &Path) -> Value {
-    serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap()
 }
 
 #[test]
@@ -51,11 +24,13 @@ fn every_workload_runs_without_errors() {
         ("--workload put --total 300 --rate 3000", 300),
         ("--workload txn-put --total 300 --key-space 20", 300),
         ("--workload lease-flood --total 300 --key-space 40", 300),
-        ("--workload range --total 300 --key-space 50", 300),
+        ("--workload range --total 300 --key-space 50 --keep-data", 300),
         ("--workload range --total 300 --key-space 50 --serializable --no-prepare", 300),
         ("--workload range --list --limit 10 --total 50 --key-space 50", 50),
         ("--workload watch --total 30 --watchers 10 --watchers-per-stream 3 --rate 300", 300),
         ("--workload put --total 300 --threads 2", 300),
+        ("--mix put=1,txn-put=1,range=4,list=1,keep-alive=1 --total 300 --key-space 50", 300),
+        ("--workload put --total 300 --rate 600 --compact-every 100ms", 300),
     ] {
         let output = bench(&format!(
             "etcd --endpoints {endpoint} --clients 8 --json {} --hdr-log {} {workload}",
@@ -108,7 +83,7 @@ fn a_stall_of_the_server_is_charged_to_all_requests_that_were_due() {
     let json = files.path().join("figures.json");
     // Two clients only: without the correction just two requests would see the stall.
     let arguments = format!(
-        "etcd --endpoints {endpoint} --clients 2 --rate 200 --duration 2s --json {}",
+        "etcd --endpoints {endpoint} --clients 2 --rate 200 --duration 2s --allow-errors --json {}",
         json.display()
     );
     let output = std::thread::scope(|scope| {
@@ -220,4 +195,27 @@ fn killed_leaders_and_joining_members_are_measured() {
         assert!(felt["operations"].as_u64().unwrap() > 0, "{outcome}");
     }
     assert_eq!(std::fs::read_dir(&data).unwrap().count(), 0, "data directories are removed");
+}
+
+#[test]
+fn a_load_removes_its_keys_and_no_others() {
+    let Some(server) = etcd("test-cleanup").filter(|_| has("etcdctl")) else { return };
+    let (files, address) =
+        (scratch("test-cleanup-files"), server.endpoint().authority().to_owned());
+    let etcdctl = |words: &[&str]| {
+        let output = Command::new("etcdctl").args(["--endpoints", &address]).args(words).output();
+        String::from_utf8(output.unwrap().stdout).unwrap()
+    };
+    let keys = || etcdctl(&["get", "", "--prefix", "--keys-only"]).split_whitespace().count();
+    etcdctl(&["put", "/shared/mine", "value"]);
+    let load = format!("etcd --endpoints {address} --prefix /shared/ --key-space 20 --total 40");
+    for workload in ["put", "txn-put", "lease-flood", "range", "watch"] {
+        bench_in(&files, 0, &format!("{load} --clients 2 --workload {workload}"));
+        assert_eq!(keys(), 1, "{workload}");
+    }
+    let printed = bench_in(&files, 0, &format!("{load} --workload range --no-prepare"));
+    assert!(printed.contains(" of 20 keys exist"), "{printed}");
+    bench_in(&files, 0, &format!("{load} --workload range --keep-data"));
+    assert_eq!(keys(), 21);
+    server.stop();
 }
