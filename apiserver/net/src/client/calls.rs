@@ -3,9 +3,11 @@
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{FutureExt as _, LocalBoxFuture, Shared};
+use http::{HeaderName, HeaderValue};
 use http::{Request, Uri, header};
 use http_body_util::BodyExt as _;
 use hyper::client::conn::http2::SendRequest;
@@ -14,6 +16,7 @@ use prost::Message;
 
 use super::connect::{Connector, Destination};
 use super::{Failure, Route};
+use super::{TlsFiles, TlsOptions};
 use crate::grpc::{Code, Replies, Status};
 use crate::{BoxedBody, grpc};
 
@@ -22,11 +25,13 @@ type Connection = Shared<LocalBoxFuture<'static, Result<(usize, SendRequest<Boxe
 
 /// A gRPC client for one core. Clones are cheap and share the connection.
 #[derive(Clone)]
-pub struct Calls(Rc<Inner>);
+pub struct Calls(Rc<Inner>, Option<(HeaderName, HeaderValue)>);
 
 struct Inner {
     connector: Connector,
     servers: Vec<Destination>,
+    /// Where the client certificate and the CAs are read again for each new connection.
+    files: Option<Rc<TlsFiles>>,
     /// The server to try first.
     first: Cell<usize>,
     connection: RefCell<Option<Connection>>,
@@ -51,12 +56,38 @@ impl Calls {
         if servers.is_empty() {
             return Err(Failure::Url("no server is named".to_owned()));
         }
-        Ok(Calls(Rc::new(Inner {
-            connector: Connector::new(),
-            first: Cell::new(first % servers.len()),
-            servers,
-            connection: RefCell::default(),
-        })))
+        Ok(Calls::to(servers, first, None))
+    }
+
+    fn to(servers: Vec<Destination>, first: usize, files: Option<Rc<TlsFiles>>) -> Calls {
+        let first = Cell::new(first % servers.len());
+        let connection = RefCell::default();
+        Calls(
+            Rc::new(Inner { connector: Connector::new(), first, servers, files, connection }),
+            None,
+        )
+    }
+
+    /// Calls to the same servers whose connections use the current contents of `files`.
+    pub fn with_tls_files(&self, files: TlsFiles) -> Calls {
+        Calls::to(self.0.servers.clone(), self.0.first.get(), Some(Rc::new(files)))
+    }
+
+    /// Calls on the same connection that carry one metadata entry.
+    pub fn with_metadata(&self, name: HeaderName, value: HeaderValue) -> Calls {
+        Calls(self.0.clone(), Some((name, value)))
+    }
+
+    /// One `Calls` per server, each with a connection of its own, starting with the preferred server.
+    pub fn per_server(&self) -> Vec<Calls> {
+        let Inner { servers, first, files, .. } = &*self.0;
+        let in_order = servers.iter().cycle().skip(first.get()).take(servers.len());
+        in_order.map(|server| Calls::to(vec![server.clone()], 0, files.clone())).collect()
+    }
+
+    /// The URL of the preferred server.
+    pub fn url(&self) -> String {
+        self.0.servers[self.0.first.get()].url()
     }
 
     /// Makes a unary call within `timeout`.
@@ -90,11 +121,12 @@ impl Calls {
         let (server, mut sender) =
             self.connected().await.map_err(|failure| unreachable(&failure))?;
         let url = format!("{}{path}", self.0.servers[server].url());
-        let request = Request::post(url)
+        let mut request = Request::post(url)
             .header(header::CONTENT_TYPE, "application/grpc")
             .header(header::TE, "trailers")
             .body(body)
             .map_err(|error| unreadable(&error.to_string()))?;
+        request.headers_mut().extend(self.1.clone());
         let response = sender.send_request(request).await.map_err(|error| {
             self.fail_over(server);
             Status::new(Code::Unknown, format!("the connection broke: {error}"))
@@ -138,7 +170,12 @@ async fn connect(inner: Rc<Inner>) -> Result<(usize, SendRequest<BoxedBody>), Fa
     let mut failure = None;
     for step in 0..inner.servers.len() {
         let server = (inner.first.get() + step) % inner.servers.len();
-        match inner.connector.connect_http2(&inner.servers[server]).await {
+        let mut destination = inner.servers[server].clone();
+        if let (Some(tls), Some(files)) = (&mut destination.tls, &inner.files) {
+            let TlsOptions { authorities, certificate, key, .. } = (*files.options()).clone();
+            *tls = Arc::new(TlsOptions { authorities, certificate, key, ..(**tls).clone() });
+        }
+        match inner.connector.connect_http2(&destination).await {
             Ok(sender) => {
                 inner.first.set(server);
                 return Ok((server, sender));

@@ -30,7 +30,7 @@ pub(super) struct Destination {
     /// A Unix socket, which is used instead of the host and port.
     socket: Option<PathBuf>,
     /// `None` without TLS.
-    tls: Option<Arc<TlsOptions>>,
+    pub(super) tls: Option<Arc<TlsOptions>>,
 }
 
 impl Destination {
