@@ -30,6 +30,7 @@ pub mod external;
 pub mod fairness;
 pub mod health;
 pub mod informer;
+mod limits;
 pub mod lists;
 pub mod metrics;
 pub mod options;
@@ -45,4 +46,6 @@ pub mod slices;
 pub mod storage;
 pub mod watch;
 
+#[doc(hidden)]
+pub use compat::allocate as released_allocator;
 pub use server::{Kube, KubeOptions};

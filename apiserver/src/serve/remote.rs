@@ -14,6 +14,7 @@ use mainstay_kube::storage::remote::Remote;
 use mainstay_kube::storage::{Storage, keys};
 use mainstay_kube::{Kube, compaction};
 use mainstay_machinery::schema::Schema;
+use mainstay_net::client::TlsFiles;
 use mainstay_net::client::{Calls, Route, TlsOptions, TlsPaths};
 use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::log::LogLevel;
@@ -37,6 +38,7 @@ struct CoreConfig {
     /// Key prefixes stored in separate clusters, with those clusters' members.
     parts: Vec<(String, Vec<http::Uri>)>,
     route: Route,
+    tls_paths: TlsPaths,
     banner: Arc<Banner>,
     text: Arc<str>,
     certificates: Option<Arc<pki::Request>>,
@@ -85,6 +87,7 @@ pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
         servers: flags.etcd_servers.clone(),
         parts,
         route: Route { address: None, tls: Arc::new(tls_options(flags)?) },
+        tls_paths: tls_paths(flags),
         banner: Arc::default(),
         text: text.into(),
         certificates: request.map(Arc::new),
@@ -102,15 +105,19 @@ pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
 
 /// TLS options for connections to etcd.
 fn tls_options(flags: &ApiserverFlags) -> Result<TlsOptions, ServeError> {
-    let paths = TlsPaths {
+    let read = tls_paths(flags)
+        .read()
+        .map_err(|error| ServeError::Access(format!("etcd's files: {error}")))?;
+    // Without `--etcd-cafile`, the system's roots are used.
+    Ok(TlsOptions { unverified: false, http2: true, ..read })
+}
+
+fn tls_paths(flags: &ApiserverFlags) -> TlsPaths {
+    TlsPaths {
         authorities: flags.etcd_cafile.clone(),
         certificate: flags.etcd_certfile.clone(),
         key: flags.etcd_keyfile.clone(),
-    };
-    let read =
-        paths.read().map_err(|error| ServeError::Access(format!("etcd's files: {error}")))?;
-    // Without `--etcd-cafile`, the system's roots are used.
-    Ok(TlsOptions { unverified: false, http2: true, ..read })
+    }
 }
 
 /// Resolves `--etcd-servers-overrides` to key prefixes and their clusters' members.
@@ -152,7 +159,8 @@ async fn storage(
             return None;
         }
     };
-    let storage = Rc::new(Remote::new(calls));
+    let calls = calls.with_tls_files(TlsFiles::new(config.tls_paths.clone()));
+    let storage = Rc::new(Remote::with_root(calls, config.root.as_deref().unwrap_or(keys::ROOT)));
     // Informers start from a known revision, so wait for one.
     while let Err(error) = storage.newest_revision(b"").await {
         if post.number == 0 {

@@ -16,6 +16,7 @@ use super::leases::{SharedLease, granted_seconds};
 use super::{
     Change, ChangeStream, Changes, LocalFuture, Page, Storage, StorageError, Stored, Write, Written,
 };
+use super::{SideWrite, WriteQueues};
 
 /// This core's handle on the store.
 pub struct Embedded {
@@ -36,6 +37,27 @@ impl Embedded {
         let (record, revision) =
             self.store.get(key, serializable).await.map_err(to_storage_error)?;
         Ok((record.as_ref().map(stored), revision))
+    }
+
+    async fn read_range(
+        &self,
+        prefix: &[u8],
+        start: &[u8],
+        limit: usize,
+        revision: i64,
+        serializable: bool,
+    ) -> Result<Page, StorageError> {
+        let mut range = KeyRange::prefix(prefix);
+        if let KeyRange::Interval { start: first, .. } = &mut range
+            && start > &first[..]
+        {
+            *first = Bytes::copy_from_slice(start);
+        }
+        let request = RangeRequest { limit, revision, serializable, ..RangeRequest::new(range) };
+        let response = self.store.range(request).await.map_err(to_storage_error)?;
+        let items: Vec<Stored> = response.records.iter().map(stored).collect();
+        let remaining = response.count.saturating_sub(items.len());
+        Ok(Page { revision: response.revision, items, remaining })
     }
 
     /// The shared lease for an object with this TTL. A new one is granted about once a minute.
@@ -91,19 +113,39 @@ impl Storage for Embedded {
         limit: usize,
         revision: i64,
     ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        Box::pin(async move {
-            let mut range = KeyRange::prefix(prefix);
-            if let KeyRange::Interval { start: first, .. } = &mut range
-                && start > &first[..]
-            {
-                *first = Bytes::copy_from_slice(start);
-            }
-            let request = RangeRequest { limit, revision, ..RangeRequest::new(range) };
-            let response = self.store.range(request).await.map_err(to_storage_error)?;
-            let items: Vec<Stored> = response.records.iter().map(stored).collect();
-            let remaining = response.count.saturating_sub(items.len());
-            Ok(Page { revision: response.revision, items, remaining })
-        })
+        Box::pin(self.read_range(prefix, start, limit, revision, false))
+    }
+
+    fn range_recent<'a>(
+        &'a self,
+        prefix: &'a [u8],
+        start: &'a [u8],
+        limit: usize,
+        revision: i64,
+    ) -> LocalFuture<'a, Result<Page, StorageError>> {
+        Box::pin(self.read_range(prefix, start, limit, revision, true))
+    }
+
+    fn transact(
+        &self,
+        write: Write,
+        side_writes: Vec<SideWrite>,
+    ) -> LocalFuture<'_, Result<Written, StorageError>> {
+        let mut request = transaction(write, 0);
+        for side in side_writes {
+            let Transaction { compares, success, .. } = transaction(side.to_write(), 0);
+            request.compares.extend(compares);
+            request.success.extend(success);
+        }
+        Box::pin(
+            self.store
+                .transact(request)
+                .map(|outcome| outcome.map(written).map_err(to_storage_error)),
+        )
+    }
+
+    fn write_queues(&self) -> Option<&WriteQueues> {
+        Some(WriteQueues::of_process())
     }
 
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {

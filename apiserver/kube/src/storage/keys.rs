@@ -32,6 +32,17 @@ pub fn namespace_of<'a>(storage_prefix: &str, key: &'a str) -> Option<&'a str> {
     rest.split_once('/').map(|(namespace, _)| namespace)
 }
 
+/// The length of the resource's directory in a key or prefix, or of the whole input if it is shorter.
+/// Custom resources and Services have a directory of two levels.
+pub(crate) fn resource_prefix_len(root: &str, key: &[u8]) -> usize {
+    let Some(rest) = key.strip_prefix(root.as_bytes()) else { return key.len() };
+    let first = rest.split(|byte| *byte == b'/').next().unwrap_or_default();
+    let levels = if first.contains(&b'.') || first == b"services" { 2 } else { 1 };
+    memchr::memchr_iter(b'/', rest)
+        .nth(levels - 1)
+        .map_or(key.len(), |slash| root.len() + slash + 1)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -43,5 +54,17 @@ mod tests {
         assert_eq!(directory("pods", ""), "/registry/pods/");
         assert_eq!(namespace_of("services/specs", "/registry/services/specs/ns/s"), Some("ns"));
         assert_eq!(namespace_of("minions", "/registry/minions/n1"), None);
+    }
+
+    #[test]
+    fn resource_prefixes() {
+        for (key, expected) in [
+            ("/registry/pods/ns/p", "/registry/pods/"),
+            ("/registry/services/specs/ns/", "/registry/services/specs/"),
+            ("/registry/example.com/things/ns/t", "/registry/example.com/things/"),
+            ("/registry/", "/registry/"),
+        ] {
+            assert_eq!(&key[..resource_prefix_len(ROOT, key.as_bytes())], expected);
+        }
     }
 }

@@ -5,17 +5,25 @@
 pub mod continue_token;
 pub mod embedded;
 pub mod encryption;
+pub(crate) mod informer;
 pub mod keys;
 mod leases;
 pub mod memory;
 pub mod prefix_router;
 pub mod prefixed;
 pub mod remote;
+mod transaction;
+mod write_queue;
 
 use std::future::Future;
 use std::pin::Pin;
 
 use bytes::Bytes;
+use mainstay_machinery::limits::LIST_CHUNK_RECORDS;
+
+pub use self::transaction::SideWrite;
+pub(crate) use self::write_queue::Attempts;
+pub use self::write_queue::WriteQueues;
 
 /// A boxed future that stays on one core.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
@@ -136,7 +144,33 @@ pub trait Storage {
         revision: i64,
     ) -> LocalFuture<'a, Result<Page, StorageError>>;
 
+    /// Like [`range`](Storage::range), but served without a quorum and so possibly stale.
+    fn range_recent<'a>(
+        &'a self,
+        prefix: &'a [u8],
+        start: &'a [u8],
+        limit: usize,
+        revision: i64,
+    ) -> LocalFuture<'a, Result<Page, StorageError>> {
+        self.range(prefix, start, limit, revision)
+    }
+
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>>;
+
+    /// Makes a write without a TTL and its side writes, all or none. [`Written::Lost`] holds the current
+    /// value of the main key, whichever comparison failed. The default implementation is not atomic.
+    fn transact(
+        &self,
+        write: Write,
+        side_writes: Vec<SideWrite>,
+    ) -> LocalFuture<'_, Result<Written, StorageError>> {
+        Box::pin(transaction::one_by_one(self, write, side_writes))
+    }
+
+    /// Where the writers of a contended key queue. Without queues they retry at once.
+    fn write_queues(&self) -> Option<&WriteQueues> {
+        None
+    }
 
     /// Changes of keys that begin with `prefix` (or of that one key, when `single`), from
     /// `start_revision` on.
@@ -157,4 +191,28 @@ pub trait Storage {
 
     /// Compacts history up to `revision`. A router compacts only its default store.
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>>;
+}
+
+/// Passes every record below a prefix to `each`, reading them page by page at one revision.
+pub(crate) async fn list_each<E>(
+    storage: &dyn Storage,
+    prefix: &str,
+    to_error: impl Fn(StorageError) -> E,
+    mut each: impl FnMut(Stored) -> Result<(), E>,
+) -> Result<(), E> {
+    let (mut start, mut revision) = (prefix.as_bytes().to_vec(), 0);
+    loop {
+        let page = storage
+            .range(prefix.as_bytes(), &start, LIST_CHUNK_RECORDS, revision)
+            .await
+            .map_err(&to_error)?;
+        if revision == 0 {
+            revision = page.revision;
+        }
+        let last = page.items.last().filter(|_| page.remaining > 0);
+        let next = last.map(|last| [&last.key[..], b"\0"].concat());
+        page.items.into_iter().try_for_each(&mut each)?;
+        let Some(next) = next else { return Ok(()) };
+        start = next;
+    }
 }

@@ -6,6 +6,7 @@
 use std::rc::Rc;
 
 use super::{ChangeStream, LocalFuture, Page, Storage, StorageError, Stored, Write, Written};
+use super::{SideWrite, WriteQueues, transaction};
 
 /// A default store, and other stores by key prefix.
 pub struct PrefixRouter {
@@ -43,8 +44,41 @@ impl Storage for PrefixRouter {
         self.of(prefix).range(prefix, start, limit, revision)
     }
 
+    fn get_recent<'a>(
+        &'a self,
+        key: &'a [u8],
+    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
+        self.of(key).get_recent(key)
+    }
+
+    fn range_recent<'a>(
+        &'a self,
+        prefix: &'a [u8],
+        start: &'a [u8],
+        limit: usize,
+        revision: i64,
+    ) -> LocalFuture<'a, Result<Page, StorageError>> {
+        self.of(prefix).range_recent(prefix, start, limit, revision)
+    }
+
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
         self.of(&write.key).write(write)
+    }
+
+    fn transact(
+        &self,
+        write: Write,
+        side_writes: Vec<SideWrite>,
+    ) -> LocalFuture<'_, Result<Written, StorageError>> {
+        let store = self.of(&write.key);
+        match side_writes.iter().all(|side| std::ptr::addr_eq(self.of(&side.key), store)) {
+            true => store.transact(write, side_writes),
+            false => Box::pin(transaction::one_by_one(self, write, side_writes)),
+        }
+    }
+
+    fn write_queues(&self) -> Option<&WriteQueues> {
+        self.rest.write_queues()
     }
 
     fn watch<'a>(

@@ -8,6 +8,7 @@ use super::keys::ROOT;
 use super::{
     ChangeStream, Changes, LocalFuture, Page, Storage, StorageError, Stored, Write, Written,
 };
+use super::{SideWrite, WriteQueues};
 
 /// The directory that an `--etcd-prefix` names, with a slash at both ends.
 pub fn root(prefix: &str) -> String {
@@ -41,6 +42,17 @@ impl Prefixed<Rc<dyn Storage>> {
     fn restore(&self, stored: Stored) -> Stored {
         Stored { key: relocate(&stored.key, &self.root, ROOT), ..stored }
     }
+
+    fn restore_page(&self, page: Page) -> Page {
+        Page { items: page.items.into_iter().map(|stored| self.restore(stored)).collect(), ..page }
+    }
+
+    fn restore_result(&self, written: Written) -> Written {
+        match written {
+            Written::Lost(stored) => Written::Lost(stored.map(|stored| self.restore(stored))),
+            done => done,
+        }
+    }
 }
 
 impl Storage for Prefixed<Rc<dyn Storage>> {
@@ -50,6 +62,16 @@ impl Storage for Prefixed<Rc<dyn Storage>> {
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
         Box::pin(async move {
             let (stored, revision) = self.inner.get(&self.stored_key(key)).await?;
+            Ok((stored.map(|stored| self.restore(stored)), revision))
+        })
+    }
+
+    fn get_recent<'a>(
+        &'a self,
+        key: &'a [u8],
+    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
+        Box::pin(async move {
+            let (stored, revision) = self.inner.get_recent(&self.stored_key(key)).await?;
             Ok((stored.map(|stored| self.restore(stored)), revision))
         })
     }
@@ -64,22 +86,44 @@ impl Storage for Prefixed<Rc<dyn Storage>> {
         Box::pin(async move {
             let start = self.stored_key(start.max(prefix));
             let page = self.inner.range(&self.stored_key(prefix), &start, limit, revision).await?;
-            let items = page.items.into_iter().map(|stored| self.restore(stored)).collect();
-            Ok(Page { items, ..page })
+            Ok(self.restore_page(page))
+        })
+    }
+
+    fn range_recent<'a>(
+        &'a self,
+        prefix: &'a [u8],
+        start: &'a [u8],
+        limit: usize,
+        revision: i64,
+    ) -> LocalFuture<'a, Result<Page, StorageError>> {
+        Box::pin(async move {
+            let start = self.stored_key(start.max(prefix));
+            let page =
+                self.inner.range_recent(&self.stored_key(prefix), &start, limit, revision).await?;
+            Ok(self.restore_page(page))
         })
     }
 
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
-        Box::pin(async move {
-            Ok(
-                match self.inner.write(Write { key: self.stored_key(&write.key), ..write }).await? {
-                    Written::Lost(stored) => {
-                        Written::Lost(stored.map(|stored| self.restore(stored)))
-                    }
-                    done => done,
-                },
-            )
-        })
+        let write = Write { key: self.stored_key(&write.key), ..write };
+        Box::pin(async move { Ok(self.restore_result(self.inner.write(write).await?)) })
+    }
+
+    fn transact(
+        &self,
+        write: Write,
+        mut side_writes: Vec<SideWrite>,
+    ) -> LocalFuture<'_, Result<Written, StorageError>> {
+        let write = Write { key: self.stored_key(&write.key), ..write };
+        side_writes.iter_mut().for_each(|side| side.key = self.stored_key(&side.key));
+        Box::pin(
+            async move { Ok(self.restore_result(self.inner.transact(write, side_writes).await?)) },
+        )
+    }
+
+    fn write_queues(&self) -> Option<&WriteQueues> {
+        self.inner.write_queues()
     }
 
     fn watch<'a>(

@@ -111,6 +111,7 @@ pub async fn open(
         let options = ListOptions {
             labels: request.options.labels.clone(),
             fields: request.options.fields.clone(),
+            resource_version: request.options.resource_version.filter(|version| *version == 0),
             ..ListOptions::default()
         };
         let reader = ListReader::open(registry.clone(), request.target.clone(), options).await?;

@@ -23,6 +23,7 @@ use super::prefixed;
 use super::{
     Change, ChangeStream, Changes, LocalFuture, Page, Storage, StorageError, Stored, Write, Written,
 };
+use super::{SideWrite, WriteQueues};
 use crate::random::Random;
 
 /// Attempts to decrypt a value. The first may have to fetch its key from the KMS plugin.
@@ -111,6 +112,26 @@ impl Encrypted {
             self.transformer.open_stored(stored).await?;
         }
         Ok((stored, revision))
+    }
+
+    async fn opened_page(&self, mut page: Page) -> Result<Page, StorageError> {
+        for stored in &mut page.items {
+            self.transformer.open_stored(stored).await?;
+        }
+        Ok(page)
+    }
+
+    async fn opened_result(&self, mut written: Written) -> Result<Written, StorageError> {
+        if let Written::Lost(Some(stored)) = &mut written {
+            self.transformer.open_stored(stored).await?;
+        }
+        Ok(written)
+    }
+
+    fn sealed(&self, write: Write) -> Result<Write, StorageError> {
+        let value =
+            write.value.map(|value| self.transformer.seal(&write.key, value)).transpose()?;
+        Ok(Write { value, ..write })
     }
 
     pub fn new(inner: Rc<dyn Storage>, encryption: Arc<Encryption>, schema: &Schema) -> Encrypted {
@@ -208,24 +229,46 @@ impl Storage for Encrypted {
         revision: i64,
     ) -> LocalFuture<'a, Result<Page, StorageError>> {
         Box::pin(async move {
-            let mut page = self.inner.range(prefix, start, limit, revision).await?;
-            for stored in &mut page.items {
-                self.transformer.open_stored(stored).await?;
-            }
-            Ok(page)
+            self.opened_page(self.inner.range(prefix, start, limit, revision).await?).await
+        })
+    }
+
+    fn range_recent<'a>(
+        &'a self,
+        prefix: &'a [u8],
+        start: &'a [u8],
+        limit: usize,
+        revision: i64,
+    ) -> LocalFuture<'a, Result<Page, StorageError>> {
+        Box::pin(async move {
+            self.opened_page(self.inner.range_recent(prefix, start, limit, revision).await?).await
         })
     }
 
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
+        Box::pin(
+            async move { self.opened_result(self.inner.write(self.sealed(write)?).await?).await },
+        )
+    }
+
+    fn transact(
+        &self,
+        write: Write,
+        side_writes: Vec<SideWrite>,
+    ) -> LocalFuture<'_, Result<Written, StorageError>> {
         Box::pin(async move {
-            let sealed =
-                write.value.map(|value| self.transformer.seal(&write.key, value)).transpose()?;
-            let mut written = self.inner.write(Write { value: sealed, ..write }).await?;
-            if let Written::Lost(Some(stored)) = &mut written {
-                self.transformer.open_stored(stored).await?;
+            let mut side_writes = side_writes;
+            for side in &mut side_writes {
+                for value in [&mut side.value, &mut side.previous].into_iter().flatten() {
+                    *value = self.transformer.seal(&side.key, value.clone())?;
+                }
             }
-            Ok(written)
+            self.opened_result(self.inner.transact(self.sealed(write)?, side_writes).await?).await
         })
+    }
+
+    fn write_queues(&self) -> Option<&WriteQueues> {
+        self.inner.write_queues()
     }
 
     fn watch<'a>(

@@ -1,187 +1,173 @@
-//! A watch on an external etcd that resumes after a broken connection.
+//! A watch on an external etcd. It requires a leader, and resumes at another member after a failure.
 
-use std::cell::Cell;
 use std::rc::Rc;
 
 use bytes::Bytes;
 use futures_util::stream;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::limits::{
-    REMOTE_PROGRESS_INTERVAL, REMOTE_RETRY_INTERVAL, REMOTE_WATCH_TRIES,
+    REMOTE_PROGRESS_INTERVAL, REMOTE_RETRY_INTERVAL, REMOTE_TIMEOUT, REMOTE_WATCH_TRIES,
 };
-use mainstay_net::client::Calls;
-use mainstay_net::grpc::{Code, Replies, Status};
-use mainstay_net::{BoxedBody, grpc};
+use mainstay_net::BoxedBody;
+use mainstay_net::grpc::{self, Code, Replies, Status};
+use mainstay_proto::maintenance::{StatusRequest, StatusResponse};
 use mainstay_proto::watch::{
     WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchRequestUnion, WatchResponse,
 };
 use mainstay_proto::{Event, EventType};
 use prost::Message as _;
 
-use super::{is_transient, observe_revision, to_storage_error};
-use crate::storage::{Change, ChangeStream, Changes, LocalFuture, StorageError};
+use super::endpoints::{Endpoints, Member, is_transient};
+use super::{COMPACTED, end_of, to_storage_error};
+use crate::storage::{Change, Changes, StorageError};
 
-/// One key or a key range.
-pub(super) struct Watched {
-    pub(super) key: Bytes,
-    /// Empty for one key.
-    pub(super) range_end: Bytes,
+/// A watch of a key prefix.
+pub(super) struct EtcdWatch {
+    endpoints: Rc<Endpoints>,
+    prefix: Bytes,
+    assembler: Assembler,
+    /// The open stream, and the index of its member.
+    stream: Option<(usize, Replies)>,
 }
 
-/// A watch and its resume position.
-pub(super) struct RemoteChanges {
-    calls: Calls,
-    /// The latest revision reported by any response.
-    latest_revision: Rc<Cell<i64>>,
-    watched: Watched,
-    /// The first revision not yet delivered.
-    next: i64,
-    replies: Option<Replies>,
-    /// Changes of one revision may come in several messages.
-    partial: Vec<Change>,
-    synced: Option<i64>,
-}
-
-impl RemoteChanges {
-    /// Starts at `start_revision`, or at the next revision if that is 0.
-    pub(super) async fn open(
-        calls: Calls,
-        latest_revision: Rc<Cell<i64>>,
-        watched: Watched,
-        start_revision: i64,
-    ) -> Result<RemoteChanges, StorageError> {
-        let (replies, partial, synced) = (None, Vec::new(), None);
-        let next = start_revision;
-        let mut changes =
-            RemoteChanges { calls, latest_revision, watched, next, replies, partial, synced };
-        changes.begin().await?;
-        Ok(changes)
+impl EtcdWatch {
+    pub(super) fn new(endpoints: Rc<Endpoints>, prefix: Bytes, from: i64) -> EtcdWatch {
+        let assembler = Assembler { next: from, partial: Vec::new() };
+        EtcdWatch { endpoints, prefix, assembler, stream: None }
     }
 
-    /// Opens the watch, retrying while the cluster has no leader.
-    async fn begin(&mut self) -> Result<(), StorageError> {
-        let mut tries = 0;
+    /// The next complete revisions. The batch is empty if it only reports progress.
+    pub(super) async fn next(&mut self) -> Result<Changes, StorageError> {
+        let mut failures = 0;
         loop {
-            tries += 1;
-            match self.create().await {
-                Ok(replies) => {
-                    self.replies = Some(replies);
-                    return Ok(());
-                }
-                Err(status) if is_transient(&status) && tries < REMOTE_WATCH_TRIES => {
+            match self.receive().await {
+                Ok(Some(changes)) => return Ok(changes),
+                Ok(None) => failures = 0,
+                Err(status) if is_transient(&status) && failures < REMOTE_WATCH_TRIES => {
+                    failures += 1;
+                    // Resuming after the last complete revision loses and repeats nothing.
+                    self.stream = None;
+                    self.assembler.partial.clear();
                     timer::sleep(REMOTE_RETRY_INTERVAL).await;
                 }
-                Err(status) => return Err(to_storage_error(&status, self.next, 0)),
+                Err(status) => return Err(to_storage_error(&status, self.assembler.next, 0)),
             }
         }
     }
 
-    async fn create(&mut self) -> Result<Replies, Status> {
-        let create = WatchCreateRequest {
-            key: self.watched.key.clone(),
-            range_end: self.watched.range_end.clone(),
-            start_revision: self.next,
-            prev_kv: true,
-            fragment: true,
-            ..Default::default()
+    /// Opens the stream or processes one message.
+    async fn receive(&mut self) -> Result<Option<Changes>, Status> {
+        let endpoints = &self.endpoints;
+        let Some((index, replies)) = &mut self.stream else {
+            let (index, member) = endpoints.pick();
+            let opening = timer::timeout(REMOTE_TIMEOUT, self.open(member));
+            let timed_out =
+                || Err(Status::new(Code::DeadlineExceeded, "context deadline exceeded"));
+            let opening = async { opening.await.unwrap_or_else(timed_out) };
+            let replies = endpoints.while_healthy(index, opening).await?;
+            self.stream = Some((index, replies));
+            return Ok(None);
         };
-        let mut replies = self.calls.stream("/etcdserverpb.Watch/Watch", requests(create)).await?;
-        let first = replies.next().await?;
-        let first = first.ok_or_else(|| Status::new(Code::Unavailable, "the watch ended"))?;
-        let first = decode(first)?;
-        check(&first)?;
-        if self.next == 0 {
-            self.next = first.header.map_or(0, |header| header.revision) + 1;
-        }
-        Ok(replies)
+        let message = endpoints.while_healthy(*index, next_message(replies)).await?;
+        endpoints.observe(message.header.as_ref());
+        self.assembler.push(message)
     }
 
-    /// Processes one message. Returns `None` for a fragment or a progress notification.
-    fn take(&mut self, message: WatchResponse) -> Result<Option<Changes>, Status> {
-        check(&message)?;
-        let revision = observe_revision(&self.latest_revision, message.header.as_ref());
-        if message.events.is_empty() {
-            // Progress: everything up to there has been sent.
-            self.next = self.next.max(revision + 1);
-            self.synced = Some(self.next - 1);
-            return Ok(None);
-        }
-        for event in message.events {
-            self.partial.push(change(event)?);
-        }
-        if message.fragment {
-            return Ok(None);
-        }
-        let changes = std::mem::take(&mut self.partial);
-        let last = changes.last().map_or(0, |change| change.revision);
-        self.next = last + 1;
-        self.synced = None;
-        Ok(Some(Changes { revision: last, changes }))
+    async fn open(&self, member: &Member) -> Result<Replies, Status> {
+        let path = "/etcdserverpb.Maintenance/Status";
+        let status =
+            member.local.unary::<StatusResponse>(path, &StatusRequest {}, REMOTE_TIMEOUT).await;
+        let requests_progress = match status {
+            Ok(status) => orders_progress_after_events(&status.version),
+            Err(status) if is_transient(&status) => return Err(status),
+            // etcd's authorization may deny the status and still allow the watch.
+            Err(_) => false,
+        };
+        let create = WatchCreateRequest {
+            key: self.prefix.clone(),
+            range_end: end_of(&self.prefix),
+            start_revision: self.assembler.next,
+            prev_kv: true,
+            fragment: true,
+            progress_notify: true,
+            ..Default::default()
+        };
+        let requests = requests(create, requests_progress);
+        let mut replies = member.with_leader.stream("/etcdserverpb.Watch/Watch", requests).await?;
+        next_message(&mut replies).await?;
+        Ok(replies)
     }
 }
 
-impl ChangeStream for RemoteChanges {
-    fn next(&mut self) -> LocalFuture<'_, Result<Changes, StorageError>> {
-        Box::pin(async move {
-            loop {
-                let Some(replies) = &mut self.replies else {
-                    self.begin().await?;
-                    continue;
-                };
-                let message = match replies.next().await {
-                    Ok(Some(message)) => decode(message),
-                    Ok(None) => Err(Status::new(Code::Unavailable, "the watch ended")),
-                    Err(status) => Err(status),
-                };
-                match message.and_then(|message| self.take(message)) {
-                    Ok(Some(changes)) => return Ok(changes),
-                    Ok(None) => {}
-                    Err(status) if is_transient(&status) => {
-                        // Resume after the last delivered revision, so that nothing is lost or
-                        // repeated.
-                        self.replies = None;
-                        self.partial.clear();
-                    }
-                    Err(status) => return Err(to_storage_error(&status, self.next, 0)),
-                }
-            }
-        })
-    }
-
-    fn synced_revision(&self) -> Option<i64> {
-        self.synced
-    }
+/// Whether an etcd of this version responds to a progress request only after all earlier events. Older
+/// ones respond at once, and a bookmark made of that would make clients skip events.
+fn orders_progress_after_events(version: &str) -> bool {
+    let mut numbers = version.split(['.', '-']).map(|part| part.parse::<u32>().unwrap_or(0));
+    let version = [(); 3].map(|()| numbers.next().unwrap_or(0));
+    version >= [3, 5, 13] || ([3, 4, 31]..[3, 5, 0]).contains(&version)
 }
 
 /// The watch's request stream: its creation, then periodic progress requests for bookmarks.
-fn requests(create: WatchCreateRequest) -> BoxedBody {
-    let messages = stream::unfold(Some(create), |create| async move {
+fn requests(create: WatchCreateRequest, requests_progress: bool) -> BoxedBody {
+    let messages = stream::unfold(Some(create), move |create| async move {
         let union = match create {
             Some(create) => WatchRequestUnion::Create(create),
-            None => {
+            None if requests_progress => {
                 timer::sleep(REMOTE_PROGRESS_INTERVAL).await;
                 WatchRequestUnion::Progress(WatchProgressRequest {})
             }
+            None => std::future::pending().await,
         };
         Some((Ok(grpc::encode(&WatchRequest { request_union: Some(union) })), None))
     });
     BoxedBody::stream(messages)
 }
 
-fn decode(message: Bytes) -> Result<WatchResponse, Status> {
-    WatchResponse::decode(message).map_err(|error| Status::new(Code::Internal, error.to_string()))
+/// Fails if the watch has ended, or was cancelled or compacted.
+async fn next_message(replies: &mut Replies) -> Result<WatchResponse, Status> {
+    let bytes = replies.next().await?;
+    let bytes = bytes.ok_or_else(|| Status::new(Code::Unavailable, "the watch ended"))?;
+    match WatchResponse::decode(bytes) {
+        Err(error) => Err(Status::new(Code::Internal, error.to_string())),
+        Ok(WatchResponse { compact_revision: 1.., .. }) => {
+            Err(Status::new(Code::OutOfRange, COMPACTED))
+        }
+        Ok(WatchResponse { canceled: true, cancel_reason, .. }) => {
+            Err(Status::new(Code::Unavailable, cancel_reason))
+        }
+        Ok(message) => Ok(message),
+    }
 }
 
-/// Fails if the watch was cancelled or compacted.
-fn check(message: &WatchResponse) -> Result<(), Status> {
-    match message {
-        WatchResponse { compact_revision: 1.., .. } => {
-            Err(Status::new(Code::OutOfRange, super::COMPACTED))
+/// Joins fragments into whole revisions.
+struct Assembler {
+    /// The first revision not yet delivered.
+    next: i64,
+    /// The start of a revision that continues in the next fragment.
+    partial: Vec<Change>,
+}
+
+impl Assembler {
+    /// Returns the revisions that this message completes, if any.
+    fn push(&mut self, message: WatchResponse) -> Result<Option<Changes>, Status> {
+        let mut changes = std::mem::take(&mut self.partial);
+        for event in message.events {
+            changes.push(change(event)?);
         }
-        WatchResponse { canceled: true, cancel_reason, .. } => {
-            Err(Status::new(Code::Unavailable, cancel_reason.clone()))
+        let revision = match changes.last().map(|last| last.revision) {
+            None => message.header.map_or(0, |header| header.revision),
+            Some(last) if message.fragment => {
+                self.partial =
+                    changes.split_off(changes.partition_point(|one| one.revision < last));
+                last - 1
+            }
+            Some(last) => last,
+        };
+        if revision < self.next {
+            return Ok(None);
         }
-        _ => Ok(()),
+        self.next = revision + 1;
+        Ok(Some(Changes { revision, changes }))
     }
 }
 
@@ -191,7 +177,7 @@ fn change(event: Event) -> Result<Change, Status> {
     let pair = event.kv.ok_or_else(|| Status::new(Code::Internal, "an event without a key"))?;
     let had_previous = is_delete || pair.version > 1;
     if had_previous && event.prev_kv.is_none() {
-        return Err(Status::new(Code::OutOfRange, super::COMPACTED));
+        return Err(Status::new(Code::OutOfRange, COMPACTED));
     }
     Ok(Change {
         key: pair.key,
@@ -199,4 +185,48 @@ fn change(event: Event) -> Result<Change, Status> {
         value: (!is_delete).then_some(pair.value),
         previous: event.prev_kv.map(|previous| previous.value),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_proto::{KeyValue, ResponseHeader};
+
+    use super::*;
+
+    #[test]
+    fn progress_is_requested_only_from_versions_that_order_it() {
+        for version in ["3.4.31", "3.5.13", "3.6.0-rc.1", "4.0.0"] {
+            assert!(orders_progress_after_events(version), "{version}");
+        }
+        for version in ["3.3.40", "3.4.23", "3.5.0", "3.5.12", ""] {
+            assert!(!orders_progress_after_events(version), "{version}");
+        }
+    }
+
+    #[test]
+    fn fragments_are_delivered_as_whole_revisions() {
+        let mut assembler = Assembler { next: 5, partial: Vec::new() };
+        let event = |mod_revision: &i64| Event {
+            kv: Some(KeyValue { mod_revision: *mod_revision, version: 1, ..Default::default() }),
+            ..Default::default()
+        };
+        for (revisions, fragment, expected) in [
+            (&[5][..], true, None),
+            (&[5, 6, 7], true, Some((6, vec![5, 5, 6]))),
+            (&[7], false, Some((7, vec![7, 7]))),
+            (&[], false, Some((20, vec![]))),
+            (&[], false, None),
+        ] {
+            let message = WatchResponse {
+                header: Some(ResponseHeader { revision: 20, ..Default::default() }),
+                events: revisions.iter().map(event).collect(),
+                fragment,
+                ..Default::default()
+            };
+            let batch = assembler.push(message).unwrap().map(|batch| {
+                (batch.revision, batch.changes.iter().map(|one| one.revision).collect::<Vec<_>>())
+            });
+            assert_eq!(batch, expected, "{revisions:?}");
+        }
+    }
 }

@@ -1,74 +1,100 @@
 //! [`Storage`] on an external etcd or Mainstay cluster, over gRPC. Any number of API servers may
 //! share it, since it holds all their shared state.
 
+mod cache;
 mod changes;
+mod endpoints;
+mod history;
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::rc::Rc;
 
 use bytes::Bytes;
 use mainstay_engine::runtime::timer;
-use mainstay_machinery::limits::{REMOTE_READ_TRIES, REMOTE_RETRY_INTERVAL, REMOTE_TIMEOUT};
+use mainstay_machinery::limits::{REMOTE_READ_TRIES, REMOTE_RETRY_INTERVAL};
 use mainstay_net::client::Calls;
 use mainstay_net::grpc::{Code, Status};
+use mainstay_proto::KeyValue;
 use mainstay_proto::kv::{
     CompactionRequest, CompactionResponse, Compare, CompareResult, CompareTarget,
     DeleteRangeRequest, PutRequest, RangeRequest, RangeResponse, Request, RequestOp, Response,
     TargetUnion, TxnRequest, TxnResponse,
 };
 use mainstay_proto::lease::{LeaseGrantRequest, LeaseGrantResponse};
-use mainstay_proto::{KeyValue, ResponseHeader};
 
-use self::changes::{RemoteChanges, Watched};
+use self::cache::WatchCache;
+use self::endpoints::{Endpoints, RANGE, had_no_effect, is_transient};
+use self::history::Scope;
 use super::leases::{SharedLease, granted_seconds};
 use super::{ChangeStream, LocalFuture, Page, Storage, StorageError, Stored, Write, Written};
+use super::{SideWrite, WriteQueues};
 
 /// etcd's error messages.
 const COMPACTED: &str = "etcdserver: mvcc: required revision has been compacted";
 const FUTURE: &str = "etcdserver: mvcc: required revision is a future revision";
 const LEASE_NOT_FOUND: &str = "etcdserver: requested lease not found";
 
-/// This core's connection to the cluster.
+/// This core's connections to the cluster.
 pub struct Remote {
-    calls: Calls,
-    /// The latest revision reported by any response, including those of watches.
-    latest_revision: Rc<Cell<i64>>,
+    endpoints: Rc<Endpoints>,
+    watches: Rc<WatchCache>,
     shared_lease: RefCell<SharedLease>,
 }
 
 impl Remote {
     pub fn new(calls: Calls) -> Remote {
-        Remote { calls, latest_revision: Rc::default(), shared_lease: RefCell::default() }
+        Remote::with_root(calls, super::keys::ROOT)
     }
 
-    fn observe(&self, header: Option<&ResponseHeader>) -> i64 {
-        observe_revision(&self.latest_revision, header)
+    /// For a cluster that holds the objects below `root` (`--etcd-prefix`).
+    pub fn with_root(calls: Calls, root: &str) -> Remote {
+        let endpoints = Endpoints::new(&calls);
+        Remote {
+            watches: WatchCache::new(endpoints.clone(), root),
+            endpoints,
+            shared_lease: RefCell::default(),
+        }
     }
 
-    /// Reads a range, retrying while a member is unreachable or there is no leader.
-    async fn read(&self, request: &RangeRequest) -> Result<RangeResponse, StorageError> {
-        let mut tries = 0;
+    /// Sends a request, and again to the next member while `may_retry` allows it, for about as long as an
+    /// election takes.
+    async fn call<R: prost::Message + Default>(
+        &self,
+        path: &'static str,
+        request: &impl prost::Message,
+        needs_leader: bool,
+        may_retry: fn(&Status) -> bool,
+    ) -> Result<R, Status> {
+        let retry_ms = REMOTE_READ_TRIES as u64 * REMOTE_RETRY_INTERVAL.as_millis() as u64;
+        let deadline_ms = timer::monotonic_ms() + retry_ms;
         loop {
-            let result = self.calls.unary("/etcdserverpb.KV/Range", request, REMOTE_TIMEOUT).await;
-            tries += 1;
-            match result {
-                Err(status) if is_transient(&status) && tries < REMOTE_READ_TRIES => {
+            match self.endpoints.call(path, request, needs_leader).await {
+                Err(status) if may_retry(&status) && timer::monotonic_ms() < deadline_ms => {
                     timer::sleep(REMOTE_RETRY_INTERVAL).await;
                 }
-                Err(status) => {
-                    return Err(to_storage_error(
-                        &status,
-                        request.revision,
-                        self.latest_revision.get(),
-                    ));
-                }
-                Ok(response) => {
-                    let response: RangeResponse = response;
-                    self.observe(response.header.as_ref());
-                    return Ok(response);
-                }
+                result => return result,
             }
         }
+    }
+
+    async fn read(&self, request: RangeRequest) -> Result<Page, StorageError> {
+        let result = self.call(RANGE, &request, !request.serializable, is_transient).await;
+        let response: RangeResponse =
+            result.map_err(|status| self.error(&status, request.revision))?;
+        let revision = self.endpoints.observe(response.header.as_ref());
+        let items: Vec<Stored> = response.kvs.into_iter().map(stored).collect();
+        let count = usize::try_from(response.count).unwrap_or(0);
+        Ok(Page { revision, remaining: count.saturating_sub(items.len()), items })
+    }
+
+    async fn read_one(
+        &self,
+        key: &[u8],
+        serializable: bool,
+    ) -> Result<(Option<Stored>, i64), StorageError> {
+        let key = Bytes::copy_from_slice(key);
+        let mut page = self.read(RangeRequest { key, serializable, ..Default::default() }).await?;
+        Ok((page.items.pop(), page.revision))
     }
 
     /// The shared lease for an object with this TTL. A new one is granted about once a minute.
@@ -79,43 +105,38 @@ impl Remote {
         }
         let request = LeaseGrantRequest { ttl: granted_seconds(ttl_seconds), id: 0 };
         let path = "/etcdserverpb.Lease/LeaseGrant";
-        let granted: LeaseGrantResponse = self.calls.unary(path, &request, REMOTE_TIMEOUT).await?;
+        let granted: LeaseGrantResponse = self.call(path, &request, true, is_transient).await?;
         self.shared_lease.borrow_mut().granted(granted.id, ttl_seconds, now_ms);
         Ok(granted.id)
     }
 
-    /// Sends a write at most once. If its outcome is unknown the caller gets an error, as with
+    /// Applies a transaction at most once. If its outcome is unknown the caller gets an error, as with
     /// kube-apiserver.
-    async fn transact(&self, write: &Write, lease: i64) -> Result<TxnResponse, Status> {
-        let mut tries = 0;
-        loop {
-            let request = transaction(write, lease);
-            let result = self.calls.unary("/etcdserverpb.KV/Txn", &request, REMOTE_TIMEOUT).await;
-            tries += 1;
-            match result {
-                // No member was reached, so the write had no effect.
-                Err(status) if was_not_sent(&status) && tries < REMOTE_READ_TRIES => {
-                    timer::sleep(REMOTE_RETRY_INTERVAL).await;
-                }
-                response => return response,
-            }
-        }
+    async fn commit(&self, request: &TxnRequest) -> Result<Written, Status> {
+        let response: TxnResponse =
+            self.call("/etcdserverpb.KV/Txn", request, true, had_no_effect).await?;
+        let revision = self.endpoints.observe(response.header.as_ref());
+        Ok(written(response, revision))
     }
 
-    async fn write_leased(&self, write: &Write) -> Result<TxnResponse, Status> {
+    async fn write_leased(&self, write: &Write) -> Result<Written, Status> {
         if write.value.is_none() || write.ttl_seconds == 0 {
-            return self.transact(write, 0).await;
+            return self.commit(&transaction(write, 0)).await;
         }
         let lease = self.lease_for(write.ttl_seconds).await?;
-        match self.transact(write, lease).await {
+        match self.commit(&transaction(write, lease)).await {
             // The lease was revoked.
             Err(status) if status.message == LEASE_NOT_FOUND => {
                 self.shared_lease.borrow_mut().forget(lease);
                 let lease = self.lease_for(write.ttl_seconds).await?;
-                self.transact(write, lease).await
+                self.commit(&transaction(write, lease)).await
             }
-            response => response,
+            result => result,
         }
+    }
+
+    fn error(&self, status: &Status, requested: i64) -> StorageError {
+        to_storage_error(status, requested, self.endpoints.latest_revision())
     }
 }
 
@@ -124,12 +145,14 @@ impl Storage for Remote {
         &'a self,
         key: &'a [u8],
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
-        Box::pin(async move {
-            let request = RangeRequest { key: Bytes::copy_from_slice(key), ..Default::default() };
-            let response = self.read(&request).await?;
-            let revision = response.header.map_or(0, |header| header.revision);
-            Ok((response.kvs.into_iter().next().map(stored), revision))
-        })
+        Box::pin(self.read_one(key, false))
+    }
+
+    fn get_recent<'a>(
+        &'a self,
+        key: &'a [u8],
+    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
+        Box::pin(self.read_one(key, true))
     }
 
     fn range<'a>(
@@ -139,30 +162,46 @@ impl Storage for Remote {
         limit: usize,
         revision: i64,
     ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        Box::pin(async move {
-            let request = RangeRequest {
-                key: Bytes::copy_from_slice(start.max(prefix)),
-                range_end: end_of(prefix),
-                limit: i64::try_from(limit).unwrap_or(i64::MAX),
-                revision,
-                ..Default::default()
-            };
-            let response = self.read(&request).await?;
-            let newest = response.header.as_ref().map_or(0, |header| header.revision);
-            let items: Vec<Stored> = response.kvs.into_iter().map(stored).collect();
-            let count = usize::try_from(response.count).unwrap_or(0);
-            Ok(Page { revision: newest, remaining: count.saturating_sub(items.len()), items })
-        })
+        Box::pin(self.read(range_request(prefix, start, limit, revision)))
+    }
+
+    fn range_recent<'a>(
+        &'a self,
+        prefix: &'a [u8],
+        start: &'a [u8],
+        limit: usize,
+        revision: i64,
+    ) -> LocalFuture<'a, Result<Page, StorageError>> {
+        Box::pin(self.read(RangeRequest {
+            serializable: true,
+            ..range_request(prefix, start, limit, revision)
+        }))
     }
 
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
-        Box::pin(async move {
-            let response = self.write_leased(&write).await;
-            let response = response
-                .map_err(|status| to_storage_error(&status, 0, self.latest_revision.get()))?;
-            let revision = self.observe(response.header.as_ref());
-            Ok(written(response, revision))
-        })
+        Box::pin(
+            async move { self.write_leased(&write).await.map_err(|status| self.error(&status, 0)) },
+        )
+    }
+
+    fn transact(
+        &self,
+        write: Write,
+        side_writes: Vec<SideWrite>,
+    ) -> LocalFuture<'_, Result<Written, StorageError>> {
+        let mut request = transaction(&write, 0);
+        for side in side_writes {
+            let TxnRequest { compare, success, .. } = transaction(&side.to_write(), 0);
+            request.compare.extend(compare);
+            request.success.extend(success);
+        }
+        Box::pin(
+            async move { self.commit(&request).await.map_err(|status| self.error(&status, 0)) },
+        )
+    }
+
+    fn write_queues(&self) -> Option<&WriteQueues> {
+        Some(WriteQueues::of_process())
     }
 
     fn watch<'a>(
@@ -172,19 +211,17 @@ impl Storage for Remote {
         start_revision: i64,
     ) -> LocalFuture<'a, Result<Box<dyn ChangeStream>, StorageError>> {
         Box::pin(async move {
-            let end = if single { Bytes::new() } else { end_of(prefix) };
-            let key = Bytes::copy_from_slice(prefix);
-            let latest_revision = self.latest_revision.clone();
-            let watched = Watched { key, range_end: end };
-            let changes =
-                RemoteChanges::open(self.calls.clone(), latest_revision, watched, start_revision)
-                    .await?;
-            Ok(Box::new(changes) as Box<dyn ChangeStream>)
+            let from = match start_revision {
+                1.. => start_revision,
+                _ => self.newest_revision(prefix).await? + 1,
+            };
+            let scope = Scope { key: Bytes::copy_from_slice(prefix), single };
+            Ok(Box::new(self.watches.watch(scope, from)?) as Box<dyn ChangeStream>)
         })
     }
 
     fn revision(&self, _key: &[u8]) -> i64 {
-        self.latest_revision.get()
+        self.endpoints.latest_revision()
     }
 
     fn newest_revision<'a>(&'a self, _key: &'a [u8]) -> LocalFuture<'a, Result<i64, StorageError>> {
@@ -195,21 +232,20 @@ impl Storage for Remote {
         Box::pin(async move {
             let request = CompactionRequest { revision, physical: false };
             let path = "/etcdserverpb.KV/Compact";
-            let result =
-                self.calls.unary::<CompactionResponse>(path, &request, REMOTE_TIMEOUT).await;
-            match result {
-                Ok(_) => Ok(()),
-                Err(status) => Err(to_storage_error(&status, revision, self.latest_revision.get())),
-            }
+            let result = self.call::<CompactionResponse>(path, &request, true, had_no_effect).await;
+            result.map(drop).map_err(|status| self.error(&status, revision))
         })
     }
 }
 
-/// Records a header's revision and returns it.
-fn observe_revision(latest_revision: &Cell<i64>, header: Option<&ResponseHeader>) -> i64 {
-    let revision = header.map_or(0, |header| header.revision);
-    latest_revision.set(latest_revision.get().max(revision));
-    revision
+fn range_request(prefix: &[u8], start: &[u8], limit: usize, revision: i64) -> RangeRequest {
+    RangeRequest {
+        key: Bytes::copy_from_slice(start.max(prefix)),
+        range_end: end_of(prefix),
+        limit: i64::try_from(limit).unwrap_or(i64::MAX),
+        revision,
+        ..Default::default()
+    }
 }
 
 /// The range end of a prefix. A zero byte means the end of the key space.
@@ -270,17 +306,6 @@ fn written(response: TxnResponse, revision: i64) -> Written {
         _ => None,
     });
     Written::Lost(found)
-}
-
-/// Whether a retry may succeed: a member failed, or the cluster has no leader.
-fn is_transient(status: &Status) -> bool {
-    use Code::{Canceled, DeadlineExceeded, Unavailable, Unknown};
-    matches!(status.code, Canceled | DeadlineExceeded | Unavailable | Unknown)
-}
-
-/// Whether the request certainly had no effect, because no server was reached.
-fn was_not_sent(status: &Status) -> bool {
-    status.code == Code::Unavailable && status.message.starts_with("connection error: ")
 }
 
 fn to_storage_error(status: &Status, requested: i64, current: i64) -> StorageError {

@@ -1,0 +1,50 @@
+//! Limits of writes, informers, allocators and the external etcd client, each with its reason.
+
+use std::time::Duration;
+
+/// How long a write retries after conflicts: kube-apiserver's upper bound for one write.
+pub(crate) const WRITE_RETRY_MS: u64 = 34_000;
+
+/// How long one writer can hold up the others of a contended key. A longer attempt waits for a webhook,
+/// which may itself be queued for the same key.
+pub(crate) const WRITE_TURN: Duration = Duration::from_secs(1);
+
+/// Deletions in flight for one deletecollection: enough to share commits.
+pub(crate) const DELETIONS_IN_FLIGHT: usize = 128;
+
+/// A collection of up to this many objects is deleted one by one, in key order, as by kube-apiserver.
+pub(crate) const ORDERED_DELETIONS: usize = 64;
+
+/// Concurrent controller workers: enough to share commits when an owner has many dependents.
+pub(crate) const CONTROLLER_WORKERS: usize = 64;
+
+/// The pause before an informer relists after an error.
+pub(crate) const RELIST_BACKOFF: Duration = Duration::from_millis(500);
+
+/// The interval of the allocation repair: kube-apiserver's.
+pub(crate) const REPAIR_INTERVAL: Duration = Duration::from_secs(180);
+
+/// How long an allocation must have had no Service before it is freed. A kube-apiserver on the same store
+/// allocates first and can take [`WRITE_RETRY_MS`] to store the Service.
+pub(crate) const REPAIR_GRACE: Duration = Duration::from_millis(WRITE_RETRY_MS + 1000);
+
+/// The pause after a failed repair.
+pub(crate) const REPAIR_BACKOFF: Duration = Duration::from_secs(3);
+
+/// How long the `etcd` health check waits for storage: kube-apiserver's `--etcd-healthcheck-timeout`.
+pub(crate) const STORAGE_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// How often each member of an external etcd is probed, and how long a probe may take.
+pub(crate) const REMOTE_PROBE_INTERVAL: Duration = Duration::from_secs(1);
+pub(crate) const REMOTE_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Bytes of changes that a core holds per watched resource of an external etcd, plus one etcd message.
+pub(crate) const REMOTE_HISTORY_BYTES: usize = 2 << 20;
+
+/// Additional etcd watches per core for watchers behind those changes, each with a history of that size.
+/// Further watchers get 410 Gone and relist.
+pub(crate) const REMOTE_CATCH_UP_HISTORIES: usize = 64;
+
+/// How often an apply or PUT finds no object and then loses the race to create it. Each further time needs
+/// a deletion in between, unless it is a webhook that keeps responding with AlreadyExists.
+pub(crate) const CREATE_RACES: usize = 16;

@@ -1,0 +1,189 @@
+//! The informer: lists a key prefix, watches it from the list's revision, and relists after an error.
+
+use std::fmt::Display;
+use std::rc::Rc;
+
+use mainstay_engine::runtime::timer;
+use mainstay_machinery::limits::LIST_CHUNK_RECORDS;
+use mainstay_net::log::{self, LogLevel};
+
+use super::{Change, ChangeStream, LocalFuture, Page, Storage, StorageError, Stored};
+use crate::limits::RELIST_BACKOFF;
+
+/// What an [`Informer`] delivers: `Listing`, any number of `Listed`, `Synced`, and then `Changed` until
+/// an error starts the sequence again.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Event {
+    /// A list starts. An object that it does not contain no longer exists.
+    Listing,
+    Listed(Vec<Stored>),
+    /// The list is complete.
+    Synced,
+    Changed(Vec<Change>),
+}
+
+/// Delivers the objects below a key prefix and their changes.
+pub(crate) struct Informer {
+    storage: Rc<dyn Storage>,
+    prefix: Rc<str>,
+    skipped: &'static [&'static str],
+    /// Everything up to this revision was delivered. 0 until the first page is read.
+    revision: i64,
+    state: State,
+}
+
+/// Pending operations are held here, so that a cancelled [`Informer::next`] loses no progress.
+enum State {
+    Starting(LocalFuture<'static, ()>),
+    Listing(LocalFuture<'static, Result<Page, StorageError>>),
+    Connecting(LocalFuture<'static, Result<Box<dyn ChangeStream>, StorageError>>),
+    Watching(Box<dyn ChangeStream>),
+}
+
+impl Informer {
+    pub(crate) fn new(storage: &Rc<dyn Storage>, prefix: &str) -> Informer {
+        let state = State::Starting(Box::pin(async {}));
+        Informer {
+            storage: storage.clone(),
+            prefix: prefix.into(),
+            skipped: &[],
+            revision: 0,
+            state,
+        }
+    }
+
+    /// Leaves out the keys with these prefixes, which must end in a slash.
+    pub(crate) fn skipping(self, skipped: &'static [&'static str]) -> Informer {
+        Informer { skipped, ..self }
+    }
+
+    /// The revision up to which everything was delivered, or `None` while listing.
+    pub(crate) fn synced_revision(&self) -> Option<i64> {
+        let State::Watching(changes) = &self.state else { return None };
+        Some(self.revision.max(changes.synced_revision().unwrap_or(0)))
+    }
+
+    /// Logs an error and relists after a pause. Callers use it when they cannot process an event.
+    pub(crate) fn relist(&mut self, error: &dyn Display) {
+        log::write(
+            LogLevel::Warn,
+            format_args!("relisting {} after an error: {error}", self.prefix),
+        );
+        self.state = State::Starting(Box::pin(timer::sleep(RELIST_BACKOFF)));
+    }
+
+    /// Waits for the next event. Safe to cancel.
+    pub(crate) async fn next(&mut self) -> Event {
+        loop {
+            match self.try_next().await {
+                Ok(event) => return event,
+                Err(error) => self.relist(&error),
+            }
+        }
+    }
+
+    /// Waits until the list is complete or an object changes, for callers that read the objects themselves.
+    pub(crate) async fn changed(&mut self) {
+        while !matches!(self.next().await, Event::Synced | Event::Changed(_)) {}
+    }
+
+    /// Like [`next`](Self::next), for callers that give up at the first error.
+    pub(crate) async fn try_next(&mut self) -> Result<Event, StorageError> {
+        match &mut self.state {
+            State::Starting(pause) => {
+                pause.await;
+                self.revision = 0;
+                self.state = self.list_from(self.prefix.as_bytes().to_vec());
+                Ok(Event::Listing)
+            }
+            State::Listing(page) => {
+                let Page { revision, mut items, remaining } = page.await?;
+                if self.revision == 0 {
+                    self.revision = revision;
+                }
+                self.state = match items.last().filter(|_| remaining > 0) {
+                    Some(last) => self.list_from(self.key_after(&last.key)),
+                    None => self.connect(),
+                };
+                items.retain(|stored| self.skipped_prefix(&stored.key).is_none());
+                Ok(Event::Listed(items))
+            }
+            State::Connecting(changes) => {
+                let mut changes = changes.await?;
+                changes.pass_over(self.skipped);
+                self.state = State::Watching(changes);
+                Ok(Event::Synced)
+            }
+            State::Watching(changes) => {
+                let mut batch = changes.next().await?;
+                self.revision = self.revision.max(batch.revision);
+                batch.changes.retain(|change| self.skipped_prefix(&change.key).is_none());
+                Ok(Event::Changed(batch.changes))
+            }
+        }
+    }
+
+    fn skipped_prefix(&self, key: &[u8]) -> Option<&'static str> {
+        self.skipped.iter().copied().find(|prefix| key.starts_with(prefix.as_bytes()))
+    }
+
+    /// Where the list continues after `key`. It jumps over the rest of a skipped prefix.
+    fn key_after(&self, key: &[u8]) -> Vec<u8> {
+        match self.skipped_prefix(key) {
+            // `0` follows `/` in ASCII.
+            Some(prefix) => [prefix.trim_end_matches('/').as_bytes(), b"0"].concat(),
+            None => [key, b"\0"].concat(),
+        }
+    }
+
+    fn list_from(&self, start: Vec<u8>) -> State {
+        let (storage, prefix, revision) =
+            (self.storage.clone(), self.prefix.clone(), self.revision);
+        State::Listing(Box::pin(async move {
+            storage.range(prefix.as_bytes(), &start, LIST_CHUNK_RECORDS, revision).await
+        }))
+    }
+
+    fn connect(&self) -> State {
+        let (storage, prefix, revision) =
+            (self.storage.clone(), self.prefix.clone(), self.revision);
+        State::Connecting(Box::pin(async move {
+            storage.watch(prefix.as_bytes(), false, revision + 1).await
+        }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::registry::tests::done;
+    use crate::storage::Write;
+    use crate::storage::memory::Memory;
+
+    #[test]
+    fn list_is_paged_at_one_revision_and_jumps_over_skipped_prefixes() {
+        let storage: Rc<dyn Storage> = Rc::new(Memory::default());
+        let create = |key: String| {
+            let value = Some("v".into());
+            done(storage.write(Write {
+                key: key.into(),
+                expected_revision: 0,
+                value,
+                ttl_seconds: 0,
+            }))
+            .unwrap();
+        };
+        (0..3 * LIST_CHUNK_RECORDS).for_each(|number| create(format!("/r/events/{number}")));
+        ["/r/a", "/r/events0", "/r/z"].into_iter().for_each(|key| create(key.to_owned()));
+        let mut informer = Informer::new(&storage, "/r/").skipping(&["/r/events/"]);
+        assert_eq!(done(informer.next()), Event::Listing);
+        let mut page = || match done(informer.next()) {
+            Event::Listed(items) => items.into_iter().map(|stored| stored.key).collect::<Vec<_>>(),
+            other => panic!("{other:?}"),
+        };
+        assert_eq!(page(), ["/r/a"]);
+        create("/r/later".to_owned());
+        assert_eq!(page(), ["/r/events0", "/r/z"]);
+        assert_eq!(informer.synced_revision(), None);
+    }
+}

@@ -1,0 +1,158 @@
+//! Balances requests over the members of an external etcd and avoids the unhealthy ones.
+//!
+//! A member is unhealthy from a failed request or probe until a probe succeeds. The probe is a
+//! linearizable read, so it also fails on a member that is reachable but cut off from the quorum.
+
+use std::cell::Cell;
+use std::pin::pin;
+use std::rc::{Rc, Weak};
+
+use http::{HeaderName, HeaderValue};
+use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_machinery::limits::REMOTE_TIMEOUT;
+use mainstay_net::client::Calls;
+use mainstay_net::grpc::{Code, Status};
+use mainstay_net::log::{self, LogLevel};
+use mainstay_proto::ResponseHeader;
+use mainstay_proto::kv::{RangeRequest, RangeResponse};
+use prost::Message;
+
+use crate::limits::{REMOTE_PROBE_INTERVAL, REMOTE_PROBE_TIMEOUT};
+
+pub(super) const RANGE: &str = "/etcdserverpb.KV/Range";
+const NO_LEADER: &str = "etcdserver: no leader";
+
+/// One core's connections to the members of a cluster.
+pub(super) struct Endpoints {
+    members: Vec<Member>,
+    /// The member that the round robin tries next.
+    next: Cell<usize>,
+    is_probing: Cell<bool>,
+    /// The latest revision that any response has reported.
+    latest_revision: Cell<i64>,
+}
+
+pub(super) struct Member {
+    /// Calls that fail at once, and streams that end, when the member has no leader.
+    pub(super) with_leader: Calls,
+    /// Calls on the same connection that need no quorum.
+    pub(super) local: Calls,
+    is_healthy: Cell<bool>,
+}
+
+impl Endpoints {
+    pub(super) fn new(calls: &Calls) -> Rc<Endpoints> {
+        let member = |local: Calls| Member {
+            with_leader: local.with_metadata(
+                HeaderName::from_static("hasleader"),
+                HeaderValue::from_static("true"),
+            ),
+            local,
+            is_healthy: Cell::new(true),
+        };
+        Rc::new(Endpoints {
+            members: calls.per_server().into_iter().map(member).collect(),
+            next: Cell::new(0),
+            is_probing: Cell::new(false),
+            latest_revision: Cell::new(0),
+        })
+    }
+
+    pub(super) fn latest_revision(&self) -> i64 {
+        self.latest_revision.get()
+    }
+
+    /// Records a response header's revision and returns it.
+    pub(super) fn observe(&self, header: Option<&ResponseHeader>) -> i64 {
+        let revision = header.map_or(0, |header| header.revision);
+        self.latest_revision.set(self.latest_revision.get().max(revision));
+        revision
+    }
+
+    /// The next healthy member in round-robin order, or the next of all if none is healthy.
+    pub(super) fn pick(self: &Rc<Self>) -> (usize, &Member) {
+        let (count, next) = (self.members.len(), self.next.get());
+        if count > 1 && !self.is_probing.replace(true) {
+            for index in 0..count {
+                spawn_local(probe(Rc::downgrade(self), index));
+            }
+        }
+        let mut order = (0..count).map(|step| (next + step) % count);
+        let index = order.find(|index| self.members[*index].is_healthy.get()).unwrap_or(next);
+        self.next.set((index + 1) % count);
+        (index, &self.members[index])
+    }
+
+    /// Records a request's failure against its member.
+    fn report(&self, member: &Member, status: &Status) {
+        if is_transient(status) && self.members.len() > 1 && member.is_healthy.replace(false) {
+            let (url, reason) = (member.local.url(), &status.message);
+            log::write(LogLevel::Warn, format_args!("avoiding the etcd member {url}: {reason}"));
+        }
+    }
+
+    /// Runs `work` on a member, and abandons it once that member is unhealthy and another one is healthy.
+    pub(super) async fn while_healthy<T>(
+        &self,
+        index: usize,
+        work: impl Future<Output = Result<T, Status>>,
+    ) -> Result<T, Status> {
+        let (member, mut work) = (&self.members[index], pin!(work));
+        if self.members.len() == 1 {
+            return work.await;
+        }
+        loop {
+            if let Some(result) = timer::timeout(REMOTE_PROBE_INTERVAL, &mut work).await {
+                return result.inspect_err(|status| self.report(member, status));
+            }
+            if !member.is_healthy.get() && self.members.iter().any(|other| other.is_healthy.get()) {
+                let message = format!("the etcd member {} is unhealthy", member.local.url());
+                return Err(Status::new(Code::Unavailable, message));
+            }
+        }
+    }
+
+    /// Sends one request to one member.
+    pub(super) async fn call<R: Message + Default>(
+        self: &Rc<Self>,
+        path: &'static str,
+        request: &impl Message,
+        needs_leader: bool,
+    ) -> Result<R, Status> {
+        let (index, member) = self.pick();
+        let calls = if needs_leader { &member.with_leader } else { &member.local };
+        self.while_healthy(index, calls.unary(path, request, REMOTE_TIMEOUT)).await
+    }
+}
+
+/// Probes one member for as long as the endpoints exist.
+async fn probe(endpoints: Weak<Endpoints>, index: usize) {
+    let request =
+        RangeRequest { key: "/registry/health".into(), count_only: true, ..Default::default() };
+    loop {
+        timer::sleep(REMOTE_PROBE_INTERVAL).await;
+        let Some(endpoints) = endpoints.upgrade() else { return };
+        let member = &endpoints.members[index];
+        match member.with_leader.unary::<RangeResponse>(RANGE, &request, REMOTE_PROBE_TIMEOUT).await
+        {
+            Err(status) if is_transient(&status) => endpoints.report(member, &status),
+            _ if member.is_healthy.replace(true) => {}
+            _ => {
+                let url = member.local.url();
+                log::write(LogLevel::Info, format_args!("the etcd member {url} is healthy again"));
+            }
+        }
+    }
+}
+
+/// Whether a retry may succeed: a member failed, or the cluster has no leader.
+pub(super) fn is_transient(status: &Status) -> bool {
+    use Code::{Canceled, DeadlineExceeded, Unavailable, Unknown};
+    matches!(status.code, Canceled | DeadlineExceeded | Unavailable | Unknown)
+}
+
+/// Whether a request certainly had no effect: no member was reached, or the member had no leader.
+pub(super) fn had_no_effect(status: &Status) -> bool {
+    status.code == Code::Unavailable
+        && (status.message.starts_with("connection error: ") || status.message == NO_LEADER)
+}

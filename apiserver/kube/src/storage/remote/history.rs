@@ -1,0 +1,289 @@
+//! The recent changes of one resource, shared by all its watchers. Plain data: `cache` fills it.
+
+use std::collections::{BTreeSet, HashMap, VecDeque};
+use std::task::Waker;
+
+use bytes::Bytes;
+use mainstay_machinery::limits::WATCH_BATCH_BYTES;
+use slab::Slab;
+
+use crate::storage::{Change, Changes, StorageError};
+
+/// The overhead of a change beyond its key and values.
+const CHANGE_BYTES: usize = 128;
+
+/// The keys that a watcher selects.
+#[derive(Debug, Clone)]
+pub(super) struct Scope {
+    /// One key, or a prefix.
+    pub(super) key: Bytes,
+    pub(super) single: bool,
+}
+
+impl Scope {
+    fn contains(&self, key: &[u8]) -> bool {
+        if self.single { *key == self.key } else { key.starts_with(&self.key) }
+    }
+
+    /// Its key in the index: a single key itself, or a prefix up to its last slash.
+    fn bucket(&self) -> Bytes {
+        let directory = memchr::memrchr(b'/', &self.key).map_or(0, |slash| slash + 1);
+        self.key.slice(..if self.single { self.key.len() } else { directory })
+    }
+}
+
+/// Every change from `start` to `revision`.
+#[derive(Debug)]
+pub(super) struct History {
+    start: i64,
+    revision: i64,
+    changes: VecDeque<Change>,
+    bytes: usize,
+    /// Why nothing will be appended: `Ok` if the history is merely full.
+    end: Option<Result<(), StorageError>>,
+    watchers: Slab<Watcher>,
+    index: HashMap<Bytes, BTreeSet<usize>>,
+}
+
+#[derive(Debug)]
+struct Watcher {
+    scope: Scope,
+    /// It has everything before this revision.
+    from: i64,
+    /// It may have undelivered changes from this revision on.
+    pending: Option<i64>,
+    waker: Option<Waker>,
+}
+
+/// The result of a watcher's read.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Read {
+    Changes(Changes),
+    /// The watcher is up to date and will be woken.
+    Pending,
+    /// The watcher must continue in another history.
+    Gone,
+    Failed(StorageError),
+}
+
+fn size(change: &Change) -> usize {
+    let values = change.value.iter().chain(&change.previous).map(Bytes::len);
+    CHANGE_BYTES + change.key.len() + values.sum::<usize>()
+}
+
+impl History {
+    pub(super) fn new(start: i64) -> History {
+        History {
+            start,
+            revision: start - 1,
+            changes: VecDeque::new(),
+            bytes: 0,
+            end: None,
+            watchers: Slab::new(),
+            index: HashMap::new(),
+        }
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    pub(super) fn is_open(&self) -> bool {
+        self.end.is_none()
+    }
+
+    /// Whether a watcher that needs the changes from this revision on can read here.
+    pub(super) fn covers(&self, revision: i64) -> bool {
+        self.start <= revision && (self.is_open() || revision <= self.revision)
+    }
+
+    /// Appends the changes of whole revisions. Returns the wakers of the watchers that they concern.
+    pub(super) fn append(&mut self, batch: Changes) -> Vec<Waker> {
+        let mut woken = Vec::new();
+        for change in batch.changes {
+            let key = &change.key[..];
+            let directories = memchr::memchr_iter(b'/', key).map(|slash| slash + 1);
+            let buckets = [0, key.len()].into_iter().chain(directories).map(|end| &key[..end]);
+            for slot in buckets.filter_map(|bucket| self.index.get(bucket)).flatten() {
+                let watcher = &mut self.watchers[*slot];
+                if watcher.pending.is_none()
+                    && change.revision >= watcher.from
+                    && watcher.scope.contains(key)
+                {
+                    watcher.pending = Some(change.revision);
+                    woken.extend(watcher.waker.take());
+                }
+            }
+            self.bytes += size(&change);
+            self.changes.push_back(change);
+        }
+        self.revision = self.revision.max(batch.revision);
+        woken
+    }
+
+    /// Drops the oldest changes until at most `bytes` remain.
+    pub(super) fn evict(&mut self, bytes: usize) {
+        while self.bytes > bytes
+            && let Some(oldest) = self.changes.pop_front()
+        {
+            self.bytes -= size(&oldest);
+            self.start = oldest.revision + 1;
+        }
+    }
+
+    /// Ends the history and returns the wakers of all watchers.
+    pub(super) fn close(&mut self, end: Result<(), StorageError>) -> Vec<Waker> {
+        self.end = Some(end);
+        self.take_wakers()
+    }
+
+    pub(super) fn take_wakers(&mut self) -> Vec<Waker> {
+        self.watchers.iter_mut().filter_map(|(_, watcher)| watcher.waker.take()).collect()
+    }
+
+    /// Adds a watcher of the changes from a revision that the history [covers](Self::covers).
+    pub(super) fn subscribe(&mut self, scope: Scope, from: i64) -> usize {
+        let has_later = self.changes.back().is_some_and(|last| last.revision >= from);
+        let (bucket, pending) = (scope.bucket(), has_later.then_some(from));
+        let slot = self.watchers.insert(Watcher { scope, from, pending, waker: None });
+        self.index.entry(bucket).or_default().insert(slot);
+        slot
+    }
+
+    pub(super) fn unsubscribe(&mut self, slot: usize) {
+        let bucket = self.watchers.remove(slot).scope.bucket();
+        if self.index.get_mut(&bucket).is_some_and(|slots| slots.remove(&slot) && slots.is_empty())
+        {
+            self.index.remove(&bucket);
+        }
+    }
+
+    /// The first revision that a watcher still needs.
+    pub(super) fn position(&self, slot: usize) -> i64 {
+        let watcher = &self.watchers[slot];
+        watcher.pending.unwrap_or(watcher.from.max(self.revision + 1))
+    }
+
+    pub(super) fn has_pending(&self, slot: usize) -> bool {
+        self.watchers[slot].pending.is_some()
+    }
+
+    /// Takes a watcher's next changes: whole revisions, of about [`WATCH_BATCH_BYTES`] at most.
+    pub(super) fn read(&mut self, slot: usize, waker: &Waker) -> Read {
+        let watcher = &mut self.watchers[slot];
+        if let Some(pending) = watcher.pending {
+            if pending < self.start {
+                return Read::Gone;
+            }
+            watcher.pending = None;
+            let first = self.changes.partition_point(|change| change.revision < pending);
+            let (mut changes, mut bytes) = (Vec::<Change>::new(), 0);
+            for change in self.changes.range(first..).filter(|one| watcher.scope.contains(&one.key))
+            {
+                let is_new_revision =
+                    changes.last().is_some_and(|last| last.revision < change.revision);
+                if bytes >= WATCH_BATCH_BYTES && is_new_revision {
+                    watcher.pending = Some(change.revision);
+                    break;
+                }
+                bytes += size(change);
+                changes.push(change.clone());
+            }
+            if !changes.is_empty() {
+                let revision = watcher.pending.map_or(self.revision, |next| next - 1);
+                return Read::Changes(Changes { revision, changes });
+            }
+        }
+        match &self.end {
+            None => {
+                watcher.waker = Some(waker.clone());
+                Read::Pending
+            }
+            // A failure at an older revision, such as a compaction, does not concern this watcher.
+            Some(Err(error)) if watcher.from <= self.revision + 1 => Read::Failed(error.clone()),
+            Some(_) => Read::Gone,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    const KEYS: [&str; 4] = ["/r/a/x", "/r/a/xy", "/r/ab/x", "/r/b/x"];
+    const SCOPES: [(&str, bool); 5] =
+        [("/r/", false), ("/r/a/", false), ("/r/a", false), ("/r/a/x", true), ("/r/c/", false)];
+
+    fn scope((key, single): (&'static str, bool)) -> Scope {
+        Scope { key: key.into(), single }
+    }
+
+    fn change(key: &'static str, revision: i64) -> Change {
+        // Large enough that a few changes fill a batch.
+        static VALUE: [u8; WATCH_BATCH_BYTES / 3] = [0; WATCH_BATCH_BYTES / 3];
+        Change {
+            key: key.into(),
+            revision,
+            value: Some(Bytes::from_static(&VALUE)),
+            previous: None,
+        }
+    }
+
+    #[test]
+    fn failure_concerns_only_watchers_that_need_the_missing_revision() {
+        let mut history = History::new(5);
+        let [old, new] = [5, 9].map(|from| history.subscribe(scope(SCOPES[0]), from));
+        let compacted = StorageError::Compacted { oldest: 7 };
+        history.close(Err(compacted.clone()));
+        assert_eq!(history.read(old, Waker::noop()), Read::Failed(compacted));
+        assert_eq!(history.read(new, Waker::noop()), Read::Gone);
+        assert_eq!(history.position(new), 9);
+        assert!(!history.covers(9));
+    }
+
+    proptest! {
+        /// Each step appends a revision and lets one watcher read once.
+        #[test]
+        fn every_watcher_gets_its_changes_once_or_learns_where_to_resume(
+            steps in prop::collection::vec(
+                (prop::collection::btree_set(0..KEYS.len(), 0..3), 0..SCOPES.len()),
+                1..60,
+            ),
+        ) {
+            let mut history = History::new(1);
+            let mut slots = SCOPES.map(|one| history.subscribe(scope(one), 1));
+            let mut received = SCOPES.map(|_| Vec::new());
+            let mut all: Vec<(i64, Bytes)> = Vec::new();
+            let last_reads = (0..SCOPES.len() * 20).map(|step| (BTreeSet::new(), step % SCOPES.len()));
+            for (revision, (keys, reader)) in (1..).zip(steps.into_iter().chain(last_reads)) {
+                let changes: Vec<Change> = keys.iter().map(|key| change(KEYS[*key], revision)).collect();
+                all.extend(changes.iter().map(|change| (revision, change.key.clone())));
+                history.append(Changes { revision, changes });
+                history.evict(3 * WATCH_BATCH_BYTES);
+                let (slot, scope) = (slots[reader], scope(SCOPES[reader]));
+                match history.read(slot, Waker::noop()) {
+                    Read::Changes(batch) => {
+                        prop_assert_eq!(history.position(slot), batch.revision + 1);
+                        received[reader].extend(batch.changes.into_iter().map(|one| (one.revision, one.key)));
+                    }
+                    Read::Gone => {
+                        let missed = history.position(slot)..history.start;
+                        let is_missed = |(at, key): &&(i64, Bytes)| missed.contains(at) && scope.contains(key);
+                        received[reader].extend(all.iter().filter(is_missed).cloned());
+                        history.unsubscribe(slot);
+                        slots[reader] = history.subscribe(scope, missed.end);
+                    }
+                    other => prop_assert_eq!(other, Read::Pending),
+                }
+            }
+            for (one, received) in SCOPES.into_iter().zip(received) {
+                let expected: Vec<_> = all.iter().filter(|(_, key)| scope(one).contains(key)).cloned().collect();
+                prop_assert_eq!(received, expected, "{:?}", one);
+            }
+            slots.into_iter().for_each(|slot| history.unsubscribe(slot));
+            prop_assert!(history.index.is_empty());
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! Writes that accompany the write of an object, such as a Service's allocations.
+
+use bytes::Bytes;
+
+use super::{Storage, StorageError, Write, Written};
+
+/// A compare-and-swap on another key than the object's.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SideWrite {
+    pub key: Bytes,
+    /// 0 if the key must not exist.
+    pub expected_revision: i64,
+    /// `None` deletes the key.
+    pub value: Option<Bytes>,
+    /// The value at `expected_revision`, with which a storage without transactions undoes the write.
+    pub previous: Option<Bytes>,
+}
+
+impl SideWrite {
+    pub(crate) fn to_write(&self) -> Write {
+        let (key, value) = (self.key.clone(), self.value.clone());
+        Write { key, expected_revision: self.expected_revision, value, ttl_seconds: 0 }
+    }
+}
+
+/// [`Storage::transact`] for keys that share no transaction: makes the side writes, then the main write,
+/// and undoes the side writes after a conflict. A crash or an error in between leaves them in place.
+pub(super) async fn one_by_one<S: Storage + ?Sized>(
+    storage: &S,
+    write: Write,
+    side_writes: Vec<SideWrite>,
+) -> Result<Written, StorageError> {
+    let (count, mut undo) = (side_writes.len(), Vec::new());
+    for side in side_writes {
+        let Written::Done(revision) = storage.write(side.to_write()).await? else { break };
+        let expected_revision = if side.value.is_some() { revision } else { 0 };
+        undo.push(Write { key: side.key, expected_revision, value: side.previous, ttl_seconds: 0 });
+    }
+    let written = match undo.len() == count {
+        true => storage.write(write).await?,
+        false => Written::Lost(storage.get(&write.key).await?.0),
+    };
+    if matches!(written, Written::Lost(_)) {
+        for write in undo {
+            storage.write(write).await?;
+        }
+    }
+    Ok(written)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::registry::tests::done;
+    use crate::storage::memory::Memory;
+
+    #[test]
+    fn conflict_undoes_the_side_writes() {
+        let storage = Memory::default();
+        let side = |key: &'static str, expected_revision, value: Option<&'static str>| SideWrite {
+            key: key.into(),
+            expected_revision,
+            value: value.map(Bytes::from),
+            previous: (expected_revision > 0).then(|| "old".into()),
+        };
+        let value = |key: &str| done(storage.get(key.as_bytes())).unwrap().0.map(|one| one.value);
+        let run =
+            |main: SideWrite, sides| done(one_by_one(&storage, main.to_write(), sides)).unwrap();
+        assert_eq!(
+            run(side("main", 0, Some("1")), vec![side("a", 0, Some("old"))]),
+            Written::Done(2)
+        );
+
+        let lost =
+            run(side("main", 0, Some("2")), vec![side("a", 1, None), side("b", 0, Some("new"))]);
+        assert!(matches!(lost, Written::Lost(Some(_))));
+        let lost =
+            run(side("main", 2, Some("2")), vec![side("b", 0, Some("new")), side("a", 0, None)]);
+        assert!(matches!(lost, Written::Lost(Some(found)) if found.revision == 2));
+        assert_eq!(["main", "a", "b"].map(value), [Some("1".into()), Some("old".into()), None]);
+    }
+}
