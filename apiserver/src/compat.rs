@@ -401,6 +401,7 @@ pub(crate) mod root {
             }
         }
         pub mod dispatch {
+            #[allow(deprecated)]
             pub use mainstay_kube::dispatch::{dispatch, heartbeat};
         }
         pub mod documents {
@@ -659,8 +660,11 @@ pub(crate) mod root {
             }
             pub mod allocate {
                 pub use mainstay_kube::allocator::{
-                    Allocated, after_delete, after_update, for_create, for_update, other_ranges,
-                    prepare, ranges_of, roll_back as give_back, taken_addresses,
+                    other_ranges, prepare, ranges_of, taken_addresses,
+                };
+                #[allow(deprecated)]
+                pub use mainstay_kube::released_allocator::{
+                    Allocated, after_delete, after_update, for_create, for_update, give_back,
                 };
             }
             pub mod app_armor {

@@ -80,8 +80,7 @@ async fn create_all(registry: &Registry, options: &KubeOptions) -> Result<(), Ap
         });
         create_in(registry, "scheduling.k8s.io", "priorityclasses", "", name, class)
     }));
-    // These mostly wait for the disk, so they run concurrently. None is cancelled when another
-    // fails: a cancelled Service creation would leak its cluster IP.
+    // These mostly wait for the disk, so they run concurrently.
     let (access, priorities, flows, published, service, range) = join!(
         access,
         priorities,

@@ -8,13 +8,12 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::FutureExt as _;
 use futures_util::future::LocalBoxFuture;
 use http::request::Parts;
 use http::{HeaderValue, Request};
 use http_body::Body;
 use http_body_util::BodyExt as _;
-use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_engine::runtime::timer;
 use mainstay_machinery::limits::{BODY_BYTES, DRAINED_BYTES, WRITES_IN_FLIGHT};
 use mainstay_machinery::request::field_selector::FieldSelector;
 use mainstay_machinery::request::negotiation::{Offer, Representation};
@@ -26,7 +25,6 @@ use mainstay_net::body::{CollectError, collect};
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo, GoAway, in_a_box};
 
 use super::audit::AuditContext;
-use super::authn::User;
 use super::authz::impersonation;
 use super::cors::CorsRequest;
 use super::fairness::Turn;
@@ -34,9 +32,7 @@ use super::metrics::{Labels, Running};
 use super::registry::context::Warnings;
 use super::response::{AUDIT_ID, HttpResponse};
 use super::server::Kube;
-use super::{
-    aggregation, authn, authz, deadline, detached, dispatch, metrics, proxy, response, shutdown,
-};
+use super::{aggregation, authn, authz, deadline, dispatch, metrics, proxy, response, shutdown};
 
 /// A request's head, parsed path and query, and the state that the chain collects for it.
 pub struct RequestContext {
@@ -201,11 +197,7 @@ where
     }
     let body = read_body(body).await?;
     let write = WriteInFlight::begin(kube.clone())?;
-    // A heartbeat is one atomic write, so it needs no task that outlives the client.
-    Ok(Reply::Later(match dispatch::heartbeat(kube, call, &user, &body).await? {
-        Some(storing) => Box::pin(storing.inspect(|_| drop(write))),
-        None => Box::pin(write_detached(write, call.clone(), user, body)),
-    }))
+    dispatch::begin_write(kube, call, user, body, write).await.map(Reply::Later)
 }
 
 /// Counts a write against [`WRITES_IN_FLIGHT`] until it is dropped.
@@ -229,19 +221,6 @@ impl Drop for WriteInFlight {
     fn drop(&mut self) {
         self.0.writes_in_flight.set(self.0.writes_in_flight.get() - 1);
     }
-}
-
-/// Runs a write to completion in its own task, even if the client disconnects.
-fn write_detached(
-    write: WriteInFlight,
-    call: Rc<RequestContext>,
-    user: Rc<User>,
-    body: Bytes,
-) -> impl Future<Output = Result<HttpResponse, ApiError>> {
-    let (working, waiting) =
-        detached::detach(async move { dispatch::dispatch(&write.0, &call, user, body).await });
-    spawn_local(working);
-    waiting
 }
 
 /// Whether the request can change a resource. The bodies of other requests are not read.

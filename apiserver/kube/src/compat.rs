@@ -233,3 +233,91 @@ impl<'a> crate::controllers::event::WatchEvent<'a> {
         self.may_be_terminating()
     }
 }
+
+/// The allocator's steps from before allocations were committed with their Service.
+#[doc(hidden)]
+#[allow(deprecated)]
+pub mod allocate {
+    use mainstay_machinery::object::Object;
+    use mainstay_machinery::status::ApiError;
+
+    use crate::registry::catalog::Entry;
+    use crate::registry::context::WriteContext;
+    use crate::registry::hooks::Allocator as _;
+    use crate::registry::{Registry, storage_error};
+    use crate::storage::{Attempts, Written};
+
+    /// The new and the old Service, if anything was allocated.
+    #[derive(Debug, Default)]
+    #[must_use = "unused allocations must be given back"]
+    #[deprecated(note = "the registry commits allocations with their Service")]
+    pub struct Allocated(Option<(Object, Option<Object>)>);
+
+    /// Commits the allocations of a change without the Service. Returns whether there were any.
+    async fn commit(
+        registry: &Registry,
+        entry: &Entry,
+        old: Option<&Object>,
+        mut new: Option<&mut Object>,
+        dry_run: bool,
+    ) -> Result<bool, ApiError> {
+        let (requested, mut attempts) = (new.as_deref().cloned(), Attempts::unqueued());
+        while registry.changes_allocations(entry, old, requested.as_ref()) {
+            attempts.next(String::new).await?;
+            if let (Some(new), Some(requested)) = (new.as_deref_mut(), &requested) {
+                new.clone_from(requested);
+            }
+            let mut writes = registry.allocate(old, new.as_deref_mut(), dry_run).await?;
+            let Some(last) = writes.pop().filter(|_| !dry_run) else { break };
+            let written = registry.storage.transact(last.to_write(), writes).await;
+            if let Written::Done(_) = written.map_err(storage_error)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    #[deprecated(note = "`Registry::create` allocates")]
+    pub async fn for_create(
+        registry: &Registry,
+        entry: &Entry,
+        object: &mut Object,
+        context: &WriteContext,
+    ) -> Result<Allocated, ApiError> {
+        let is_committed =
+            commit(registry, entry, None, Some(object), context.options.dry_run).await?;
+        Ok(Allocated(is_committed.then(|| (object.clone(), None))))
+    }
+
+    #[deprecated(note = "`Registry::update` allocates")]
+    pub async fn for_update(
+        registry: &Registry,
+        entry: &Entry,
+        new: &mut Object,
+        old: &Object,
+        context: &WriteContext,
+    ) -> Result<Allocated, ApiError> {
+        let is_committed =
+            commit(registry, entry, Some(old), Some(new), context.options.dry_run).await?;
+        Ok(Allocated(is_committed.then(|| (new.clone(), Some(old.clone())))))
+    }
+
+    /// Has nothing left to do: [`for_update`] frees what the new Service does not need.
+    #[deprecated(note = "`Registry::update` frees allocations")]
+    pub async fn after_update(_registry: &Registry, _entry: &Entry, _new: &Object, _old: &Object) {}
+
+    #[deprecated(note = "`Registry::delete` frees allocations")]
+    pub async fn after_delete(registry: &Registry, entry: &Entry, object: &Object) {
+        let _left_to_the_repair = commit(registry, entry, Some(object), None, false).await;
+    }
+
+    #[deprecated(note = "a failed write allocates nothing")]
+    pub async fn give_back(registry: &Registry, allocated: &Allocated) {
+        if let (Some((new, old)), Some(entry)) =
+            (&allocated.0, registry.catalog.entry("", "v1", "services"))
+        {
+            let _left_to_the_repair =
+                commit(registry, entry, Some(new), old.clone().as_mut(), false).await;
+        }
+    }
+}

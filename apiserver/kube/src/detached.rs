@@ -1,7 +1,7 @@
 //! Work that continues after its caller stops waiting.
 //!
-//! A request's future is dropped when the client disconnects. A multi-step write that is cancelled
-//! midway would leak the address or port that it allocated.
+//! A request's future is dropped when the client disconnects. A multi-step write, such as an
+//! eviction or a create under a quota, would then stop midway.
 
 use std::cell::RefCell;
 use std::future::{Future, poll_fn};

@@ -1,17 +1,22 @@
 //! Routes a request to the handler of its verb, or to the non-resource paths.
 
+mod update;
+
 use std::rc::Rc;
 
 use bytes::Bytes;
+use futures_util::FutureExt as _;
 use futures_util::StreamExt as _;
+use futures_util::future::LocalBoxFuture;
 use http::StatusCode;
+use mainstay_engine::runtime::spawn_local;
 use mainstay_engine::runtime::timer;
 use mainstay_json::Value;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::codec::{Decoded, Format, ObjectError};
-use mainstay_machinery::limits::HEARTBEAT_BYTES;
 use mainstay_machinery::object::into_object;
-use mainstay_machinery::request::negotiation::{Encoding, Offer, Representation};
+use mainstay_machinery::request::negotiation;
+use mainstay_machinery::request::negotiation::{Offer, Representation};
 use mainstay_machinery::request::options::{
     DeleteOptions, FieldValidation, ListOptions, WriteOptions, read_resource_version,
 };
@@ -24,6 +29,7 @@ use super::admission::Deletion;
 use super::authn::{User, token_request, token_review};
 use super::authz::reviews;
 use super::chain::RequestContext;
+use super::detached;
 use super::encoding::{self, BodyFormat};
 use super::metrics::{Labels, Running};
 use super::registry::Target;
@@ -31,7 +37,7 @@ use super::registry::catalog::Entry;
 use super::registry::context::WriteContext;
 use super::registry::create::check_namespace;
 use super::registry::delete::{Deleted, success_status};
-use super::registry::patch::PatchKind;
+use super::registry::list::ListReader;
 use super::registry::selection::Selection;
 use super::registry::update::Saved;
 use super::response::HttpResponse;
@@ -54,14 +60,64 @@ pub async fn dispatch(
     let Some(target) = find_target(kube, call)? else {
         return Ok(response::page_not_found());
     };
-    if let Some(warning) = deprecation(&target) {
+    route(ResourceRequest { kube, call, target, user }, body).await
+}
+
+/// Starts an authorized write and returns the future of its response. `guard` is dropped when the write
+/// ends.
+///
+/// A heartbeat is one atomic write and runs in the returned future. Any other write runs in a task of its
+/// own, which completes it even if the client disconnects.
+pub(crate) async fn begin_write<G: 'static>(
+    kube: &Rc<Kube>,
+    call: &Rc<RequestContext>,
+    user: Rc<User>,
+    body: Bytes,
+    guard: G,
+) -> Result<LocalBoxFuture<'static, Result<HttpResponse, ApiError>>, ApiError> {
+    let Some(target) = find_target(kube, call)? else {
+        return Ok(Box::pin(std::future::ready(Ok(response::page_not_found()))));
+    };
+    let request = ResourceRequest { kube, call, target, user };
+    request.check_accept()?;
+    if let Some(heartbeat) = request.recognize_heartbeat(&body).await? {
+        let storing = heartbeat.store(kube.registry.clone(), request.target);
+        return Ok(Box::pin(storing.inspect(|_| drop(guard))));
+    }
+    let (kube, call, ResourceRequest { target, user, .. }) = (kube.clone(), call.clone(), request);
+    let (working, waiting) = detached::detach(async move {
+        let _guard = guard;
+        route(ResourceRequest { kube: &kube, call: &call, target, user }, body).await
+    });
+    spawn_local(working);
+    Ok(Box::pin(waiting))
+}
+
+/// Returns the future that stores a recognized heartbeat, or `None` for any other request.
+#[doc(hidden)]
+#[deprecated(note = "`dispatch` serves every write")]
+pub async fn heartbeat(
+    kube: &Rc<Kube>,
+    call: &Rc<RequestContext>,
+    user: &Rc<User>,
+    body: &Bytes,
+) -> Result<Option<impl Future<Output = Result<HttpResponse, ApiError>> + use<>>, ApiError> {
+    let Some(target) = find_target(kube, call)? else { return Ok(None) };
+    let request = ResourceRequest { kube, call, target, user: user.clone() };
+    let heartbeat = request.recognize_heartbeat(body).await?;
+    Ok(heartbeat.map(|heartbeat| heartbeat.store(kube.registry.clone(), request.target)))
+}
+
+async fn route(handler: ResourceRequest<'_>, body: Bytes) -> Result<HttpResponse, ApiError> {
+    let ResourceRequest { call, target, .. } = &handler;
+    if let Some(warning) = deprecation(target) {
         call.warnings.add(warning);
     }
     let custom = target.entry.custom.as_ref();
     if let Some(warning) = custom.and_then(|custom| custom.deprecation.as_ref()) {
         call.warnings.add(warning.as_str());
     }
-    let handler = ResourceRequest { kube, call, target, user };
+
     // Large futures are boxed to keep the future of a read small.
     match (call.info.verb, call.info.subresource.as_str()) {
         ("get", "scale") => Box::pin(handler.get_scale()).await,
@@ -77,52 +133,13 @@ pub async fn dispatch(
             Box::pin(handler.review(&body)).await
         }
         ("create", "") => Box::pin(handler.create(&body)).await,
-        ("update", "scale") => Box::pin(handler.update_scale(&body)).await,
+
         ("update", _) => Box::pin(handler.update(&body)).await,
         ("patch", _) => Box::pin(handler.patch(&body)).await,
         ("delete", "") => Box::pin(handler.delete(&body)).await,
         ("deletecollection", "") => Box::pin(handler.delete_collection(&body)).await,
         _ => Err(ApiError::method_not_allowed()),
     }
-}
-
-/// Returns the future that stores a recognized heartbeat and builds its response, or `None` for any
-/// other request.
-pub async fn heartbeat(
-    kube: &Rc<Kube>,
-    call: &Rc<RequestContext>,
-    user: &Rc<User>,
-    body: &Bytes,
-) -> Result<Option<impl Future<Output = Result<HttpResponse, ApiError>> + use<>>, ApiError> {
-    if call.info.verb != "update" || body.len() > HEARTBEAT_BYTES {
-        return Ok(None);
-    }
-    let target = find_target(kube, call)?.filter(|target| target.entry.pulse.is_some());
-    let Some(target) = target else { return Ok(None) };
-    let handler = ResourceRequest { kube, call, target, user: user.clone() };
-    let context = handler.context(WriteOptions::read(&call.query, "UpdateOptions")?);
-    let format = handler.body_format()?.into();
-    let Ok(representation) = call.representation(handler.offer()) else { return Ok(None) };
-    let recognized = kube.registry.recognize(&handler.target, format, body, &context).await?;
-    let Some((renewal, echo)) = recognized else { return Ok(None) };
-    super::metrics::heartbeat();
-    handler.decode_for_audit(body, &context)?;
-    let plain = Representation { encoding: Encoding::Protobuf, ..Representation::default() };
-    let echo = echo.filter(|_| representation == plain);
-    let (registry, include, now) =
-        (kube.registry.clone(), IncludeObject::read(&call.query), context.now);
-    let target = handler.target;
-    Ok(Some(async move {
-        let Some(stored) = registry.store_fast_update(&target.entry, &renewal).await? else {
-            // The concurrent write may have been a deletion.
-            Box::pin(registry.find(&target)).await?.ok_or_else(|| target.not_found())?;
-            return Err(ApiError::modified(target.resource(), &target.name));
-        };
-        match echo.and_then(|echo| echo.at(stored.revision)) {
-            Some(object) => Ok(response::encoded(StatusCode::OK, object.into(), plain.encoding)),
-            None => lists::stored(&registry, &target.entry, &stored, representation, include, now),
-        }
-    }))
 }
 
 /// Resolves the resource that the path names. Returns `None` for an unknown API group.
@@ -238,10 +255,43 @@ impl ResourceRequest<'_> {
         Ok(lists::one(&self.target.entry, code, object, representation, include, self.now()))
     }
 
+    /// Responds with an object that has no table: a review, a token or a `Status`.
     fn plain(&self, code: StatusCode, object: object::Object) -> Result<HttpResponse, ApiError> {
-        let mut representation = self.call.representation(Offer::Resource)?;
+        let mut representation = match self.is_unstored() {
+            true => self.representation_without_table()?,
+            false => self.call.representation(Offer::Resource)?,
+        };
         representation.shape = Default::default();
         Ok(response::document(code, &Value::Object(object), representation))
+    }
+
+    /// Whether the request creates something that is not stored: a review, binding, eviction or token.
+    fn is_unstored(&self) -> bool {
+        self.call.info.verb == "create"
+            && !(self.target.entry.resource.stored && self.target.subresource.is_empty())
+    }
+
+    fn representation_without_table(&self) -> Result<Representation, ApiError> {
+        let requested = self.call.representation(Offer::Resource)?;
+        if !matches!(requested.shape, negotiation::Shape::Table(_)) {
+            return Ok(requested);
+        }
+        // An unknown shape makes the negotiation pass over a media range.
+        let accept = self.call.accept().replace("as=Table", "as=");
+        Ok(Representation {
+            pretty: requested.pretty,
+            ..negotiation::negotiate(&accept, Offer::Resource)?
+        })
+    }
+
+    /// Fails before anything is written if the client would not accept the response.
+    fn check_accept(&self) -> Result<(), ApiError> {
+        match self.target.subresource.as_str() {
+            _ if self.is_unstored() => self.representation_without_table(),
+            "scale" => self.call.representation(Offer::Resource),
+            _ => self.call.representation(self.offer()),
+        }
+        .map(drop)
     }
 
     fn scale(&self, scale: object::Object) -> Result<HttpResponse, ApiError> {
@@ -350,15 +400,6 @@ impl ResourceRequest<'_> {
         self.read(entry.gvk(), context, |format| entry.decode_body(format, body))
     }
 
-    /// Decodes the body if the audit record needs it, even where the heartbeat fast path does not.
-    fn decode_for_audit(
-        &self,
-        body: &Bytes,
-        context: &WriteContext,
-    ) -> Result<Option<object::Object>, ApiError> {
-        self.call.trail.is_enabled().then(|| self.decode(body, context)).transpose()
-    }
-
     /// Decodes a body of the subresource's own kind.
     fn decode_subresource(
         &self,
@@ -371,8 +412,17 @@ impl ResourceRequest<'_> {
         let schema = Schema::builtin();
         let type_id = schema.type_of_kind(&kind).ok_or_else(ApiError::no_such_path)?;
         self.read(kind.clone(), context, |format| {
-            codec::decode_object(schema, type_id, &kind, format, body)
-                .map_err(|error| ApiError::bad_request(error.to_string()))
+            let decode =
+                |kind: &GroupVersionKind| codec::decode_object(schema, type_id, kind, format, body);
+            let decoded = match decode(&kind) {
+                // Older clients send `policy/v1beta1`, which has the same fields.
+                Err(error) if kind.kind == "Eviction" => {
+                    decode(&GroupVersionKind { version: "v1beta1".to_owned(), ..kind.clone() })
+                        .or(Err(error))
+                }
+                decoded => decoded,
+            };
+            decoded.map_err(|error| ApiError::bad_request(error.to_string()))
         })
     }
 
@@ -488,64 +538,6 @@ impl ResourceRequest<'_> {
         self.plain(StatusCode::CREATED, response)
     }
 
-    async fn update(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
-        let options = WriteOptions::read(&self.call.query, "UpdateOptions")?;
-        let context = self.context(options);
-        let registry = &self.kube.registry;
-        let format = self.body_format()?.into();
-        let decoded = self.decode_for_audit(body, &context)?;
-        if let Some(stored) = registry.renew(&self.target, format, body, &context).await? {
-            return self.stored(&stored, self.call.representation(self.offer())?);
-        }
-        let object = decoded.map_or_else(|| self.decode(body, &context), Ok)?;
-        let saved = Box::pin(registry.update(&self.target, object, &context)).await;
-        self.pass_on_warnings(&context);
-        self.saved(saved?)
-    }
-
-    async fn update_scale(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
-        let options = WriteOptions::read(&self.call.query, "UpdateOptions")?;
-        let context = self.context(options);
-        let format = BodyFormat::of_content_type(self.call.header(http::header::CONTENT_TYPE))?;
-        let scale = into_object(encoding::decode_value(body, format)?);
-        let scale = self.kube.registry.update_scale(&self.target, scale, &context).await?;
-        self.scale(scale)
-    }
-
-    async fn patch(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
-        self.call.trail.sent(body);
-        let content_type = self.call.header(http::header::CONTENT_TYPE);
-        let applied = encoding::cbor_patch_as_json(content_type, body)?;
-        let (kind, body) = match (&applied, PatchKind::of_content_type(content_type)) {
-            (Some(json), _) => (PatchKind::Apply, json),
-            (None, Some(kind)) => (kind, body),
-            (None, None) => return Err(unsupported_patch()),
-        };
-        if kind == PatchKind::Strategic && self.target.entry.custom.is_some() {
-            return Err(ApiError::unsupported_media_type(&CUSTOM_PATCHES));
-        }
-        let scale = self.call.info.subresource == "scale";
-        if scale && kind == PatchKind::Apply {
-            return Err(unsupported_patch());
-        }
-        let options = WriteOptions::read_patch(&self.call.query, kind == PatchKind::Apply)?;
-        let context = self.context(options);
-        let registry = &self.kube.registry;
-        if scale {
-            let scale = registry.patch_scale(&self.target, kind, body, &context).await?;
-            return self.scale(scale);
-        }
-        if let Some(stored) = registry.renew_by_patch(&self.target, kind, body, &context).await? {
-            return self.stored(&stored, self.call.representation(self.offer())?);
-        }
-        let saved = match kind {
-            PatchKind::Apply => registry.apply(&self.target, body, &context).await,
-            _ => registry.patch(&self.target, kind, body, &context).await,
-        };
-        self.pass_on_warnings(&context);
-        self.saved(saved?)
-    }
-
     fn delete_options(&self, body: &Bytes) -> Result<DeleteOptions, ApiError> {
         if body.is_empty() {
             return DeleteOptions::from_query(&self.call.query);
@@ -589,20 +581,23 @@ impl ResourceRequest<'_> {
         let list = ListOptions::read(&self.call.query, false)?;
         let representation = self.call.representation(self.offer())?;
         let registry = &self.kube.registry;
-        let mut objects = Vec::new();
-        let mut keep = |object| objects.push(object);
+        let mut reader = ListReader::open(registry.clone(), self.target.clone(), list).await?;
+        let head = reader.head().await?;
         let deletion =
             Deletion { user: &self.user, notes: &self.call.warnings, of_collection: true };
-        let revision = registry
-            .delete_collection(&self.target, list, &options, deletion, self.now(), &mut keep)
+        registry
+            .delete_listed(&self.target, reader.clone(), &options, deletion, self.now())
             .await?;
-        Ok(lists::deleted(&self.target.entry, objects, revision, representation, self.now()))
+        // The response streams the same list again, since the objects may not fit in memory.
+        let style = lists::Style {
+            representation,
+            include: IncludeObject::read(&self.call.query),
+            gzip: false,
+            now: self.now(),
+        };
+        lists::from_reader(registry, &self.target.entry, &head, reader, style).await
     }
 }
-
-/// Custom resources have no strategic merge patch.
-const CUSTOM_PATCHES: [&str; 3] =
-    ["application/json-patch+json", "application/merge-patch+json", "application/apply-patch+yaml"];
 
 /// The `Status` returned by a create that stores no object.
 fn created() -> object::Object {
@@ -620,13 +615,4 @@ fn deprecation(target: &Target) -> Option<&'static str> {
         }
         _ => None,
     }
-}
-
-fn unsupported_patch() -> ApiError {
-    ApiError::new(
-        StatusCode::UNSUPPORTED_MEDIA_TYPE,
-        "UnsupportedMediaType",
-        "415: Unsupported Media Type",
-    )
-    .with_details(Default::default())
 }

@@ -171,12 +171,24 @@ pub async fn list(
 ) -> Result<HttpResponse, ApiError> {
     let entry = target.entry.clone();
     let mut reader = ListReader::open(registry.clone(), target, options).await?;
-    let metadata = list_metadata(&reader.head().await?);
-    match Items::of(&registry, &entry, style) {
+    let head = reader.head().await?;
+    from_reader(&registry, &entry, &head, reader, style).await
+}
+
+/// Responds with the items of a list whose head has been read.
+pub(crate) async fn from_reader(
+    registry: &Rc<Registry>,
+    entry: &Rc<Entry>,
+    head: &ListHead,
+    reader: ListReader,
+    style: Style,
+) -> Result<HttpResponse, ApiError> {
+    let metadata = list_metadata(head);
+    match Items::of(registry, entry, style) {
         Some(items) => ListWriter::new(items, reader).response(metadata).await,
         None => {
-            let list = from_trees(&registry, &entry, metadata, reader, style).await?;
-            Ok(writer::whole(&registry, list, style).await)
+            let list = from_trees(registry, entry, metadata, reader, style).await?;
+            Ok(writer::whole(registry, list, style).await)
         }
     }
 }

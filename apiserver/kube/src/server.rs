@@ -23,6 +23,7 @@ use mainstay_net::{BoxError, ConnectionInfo};
 use mainstay_resources::address_range::ServiceRanges;
 
 use super::aggregation::{self, AggregationOptions, Remote, Remotes, Table};
+use super::allocator;
 use super::audit::Auditor;
 use super::authn::{Authentication, Settings};
 use super::authz::authorizers::Authorizers;
@@ -317,6 +318,8 @@ impl Kube {
             bootstrap::run(&kube.registry, &kube.options, &kube.shutdown).await;
             fairness::bootstrap::keep(&kube.registry, &kube.shutdown).await;
         });
+        let kube = self.clone();
+        spawn_local(async move { allocator::repair::run(&kube.registry, &kube.shutdown).await });
         let kube = self.clone();
         let (announcing, deregistration) = detached::detach(async move {
             let address = kube.options.advertise_address;

@@ -13,18 +13,10 @@ use super::extension::options;
 use super::extension::reinvocation::Rounds;
 use crate::authn::User;
 use crate::chain::RequestContext;
-use crate::registry::context::{Warnings, WriteContext};
+use crate::registry::context::WriteContext;
+use crate::registry::hooks::Deletion;
 use crate::registry::scale::{scale_of, set_replicas};
 use crate::registry::{Registry, Target};
-
-/// The user of a delete, and the collector of its warnings.
-#[derive(Clone, Copy)]
-pub struct Deletion<'a> {
-    pub user: &'a User,
-    pub notes: &'a Warnings,
-    /// The delete is part of a deletecollection, so the request names no object.
-    pub of_collection: bool,
-}
 
 fn attributes<'a>(
     registry: &'a Registry,

@@ -11,6 +11,7 @@ mod configuration;
 mod dynamic;
 pub mod extension;
 pub mod flags;
+mod hooks;
 mod limit_ranger;
 mod namespace_lifecycle;
 mod node_restriction;
@@ -38,7 +39,7 @@ use mainstay_machinery::status::ApiError;
 use mainstay_resources as resources;
 
 use self::attempt::WriteRequest;
-pub use self::dynamic::{Deletion, check_delete, connect};
+pub use self::dynamic::{check_delete, connect};
 use self::extension::reinvocation::Rounds;
 use self::plugins::Plugin;
 use self::quota::charges::Charge;
@@ -48,6 +49,7 @@ use super::authz::escalation;
 use super::authz::node::{LEASE_NAMESPACE, node_of};
 use super::registry::context::WriteContext;
 use super::registry::{Registry, Target};
+pub use crate::registry::hooks::Deletion;
 
 /// The mutating phase of a create: built-in plugins, then policies and webhooks. If those change
 /// the object, the phase runs a second time.

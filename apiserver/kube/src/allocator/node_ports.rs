@@ -9,15 +9,16 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use mainstay_json::{Value, json};
-use mainstay_machinery::limits::UPDATE_TRIES;
+use mainstay_machinery::codec::protobuf;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_machinery::{object, value};
+use prost::Message;
 
 use crate::registry::{Registry, storage_error};
-use crate::storage::{Write, Written};
+use crate::storage::{SideWrite, Stored};
 
-const KEY: &str = "/registry/ranges/servicenodeports";
+pub(super) const KEY: &str = "/registry/ranges/servicenodeports";
 
 /// An inclusive range of ports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,6 +38,12 @@ impl PortRange {
     fn offset(self, port: i64) -> Option<usize> {
         let range = i64::from(self.first)..=i64::from(self.last);
         range.contains(&port).then(|| (port - i64::from(self.first)) as usize)
+    }
+
+    /// How many ports at the start of the range are given out last, because users pick fixed ports there
+    /// (KEP-3668).
+    fn static_band(self) -> usize {
+        if self.len() <= 16 { 0 } else { (self.len() / 32).clamp(16, 128) }
     }
 
     fn port(self, offset: usize) -> i64 {
@@ -74,7 +81,7 @@ impl FromStr for PortRange {
 
 /// The allocated ports of a range.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Bitmap {
+pub(super) struct Bitmap {
     range: PortRange,
     taken: Vec<bool>,
 }
@@ -85,8 +92,7 @@ impl Bitmap {
     }
 
     /// Decodes a bitmap stored for the range `of`, keeping the ports that are in `range`.
-    fn decode(text: &str, of: PortRange, range: PortRange) -> Bitmap {
-        let bytes = STANDARD.decode(text).unwrap_or_default();
+    fn decode(bytes: &[u8], of: PortRange, range: PortRange) -> Bitmap {
         let bit = |index: usize| {
             let byte = bytes.len().checked_sub(1 + index / 8).and_then(|at| bytes.get(at));
             byte.is_some_and(|byte| byte & (1 << (index % 8)) != 0)
@@ -98,7 +104,19 @@ impl Bitmap {
         bitmap
     }
 
-    fn set(&mut self, port: i64, taken: bool) {
+    /// The allocated ports.
+    pub(super) fn ports(&self) -> impl Iterator<Item = i64> {
+        (0..self.taken.len())
+            .filter(|offset| self.taken[*offset])
+            .map(|offset| self.range.port(offset))
+    }
+
+    /// Whether a port is in the range and not allocated.
+    pub(super) fn is_free(&self, port: i64) -> bool {
+        self.range.offset(port).is_some_and(|offset| !self.taken[offset])
+    }
+
+    pub(super) fn set(&mut self, port: i64, taken: bool) {
         if let Some(offset) = self.range.offset(port) {
             self.taken[offset] = taken;
         }
@@ -116,7 +134,7 @@ impl Bitmap {
     }
 }
 
-fn has_node_ports(service: &Object) -> bool {
+pub(super) fn has_node_ports(service: &Object) -> bool {
     matches!(object::text_at(service, &["spec", "type"]), "NodePort" | "LoadBalancer")
 }
 
@@ -136,7 +154,7 @@ fn needs_health_port(service: &Object) -> bool {
 const HEALTH_PORT: [&str; 2] = ["spec", "healthCheckNodePort"];
 
 /// The node ports that a service has.
-fn ports_of(service: &Object) -> Vec<i64> {
+pub(super) fn ports_of(service: &Object) -> Vec<i64> {
     let ports = object::list_at(service, &["spec", "ports"]).iter();
     let numbers = ports.filter_map(|port| port.get("nodePort").and_then(Value::as_i64));
     let health = object::integer_at(service, &HEALTH_PORT);
@@ -146,36 +164,35 @@ fn ports_of(service: &Object) -> Vec<i64> {
     numbers
 }
 
-/// Allocates the node ports that `service` needs and the stored `old` does not have. Allocates
-/// nothing with `dry_run`. Returns the new ports, which the caller must free if the Service is not
-/// stored.
-pub(super) async fn allocate(
+/// Gives `new` the node ports that it needs. Returns the write that allocates them and frees those that
+/// only `old` has, if there are any.
+pub(super) async fn assign(
     registry: &Registry,
-    service: &mut Object,
     old: Option<&Object>,
+    mut new: Option<&mut Object>,
     dry_run: bool,
-) -> Result<Vec<i64>, ApiError> {
-    if !has_node_ports(service) {
-        drop_ports(service);
-    }
-    if !has_node_ports(service) && !needs_health_port(service) {
-        return Ok(Vec::new());
-    }
+) -> Result<Option<SideWrite>, ApiError> {
     let had = old.map(ports_of).unwrap_or_default();
-    for _ in 0..UPDATE_TRIES {
-        let (mut bitmap, revision) = load(registry).await?;
-        let mut attempt = service.clone();
+    if let Some(new) = new.as_deref_mut().filter(|new| !has_node_ports(new)) {
+        drop_ports(new);
+    }
+    if had.is_empty() && !new.as_deref().is_some_and(has_node_ports) {
+        return Ok(None);
+    }
+    let mut stored = StoredBitmap::load(registry).await?;
+    let mut kept = Vec::new();
+    if let Some(new) = new {
+        let range = stored.bitmap.range;
+        let dynamic = (range.len() - range.static_band()) as u64;
         let start = match dry_run {
             true => Start::DryRun,
-            false => Start::At(registry.random.below(bitmap.taken.len() as u64) as usize),
+            false => Start::At(range.static_band() + registry.random.below(dynamic) as usize),
         };
-        let taken = take(&mut bitmap, &mut attempt, &had, old.is_none(), start)?;
-        if taken.is_empty() || dry_run || store(registry, &bitmap, revision).await? {
-            *service = attempt;
-            return Ok(if dry_run { Vec::new() } else { taken });
-        }
+        take(&mut stored.bitmap, new, &had, old.is_none(), start)?;
+        kept = ports_of(new);
     }
-    Err(ApiError::too_many_requests("too many services want node ports at once", 1))
+    had.iter().filter(|port| !kept.contains(port)).for_each(|port| stored.bitmap.set(*port, false));
+    Ok(stored.into_write())
 }
 
 /// How unrequested ports are chosen.
@@ -196,8 +213,9 @@ impl Bitmap {
         let Start::At(start) = start else {
             return Some(taken.iter().copied().max().unwrap_or(DRY_RUN_BASE) + 1);
         };
-        let count = self.taken.len();
-        let offset = (0..count).map(|step| (start + step) % count).find(|at| !self.taken[*at])?;
+        let (band, count) = (self.range.static_band().min(start), self.taken.len());
+        let offset =
+            (start..count).chain(band..start).chain(0..band).find(|at| !self.taken[*at])?;
         self.taken[offset] = true;
         Some(self.range.port(offset))
     }
@@ -315,52 +333,74 @@ fn drop_ports(service: &mut Object) {
     }
 }
 
-/// Frees the ports that `before` has and `after` lacks.
-pub(super) async fn free(registry: &Registry, before: &Object, after: Option<&Object>) {
-    let retained = after.map(ports_of).unwrap_or_default();
-    let gone: Vec<i64> =
-        ports_of(before).into_iter().filter(|port| !retained.contains(port)).collect();
-    free_ports(registry, &gone).await;
+/// A `RangeAllocation` in protobuf, as kube-apiserver stores it.
+#[derive(Clone, PartialEq, Message)]
+struct RangeAllocation {
+    #[prost(string, tag = "2")]
+    range: String,
+    #[prost(bytes = "vec", tag = "3")]
+    data: Vec<u8>,
 }
 
-/// Frees ports. A failure leaks them and is not reported, because the Service is already gone.
-pub(super) async fn free_ports(registry: &Registry, gone: &[i64]) {
-    if gone.is_empty() {
-        return;
-    }
-    for _ in 0..UPDATE_TRIES {
-        let Ok((mut bitmap, revision)) = load(registry).await else { return };
-        gone.iter().for_each(|port| bitmap.set(*port, false));
-        match store(registry, &bitmap, revision).await {
-            Ok(false) => {}
-            Ok(true) | Err(_) => return,
+impl RangeAllocation {
+    fn read(stored: &Stored) -> Result<RangeAllocation, String> {
+        if stored.value.starts_with(value::PROTOBUF_PREFIX) {
+            let envelope = protobuf::open(&stored.value).map_err(|error| error.to_string())?;
+            return RangeAllocation::decode(envelope.raw).map_err(|error| error.to_string());
         }
+        let object =
+            value::decode(&stored.key, &stored.value, 0).map_err(|error| error.to_string())?;
+        let data =
+            STANDARD.decode(object::text(&object, "data")).map_err(|error| error.to_string())?;
+        Ok(RangeAllocation { range: object::text(&object, "range").to_owned(), data })
     }
 }
 
-async fn load(registry: &Registry) -> Result<(Bitmap, i64), ApiError> {
-    let (stored, _) = registry.storage.get(KEY.as_bytes()).await.map_err(storage_error)?;
-    let range = registry.choices.node_ports;
-    let Some(stored) = stored else { return Ok((Bitmap::new(range), 0)) };
-    let allocation = value::decode(&stored.key, &stored.value, stored.revision)
-        .map_err(|error| ApiError::internal(error.to_string()))?;
-    let of = object::text(&allocation, "range").parse().unwrap_or(range);
-    Ok((Bitmap::decode(object::text(&allocation, "data"), of, range), stored.revision))
+/// The bitmap as it was read, and a copy to change.
+pub(super) struct StoredBitmap {
+    pub(super) bitmap: Bitmap,
+    original: Bitmap,
+    stored: Option<Stored>,
 }
 
-async fn store(registry: &Registry, bitmap: &Bitmap, revision: i64) -> Result<bool, ApiError> {
-    let allocation = into_object(json!({
-        "kind": "RangeAllocation", "apiVersion": "v1", "metadata": {},
-        "range": bitmap.range.to_string(), "data": bitmap.encode(),
-    }));
-    let write = Write {
-        key: Bytes::from_static(KEY.as_bytes()),
-        expected_revision: revision,
-        value: Some(value::encode(&allocation)),
-        ttl_seconds: 0,
-    };
-    let written = registry.storage.write(write).await.map_err(storage_error)?;
-    Ok(matches!(written, Written::Done(_)))
+impl StoredBitmap {
+    pub(super) async fn load(registry: &Registry) -> Result<StoredBitmap, ApiError> {
+        let (stored, _) = registry.storage.get(KEY.as_bytes()).await.map_err(storage_error)?;
+        let range = registry.choices.node_ports;
+        let bitmap = match stored.as_ref().map(RangeAllocation::read) {
+            None => Bitmap::new(range),
+            Some(Ok(found)) => {
+                Bitmap::decode(&found.data, found.range.parse().unwrap_or(range), range)
+            }
+            Some(Err(reason)) => {
+                return Err(ApiError::internal(format!(
+                    "cannot read the node port allocations in {KEY}: {reason}; delete the key to have them rebuilt"
+                )));
+            }
+        };
+        Ok(StoredBitmap { original: bitmap.clone(), bitmap, stored })
+    }
+
+    pub(super) fn revision(&self) -> i64 {
+        self.stored.as_ref().map_or(0, |stored| stored.revision)
+    }
+
+    /// The write that stores the bitmap, if it has changed.
+    pub(super) fn into_write(self) -> Option<SideWrite> {
+        if self.bitmap == self.original {
+            return None;
+        }
+        let allocation = into_object(json!({
+            "kind": "RangeAllocation", "apiVersion": "v1", "metadata": {},
+            "range": self.bitmap.range.to_string(), "data": self.bitmap.encode(),
+        }));
+        Some(SideWrite {
+            key: Bytes::from_static(KEY.as_bytes()),
+            expected_revision: self.revision(),
+            value: Some(value::encode(&allocation)),
+            previous: self.stored.map(|stored| stored.value),
+        })
+    }
 }
 
 #[cfg(test)]
@@ -374,14 +414,21 @@ mod tests {
         assert_eq!(bitmap.encode(), "");
         for port in [30_000, 30_007, 30_008, 30_100, 32_767] {
             bitmap.set(port, true);
-            assert_eq!(Bitmap::decode(&bitmap.encode(), usual, usual), bitmap);
+            assert_eq!(
+                Bitmap::decode(&STANDARD.decode(bitmap.encode()).unwrap(), usual, usual),
+                bitmap
+            );
         }
         let mut first = Bitmap::new(usual);
         first.set(30_000, true);
         first.set(30_009, true);
         assert_eq!(STANDARD.decode(first.encode()).unwrap(), [0b10, 0b1]);
         // The configured range has changed.
-        let other = Bitmap::decode(&first.encode(), usual, "30008-30010".parse().unwrap());
+        let other = Bitmap::decode(
+            &STANDARD.decode(first.encode()).unwrap(),
+            usual,
+            "30008-30010".parse().unwrap(),
+        );
         assert_eq!(other.taken, [false, true, false]);
     }
 

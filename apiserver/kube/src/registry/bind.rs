@@ -2,13 +2,13 @@
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::clock::Now;
-use mainstay_machinery::limits::UPDATE_TRIES;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_machinery::{object, value};
 
 use super::context::WriteContext;
 use super::{Registry, Target};
+use crate::storage::Attempts;
 use crate::storage::Stored;
 
 const BINDINGS: Named<'_> = Named { group: "", kind: "pods/binding" };
@@ -26,7 +26,9 @@ impl Registry {
             return Err(ApiError::bad_request(reason));
         }
         check(binding)?;
-        for _ in 0..UPDATE_TRIES {
+        let mut attempts = Attempts::new(&*self.storage);
+        loop {
+            attempts.next(|| pod.key()).await?;
             let (old, stored) = self.load(pod).await?;
             let conflict = |reason: String| ApiError::conflict(BINDINGS, &pod.name, &reason);
             check_identity(pod, binding, &old).map_err(conflict)?;
@@ -43,7 +45,6 @@ impl Registry {
                 return Ok(());
             }
         }
-        Err(ApiError::modified(pod.resource(), &pod.name))
     }
 }
 

@@ -24,7 +24,8 @@ use mainstay_machinery::status::ApiError;
 use super::catalog::Entry;
 use super::selectable::SelectableFields;
 use super::{Registry, storage_error};
-use crate::storage::{Change, ChangeStream, Changes, Page, StorageError, Stored};
+use crate::storage::informer::{Event, Informer};
+use crate::storage::{Change, Page, StorageError, Stored};
 
 /// The indexed field, for any built-in resource that is selectable by it.
 pub(super) const FIELD: &str = "spec.nodeName";
@@ -52,13 +53,26 @@ impl ByNode {
     /// A node's objects, as fresh as a linearizable read. Returns `None` if they exceed one chunk
     /// or the index cannot serve them.
     pub async fn list(&self, entry: &Rc<Entry>, node: &str) -> Result<Option<Page>, StorageError> {
+        self.list_allowing(entry, node, false).await
+    }
+
+    /// Like [`list`](Self::list). With `allows_stale` it is only as fresh as this member.
+    pub(super) async fn list_allowing(
+        &self,
+        entry: &Rc<Entry>,
+        node: &str,
+        allows_stale: bool,
+    ) -> Result<Option<Page>, StorageError> {
         let Some(registry) = self.registry.upgrade() else { return Ok(None) };
         if node.is_empty() || entry.custom.is_some() || entry.splice.is_none() {
             return Ok(None);
         }
         // An empty linearizable read gives the revision that the index must reach.
         let nothing = entry.key("", "/").into_bytes();
-        let revision = registry.storage.range(&nothing, &nothing, 1, 0).await?.revision;
+        let revision = match allows_stale {
+            true => registry.storage.revision(&nothing),
+            false => registry.storage.range(&nothing, &nothing, 1, 0).await?.revision,
+        };
         let (reply, response) = oneshot::channel();
         self.submit(&registry, entry, Lookup { node: node.to_owned(), revision, reply });
         Ok(response.await.ok())
@@ -90,50 +104,38 @@ struct Index {
     registry: Rc<Registry>,
     entry: Rc<Entry>,
     nodes: HashMap<String, Objects>,
-    /// The revision that the index reflects.
-    revision: i64,
+    informer: Informer,
 }
 
 impl Index {
     async fn read(registry: Rc<Registry>, entry: Rc<Entry>) -> Result<Index, ApiError> {
-        let directory = entry.directory("").into_bytes();
-        let mut index =
-            Index { registry: registry.clone(), entry, nodes: HashMap::new(), revision: 0 };
-        let mut start = directory.clone();
-        loop {
-            let page =
-                registry.storage.range(&directory, &start, LIST_CHUNK_RECORDS, index.revision);
-            let Page { revision, items, remaining } = page.await.map_err(storage_error)?;
-            if index.revision == 0 {
-                index.revision = revision;
-            }
-            let Some(last) = items.last() else { return Ok(index) };
-            start = [&last.key[..], b"\0"].concat();
-            let _slice = registry.slices.turn().await;
-            for Stored { key, value, revision, .. } in items {
-                index.put(&key, value, revision)?;
-            }
-            if remaining == 0 {
-                return Ok(index);
-            }
+        let informer = Informer::new(&registry.storage, &entry.directory(""));
+        let mut index = Index { registry, entry, nodes: HashMap::new(), informer };
+        while index.informer.synced_revision().is_none() {
+            let event = index.informer.try_next().await;
+            index.apply(event).await?;
         }
+        Ok(index)
+    }
+
+    /// The revision that the index reflects.
+    fn revision(&self) -> i64 {
+        self.informer.synced_revision().unwrap_or(0)
     }
 
     async fn serve(mut self, mut lookups: mpsc::Receiver<Lookup>) -> Result<(), ApiError> {
-        let directory = self.entry.directory("").into_bytes();
-        let watched = self.registry.storage.watch(&directory, false, self.revision + 1).await;
-        let mut changes = watched.map_err(storage_error)?;
         loop {
             let mut next_lookup = pin!(timer::timeout(BY_NODE_IDLE_TIMEOUT, lookups.next()));
             let lookup = loop {
-                match select(&mut next_lookup, changes.next()).await {
+                let event = match select(&mut next_lookup, pin!(self.informer.try_next())).await {
                     Either::Left((lookup, _)) => break lookup.flatten(),
-                    Either::Right((batch, _)) => self.apply(batch).await?,
-                }
+                    Either::Right((event, _)) => event,
+                };
+                self.apply(event).await?;
             };
             let Some(Lookup { node, revision, reply }) = lookup else { return Ok(()) };
             if !reply.is_canceled()
-                && self.reach(revision, &mut *changes).await?
+                && self.reach(revision).await?
                 && let Some(page) = self.page(&node)
             {
                 let _caller_may_be_gone = reply.send(page);
@@ -142,36 +144,42 @@ impl Index {
     }
 
     /// Waits for the index to reach `revision`. Returns false on timeout.
-    async fn reach(
-        &mut self,
-        revision: i64,
-        changes: &mut dyn ChangeStream,
-    ) -> Result<bool, ApiError> {
+    async fn reach(&mut self, revision: i64) -> Result<bool, ApiError> {
         /// Commits may still be on their way to this core, and changes of other keys do not wake
         /// the watch.
         const POLL_INTERVAL: Duration = Duration::from_millis(1);
         let until_ms = timer::monotonic_ms() + BY_NODE_TIMEOUT_MS;
         loop {
-            self.revision = self.revision.max(changes.synced_revision().unwrap_or(0));
-            if self.revision >= revision || timer::monotonic_ms() >= until_ms {
-                return Ok(self.revision >= revision);
+            if self.revision() >= revision || timer::monotonic_ms() >= until_ms {
+                return Ok(self.revision() >= revision);
             }
-            if let Some(batch) = timer::timeout(POLL_INTERVAL, changes.next()).await {
-                self.apply(batch).await?;
+            if let Some(event) = timer::timeout(POLL_INTERVAL, self.informer.try_next()).await {
+                self.apply(event).await?;
             }
         }
     }
 
-    async fn apply(&mut self, batch: Result<Changes, StorageError>) -> Result<(), ApiError> {
-        let batch = batch.map_err(storage_error)?;
-        for Change { key, revision, value, previous } in batch.changes {
-            let stayed = value.map_or(Ok(false), |value| self.put(&key, value, revision))?;
-            if let Some(previous) = previous.filter(|_| !stayed) {
-                self.remove(&key, previous)?;
+    async fn apply(&mut self, event: Result<Event, StorageError>) -> Result<(), ApiError> {
+        match event.map_err(storage_error)? {
+            Event::Listing | Event::Synced => {}
+            Event::Listed(items) => {
+                let registry = self.registry.clone();
+                let _slice = registry.slices.turn().await;
+                for Stored { key, value, revision, .. } in items {
+                    self.put(&key, value, revision)?;
+                }
+            }
+            Event::Changed(changes) => {
+                for Change { key, revision, value, previous } in changes {
+                    let stayed =
+                        value.map_or(Ok(false), |value| self.put(&key, value, revision))?;
+                    if let Some(previous) = previous.filter(|_| !stayed) {
+                        self.remove(&key, previous)?;
+                    }
+                }
+                yield_now().await;
             }
         }
-        self.revision = self.revision.max(batch.revision);
-        yield_now().await;
         Ok(())
     }
 
@@ -215,6 +223,6 @@ impl Index {
             stale: false,
             first: false,
         });
-        Some(Page { revision: self.revision, items: items.collect(), remaining: 0 })
+        Some(Page { revision: self.revision(), items: items.collect(), remaining: 0 })
     }
 }

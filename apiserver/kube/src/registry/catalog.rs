@@ -71,6 +71,34 @@ impl Entry {
         Entry { stencils: pulse.is_some().then(stencils), pulse: pulse.map(Box::new), ..entry }
     }
 
+    /// The `Scale` kind, which is decoded, patched and applied like a resource but is not stored.
+    fn of_scale(schema: &Schema) -> Entry {
+        let gvk = GroupVersionKind {
+            group: "autoscaling".to_owned(),
+            version: "v1".to_owned(),
+            kind: "Scale".to_owned(),
+        };
+        Entry::new(Arc::new(Resource {
+            group: gvk.group.clone(),
+            version: gvk.version.clone(),
+            plural: "scale".to_owned(),
+            singular: String::new(),
+            kind: gvk.kind.clone(),
+            namespaced: true,
+            short_names: Vec::new(),
+            categories: Vec::new(),
+            verbs: Vec::new(),
+            subresources: Vec::new(),
+            storage_prefix: String::new(),
+            type_id: schema.type_of_kind(&gvk).expect("the schema table has Scale"),
+            stored_as: gvk,
+            stored: false,
+            served: false,
+            on_request: false,
+            field_selectors: Vec::new(),
+        }))
+    }
+
     fn of_custom(row: Row) -> Entry {
         let mut entry = Entry::new(Arc::new(row.resource));
         entry.strategy = Strategy {
@@ -257,6 +285,7 @@ pub fn group_version(group: &str, version: &str) -> String {
 /// All served resources.
 pub struct Catalog {
     pub schema: &'static Schema,
+    scale: Rc<Entry>,
     entries: ByPlural,
     /// In discovery's order.
     ordered: Vec<Rc<Entry>>,
@@ -313,7 +342,19 @@ impl Catalog {
         let mut entries = ByPlural::default();
         ordered.iter().for_each(|entry| entries.add(entry));
         let (custom, generation) = (RefCell::default(), Cell::new(0));
-        Catalog { schema, entries, ordered, custom, generation }
+        Catalog {
+            schema,
+            scale: Rc::new(Entry::of_scale(schema)),
+            entries,
+            ordered,
+            custom,
+            generation,
+        }
+    }
+
+    /// The kind of the `scale` subresource.
+    pub(crate) fn scale(&self) -> &Rc<Entry> {
+        &self.scale
     }
 
     /// A built-in resource.

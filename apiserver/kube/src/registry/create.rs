@@ -9,11 +9,12 @@ use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_machinery::{metadata, names, object, value};
 use mainstay_resources as resources;
 
+use super::commit::{Commit, Committed};
 use super::context::WriteContext;
+use super::hooks::{Admission as _, Allocator as _};
 use super::update::Saved;
-use super::{Registry, Target, managed, storage_error};
-use crate::admission;
-use crate::storage::{Stored, Write, Written};
+use super::{Registry, Target, managed};
+use crate::storage::Stored;
 
 impl Registry {
     /// Creates `object`, as decoded from a request, in the namespace of `target`.
@@ -41,7 +42,7 @@ impl Registry {
     ) -> Result<Saved, ApiError> {
         // Admission sees the name that the client gave, if any.
         let target = &Target { name: object::name(&object).into(), ..target.clone() };
-        admission::create(self, target, &mut object, context).await?;
+        self.mutate_create(target, &mut object, context).await?;
         check_namespace(target, &mut object)?;
         dedup_owners_after_admission(&mut object, context);
         // Only a generated name is retried, which needs a copy of the object.
@@ -89,7 +90,7 @@ impl Registry {
         // kube-apiserver applies defaults again when it decodes what it stored.
         (entry.strategy.defaults)(&mut object);
         entry.canonicalize_to_store(&mut object);
-        crate::allocator::prepare(self, entry, &mut object, None).await?;
+        self.prepare_allocations(entry, &mut object, None).await?;
         let plural = entry.resource.plural.as_str();
         let access = super::admin_access::check(self, plural, &object).await?;
         let mut errors: Vec<FieldError> = access.into_iter().collect();
@@ -112,16 +113,11 @@ impl Registry {
         for warning in super::strategy::warnings(entry, &object, None) {
             context.warnings.add(warning);
         }
-        let _until_stored = admission::check_create(self, target, &object, context).await?;
+        let _until_stored = self.admit_create(target, &object, context).await?;
         if !context.options.dry_run {
             refuse_version(version.as_ref())?;
         }
-        let allocated = crate::allocator::for_create(self, entry, &mut object, context).await?;
-        let result = self.insert(target, &name, &object, context).await;
-        if result.is_err() || context.options.dry_run {
-            crate::allocator::roll_back(self, &allocated).await;
-        }
-        let stored = result?;
+        let stored = self.insert(target, &name, &mut object, context).await?;
         if let Some(stored) = &stored {
             value::set_revision(&mut object, stored.revision);
         }
@@ -133,31 +129,23 @@ impl Registry {
         &self,
         target: &Target,
         name: &str,
-        object: &Object,
+        object: &mut Object,
         context: &WriteContext,
     ) -> Result<Option<Stored>, ApiError> {
         let entry = &target.entry;
         let key = entry.key(object::namespace(object), name);
         let exists = |found: &Object| already_exists(target, name, found);
         if context.options.dry_run {
+            self.allocate_dry_run(entry, None, object).await?;
             let named = Target { name: name.into(), ..target.clone() };
             return match self.find(&named).await? {
                 Some((found, _)) => Err(exists(&found)),
                 None => Ok(None),
             };
         }
-        let (key, value) = (Bytes::from(key), self.encode(entry, object).await?);
-        let write = Write {
-            key: key.clone(),
-            expected_revision: 0,
-            value: Some(value.clone()),
-            ttl_seconds: self.seconds_to_live(entry),
-        };
-        match self.storage.write(write).await.map_err(storage_error)? {
-            Written::Done(revision) => {
-                Ok(Some(Stored { key, value, revision, stale: false, first: true }))
-            }
-            Written::Lost(found) => {
+        match self.commit(Commit { entry, key: Bytes::from(key), old: None }, Some(object)).await? {
+            Committed::Done(stored) => Ok(Some(stored)),
+            Committed::Conflict(found) => {
                 let found = found.map(|found| self.decode(entry, &found)).transpose()?;
                 Err(exists(&found.unwrap_or_default()))
             }

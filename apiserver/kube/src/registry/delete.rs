@@ -3,17 +3,19 @@
 use bytes::Bytes;
 use mainstay_json::{Value, json};
 use mainstay_machinery::clock::{Now, parse_time};
-use mainstay_machinery::limits::UPDATE_TRIES;
 use mainstay_machinery::metadata::{FOREGROUND_FINALIZER, ORPHAN_FINALIZER};
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::options::{DeleteOptions, Propagation};
 use mainstay_machinery::status::ApiError;
+use mainstay_machinery::status::Named;
 use mainstay_machinery::{object, value};
 
+use super::commit::{Commit, Committed};
+use super::hooks::{Admission as _, Deletion};
 use super::{Registry, Target, storage_error};
-use crate::admission::Deletion;
+use crate::crd;
+use crate::storage::Attempts;
 use crate::storage::{Stored, Write, Written};
-use crate::{admission, crd};
 
 /// The result of a deletion.
 #[derive(Debug)]
@@ -51,11 +53,14 @@ impl Registry {
         now: Now,
         deletion: Option<Deletion<'_>>,
     ) -> Result<Deleted, ApiError> {
-        for _ in 0..UPDATE_TRIES {
+        let mut attempts = Attempts::new(&*self.storage);
+        loop {
+            attempts.next(|| target.key()).await?;
             let (old, stored) = self.load(target).await?;
-            check_preconditions(target, options, &old)?;
+            let kind = Named { kind: &target.entry.resource.kind, ..target.resource() };
+            check_preconditions(kind, options, &old)?;
             if let Some(deletion) = deletion {
-                admission::check_delete(self, target, &old, options, deletion).await?;
+                self.admit_delete(target, &old, options, deletion).await?;
             }
             let done = match plan(target, options, &old, now) {
                 Plan::Nothing => Some(Deleted::Marked(old)),
@@ -68,7 +73,6 @@ impl Registry {
                 return Ok(done);
             }
         }
-        Err(ApiError::modified(target.resource(), &target.name))
     }
 
     async fn store_marked(
@@ -93,11 +97,10 @@ impl Registry {
         mut object: Object,
         stored: &Stored,
     ) -> Result<Option<Deleted>, ApiError> {
-        let Some(revision) = self.write_over(target, stored, None).await? else {
-            return Ok(None);
-        };
-        value::set_revision(&mut object, revision);
-        crate::allocator::after_delete(self, &target.entry, &object).await;
+        let old = Some((&object, stored.revision));
+        let commit = Commit { entry: &target.entry, key: stored.key.clone(), old };
+        let Committed::Done(deleted) = self.commit(commit, None).await? else { return Ok(None) };
+        value::set_revision(&mut object, deleted.revision);
         Ok(Some(Deleted::Gone(object)))
     }
 
@@ -121,13 +124,12 @@ impl Registry {
     }
 }
 
-fn check_preconditions(
-    target: &Target,
+pub(super) fn check_preconditions(
+    resource: Named<'_>,
     options: &DeleteOptions,
     old: &Object,
 ) -> Result<(), ApiError> {
-    let conflict =
-        |reason: String| Err(ApiError::conflict(target.resource(), &target.name, &reason));
+    let conflict = |reason: String| Err(ApiError::conflict(resource, object::name(old), &reason));
     if let Some(uid) = &options.uid
         && uid != object::uid(old)
     {
@@ -164,7 +166,10 @@ fn plan(target: &Target, options: &DeleteOptions, old: &Object, now: Now) -> Pla
         None => false,
     };
     let by_default = target.entry.strategy.orphans_by_default.then_some(Propagation::Orphan);
-    set_finalizers(&mut new, options.propagation.or(by_default));
+    // Events cannot own anything.
+    if !target.entry.strategy.expires {
+        set_finalizers(&mut new, options.propagation.or(by_default));
+    }
     if object::finalizers(&new).is_empty() {
         return if graceful { Plan::Store(new) } else { Plan::Remove(new) };
     }

@@ -2,20 +2,22 @@
 
 use std::rc::Rc;
 
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use http::StatusCode;
 use mainstay_machinery::clock::Now;
-use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::{DeleteOptions, ListOptions};
 use mainstay_machinery::status::ApiError;
 
+use super::hooks::{Admission as _, Deletion};
 use super::list::ListReader;
 use super::{Registry, Target};
-use crate::admission;
-use crate::admission::Deletion;
+use crate::limits::{DELETIONS_IN_FLIGHT, ORDERED_DELETIONS};
+use crate::storage::Stored;
 
 impl Registry {
-    /// Deletes the objects that `list` selects and passes each one's last state to `deleted`, since
-    /// a collection may not fit in memory. Returns the list's revision.
+    /// Deletes the objects that `list` selects and passes each one's last state to `deleted`, since a
+    /// collection may not fit in memory. Returns the list's revision.
     pub async fn delete_collection(
         self: &Rc<Self>,
         target: &Target,
@@ -26,22 +28,52 @@ impl Registry {
         deleted: &mut dyn FnMut(Object),
     ) -> Result<i64, ApiError> {
         let mut reader = ListReader::open(self.clone(), target.clone(), list).await?;
-        let revision = reader.revision();
         while let Some(chunk) = reader.next_chunk().await? {
-            for stored in chunk {
-                let found = self.decode(&target.entry, &stored)?;
-                let one = Target {
-                    name: object::name(&found).into(),
-                    namespace: object::namespace(&found).into(),
-                    ..target.clone()
-                };
-                admission::delete(self, &one, deletion.user).await?;
-                match self.delete_with_admission(&one, options, now, Some(deletion)).await {
-                    Err(error) if error.code() != http::StatusCode::NOT_FOUND => return Err(error),
-                    _ => deleted(found),
-                }
+            self.delete_chunk(target, &chunk, options, deletion, now).await?;
+            for stored in &chunk {
+                deleted(self.decode(&target.entry, stored)?);
             }
         }
-        Ok(revision)
+        Ok(reader.revision())
+    }
+
+    /// Deletes the objects of a list, a chunk at a time.
+    pub(crate) async fn delete_listed(
+        &self,
+        target: &Target,
+        mut reader: ListReader,
+        options: &DeleteOptions,
+        deletion: Deletion<'_>,
+        now: Now,
+    ) -> Result<(), ApiError> {
+        while let Some(chunk) = reader.next_chunk().await? {
+            self.delete_chunk(target, &chunk, options, deletion, now).await?;
+        }
+        Ok(())
+    }
+
+    async fn delete_chunk(
+        &self,
+        target: &Target,
+        chunk: &[Stored],
+        options: &DeleteOptions,
+        deletion: Deletion<'_>,
+        now: Now,
+    ) -> Result<(), ApiError> {
+        let directory = target.entry.directory("");
+        let delete = |stored: &Stored| {
+            let path = String::from_utf8_lossy(&stored.key[directory.len()..]);
+            let (namespace, name) = path.split_once('/').unwrap_or(("", &path));
+            let one = Target { name: name.into(), namespace: namespace.into(), ..target.clone() };
+            async move {
+                self.permit_delete(&one, deletion.user).await?;
+                match self.delete_with_admission(&one, options, now, Some(deletion)).await {
+                    Err(error) if error.code() != StatusCode::NOT_FOUND => Err(error),
+                    _ => Ok(()),
+                }
+            }
+        };
+        let in_flight = if chunk.len() <= ORDERED_DELETIONS { 1 } else { DELETIONS_IN_FLIGHT };
+        stream::iter(chunk).map(delete).buffer_unordered(in_flight).try_collect().await
     }
 }

@@ -2,19 +2,23 @@
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::clock::Now;
-use mainstay_machinery::limits::{DISRUPTED_PODS, UPDATE_TRIES};
+use mainstay_machinery::limits::DISRUPTED_PODS;
+use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::ApiError;
-use mainstay_machinery::{object, value};
+use mainstay_machinery::status::{FieldError, Named};
 use mainstay_resources::selector_matches;
 
 use super::context::WriteContext;
 use super::delete::Deleted;
+use super::delete::check_preconditions;
 use super::{Registry, Target, storage_error};
-use crate::storage::Stored;
+use crate::bootstrap::server_context;
+use crate::storage::Attempts;
 
 const VIOLATED: &str = "Cannot evict pod as it would violate the pod's disruption budget.";
+const BUDGET: Named<'_> = Named { group: "policy", kind: "poddisruptionbudget" };
 const PROCESSING_RETRY_SECONDS: u32 = 10;
 
 impl Registry {
@@ -26,63 +30,77 @@ impl Registry {
         mut options: DeleteOptions,
         context: &WriteContext,
     ) -> Result<Deleted, ApiError> {
-        if object::name(eviction) != pod.name {
-            let reason = "name in URL does not match name in Eviction object";
-            return Err(ApiError::bad_request(reason));
-        }
+        check(pod, eviction)?;
         options.dry_run |= context.options.dry_run;
-        let (found, _) = self.load(pod).await?;
-        if !is_free_to_go(&found) {
-            self.disrupt(pod, &found, options.dry_run, context.now).await?;
+        let mut attempts = Attempts::new(&*self.storage);
+        let mut has_disruption = false;
+        loop {
+            attempts.next(|| pod.key()).await?;
+            let (mut found, stored) = self.load(pod).await?;
+            check_preconditions(Named { group: "", kind: "Pod" }, &options, &found)?;
+            if !has_disruption && !is_free_to_go(&found) {
+                has_disruption = self.disrupt(pod, &found, options.dry_run, context.now).await?;
+            }
+            let uid = Some(object::uid(&found).to_owned());
+            if !options.dry_run && set_disruption_target(&mut found, context.now) {
+                // A conflict repeats the decision, since the pod may have become ready meanwhile.
+                let marked = self.encode(&pod.entry, &found).await?;
+                let Some(revision) = self.write_over(pod, &stored, Some(marked)).await? else {
+                    continue;
+                };
+                options.resource_version = options.resource_version.map(|_| revision.to_string());
+            }
+            drop(attempts);
+            return self.delete(pod, &DeleteOptions { uid, ..options }, context.now).await;
         }
-        self.delete(pod, &options, context.now).await
     }
 
-    /// Takes one disruption from the pod's budget.
+    /// Takes one disruption from the pod's budget. Returns false if the pod needs none.
     async fn disrupt(
         &self,
         pod: &Target,
         found: &Object,
         dry_run: bool,
         now: Now,
-    ) -> Result<(), ApiError> {
+    ) -> Result<bool, ApiError> {
         let Some(entry) = self.catalog.entry("policy", "v1", "poddisruptionbudgets") else {
-            return Ok(());
+            return Ok(false);
         };
-        for _ in 0..UPDATE_TRIES {
-            let mut budgets = self.budgets_of(pod, found).await?;
-            let Some((budget, stored)) = budgets.pop() else { return Ok(()) };
-            if !budgets.is_empty() {
+        let budgets = self.budgets_of(pod, found).await?;
+        let name = match budgets.as_slice() {
+            [] => return Ok(false),
+            [budget] => object::name(budget).into(),
+            _ => {
                 let reason = "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.";
                 return Err(ApiError::internal(reason));
             }
+        };
+        let target = Target {
+            entry: entry.clone(),
+            name,
+            namespace: pod.namespace.clone(),
+            subresource: "status".into(),
+        };
+        let mut attempts = Attempts::new(&*self.storage);
+        loop {
+            attempts.next(|| target.key()).await?;
+            let Some((budget, _)) = self.find(&target).await? else { return Ok(false) };
             if may_go_unhealthy(found, &budget) {
-                return Ok(());
+                return Ok(false);
             }
-            let target = Target {
-                entry: entry.clone(),
-                name: object::name(&budget).into(),
-                namespace: pod.namespace.clone(),
-                subresource: "".into(),
-            };
-            let new = disrupted(&target, &pod.name, &budget, now)?;
+            let new = disrupted(&pod.name, &budget, now)?;
             if dry_run {
-                return Ok(());
+                return Ok(true);
             }
-            let bytes = value::encode(&entry.to_stored(new));
-            if self.write_over(&target, &stored, Some(bytes)).await?.is_some() {
-                return Ok(());
+            match Box::pin(self.update(&target, new, &server_context())).await {
+                Err(error) if error.status().reason == "Conflict" => {}
+                result => return result.map(|_| true),
             }
         }
-        Err(ApiError::too_many_requests(VIOLATED, 0))
     }
 
     /// The budgets whose selectors select the pod.
-    async fn budgets_of(
-        &self,
-        pod: &Target,
-        found: &Object,
-    ) -> Result<Vec<(Object, Stored)>, ApiError> {
+    async fn budgets_of(&self, pod: &Target, found: &Object) -> Result<Vec<Object>, ApiError> {
         let Some(entry) = self.catalog.entry("policy", "v1", "poddisruptionbudgets") else {
             return Ok(Vec::new());
         };
@@ -96,7 +114,7 @@ impl Registry {
             let budget = self.decode(entry, &stored)?;
             let selector = object::at(&budget, &["spec", "selector"]).and_then(Value::as_object);
             if selector.is_some_and(|selector| selector_matches(selector, labels)) {
-                budgets.push((budget, stored));
+                budgets.push(budget);
             }
         }
         Ok(budgets)
@@ -135,7 +153,7 @@ fn refused(message: String, retry_seconds: u32) -> ApiError {
 }
 
 /// The budget after one more disruption.
-fn disrupted(target: &Target, pod: &str, budget: &Object, now: Now) -> Result<Object, ApiError> {
+fn disrupted(pod: &str, budget: &Object, now: Now) -> Result<Object, ApiError> {
     let name = object::name(budget);
     let number = |path: &[&str]| object::integer_at(budget, path);
     if number(&["status", "observedGeneration"]) < number(&["metadata", "generation"]) {
@@ -146,27 +164,96 @@ fn disrupted(target: &Target, pod: &str, budget: &Object, now: Now) -> Result<Ob
     let allowed = number(&["status", "disruptionsAllowed"]);
     if allowed < 0 {
         let reason = "pdb disruptions allowed is negative";
-        return Err(ApiError::forbidden(target.resource(), name, reason));
+        return Err(ApiError::forbidden(BUDGET, name, reason));
     }
     let under_way = object::at(budget, &["status", "disruptedPods"]).and_then(Value::as_object);
     if under_way.is_some_and(|pods| pods.len() > DISRUPTED_PODS) {
         let reason =
             "DisruptedPods map too big - too many evictions not confirmed by PDB controller";
-        return Err(ApiError::forbidden(target.resource(), name, reason));
+        return Err(ApiError::forbidden(BUDGET, name, reason));
     }
     if allowed == 0 {
-        let reason = format!(
-            "The disruption budget {name} needs {} healthy pods and has {} currently",
-            number(&["status", "desiredHealthy"]),
-            number(&["status", "currentHealthy"]),
-        );
-        return Err(refused(reason, 0));
+        return Err(refused(exhaustion_reason(budget), 0));
     }
     let mut new = budget.clone();
     let status = object::map_mut(&mut new, "status");
     status.insert("disruptionsAllowed", (allowed - 1).into());
     object::map_mut(status, "disruptedPods").insert(pod, now.seconds().into());
+    if allowed == 1 {
+        let mut condition = json!({"type": "DisruptionAllowed", "status": "False", "reason": "InsufficientPods", "message": ""});
+        condition["observedGeneration"] = number(&["status", "observedGeneration"]).into();
+        set_condition(status, condition, now);
+    }
     Ok(new)
+}
+
+/// Explains why a budget allows no disruption.
+fn exhaustion_reason(budget: &Object) -> String {
+    let name = object::name(budget);
+    let [desired, current] = ["desiredHealthy", "currentHealthy"]
+        .map(|field| object::integer_at(budget, &["status", field]));
+    let mut conditions = object::list_at(budget, &["status", "conditions"]).iter();
+    let condition =
+        conditions.find(|one| one["type"] == "DisruptionAllowed" && one["status"] == "False");
+    let text = |field: &str| condition.and_then(|one| one[field].as_str()).unwrap_or("");
+    let refusal = format!("The disruption budget {name} does not allow evicting pods currently");
+    match (text("reason"), text("message")) {
+        ("SyncFailed", message) if !message.is_empty() => {
+            format!("{refusal} because it failed sync: {message}")
+        }
+        _ if current <= desired => format!(
+            "The disruption budget {name} needs {desired} healthy pods and has {current} currently"
+        ),
+        (_, "") => refusal,
+        (reason, message) => format!("{refusal} ({reason}): {message}"),
+    }
+}
+
+fn check(pod: &Target, eviction: &Object) -> Result<(), ApiError> {
+    const UNSAFE: &str = "ignoreStoreReadErrorWithClusterBreakingPotential";
+    if object::name(eviction) != pod.name {
+        return Err(ApiError::bad_request("name in URL does not match name in Eviction object"));
+    }
+    if object::at(eviction, &["deleteOptions", UNSAFE]) == Some(&Value::Bool(true)) {
+        let reason = "can not be set for pod eviction, try after removing the option";
+        let errors = [FieldError::invalid(format!("deleteOptions.{UNSAFE}"), true, reason)];
+        return Err(ApiError::invalid(
+            Named { group: "policy", kind: "Eviction" },
+            &pod.name,
+            &errors,
+        ));
+    }
+    Ok(())
+}
+
+/// Records why the pod terminates, for Job failure policies. Returns whether that changed the pod.
+fn set_disruption_target(pod: &mut Object, now: Now) -> bool {
+    let condition = json!({
+        "type": "DisruptionTarget", "status": "True", "lastProbeTime": null,
+        "reason": "EvictionByEvictionAPI", "message": "Eviction API: evicting",
+    });
+    set_condition(object::map_mut(pod, "status"), condition, now)
+}
+
+/// Adds or replaces a condition, keeping its transition time unless its status changes. Returns whether
+/// anything changed.
+fn set_condition(status: &mut Object, mut condition: Value, now: Now) -> bool {
+    let mut conditions = object::list(status, "conditions").to_vec();
+    condition["lastTransitionTime"] = now.seconds().into();
+    match conditions.iter_mut().find(|one| one["type"] == condition["type"]) {
+        None => conditions.push(condition),
+        Some(existing) => {
+            if existing["status"] == condition["status"] {
+                condition["lastTransitionTime"] = existing["lastTransitionTime"].clone();
+            }
+            if *existing == condition {
+                return false;
+            }
+            *existing = condition;
+        }
+    }
+    status.insert("conditions", conditions.into());
+    true
 }
 
 #[cfg(test)]
@@ -197,6 +284,28 @@ mod tests {
             (json!({}), json!({"status": {"desiredHealthy": 2, "currentHealthy": 1}}), false),
         ] {
             assert_eq!(may_go_unhealthy(&into_object(pod), &into_object(budget)), expected);
+        }
+    }
+
+    #[test]
+    fn refusal_explains_the_budget() {
+        let prefix = "The disruption budget b does not allow evicting pods currently";
+        for (current, reason, message, expected) in [
+            (1, "SyncFailed", "m", format!("{prefix} because it failed sync: m")),
+            (
+                1,
+                "Other",
+                "m",
+                "The disruption budget b needs 2 healthy pods and has 1 currently".to_owned(),
+            ),
+            (3, "Other", "m", format!("{prefix} (Other): m")),
+            (3, "Other", "", prefix.to_owned()),
+        ] {
+            let condition = json!({"type": "DisruptionAllowed", "status": "False", "reason": reason, "message": message});
+            let status =
+                json!({"desiredHealthy": 2, "currentHealthy": current, "conditions": [condition]});
+            let budget = into_object(json!({"metadata": {"name": "b"}, "status": status}));
+            assert_eq!(exhaustion_reason(&budget), expected);
         }
     }
 }

@@ -40,6 +40,8 @@ pub struct ListReader {
     /// How many more objects may be returned.
     left: usize,
     finished: bool,
+    /// The client accepts any revision (`resourceVersion=0`).
+    allows_stale: bool,
 }
 
 #[derive(Clone)]
@@ -77,6 +79,7 @@ impl ListReader {
             page: Vec::new(),
             left: usize::MAX,
             finished: false,
+            allows_stale: options.resource_version == Some(0),
         };
         let inconsistent = !options.continue_token.is_empty();
         if let Some(node) = options.fields.exact(by_node::FIELD)
@@ -98,7 +101,7 @@ impl ListReader {
     /// Reads the list from the node index. Returns false if the index cannot serve it.
     async fn read_by_node(&mut self, node: &str) -> Result<bool, StorageError> {
         let Some(by_node) = &self.registry.by_node else { return Ok(false) };
-        let page = by_node.list(&self.selection.entry, node).await?;
+        let page = by_node.list_allowing(&self.selection.entry, node, self.allows_stale).await?;
         let Some(mut page) = page else { return Ok(false) };
         page.items.retain(|stored| stored.key.starts_with(self.prefix.as_bytes()));
         if (1..page.items.len()).contains(&self.limit) {
@@ -216,8 +219,18 @@ impl ListReader {
             _ => LIST_CHUNK_RECORDS,
         };
         let storage = &self.registry.storage;
-        let page =
-            storage.range(self.prefix.as_bytes(), &self.next_key, limit, self.revision).await?;
+        let (prefix, start, revision) = (self.prefix.as_bytes(), &self.next_key, self.revision);
+        // A given revision reads the same on every member that has reached it, so it needs no quorum.
+        let local = match self.allows_stale || revision > 0 {
+            true => Some(storage.range_recent(prefix, start, limit, revision).await),
+            false => None,
+        };
+        let page = match local {
+            None | Some(Err(StorageError::Future { .. })) => {
+                storage.range(prefix, start, limit, revision).await?
+            }
+            Some(page) => page?,
+        };
         if self.revision == 0 {
             self.revision = page.revision;
         }

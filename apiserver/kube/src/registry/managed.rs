@@ -19,12 +19,9 @@ use super::context::WriteContext;
 
 // Built once, since every write needs one.
 static EVERYTHING: FieldFilter = FieldFilter::All;
-static NO_SPEC: Filter = LazyLock::new(|| FieldFilter::except_fields(&[&["spec"]]));
 static NO_STATUS: Filter = LazyLock::new(|| FieldFilter::except_fields(&[&["status"]]));
 static NO_SPEC_NOR_STATUS: Filter =
     LazyLock::new(|| FieldFilter::except_fields(&[&["spec"], &["status"]]));
-static NO_SPEC_NOR_LABELS: Filter =
-    LazyLock::new(|| FieldFilter::except_fields(&[&["spec"], &["metadata", "labels"]]));
 
 type Filter = LazyLock<FieldFilter>;
 
@@ -40,8 +37,7 @@ fn with_request<T>(
     let filter: &FieldFilter = match target.subresource.as_str() {
         // A certificate request's spec and status belong to the server and the signer.
         "" if certificates::are_of(row) => &NO_SPEC_NOR_STATUS,
-        "status" if row.group == "apps" && row.plural == "deployments" => &NO_SPEC_NOR_LABELS,
-        "approval" | "status" => &NO_SPEC,
+        "approval" | "status" => super::status::field_filter(entry),
         "" if entry.has_subresource("status") && !entry.strategy.whole_updates => &NO_STATUS,
         _ => &EVERYTHING,
     };

@@ -6,12 +6,15 @@ mod bind;
 pub mod by_node;
 mod cache;
 pub mod catalog;
+mod commit;
 pub mod context;
 pub mod create;
 pub mod delete;
 mod delete_collection;
+mod edit;
 mod evict;
 mod heartbeat;
+pub(crate) mod hooks;
 mod lengths;
 pub mod list;
 pub mod managed;
@@ -22,6 +25,7 @@ mod read;
 pub mod scale;
 pub mod selectable;
 pub mod selection;
+mod status;
 pub mod strategy;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -145,6 +149,16 @@ impl Registry {
         bytes: &[u8],
         revision: i64,
     ) -> Result<Object, ApiError> {
+        Ok(entry.from_stored(self.decode_stored(key, bytes, revision)?))
+    }
+
+    /// Decodes stored bytes in the version that they are stored in.
+    pub(crate) fn decode_stored(
+        &self,
+        key: &[u8],
+        bytes: &[u8],
+        revision: i64,
+    ) -> Result<Object, ApiError> {
         let object = if bytes.starts_with(value::PROTOBUF_PREFIX) {
             let mut object = encoding::decode_stored_protobuf(self.catalog.schema, key, bytes)
                 .map_err(ApiError::internal)?;
@@ -154,7 +168,7 @@ impl Registry {
             value::decode(key, bytes, revision)
                 .map_err(|error| ApiError::internal(error.to_string()))?
         };
-        Ok(entry.from_stored(object))
+        Ok(object)
     }
 }
 

@@ -1,18 +1,14 @@
 //! Changing an object by a patch.
 
 use mainstay_json::Value;
-use mainstay_machinery::limits::UPDATE_TRIES;
-use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::options::FieldValidation;
 use mainstay_machinery::status::ApiError;
 
 use super::context::WriteContext;
-use super::create::check_namespace;
-use super::patched::Patch;
-use super::update::{Change, Saved, check_name, check_version, requested_version};
-use super::{Registry, Target, managed};
-use crate::encoding;
+use super::edit::Edit;
+use super::update::Saved;
+use super::{Registry, Target};
 
 /// The four ways to patch, by content type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,7 +33,7 @@ impl PatchKind {
 }
 
 impl Registry {
-    /// Applies a JSON, merge or strategic merge patch.
+    /// Applies a patch of any kind.
     pub async fn patch(
         &self,
         target: &Target,
@@ -45,18 +41,7 @@ impl Registry {
         body: &[u8],
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
-        let patch = Patch::read(kind, body)?;
-        for _ in 0..UPDATE_TRIES {
-            let (old, stored) = self.load(target).await?;
-            let mut new = self.patched(target, &patch, &old, context)?;
-            check_name(target, &mut new)?;
-            check_version(target, requested_version(&new)?, &old)?;
-            let change = Change::Untracked(new);
-            if let Some(saved) = self.try_save(target, change, &old, &stored, context).await? {
-                return Ok(saved);
-            }
-        }
-        Err(ApiError::modified(target.resource(), &target.name))
+        self.modify(target, &Edit::patch(kind, body)?, context).await
     }
 
     /// Server-side apply: creates the object or merges the manager's configuration into it.
@@ -66,35 +51,11 @@ impl Registry {
         body: &[u8],
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
-        let schema = target.entry.schema();
-        let applied = encoding::decode_patch_yaml(body).map_err(|error| {
-            error.prefixed("error decoding YAML: error converting YAML to JSON")
-        })?;
-        for _ in 0..UPDATE_TRIES {
-            let found = self.find(target).await?;
-            let live = found.as_ref().map(|(old, _)| old);
-            if live.is_none() && !target.subresource.is_empty() {
-                return Err(target.not_found());
-            }
-            let merged = managed::apply(schema, target, live, &applied, context)?;
-            let mut new = self.read_applied(target, merged, context)?;
-            let Some((old, stored)) = &found else {
-                object::metadata_mut(&mut new).remove("resourceVersion");
-                check_name(target, &mut new)?;
-                check_namespace(target, &mut new)?;
-                return self.create_tracked(target, new, context).await;
-            };
-            check_version(target, requested_version(&new)?, old)?;
-            let change = Change::Tracked(new);
-            if let Some(saved) = self.try_save(target, change, old, stored, context).await? {
-                return Ok(saved);
-            }
-        }
-        Err(ApiError::modified(target.resource(), &target.name))
+        self.patch(target, PatchKind::Apply, body, context).await
     }
 
     /// Decodes and checks the result of an apply as if it were a request body.
-    fn read_applied(
+    pub(super) fn read_applied(
         &self,
         target: &Target,
         merged: Object,

@@ -7,7 +7,7 @@ use super::{Registry, Target, storage_error};
 use crate::storage::{Storage, StorageError, Stored};
 
 impl Registry {
-    /// The stored bytes of one object, not older than `min_revision`.
+    /// The stored bytes of one object, not older than `min_revision`. With 0 the read needs no quorum.
     pub async fn get_stored(
         &self,
         target: &Target,
@@ -16,7 +16,12 @@ impl Registry {
         if let Some(revision) = min_revision.filter(|revision| *revision > 0) {
             self.wait_for(&target.entry.directory(""), revision).await?;
         }
-        let (stored, _) = self.storage.get(target.key().as_bytes()).await.map_err(storage_error)?;
+        let key = target.key();
+        let reading = match min_revision {
+            Some(0) => self.storage.get_recent(key.as_bytes()),
+            _ => self.storage.get(key.as_bytes()),
+        };
+        let (stored, _) = reading.await.map_err(storage_error)?;
         let stored = stored.ok_or_else(|| target.not_found())?;
         self.in_version(&target.entry, stored).await
     }

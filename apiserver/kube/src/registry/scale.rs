@@ -1,29 +1,40 @@
-//! The `scale` subresource.
+//! The `scale` subresource. A write edits the object's `Scale` like any object, and the replicas and their
+//! owners are then copied back.
+
+mod ownership;
 
 use mainstay_json::{Value, json};
-use mainstay_machinery::limits::UPDATE_TRIES;
 use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
-use mainstay_machinery::schema::{GroupVersionKind, Schema};
 use mainstay_machinery::status::{ApiError, FieldError, Named};
+use mainstay_machinery::{metadata, names};
 use mainstay_resources::selector_text;
 
 use super::catalog::Entry;
 use super::context::WriteContext;
+use super::create::check_namespace;
+use super::edit::Edit;
+use super::managed;
 use super::patch::PatchKind;
-use super::patched::apply_patch;
+use super::update::check_name;
 use super::update::{Change, check_version, requested_version};
 use super::{Registry, Target};
 use crate::crd::ScalePaths;
 use crate::crd::json_path::JsonPath;
-use crate::encoding;
-use crate::encoding::BodyFormat;
 
 const SCALE: Named<'_> = Named { group: "autoscaling", kind: "Scale" };
+
+/// The replicas in the `Scale` of a custom object that has none, to detect a write that sets none.
+const UNSET: i64 = i32::MIN as i64;
 
 impl Registry {
     pub async fn get_scale(&self, target: &Target) -> Result<Object, ApiError> {
         let (object, _) = self.load(target).await?;
+        if let Some(path) = missing_replicas(&target.entry, &object) {
+            return Err(ApiError::internal_error(&format!(
+                "the spec replicas field {path:?} does not exist"
+            )));
+        }
         Ok(scale_of(&target.entry, &object))
     }
 
@@ -31,19 +42,16 @@ impl Registry {
     pub async fn update_scale(
         &self,
         target: &Target,
-        scale: Object,
+        mut scale: Object,
         context: &WriteContext,
     ) -> Result<Object, ApiError> {
-        let name = object::name(&scale);
-        if !name.is_empty() && name != target.name {
-            return Err(ApiError::bad_request(format!(
-                "the name of the object ({name}) does not match the name on the URL ({})",
-                target.name
-            )));
-        }
-        self.save_scale(target, context, |_| Ok(scale.clone())).await
+        check_name(target, &mut scale)?;
+        check_namespace(target, &mut scale)?;
+        self.modify_scale(target, &Edit::Replace(self.catalog.scale().completed(scale)), context)
+            .await
     }
 
+    /// Applies a patch of any kind to the object's `Scale`.
     pub async fn patch_scale(
         &self,
         target: &Target,
@@ -51,45 +59,102 @@ impl Registry {
         body: &[u8],
         context: &WriteContext,
     ) -> Result<Object, ApiError> {
-        let patch = encoding::decode_value(body, BodyFormat::Json)?;
-        let gvk = GroupVersionKind {
-            group: "autoscaling".to_owned(),
-            version: "v1".to_owned(),
-            kind: "Scale".to_owned(),
-        };
-        let schema = Schema::builtin();
-        let type_id = schema.type_of_kind(&gvk).ok_or_else(ApiError::no_such_path)?;
-        self.save_scale(target, context, |old| {
-            apply_patch(schema, type_id, kind, &patch, old).map(into_object)
-        })
-        .await
+        self.modify_scale(target, &Edit::patch(kind, body)?, context).await
     }
 
-    async fn save_scale(
+    async fn modify_scale(
         &self,
         target: &Target,
+        edit: &Edit,
         context: &WriteContext,
-        change: impl Fn(&Object) -> Result<Object, ApiError>,
     ) -> Result<Object, ApiError> {
-        for _ in 0..UPDATE_TRIES {
-            let (old, stored) = self.load(target).await?;
-            let scale = change(&scale_of(&target.entry, &old))?;
-            check_version(target, requested_version(&scale)?, &old)?;
-            let replicas = object::integer_at(&scale, &["spec", "replicas"]);
-            if replicas < 0 {
-                let reason = "must be greater than or equal to 0";
-                let errors = [FieldError::invalid("spec.replicas", replicas, reason)];
-                return Err(ApiError::invalid(SCALE, &target.name, &errors));
-            }
-            let mut new = old.clone();
-            set_replicas(&target.entry, &mut new, replicas);
-            let change = Change::Untracked(new);
-            if let Some(saved) = self.try_save(target, change, &old, &stored, context).await? {
-                return Ok(scale_of(&target.entry, &saved.object));
-            }
-        }
-        Err(ApiError::modified(target.resource(), &target.name))
+        let target = Target { subresource: "scale".into(), ..target.clone() };
+        let saved = self.modify(&target, edit, context).await?;
+        Ok(scale_of(&target.entry, &saved.object))
     }
+
+    /// The result of an edit of the `Scale` of `old`.
+    pub(super) fn scaled(
+        &self,
+        target: &Target,
+        edit: &Edit,
+        old: &Object,
+        context: &WriteContext,
+    ) -> Result<Change, ApiError> {
+        let (entry, path) = (&target.entry, replicas_path(&target.entry));
+        let of_scale = Target { entry: self.catalog.scale().clone(), ..target.clone() };
+        let (mut old_scale, missing) = (scale_of(entry, old), missing_replicas(entry, old));
+        if missing.is_some() {
+            object::map_mut(&mut old_scale, "spec").insert("replicas", UNSET.into());
+        }
+        ownership::copy_to_scale(old, &path, &mut old_scale);
+        let mut scale = self.edited(&of_scale, edit, &old_scale, context)?;
+        check_preconditions(target, &scale, old)?;
+        if !edit.is_apply() {
+            managed::track_update(
+                of_scale.entry.schema(),
+                &of_scale,
+                Some(&old_scale),
+                &mut scale,
+                context,
+            );
+        }
+        let replicas = object::integer_at(&scale, &["spec", "replicas"]);
+        if let (Some(path), UNSET) = (missing, replicas) {
+            return Err(ApiError::bad_request(format!(
+                "the spec replicas field {path:?} cannot be empty"
+            )));
+        }
+        // A custom object's replicas are validated with the object.
+        if entry.custom.is_none() {
+            validate(&scale, replicas)?;
+        }
+        let mut new = old.clone();
+        set_replicas(entry, &mut new, replicas);
+        ownership::copy_to_parent(&scale, &path, &mut new);
+        Ok(Change::Tracked(new))
+    }
+}
+
+fn check_preconditions(target: &Target, scale: &Object, old: &Object) -> Result<(), ApiError> {
+    let (uid, current) = (object::uid(scale), object::uid(old));
+    if !uid.is_empty() && uid != current {
+        let resource =
+            Named { kind: &format!("{}/scale", target.entry.resource.plural), ..target.resource() };
+        let reason = format!(
+            "Precondition failed: UID in precondition: {uid}, UID in object meta: {current}"
+        );
+        return Err(ApiError::conflict(resource, &target.name, &reason));
+    }
+    check_version(target, requested_version(scale)?, old)
+}
+
+fn validate(scale: &Object, replicas: i64) -> Result<(), ApiError> {
+    let mut errors = metadata::validate(scale, true, names::dns_subdomain);
+    if replicas < 0 {
+        errors.push(FieldError::invalid(
+            "spec.replicas",
+            replicas,
+            "must be greater than or equal to 0",
+        ));
+    }
+    if errors.is_empty() {
+        Ok(())
+    } else {
+        Err(ApiError::invalid(SCALE, object::name(scale), &errors))
+    }
+}
+
+fn replicas_path(entry: &Entry) -> Vec<&str> {
+    paths(entry)
+        .and_then(|paths| paths.replicas.fields())
+        .unwrap_or_else(|| vec!["spec", "replicas"])
+}
+
+/// The path of a custom object's replicas, if it has no such field.
+fn missing_replicas<'a>(entry: &'a Entry, object: &Object) -> Option<&'a str> {
+    let paths = paths(entry)?;
+    object::at(object, &replicas_path(entry)).is_none().then(|| paths.replicas.text())
 }
 
 /// The replica paths of a custom resource.
@@ -99,8 +164,7 @@ fn paths(entry: &Entry) -> Option<&ScalePaths> {
 
 /// Sets the desired replicas.
 pub fn set_replicas(entry: &Entry, object: &mut Object, replicas: i64) {
-    let custom = paths(entry).and_then(|paths| paths.replicas.fields());
-    let path = custom.unwrap_or_else(|| vec!["spec", "replicas"]);
+    let path = replicas_path(entry);
     let Some((last, parents)) = path.split_last() else { return };
     let parent = parents.iter().fold(object, |object, name| object::map_mut(object, name));
     parent.insert((*last).to_owned(), replicas.into());

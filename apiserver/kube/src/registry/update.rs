@@ -1,20 +1,21 @@
-//! Updating an object or one of its subresources, with retries on conflicts.
+//! One attempt to update an object or one of its subresources: strategy, admission, validation, write.
 
 use bytes::Bytes;
-use mainstay_machinery::limits::UPDATE_TRIES;
 use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::same_but_for_times;
 use mainstay_machinery::request::options::parse_version;
-use mainstay_machinery::status::{ApiError, FieldError, quoted};
+use mainstay_machinery::status::{ApiError, quoted};
 use mainstay_machinery::{metadata, names, object, value};
 use mainstay_resources as resources;
 
+use super::commit::{Commit, Committed};
 use super::context::WriteContext;
-use super::create::{check_namespace, dedup_owners_after_admission, warn_of_repeated_owners};
-use super::{Registry, Target, managed, storage_error};
-use crate::admission;
-use crate::storage::{Stored, Write, Written};
+use super::create::{check_namespace, dedup_owners_after_admission};
+use super::edit::Edit;
+use super::hooks::{Admission as _, Allocator as _};
+use super::{Registry, Target, managed};
+use crate::storage::Stored;
 
 /// An object after a write.
 #[derive(Debug)]
@@ -44,64 +45,10 @@ impl Registry {
     pub async fn update(
         &self,
         target: &Target,
-        mut object: Object,
-        context: &WriteContext,
-    ) -> Result<Saved, ApiError> {
-        check_name(target, &mut object)?;
-        check_namespace(target, &mut object)?;
-        warn_of_repeated_owners(&mut object, context);
-        let object = self.completed(target, object);
-        for _ in 0..UPDATE_TRIES {
-            let Some((old, stored)) = self.find(target).await? else {
-                return self.create_by_update(target, object, context).await;
-            };
-            self.check_versions(target, &object, &old)?;
-            let change = Change::Untracked(object.clone());
-            if let Some(saved) = self.try_save(target, change, &old, &stored, context).await? {
-                return Ok(saved);
-            }
-        }
-        Err(ApiError::modified(target.resource(), &target.name))
-    }
-
-    async fn create_by_update(
-        &self,
-        target: &Target,
         object: Object,
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
-        let version = object::meta_text(&object, "resourceVersion");
-        let creates = target.entry.strategy.create_on_update
-            && target.subresource.is_empty()
-            && matches!(version, "" | "0")
-            && object::uid(&object).is_empty();
-        if !creates {
-            return Err(target.not_found());
-        }
-        self.create(target, object, context).await
-    }
-
-    /// Checks the UID and resourceVersion preconditions in the object.
-    fn check_versions(&self, target: &Target, new: &Object, old: &Object) -> Result<(), ApiError> {
-        let uid = object::uid(new);
-        if !uid.is_empty() && uid != object::uid(old) {
-            let reason = format!(
-                "StorageError: invalid object, Code: 4, Key: {}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: {uid}, UID in object meta: {}",
-                target.key(),
-                object::uid(old)
-            );
-            return Err(ApiError::conflict(target.resource(), &target.name, &reason));
-        }
-        let version = requested_version(new)?;
-        if version.is_none() && !target.entry.strategy.unconditional_update {
-            let errors = [FieldError::invalid(
-                "metadata.resourceVersion",
-                0,
-                "must be specified for an update",
-            )];
-            return Err(ApiError::invalid(target.resource(), &target.name, &errors));
-        }
-        check_version(target, version, old)
+        self.modify(target, &Edit::replace(target, object, context)?, context).await
     }
 
     /// Makes one attempt to write. `None` means a conflict: read the object again.
@@ -115,14 +62,14 @@ impl Registry {
     ) -> Result<Option<Saved>, ApiError> {
         let entry = &target.entry;
         let mut new = self.prepare(target, change, old, context)?;
-        if admission::update(self, target, &mut new, old, context).await? {
+        if self.mutate_update(target, &mut new, old, context).await? {
             // Webhooks are subject to the same restrictions as the client.
             check_namespace(target, &mut new)?;
             dedup_owners_after_admission(&mut new, context);
             new = self.prepare(target, Change::Tracked(new), old, context)?;
         }
         if target.subresource.is_empty() {
-            crate::allocator::prepare(self, entry, &mut new, Some(old)).await?;
+            self.prepare_allocations(entry, &mut new, Some(old)).await?;
         }
         self.validate_update(target, &new, old, context)?;
         let warnings = match target.subresource.as_str() {
@@ -134,46 +81,31 @@ impl Registry {
         let empty = Object::new();
         let before = object::metadata(old).unwrap_or(&empty);
         object::copy_field(before, object::metadata_mut(&mut new), "resourceVersion");
-        let _until_stored = admission::check_update(self, target, &new, old, context).await?;
+        let _until_stored = self.admit_update(target, &new, old, context).await?;
         let writes_anyway = stored.stale || (stored.first && entry.strategy.first_update_writes);
         if !writes_anyway && same_but_for_times(old, &new) {
             return Ok(Some(Saved::changed(old.clone())));
         }
         if context.options.dry_run {
-            let allocated =
-                crate::allocator::for_update(self, entry, &mut new, old, context).await?;
-            crate::allocator::roll_back(self, &allocated).await;
+            self.allocate_dry_run(entry, Some(old), &mut new).await?;
             return Ok(Some(Saved::changed(new)));
         }
-        if is_finished(&new) {
-            return self.remove_finished(target, new, stored).await;
-        }
-        let allocated = crate::allocator::for_update(self, entry, &mut new, old, context).await?;
-        let value = self.encode(entry, &new).await?;
-        let write = Write {
-            key: Bytes::from(target.key()),
-            expected_revision: stored.revision,
-            value: Some(value.clone()),
-            ttl_seconds: self.seconds_to_live(entry),
+        let commit =
+            Commit { entry, key: Bytes::from(target.key()), old: Some((old, stored.revision)) };
+        let is_removed = is_finished(&new);
+        let Committed::Done(stored) =
+            self.commit(commit, (!is_removed).then_some(&mut new)).await?
+        else {
+            return Ok(None);
         };
-        let written = self.storage.write(write).await;
-        if !matches!(written, Ok(Written::Done(_))) {
-            crate::allocator::roll_back(self, &allocated).await;
+        if is_removed {
+            return Ok(Some(Saved::changed(new)));
         }
-        match written.map_err(storage_error)? {
-            Written::Done(revision) => {
-                value::set_revision(&mut new, revision);
-                crate::allocator::after_update(self, entry, &new, old).await;
-                if entry.strategy.has_heartbeats(&target.subresource) {
-                    self.vouched.mark_validated(&stored.key, revision);
-                }
-                let key = stored.key.clone();
-                let stored = Stored { key, value, revision, stale: false, first: false };
-                Ok(Some(Saved { stored: Some(stored), ..Saved::changed(new) }))
-            }
-            Written::Lost(Some(_)) => Ok(None),
-            Written::Lost(None) => Err(target.not_found()),
+        value::set_revision(&mut new, stored.revision);
+        if entry.strategy.has_heartbeats(&target.subresource) {
+            self.vouched.mark_validated(&stored.key, stored.revision);
         }
+        Ok(Some(Saved { stored: Some(stored), ..Saved::changed(new) }))
     }
 
     /// Builds the object to store, restoring the fields that the client cannot change.
@@ -190,6 +122,9 @@ impl Registry {
             Change::Tracked(new) => (new, true),
         };
         separate_status(target, &mut new, old);
+        if target.subresource == "status" {
+            super::status::restore_metadata(entry, &mut new, old);
+        }
         if !tracked && target.subresource != "finalize" {
             managed::track_update(entry.schema(), target, Some(old), &mut new, context);
         }
@@ -266,29 +201,6 @@ impl Registry {
             return Ok(());
         }
         Err(ApiError::invalid(entry.named_kind_of(new), object::name(new), &errors))
-    }
-
-    /// Removes a terminating object whose last finalizer is gone.
-    async fn remove_finished(
-        &self,
-        target: &Target,
-        new: Object,
-        stored: &Stored,
-    ) -> Result<Option<Saved>, ApiError> {
-        let write = Write {
-            key: Bytes::from(target.key()),
-            expected_revision: stored.revision,
-            value: None,
-            ttl_seconds: 0,
-        };
-        match self.storage.write(write).await.map_err(storage_error)? {
-            Written::Done(_) => {
-                crate::allocator::after_delete(self, &target.entry, &new).await;
-                Ok(Some(Saved::changed(new)))
-            }
-            Written::Lost(Some(_)) => Ok(None),
-            Written::Lost(None) => Err(target.not_found()),
-        }
     }
 }
 

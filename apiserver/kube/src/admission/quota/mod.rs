@@ -12,7 +12,6 @@ use std::rc::Rc;
 use mainstay_engine::runtime::timer;
 use mainstay_json::{Value, json};
 use mainstay_machinery::clock::Now;
-use mainstay_machinery::limits::UPDATE_TRIES;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::WriteOptions;
@@ -26,6 +25,7 @@ use crate::authn::User;
 use crate::registry::context::WriteContext;
 use crate::registry::update::Saved;
 use crate::registry::{Registry, Target, storage_error};
+use crate::storage::Attempts;
 
 /// The field manager of usage updates.
 const MANAGER: &str = "kube-apiserver";
@@ -79,7 +79,9 @@ pub(super) async fn charge(
 /// a foreign charge.
 pub async fn recount(registry: &Registry, quota: &Target) -> Result<bool, ApiError> {
     let of_quota = Target { subresource: "status".into(), ..quota.clone() };
-    for _ in 0..UPDATE_TRIES {
+    let mut attempts = Attempts::new(&*registry.storage);
+    loop {
+        attempts.next(|| of_quota.key()).await?;
         let Some((quota, stored)) = registry.find(&of_quota).await? else { return Ok(true) };
         let is_quiet = is_quiet(registry, &of_quota, stored.revision);
         if !is_quiet && object::at(&quota, &["status", "used"]).is_some() {
@@ -98,7 +100,6 @@ pub async fn recount(registry: &Registry, quota: &Target) -> Result<bool, ApiErr
             return Ok(true);
         }
     }
-    Err(ApiError::modified(of_quota.resource(), &of_quota.name))
 }
 
 fn is_quiet(registry: &Registry, of_quota: &Target, revision: i64) -> bool {
@@ -150,7 +151,9 @@ async fn charge_one(
     old: Option<&Object>,
     context: &WriteContext,
 ) -> Result<Option<Charge>, ApiError> {
-    for _ in 0..UPDATE_TRIES {
+    let mut attempts = Attempts::new(&*registry.storage);
+    loop {
+        attempts.next(|| of_quota.key()).await?;
         let Some((quota, stored)) = registry.find(of_quota).await? else { return Ok(None) };
         let is_quiet = is_quiet(registry, of_quota, stored.revision);
         let delta = delta(target, &quota, new, old);
@@ -183,7 +186,6 @@ async fn charge_one(
             return Ok(Some(charge));
         }
     }
-    Err(ApiError::modified(of_quota.resource(), &of_quota.name))
 }
 
 /// The resources whose limit would be exceeded.

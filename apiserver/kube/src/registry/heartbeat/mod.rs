@@ -34,10 +34,11 @@ use self::validated::Form;
 pub use self::validated::ValidatedRevisions;
 use super::catalog::Entry;
 use super::context::WriteContext;
+use super::hooks::Admission as _;
 use super::patch::PatchKind;
 use super::{Registry, Target, storage_error};
+use crate::encoding;
 use crate::storage::{Stored, Write, Written};
-use crate::{admission, encoding};
 
 /// A new version of an object that is yet to be stored.
 pub struct FastUpdate {
@@ -139,7 +140,7 @@ impl Registry {
         target.entry.strategy.has_heartbeats(&target.subresource)
             && target.entry.splice.is_some()
             && !context.options.dry_run
-            && admission::ignores_heartbeats(self, target, context)
+            && self.ignores_heartbeats(target, context)
     }
 
     fn heartbeat<'a>(

@@ -1,0 +1,94 @@
+//! Connects the admission chain to the registry's verbs.
+
+use mainstay_machinery::object::Object;
+use mainstay_machinery::request::options::DeleteOptions;
+use mainstay_machinery::status::ApiError;
+
+use super::quota::charges::Charge;
+use crate::authn::User;
+use crate::authz::{self, Attributes};
+use crate::registry::context::WriteContext;
+use crate::registry::hooks::{Admission, Deletion};
+use crate::registry::{Registry, Target};
+
+impl Admission for Registry {
+    type Reservation = Vec<Charge>;
+
+    async fn authorize_create(
+        &self,
+        target: &Target,
+        context: &WriteContext,
+    ) -> Result<(), ApiError> {
+        let resource = &target.entry.resource;
+        let attributes = Attributes {
+            verb: "create",
+            group: &resource.group,
+            version: &resource.version,
+            resource: &resource.plural,
+            name: &target.name,
+            namespace: &target.namespace,
+            ..Attributes::default()
+        };
+        authz::authorize(self, &context.user, &attributes).await
+    }
+
+    fn mutate_create(
+        &self,
+        target: &Target,
+        new: &mut Object,
+        context: &WriteContext,
+    ) -> impl Future<Output = Result<(), ApiError>> {
+        super::create(self, target, new, context)
+    }
+
+    fn admit_create(
+        &self,
+        target: &Target,
+        new: &Object,
+        context: &WriteContext,
+    ) -> impl Future<Output = Result<Vec<Charge>, ApiError>> {
+        super::check_create(self, target, new, context)
+    }
+
+    fn mutate_update(
+        &self,
+        target: &Target,
+        new: &mut Object,
+        old: &Object,
+        context: &WriteContext,
+    ) -> impl Future<Output = Result<bool, ApiError>> {
+        super::update(self, target, new, old, context)
+    }
+
+    fn admit_update(
+        &self,
+        target: &Target,
+        new: &Object,
+        old: &Object,
+        context: &WriteContext,
+    ) -> impl Future<Output = Result<Vec<Charge>, ApiError>> {
+        super::check_update(self, target, new, old, context)
+    }
+
+    fn permit_delete(
+        &self,
+        target: &Target,
+        user: &User,
+    ) -> impl Future<Output = Result<(), ApiError>> {
+        super::delete(self, target, user)
+    }
+
+    fn admit_delete(
+        &self,
+        target: &Target,
+        old: &Object,
+        options: &DeleteOptions,
+        deletion: Deletion<'_>,
+    ) -> impl Future<Output = Result<(), ApiError>> {
+        super::check_delete(self, target, old, options, deletion)
+    }
+
+    fn ignores_heartbeats(&self, target: &Target, context: &WriteContext) -> bool {
+        super::ignores_heartbeats(self, target, context)
+    }
+}

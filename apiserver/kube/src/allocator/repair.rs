@@ -1,0 +1,165 @@
+//! Reconciles `IPAddress` objects and the node port bitmap with the Services, at startup and periodically.
+//!
+//! This server writes a Service and its allocations in one transaction. They still diverge when a user
+//! deletes an `IPAddress`, when they are kept in different stores, or when another kind or version of API
+//! server is interrupted. A missing allocation is restored at once. An unused one is freed when two
+//! rounds, [`REPAIR_GRACE`] apart, have found it.
+
+use std::collections::{BTreeSet, HashMap};
+use std::net::IpAddr;
+
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::timer;
+use mainstay_machinery::object;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::log::{self, LogLevel};
+
+use super::addresses::{self, Allocation, ServiceName};
+use super::node_ports::{self, StoredBitmap};
+use super::scan;
+use crate::limits::{REPAIR_BACKOFF, REPAIR_GRACE, REPAIR_INTERVAL};
+use crate::registry::{Registry, storage_error};
+use crate::storage::{Attempts, SideWrite, Written};
+
+/// The allocations that no Service used in one round.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Unused {
+    /// With the revision of their `IPAddress`.
+    addresses: BTreeSet<(IpAddr, i64)>,
+    ports: BTreeSet<i64>,
+}
+
+/// Repairs allocations until shutdown.
+pub(crate) async fn run(registry: &Registry, shutdown: &Shutdown) {
+    let (mut unused, mut is_failing) = (Unused::default(), false);
+    loop {
+        let result = round(registry, &unused).await;
+        let pause = match &result {
+            Ok(found) if *found == Unused::default() => REPAIR_INTERVAL,
+            Ok(_) => REPAIR_GRACE,
+            Err(error) => {
+                let level = if is_failing { LogLevel::Debug } else { LogLevel::Warn };
+                log::write(
+                    level,
+                    format_args!("cannot check Service allocations, retrying: {error}"),
+                );
+                REPAIR_BACKOFF
+            }
+        };
+        is_failing = result.is_err();
+        unused = result.unwrap_or(unused);
+        if timer::timeout(pause, shutdown.requested()).await.is_some() {
+            return;
+        }
+    }
+}
+
+/// Restores missing allocations, frees those of `suspects` that are still unused, and returns the other
+/// unused ones.
+pub(super) async fn round(registry: &Registry, suspects: &Unused) -> Result<Unused, ApiError> {
+    // Allocations are read first, so one that is written with its Service is never seen without it.
+    let bitmap = StoredBitmap::load(registry).await?;
+    let mut allocations = HashMap::new();
+    scan(registry, "ipaddresses", |object, stored| {
+        if let Ok(address) = object::name(&object).parse::<IpAddr>() {
+            allocations.insert(address, Allocation::new(&object, stored));
+        }
+    })
+    .await?;
+    let (mut users, mut ports) = (HashMap::<IpAddr, Vec<ServiceName>>::new(), BTreeSet::new());
+    scan(registry, "services/specs", |service, _| {
+        ports.extend(node_ports::ports_of(&service));
+        for address in addresses::of(&service) {
+            users.entry(address).or_default().push(addresses::name_of(&service));
+        }
+    })
+    .await?;
+
+    for (address, services) in users {
+        if services.len() > 1 {
+            warn(format_args!(
+                "the cluster IP {address} is used by several Services; recreate all but one of {services:?}"
+            ));
+        }
+        let holder = allocations.remove(&address).and_then(|allocation| allocation.service);
+        if !holder.is_some_and(|holder| services.contains(&holder)) {
+            restore_address(registry, address, &services[0]).await?;
+        }
+    }
+    let mut unused = Unused::default();
+    for (address, allocation) in allocations.into_iter().filter(|(_, one)| one.is_managed) {
+        if !suspects.addresses.contains(&(address, allocation.revision)) {
+            unused.addresses.insert((address, allocation.revision));
+        } else if store(registry, addresses::write(registry, address, Some(allocation), None))
+            .await?
+        {
+            warn(format_args!("freed the cluster IP {address}, which no Service used"));
+        }
+    }
+    unused.ports = repair_ports(registry, bitmap, &ports, &suspects.ports).await?;
+    Ok(unused)
+}
+
+/// Allocates an address to a Service, unless either has changed since they were listed.
+async fn restore_address(
+    registry: &Registry,
+    address: IpAddr,
+    service: &ServiceName,
+) -> Result<(), ApiError> {
+    let current = addresses::find(registry, address).await?;
+    let is_held = current.as_ref().is_some_and(|current| current.service.as_ref() == Some(service));
+    if !is_held
+        && addresses::is_used_by(registry, address, service).await?
+        && store(registry, addresses::write(registry, address, current, Some(service))).await?
+    {
+        let (namespace, name) = service;
+        warn(format_args!(
+            "restored the allocation of the cluster IP {address} to the Service {namespace}/{name}"
+        ));
+    }
+    Ok(())
+}
+
+/// Returns the ports that are allocated and unused but were not freed.
+async fn repair_ports(
+    registry: &Registry,
+    listed: StoredBitmap,
+    used: &BTreeSet<i64>,
+    suspects: &BTreeSet<i64>,
+) -> Result<BTreeSet<i64>, ApiError> {
+    let unused: BTreeSet<i64> = listed.bitmap.ports().filter(|port| !used.contains(port)).collect();
+    let missing: Vec<i64> =
+        used.iter().copied().filter(|port| listed.bitmap.is_free(*port)).collect();
+    if missing.is_empty() && unused.is_disjoint(suspects) {
+        return Ok(unused);
+    }
+    let mut attempts = Attempts::new(&*registry.storage);
+    loop {
+        attempts.next(|| node_ports::KEY.to_owned()).await?;
+        let mut current = StoredBitmap::load(registry).await?;
+        // After any other write, a port that looked unused may belong to a new Service.
+        let is_unchanged = current.revision() == listed.revision();
+        let freed: BTreeSet<i64> = if is_unchanged { &unused & suspects } else { BTreeSet::new() };
+        let restored: Vec<i64> =
+            missing.iter().copied().filter(|port| current.bitmap.is_free(*port)).collect();
+        restored.iter().for_each(|port| current.bitmap.set(*port, true));
+        freed.iter().for_each(|port| current.bitmap.set(*port, false));
+        let Some(write) = current.into_write() else { return Ok(unused) };
+        if store(registry, write).await? {
+            warn(format_args!(
+                "repaired node port allocations: restored {restored:?}, freed {freed:?}"
+            ));
+            return Ok(&unused - &freed);
+        }
+    }
+}
+
+/// Returns false on a conflict.
+async fn store(registry: &Registry, write: SideWrite) -> Result<bool, ApiError> {
+    let written = registry.storage.write(write.to_write()).await.map_err(storage_error)?;
+    Ok(matches!(written, Written::Done(_)))
+}
+
+fn warn(message: std::fmt::Arguments<'_>) {
+    log::write(LogLevel::Warn, message);
+}

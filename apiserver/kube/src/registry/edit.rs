@@ -1,0 +1,186 @@
+//! The read-modify-write loop behind PUT, PATCH and apply, for objects and all their subresources.
+
+use mainstay_json::Value;
+use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::status::{ApiError, FieldError};
+
+use super::context::WriteContext;
+use super::create::{check_namespace, warn_of_repeated_owners};
+use super::hooks::Admission as _;
+use super::patch::PatchKind;
+use super::patched::Patch;
+use super::update::{Change, Saved, check_name, check_version, requested_version};
+use super::{Registry, Target, managed};
+use crate::encoding;
+use crate::limits::CREATE_RACES;
+use crate::storage::Attempts;
+
+/// What a request does to an object.
+pub(super) enum Edit {
+    Replace(Object),
+    Patch(Patch),
+    /// A server-side apply configuration.
+    Apply(Value),
+}
+
+impl Edit {
+    /// A PUT of `object`, as decoded from a request.
+    pub(super) fn replace(
+        target: &Target,
+        mut object: Object,
+        context: &WriteContext,
+    ) -> Result<Edit, ApiError> {
+        check_name(target, &mut object)?;
+        check_namespace(target, &mut object)?;
+        warn_of_repeated_owners(&mut object, context);
+        Ok(Edit::Replace(target.entry.completed(object)))
+    }
+
+    pub(super) fn patch(kind: PatchKind, body: &[u8]) -> Result<Edit, ApiError> {
+        if kind != PatchKind::Apply {
+            return Patch::read(kind, body).map(Edit::Patch);
+        }
+        let applied = encoding::decode_patch_yaml(body).map_err(|error| {
+            error.prefixed("error decoding YAML: error converting YAML to JSON")
+        })?;
+        Ok(Edit::Apply(applied))
+    }
+
+    pub(super) fn is_apply(&self) -> bool {
+        matches!(self, Edit::Apply(_))
+    }
+
+    fn has_resource_version(&self) -> bool {
+        matches!(self, Edit::Replace(object) if matches!(requested_version(object), Ok(Some(_))))
+    }
+}
+
+impl Registry {
+    /// Applies an edit to the current object, again after each conflict, and creates the object if the
+    /// edit allows that.
+    pub(super) async fn modify(
+        &self,
+        target: &Target,
+        edit: &Edit,
+        context: &WriteContext,
+    ) -> Result<Saved, ApiError> {
+        let mut attempts = match edit.has_resource_version() {
+            true => Attempts::unqueued(),
+            false => Attempts::new(&*self.storage),
+        };
+        let mut create_races = 0;
+        loop {
+            attempts.next(|| target.key()).await?;
+            let Some((old, stored)) = self.find(target).await? else {
+                create_races += 1;
+                match Box::pin(self.create_by_edit(target, edit, context)).await {
+                    Err(error)
+                        if error.status().reason == "AlreadyExists"
+                            && create_races < CREATE_RACES => {}
+                    result => return result,
+                }
+                continue;
+            };
+            let change = match target.subresource.as_str() {
+                "scale" => self.scaled(target, edit, &old, context)?,
+                _ => self.changed(target, edit, &old, context)?,
+            };
+            if let Some(saved) = self.try_save(target, change, &old, &stored, context).await? {
+                return Ok(saved);
+            }
+        }
+    }
+
+    /// The result of an edit of `old`, if its preconditions hold.
+    fn changed(
+        &self,
+        target: &Target,
+        edit: &Edit,
+        old: &Object,
+        context: &WriteContext,
+    ) -> Result<Change, ApiError> {
+        let new = self.edited(target, edit, old, context)?;
+        match edit {
+            Edit::Replace(_) => check_preconditions(target, &new, old)?,
+            _ => check_version(target, requested_version(&new)?, old)?,
+        }
+        Ok(if edit.is_apply() { Change::Tracked(new) } else { Change::Untracked(new) })
+    }
+
+    /// The decoded result of an edit of `old`. Only an apply updates the managed fields.
+    pub(super) fn edited(
+        &self,
+        target: &Target,
+        edit: &Edit,
+        old: &Object,
+        context: &WriteContext,
+    ) -> Result<Object, ApiError> {
+        let mut new = match edit {
+            Edit::Replace(object) => return Ok(object.clone()),
+            Edit::Patch(patch) => self.patched(target, patch, old, context)?,
+            Edit::Apply(applied) => self.applied(target, Some(old), applied, context)?,
+        };
+        check_name(target, &mut new)?;
+        Ok(new)
+    }
+
+    fn applied(
+        &self,
+        target: &Target,
+        live: Option<&Object>,
+        applied: &Value,
+        context: &WriteContext,
+    ) -> Result<Object, ApiError> {
+        let merged = managed::apply(target.entry.schema(), target, live, applied, context)?;
+        self.read_applied(target, merged, context)
+    }
+
+    /// An apply creates a missing object. So does a PUT without preconditions, for some kinds.
+    async fn create_by_edit(
+        &self,
+        target: &Target,
+        edit: &Edit,
+        context: &WriteContext,
+    ) -> Result<Saved, ApiError> {
+        match edit {
+            _ if !target.subresource.is_empty() => Err(target.not_found()),
+            Edit::Replace(object)
+                if target.entry.strategy.create_on_update
+                    && matches!(object::meta_text(object, "resourceVersion"), "" | "0")
+                    && object::uid(object).is_empty() =>
+            {
+                self.authorize_create(target, context).await?;
+                self.create(target, object.clone(), context).await
+            }
+            Edit::Apply(applied) => {
+                let mut new = self.applied(target, None, applied, context)?;
+                object::metadata_mut(&mut new).remove("resourceVersion");
+                check_name(target, &mut new)?;
+                check_namespace(target, &mut new)?;
+                self.authorize_create(target, context).await?;
+                self.create_tracked(target, new, context).await
+            }
+            _ => Err(target.not_found()),
+        }
+    }
+}
+
+/// Checks the UID and resourceVersion preconditions in the object of a PUT.
+fn check_preconditions(target: &Target, new: &Object, old: &Object) -> Result<(), ApiError> {
+    let uid = object::uid(new);
+    if !uid.is_empty() && uid != object::uid(old) {
+        let reason = format!(
+            "StorageError: invalid object, Code: 4, Key: {}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: {uid}, UID in object meta: {}",
+            target.key(),
+            object::uid(old)
+        );
+        return Err(ApiError::conflict(target.resource(), &target.name, &reason));
+    }
+    let version = requested_version(new)?;
+    if version.is_none() && !target.entry.strategy.unconditional_update {
+        let errors =
+            [FieldError::invalid("metadata.resourceVersion", 0, "must be specified for an update")];
+        return Err(ApiError::invalid(target.resource(), &target.name, &errors));
+    }
+    check_version(target, version, old)
+}
