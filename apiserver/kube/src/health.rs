@@ -1,8 +1,10 @@
 //! `/healthz`, `/livez` and `/readyz`, in total and per check.
 
+use mainstay_engine::runtime::timer;
 use mainstay_machinery::request::query::Query;
 
 use super::registry::Registry;
+use crate::limits::STORAGE_CHECK_TIMEOUT;
 
 /// The endpoints that include a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -72,7 +74,17 @@ pub struct Report {
 
 /// Whether a read reaches the storage.
 pub async fn storage_works(registry: &Registry) -> bool {
-    registry.storage.get(b"/registry/health").await.is_ok()
+    let reading = registry.storage.get(b"/registry/health");
+    timer::timeout(STORAGE_CHECK_TIMEOUT, reading).await.is_some_and(|result| result.is_ok())
+}
+
+/// Whether a request runs any check whose name starts with `name`. Checks that wait for another system
+/// are skipped otherwise.
+pub(crate) fn runs_check(path: &str, query: &Query, name: &str) -> bool {
+    match path[1..].split_once('/').filter(|(_, single)| !single.is_empty()) {
+        Some((_, single)) => single.starts_with(name),
+        None => !query.all("exclude").any(|excluded| excluded == name),
+    }
 }
 
 /// Builds the response of a health endpoint. Returns `None` for an unknown check.

@@ -1,24 +1,18 @@
-//! Informer: lists a resource, watches it, and relists after an error.
+//! Runs an [`Informer`] per resource and delivers decoded objects.
 
 use std::collections::BTreeSet;
 use std::pin::pin;
-use std::time::Duration;
 
-use futures_util::future::{Either, join_all, select};
+use futures_util::future::{join_all, select};
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::timer;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 use super::registry::catalog::Entry;
 use super::registry::{Registry, storage_error};
-
-const RETRY_AFTER: Duration = Duration::from_millis(500);
-/// Objects read per page.
-const CHUNK: usize = 500;
+use super::storage::informer::{self, Informer};
+use super::storage::list_each;
 
 /// Namespaces and names.
 pub type Names = BTreeSet<(String, String)>;
@@ -42,90 +36,68 @@ pub async fn run(
     plurals: &[&str],
     apply: impl Fn(&Entry, Event<'_>),
 ) {
-    let inform = |plural: &&str| {
-        let entry = registry.catalog.entry(group, "v1", plural).cloned();
-        let apply = &apply;
-        async move {
-            let Some(entry) = entry else { return };
-            while !shutdown.is_requested() {
-                let deliver = |change: Event<'_>| apply(&entry, change);
-                if let Err(error) = list_and_watch(registry, shutdown, &entry, &deliver).await {
-                    let plural = &entry.resource.plural;
-                    log::write(
-                        LogLevel::Warn,
-                        format_args!("relisting {plural} after an error: {error}"),
-                    );
-                }
-                if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
-                    return;
-                }
-            }
-        }
-    };
-    join_all(plurals.iter().map(inform)).await;
+    let entries = plurals.iter().filter_map(|plural| registry.catalog.entry(group, "v1", plural));
+    let informers = join_all(entries.map(|entry| inform(registry, entry, &apply)));
+    select(pin!(informers), pin!(shutdown.requested())).await;
 }
 
-async fn list_and_watch(
-    registry: &Registry,
-    shutdown: &Shutdown,
-    entry: &Entry,
-    apply: &impl Fn(Event<'_>),
-) -> Result<(), ApiError> {
+async fn inform(registry: &Registry, entry: &Entry, apply: &impl Fn(&Entry, Event<'_>)) {
+    let mut informer = Informer::new(&registry.storage, &entry.directory(""));
     let mut names = Names::new();
-    let revision = read_each(registry, entry, |object| {
-        names.insert((object::namespace(&object).to_owned(), object::name(&object).to_owned()));
-        apply(Event::Found(&object));
-    });
-    let revision = revision.await?;
-    apply(Event::Only(&names));
-    let directory = entry.directory("");
-    let changes = registry.storage.watch(directory.as_bytes(), false, revision + 1).await;
-    let mut changes = changes.map_err(storage_error)?;
     loop {
-        let batch = match select(changes.next(), pin!(shutdown.requested())).await {
-            Either::Left((batch, _)) => batch.map_err(storage_error)?,
-            Either::Right(_) => return Ok(()),
-        };
-        for change in batch.changes {
-            let Some(bytes) = change.value.as_ref().or(change.previous.as_ref()) else { continue };
-            let object = registry.decode_value(entry, &change.key, bytes, change.revision)?;
-            match change.value {
-                Some(_) => apply(Event::Set(&object)),
-                None => apply(Event::Removed(&object)),
+        let event = informer.next().await;
+        if let Err(error) = deliver(registry, entry, event, &mut names, |event| apply(entry, event))
+        {
+            informer.relist(&error);
+        }
+    }
+}
+
+/// `names` collects the objects of the list in progress.
+fn deliver(
+    registry: &Registry,
+    entry: &Entry,
+    event: informer::Event,
+    names: &mut Names,
+    apply: impl Fn(Event<'_>),
+) -> Result<(), ApiError> {
+    match event {
+        informer::Event::Listing => names.clear(),
+        informer::Event::Listed(items) => {
+            for stored in items {
+                let object = registry.decode(entry, &stored)?;
+                names.insert((
+                    object::namespace(&object).to_owned(),
+                    object::name(&object).to_owned(),
+                ));
+                apply(Event::Found(&object));
+            }
+        }
+        informer::Event::Synced => apply(Event::Only(&std::mem::take(names))),
+        informer::Event::Changed(changes) => {
+            for change in changes {
+                let Some(bytes) = change.value.as_ref().or(change.previous.as_ref()) else {
+                    continue;
+                };
+                let object = registry.decode_value(entry, &change.key, bytes, change.revision)?;
+                apply(if change.value.is_some() {
+                    Event::Set(&object)
+                } else {
+                    Event::Removed(&object)
+                });
             }
         }
     }
+    Ok(())
 }
 
 /// Lists all objects of a small resource.
 pub async fn read_all(registry: &Registry, entry: &Entry) -> Result<Vec<Object>, ApiError> {
     let mut objects = Vec::new();
-    read_each(registry, entry, |object| objects.push(object)).await?;
+    list_each(&*registry.storage, &entry.directory(""), storage_error, |stored| {
+        objects.push(registry.decode(entry, &stored)?);
+        Ok(())
+    })
+    .await?;
     Ok(objects)
-}
-
-/// Reads all objects of a resource and returns the list's revision.
-async fn read_each(
-    registry: &Registry,
-    entry: &Entry,
-    mut take: impl FnMut(Object),
-) -> Result<i64, ApiError> {
-    let directory = entry.directory("");
-    let mut start = directory.clone().into_bytes();
-    let mut revision = 0;
-    loop {
-        let page = registry.storage.range(directory.as_bytes(), &start, CHUNK, revision).await;
-        let page = page.map_err(storage_error)?;
-        if revision == 0 {
-            revision = page.revision;
-        }
-        for stored in &page.items {
-            take(registry.decode(entry, stored)?);
-        }
-        let Some(last) = page.items.last().filter(|_| page.remaining > 0) else {
-            return Ok(revision);
-        };
-        start = last.key.to_vec();
-        start.push(0);
-    }
 }

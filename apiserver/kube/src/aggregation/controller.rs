@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
-use futures_util::future::{Either, select};
+use futures_util::future::select;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -18,8 +18,8 @@ use mainstay_net::log::LogLevel;
 
 use super::register::{self, Registered, Step};
 use super::{GROUP, PLURAL, availability, informer, objects};
-use crate::registry::storage_error;
 use crate::server::Kube;
+use crate::storage::informer::Informer;
 
 /// The interval for rechecking an available server, as in kube-apiserver.
 const CHECK_INTERVAL_MS: u64 = 30_000;
@@ -51,9 +51,8 @@ async fn work(
 ) -> Result<(), ApiError> {
     let registry = &kube.registry;
     let directory = objects::entry(registry, GROUP, PLURAL)?.directory("");
-    let start = registry.storage.revision(directory.as_bytes()) + 1;
-    let changes = registry.storage.watch(directory.as_bytes(), false, start).await;
-    let mut changes = changes.map_err(storage_error)?;
+    let mut informer = Informer::new(&registry.storage, &directory);
+    select(pin!(informer.changed()), pin!(kube.shutdown.requested())).await;
     // When each server last passed its check.
     let mut checked_ms: HashMap<String, u64> = HashMap::new();
     while !kube.shutdown.is_requested() {
@@ -72,15 +71,9 @@ async fn work(
         // Custom resources and Services change without any event on these objects.
         let has_remotes = services.iter().any(informer::is_remote);
         let is_idle = || !has_remotes && registry.catalog.generation() == generation;
-        let mut stopped = pin!(kube.shutdown.requested());
-        loop {
-            let woken = select(changes.next(), &mut stopped);
-            match timer::timeout(RECHECK_INTERVAL, woken).await {
-                Some(Either::Left((Err(error), _))) => return Err(storage_error(error)),
-                None if is_idle() => {}
-                _ => break,
-            }
-        }
+        let (changed, stopped) = (pin!(informer.changed()), pin!(kube.shutdown.requested()));
+        let mut woken = select(changed, stopped);
+        while timer::timeout(RECHECK_INTERVAL, &mut woken).await.is_none() && is_idle() {}
     }
     Ok(())
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use futures_util::future::{Either, select};
+use futures_util::future::select;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -17,8 +17,8 @@ use mainstay_net::log;
 use mainstay_net::log::LogLevel;
 
 use super::{GROUP, PLURAL, Remote, describe, objects};
-use crate::registry::storage_error;
 use crate::server::Kube;
+use crate::storage::informer::Informer;
 
 /// How often the discovery documents of aggregated servers are refreshed.
 const DESCRIBE_INTERVAL: Duration = Duration::from_secs(60);
@@ -42,9 +42,8 @@ pub async fn run(kube: &Rc<Kube>) {
 async fn list_and_watch(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiError> {
     let registry = &kube.registry;
     let directory = objects::entry(registry, GROUP, PLURAL)?.directory("");
-    let start = registry.storage.revision(directory.as_bytes()) + 1;
-    let changes = registry.storage.watch(directory.as_bytes(), false, start).await;
-    let mut changes = changes.map_err(storage_error)?;
+    let mut informer = Informer::new(&registry.storage, &directory);
+    select(pin!(informer.changed()), pin!(kube.shutdown.requested())).await;
     let mut described_at_ms = 0;
     while !kube.shutdown.is_requested() {
         let mut remotes = read(kube, files).await?;
@@ -70,12 +69,8 @@ async fn list_and_watch(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiErro
             }
         }
         kube.options.aggregated.publish(remotes.into_iter().map(Arc::new).collect());
-        let mut stopped = pin!(kube.shutdown.requested());
-        let woken = select(changes.next(), &mut stopped);
-        if let Some(Either::Left((Err(error), _))) = timer::timeout(DESCRIBE_INTERVAL, woken).await
-        {
-            return Err(storage_error(error));
-        }
+        let (changed, stopped) = (pin!(informer.changed()), pin!(kube.shutdown.requested()));
+        timer::timeout(DESCRIBE_INTERVAL, select(changed, stopped)).await;
     }
     Ok(())
 }

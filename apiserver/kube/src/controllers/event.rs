@@ -1,10 +1,13 @@
 //! Watch events for controllers. The stored bytes are decoded on demand.
 
+use std::sync::LazyLock;
+
 use bytes::Bytes;
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Schema;
 use mainstay_machinery::value;
+use memchr::memmem::{Finder, FinderRev};
 use serde::Deserialize;
 
 use crate::encoding;
@@ -43,6 +46,29 @@ impl<'a> WatchEvent<'a> {
     /// The namespace of an object that has one.
     pub fn namespace(&self) -> &'a str {
         self.about.split_once('/').map_or("", |(namespace, _)| namespace)
+    }
+
+    /// Whether this is an update that certainly leaves the owners alone, of an object that is not
+    /// terminating. It is a text search, cheap enough for every Lease heartbeat.
+    pub(super) fn keeps_ownership(&self) -> bool {
+        static FINDERS: LazyLock<(Finder<'static>, Finder<'static>, FinderRev<'static>)> =
+            LazyLock::new(|| {
+                (
+                    Finder::new("deletionTimestamp"),
+                    Finder::new("\"ownerReferences\":"),
+                    FinderRev::new("\"spec\":"),
+                )
+            });
+        let (terminating, owners, spec) = &*FINDERS;
+        // The metadata precedes the spec, so this text contains all owner references.
+        let owners_of = |bytes: &'a Bytes| match owners.find(bytes) {
+            _ if !bytes.starts_with(b"{\"kind\":") => None,
+            None => Some(&bytes[..0]),
+            Some(start) => bytes.get(start..spec.rfind(bytes)?),
+        };
+        let (Some(new), Some(old)) = (self.new, self.old) else { return false };
+        terminating.find(new).is_none()
+            && owners_of(new).is_some_and(|new| Some(new) == owners_of(old))
     }
 
     pub fn new_object(&self) -> Option<Object> {
@@ -157,5 +183,28 @@ mod tests {
         let event = WatchEvent::read(b"/registry/pods/a/p", None, None).expect("an object's key");
         assert_eq!((event.resource, event.about, event.namespace()), ("pods", "a/p", "a"));
         assert!(WatchEvent::read(b"compact_rev_key", None, None).is_none());
+    }
+
+    #[test]
+    fn heartbeats_keep_ownership_and_changes_of_owners_do_not() {
+        let lease = |metadata: &str, time: u8| {
+            Bytes::from(format!(
+                r#"{{"kind":"Lease","metadata":{{{metadata}}},"spec":{{"renewTime":"{time}"}}}}"#
+            ))
+        };
+        let (first, second) =
+            (r#""ownerReferences":[{"uid":"1"}]"#, r#""ownerReferences":[{"uid":"2"}]"#);
+        for (old, new, expected) in [
+            ("", "", true),
+            (first, first, true),
+            (first, second, false),
+            ("", first, false),
+            (first, "", false),
+            ("", r#""deletionTimestamp":"t""#, false),
+        ] {
+            let (old, new) = (lease(old, 1), lease(new, 2));
+            let event = WatchEvent::read(b"/registry/leases/a/l", Some(&new), Some(&old)).unwrap();
+            assert_eq!(event.keeps_ownership(), expected, "{old:?} {new:?}");
+        }
     }
 }

@@ -1,5 +1,8 @@
 //! Elects the API server that runs the controllers among those that share an external etcd, through
 //! a Lease as kube-controller-manager does. A Mainstay cluster uses its Raft leader instead.
+//!
+//! A candidate takes the lease over when it has seen it unchanged for the lease duration, by its own
+//! monotonic clock. Clocks of different machines are never compared.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -7,8 +10,8 @@ use std::time::Duration;
 
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_json::Value;
 use mainstay_json::json;
-use mainstay_machinery::clock::parse_time;
 use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::status::ApiError;
@@ -38,10 +41,11 @@ impl Lead {
         let (registry, shutdown, until_ms) = (registry.clone(), shutdown.clone(), self.0.clone());
         let identity = registry.random.uuid();
         spawn_local(async move {
+            let mut observed = Observed::default();
             while !shutdown.is_requested() {
                 let started_ms = timer::monotonic_ms();
                 // After an error the lease is simply not extended.
-                if let Ok(true) = renew(&registry, &identity).await {
+                if let Ok(true) = renew(&registry, &identity, &mut observed).await {
                     until_ms.set(started_ms + RENEW_DEADLINE.as_millis() as u64);
                 }
                 let _stops = timer::timeout(RETRY_PERIOD, shutdown.requested()).await;
@@ -51,7 +55,11 @@ impl Lead {
 }
 
 /// Acquires or renews the lease. Returns false if another server holds it.
-async fn renew(registry: &Registry, identity: &str) -> Result<bool, ApiError> {
+async fn renew(
+    registry: &Registry,
+    identity: &str,
+    observed: &mut Observed,
+) -> Result<bool, ApiError> {
     let target = write::target(registry, "coordination.k8s.io", "leases", LEASE)?;
     let now = write::now();
     let spec = json!({
@@ -69,7 +77,7 @@ async fn renew(registry: &Registry, identity: &str) -> Result<bool, ApiError> {
         });
         return Ok(registry.create(&target, into_object(lease), &context).await.is_ok());
     };
-    if !may_take(&lease, identity, now.unix_seconds()) {
+    if !observed.may_take(&lease, identity, timer::monotonic_ms()) {
         return Ok(false);
     }
     lease.insert("spec", spec);
@@ -77,11 +85,34 @@ async fn renew(registry: &Registry, identity: &str) -> Result<bool, ApiError> {
     Ok(registry.update(&target, lease, &context).await.is_ok())
 }
 
-fn may_take(lease: &Object, identity: &str, now: i64) -> bool {
-    let holder = object::text_at(lease, &["spec", "holderIdentity"]);
-    let seconds = object::integer_at(lease, &["spec", "leaseDurationSeconds"]);
-    let renewed = parse_time(object::text_at(lease, &["spec", "renewTime"])).unwrap_or(0);
-    holder.is_empty() || holder == identity || renewed.saturating_add(seconds) < now
+/// The lease's last known spec, and when this server first saw it.
+#[derive(Default)]
+struct Observed {
+    spec: Option<Value>,
+    since_ms: u64,
+}
+
+impl Observed {
+    fn may_take(&mut self, lease: &Object, identity: &str, now_ms: u64) -> bool {
+        if self.spec.as_ref() != lease.get("spec") {
+            *self = Observed { spec: lease.get("spec").cloned(), since_ms: now_ms };
+        }
+        object::text_at(lease, &["spec", "holderIdentity"]) == identity
+            || now_ms >= self.since_ms + held_for_ms(lease)
+    }
+}
+
+/// How long a lease is held after a renewal: 0 without a holder, and an hour at most.
+pub(super) fn held_for_ms(lease: &Object) -> u64 {
+    match object::text_at(lease, &["spec", "holderIdentity"]) {
+        "" => 0,
+        _ => {
+            object::integer_at(lease, &["spec", "leaseDurationSeconds"])
+                .clamp(0, 3600)
+                .unsigned_abs()
+                * 1000
+        }
+    }
 }
 
 #[cfg(test)]
@@ -89,16 +120,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lease_is_taken_when_nobody_else_holds_it() {
-        let lease = |holder: &str| {
-            into_object(json!({"spec": {"holderIdentity": holder, "leaseDurationSeconds": 15,
-                "renewTime": "1970-01-01T00:01:40.000000Z"}}))
-        };
-        for (holder, now, expected) in
-            [("me", 101, true), ("", 101, true), ("other", 115, false), ("other", 116, true)]
-        {
-            assert_eq!(may_take(&lease(holder), "me", now), expected, "{holder} at {now}");
+    fn lease_is_taken_after_it_was_seen_unchanged_for_its_duration() {
+        let mut observed = Observed::default();
+        for (holder, year, now_ms, expected) in [
+            ("other", 1970, 50_000, false),
+            ("other", 1970, 64_999, false),
+            ("other", 2999, 65_000, false),
+            ("other", 2999, 79_999, false),
+            ("other", 2999, 80_000, true),
+            ("me", 2999, 80_001, true),
+            ("", 2999, 80_002, true),
+        ] {
+            let lease = into_object(json!({"spec": {
+                "holderIdentity": holder, "leaseDurationSeconds": 15,
+                "renewTime": format!("{year}-01-01T00:00:00.000000Z"),
+            }}));
+            assert_eq!(observed.may_take(&lease, "me", now_ms), expected, "{holder} at {now_ms}");
         }
-        assert!(may_take(&into_object(json!({})), "me", 0));
     }
 }

@@ -12,7 +12,7 @@ use futures_util::future::{Either, select};
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
-use mainstay_machinery::limits::{CONTROLLER_TASKS, CONTROLLER_WORKERS};
+use mainstay_machinery::limits::CONTROLLER_TASKS;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::log;
 use mainstay_net::log::LogLevel;
@@ -25,12 +25,12 @@ use super::{
     ControllerOptions, accounts, aggregation, certificates, external_manager, finished, garbage,
     namespace, pods, policies, protection, quotas, ranges, tokens,
 };
+use crate::limits::CONTROLLER_WORKERS;
 use crate::registry::{Registry, storage_error};
+use crate::storage::StorageError;
+use crate::storage::informer::{self, Informer};
 use crate::storage::keys::ROOT;
-use crate::storage::{ChangeStream, Changes};
 
-/// Objects read per page of the initial list.
-const CHUNK: usize = 500;
 /// The pause before relisting after a failure.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 /// The longest sleep. Nothing depends on it.
@@ -39,10 +39,8 @@ const SLEEP_MAX_MS: u64 = 60_000;
 const BATCH_INTERVAL_MS: u64 = 5;
 /// How long an external kube-controller-manager has to sign a request.
 const SIGNING_HEAD_START_MS: u64 = 2000;
-/// What changes all the time and matters to no controller.
-const PASSED_OVER: [&str; 2] = ["/registry/events/", "/registry/leases/"];
-/// The part of it that need not even be seen: the Lease of a kube-controller-manager is elsewhere.
-const UNSEEN: [&str; 2] = ["/registry/events/", "/registry/leases/kube-node-lease/"];
+/// Events change all the time and matter to no controller.
+const SKIPPED: [&str; 1] = ["/registry/events/"];
 
 /// What to do with a task after it was processed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -93,7 +91,7 @@ pub async fn run(registry: &Rc<Registry>, options: &ControllerOptions, shutdown:
 }
 
 enum Event {
-    Changes(Changes),
+    Informed(Result<informer::Event, StorageError>),
     /// A task was worked on.
     Worked,
     Stop,
@@ -124,13 +122,11 @@ impl ControllerManager {
         self: &Rc<ControllerManager>,
         shutdown: &Shutdown,
     ) -> Result<(), ApiError> {
-        let storage = self.registry.storage.clone();
-        let revision = storage.revision(ROOT.as_bytes());
-        let changes = storage.watch(ROOT.as_bytes(), false, revision + 1).await;
-        let mut changes = changes.map_err(storage_error)?;
-        changes.pass_over(&UNSEEN);
-        external_manager::check(self).await?;
-        self.list_everything(revision).await?;
+        let mut informer = Informer::new(&self.registry.storage, ROOT).skipping(&SKIPPED);
+        // No task runs before the ownership graph is complete.
+        while informer.synced_revision().is_none() {
+            self.notice_all(informer.try_next().await.map_err(storage_error)?);
+        }
         let mut working = FuturesUnordered::new();
         let (mut lost, mut batch_at_ms) = (false, 0);
         loop {
@@ -153,10 +149,10 @@ impl ControllerManager {
             let due_ms = due_ms.filter(|_| working.len() < CONTROLLER_WORKERS).unwrap_or(u64::MAX);
             let sleep = Duration::from_millis(due_ms.saturating_sub(now_ms).min(SLEEP_MAX_MS));
             let rest = Duration::from_millis(u64::saturating_sub(batch_at_ms, now_ms));
-            let next = next_event(&mut *changes, rest, &mut working, shutdown);
+            let next = next_event(&mut informer, rest, &mut working, shutdown);
             match timer::timeout(sleep, next).await {
-                Some(Event::Changes(batch)) => {
-                    self.notice_all(&batch);
+                Some(Event::Informed(event)) => {
+                    self.notice_all(event.map_err(storage_error)?);
                     batch_at_ms = timer::monotonic_ms() + BATCH_INTERVAL_MS;
                 }
                 Some(Event::Worked) | None => {}
@@ -165,37 +161,31 @@ impl ControllerManager {
         }
     }
 
-    async fn list_everything(&self, revision: i64) -> Result<(), ApiError> {
-        let mut start = ROOT.as_bytes().to_vec();
-        loop {
-            let page = self.registry.storage.range(ROOT.as_bytes(), &start, CHUNK, revision).await;
-            let page = page.map_err(storage_error)?;
-            for stored in &page.items {
-                if let Some(event) = WatchEvent::read(&stored.key, Some(&stored.value), None) {
-                    self.notice(&event);
-                }
+    fn notice_all(&self, event: informer::Event) {
+        match event {
+            informer::Event::Listing | informer::Event::Synced => {}
+            informer::Event::Listed(items) => {
+                let events = items
+                    .iter()
+                    .filter_map(|one| WatchEvent::read(&one.key, Some(&one.value), None));
+                events.for_each(|event| self.notice(&event));
             }
-            let Some(last) = page.items.last().filter(|_| page.remaining > 0) else {
-                return Ok(());
-            };
-            start = after(&last.key);
-        }
-    }
-
-    fn notice_all(&self, batch: &Changes) {
-        for change in &batch.changes {
-            let (new, old) = (change.value.as_ref(), change.previous.as_ref());
-            if let Some(event) = WatchEvent::read(&change.key, new, old) {
-                self.notice(&event);
+            informer::Event::Changed(changes) => {
+                let events = changes.iter().filter_map(|one| {
+                    WatchEvent::read(&one.key, one.value.as_ref(), one.previous.as_ref())
+                });
+                events.for_each(|event| self.notice(&event));
             }
         }
     }
 
     /// Queues the tasks that each controller derives from an event.
     fn notice(&self, event: &WatchEvent<'_>) {
-        if PASSED_OVER.iter().any(|directory| event.key.starts_with(directory)) {
+        if event.resource == "leases" {
             external_manager::notice(self, event);
-            return;
+            if event.keeps_ownership() {
+                return;
+            }
         }
         let runs = |controller| self.options.selected.has(controller);
         if runs(Controller::GarbageCollector) {
@@ -269,21 +259,9 @@ impl ControllerManager {
     }
 }
 
-/// Where to read on after a key. What is passed over is not read either.
-fn after(key: &[u8]) -> Vec<u8> {
-    let passed = PASSED_OVER.iter().find(|directory| key.starts_with(directory.as_bytes()));
-    let Some(directory) = passed else { return [key, &[0]].concat() };
-    let mut end = directory.as_bytes().to_vec();
-    // The first text that does not begin with the directory: `0` follows `/`.
-    if let Some(last) = end.last_mut() {
-        *last += 1;
-    }
-    end
-}
-
 /// Waits for the next event. Changes are read only after `rest`.
 async fn next_event<F: Future<Output = ()>>(
-    changes: &mut dyn ChangeStream,
+    informer: &mut Informer,
     rest: Duration,
     working: &mut FuturesUnordered<F>,
     shutdown: &Shutdown,
@@ -297,27 +275,12 @@ async fn next_event<F: Future<Output = ()>>(
         if !rest.is_zero() {
             timer::sleep(rest).await;
         }
-        changes.next().await
+        informer.try_next().await
     });
     let next = select(changed, worked);
     match select(next, pin!(shutdown.requested())).await {
-        Either::Left((Either::Left((Ok(batch), _)), _)) => Event::Changes(batch),
-        // The history was compacted, so relist.
-        Either::Left((Either::Left((Err(_), _)), _)) => Event::Stop,
+        Either::Left((Either::Left((event, _)), _)) => Event::Informed(event),
         Either::Left((Either::Right(_), _)) => Event::Worked,
         Either::Right(_) => Event::Stop,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn what_is_passed_over_is_not_read() {
-        assert_eq!(after(b"/registry/pods/a/b"), b"/registry/pods/a/b\0");
-        let end = after(b"/registry/events/a/b");
-        assert_eq!(end, b"/registry/events0");
-        assert!(b"/registry/events/zzz".as_slice() < end.as_slice());
     }
 }

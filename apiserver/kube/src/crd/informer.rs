@@ -5,18 +5,19 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use futures_util::future::{Either, select};
+use futures_util::future::select;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
-use mainstay_machinery::status::ApiError;
 use mainstay_net::log;
 use mainstay_net::log::LogLevel;
 
 use super::controller::CrdController;
 use super::{GROUP, PLURAL};
+use crate::registry::Registry;
 use crate::registry::catalog::Entry;
-use crate::registry::{Registry, storage_error};
-use crate::storage::{ChangeStream, Changes, StorageError, Stored};
+use crate::storage::Change;
+use crate::storage::Stored;
+use crate::storage::informer::{Event, Informer};
 
 /// The delay before failed or unfinished work is retried.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
@@ -26,70 +27,27 @@ const IDLE: Duration = Duration::from_secs(60);
 /// Watches CRDs until shutdown. `reconciles` is set on the one core that writes their status and
 /// finalizes them.
 pub async fn run(registry: &Rc<Registry>, shutdown: &Shutdown, reconciles: bool) {
-    while !shutdown.is_requested() {
-        if let Err(error) = list_and_watch(registry, shutdown, reconciles).await {
-            log::write(
-                LogLevel::Warn,
-                format_args!("watch of CustomResourceDefinitions failed, relisting: {error}"),
-            );
-        }
-        if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
-            return;
-        }
-    }
+    select(pin!(inform(registry, reconciles)), pin!(shutdown.requested())).await;
 }
 
-async fn list_and_watch(
-    registry: &Rc<Registry>,
-    shutdown: &Shutdown,
-    reconciles: bool,
-) -> Result<(), ApiError> {
-    let Some(entry) = registry.catalog.entry(GROUP, "v1", PLURAL).cloned() else { return Ok(()) };
+async fn inform(registry: &Rc<Registry>, reconciles: bool) {
+    let Some(entry) = registry.catalog.entry(GROUP, "v1", PLURAL).cloned() else { return };
+    let mut informer = Informer::new(&registry.storage, &entry.directory(""));
     let controller = reconciles.then(|| CrdController::new(registry, &entry));
-    let mut handler = Handler { registry: registry.clone(), entry, controller };
-    let directory = handler.entry.directory("");
-    let storage = registry.storage.clone();
-    let start = storage.revision(directory.as_bytes()) + 1;
-    let mut changes =
-        storage.watch(directory.as_bytes(), false, start).await.map_err(storage_error)?;
-    let read = handler.read_all(directory.as_bytes()).await?;
+    let mut handler =
+        Handler { registry: registry.clone(), entry, controller, unlisted: HashSet::new() };
     loop {
+        // Name conflicts can only be decided on a complete list.
         let busy = match &mut handler.controller {
-            Some(controller) => controller.reconcile().await,
-            None => false,
+            Some(controller) if informer.synced_revision().is_some() => {
+                controller.reconcile().await
+            }
+            _ => false,
         };
         let wait = if busy { RETRY_AFTER } else { IDLE };
-        match timer::timeout(wait, next_or_stop(&mut *changes, shutdown)).await {
-            Some(Some(Ok(batch))) => {
-                let new = batch.changes.into_iter().filter(|change| change.revision > read);
-                for change in new {
-                    match change.value {
-                        Some(value) => handler.set(&Stored {
-                            key: change.key,
-                            value,
-                            revision: change.revision,
-                            stale: false,
-                            first: false,
-                        }),
-                        None => handler.remove(&name_of(&change.key)),
-                    }
-                }
-            }
-            Some(Some(Err(error))) => return Err(storage_error(error)),
-            Some(None) => return Ok(()),
-            None => {}
+        if let Some(event) = timer::timeout(wait, informer.next()).await {
+            handler.handle(event);
         }
-    }
-}
-
-/// The next batch of changes; `None` on shutdown.
-async fn next_or_stop(
-    changes: &mut dyn ChangeStream,
-    shutdown: &Shutdown,
-) -> Option<Result<Changes, StorageError>> {
-    match select(changes.next(), pin!(shutdown.requested())).await {
-        Either::Left((changes, _)) => Some(changes),
-        Either::Right(_) => None,
     }
 }
 
@@ -99,22 +57,36 @@ struct Handler {
     /// The catalog entry of CRDs.
     entry: Rc<Entry>,
     controller: Option<CrdController>,
+    /// The known CRDs that the list in progress has not contained so far.
+    unlisted: HashSet<String>,
 }
 
 impl Handler {
-    /// Replaces the known CRDs with a fresh list and returns its revision.
-    async fn read_all(&mut self, directory: &[u8]) -> Result<i64, ApiError> {
-        let storage = self.registry.storage.clone();
-        let page = storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
-        let listed: HashSet<String> =
-            page.items.iter().map(|stored| name_of(&stored.key)).collect();
-        for name in self.registry.catalog.definitions() {
-            if !listed.contains(&name) {
-                self.remove(&name);
+    fn handle(&mut self, event: Event) {
+        match event {
+            Event::Listing => {
+                self.unlisted = self.registry.catalog.definitions().into_iter().collect()
+            }
+            Event::Listed(items) => {
+                for stored in items {
+                    self.unlisted.remove(&name_of(&stored.key));
+                    self.set(&stored);
+                }
+            }
+            Event::Synced => {
+                std::mem::take(&mut self.unlisted).iter().for_each(|name| self.remove(name))
+            }
+            Event::Changed(changes) => {
+                for Change { key, revision, value, .. } in changes {
+                    match value {
+                        Some(value) => {
+                            self.set(&Stored { key, value, revision, stale: false, first: false })
+                        }
+                        None => self.remove(&name_of(&key)),
+                    }
+                }
             }
         }
-        page.items.iter().for_each(|stored| self.set(stored));
-        Ok(page.revision)
     }
 
     fn set(&mut self, stored: &Stored) {

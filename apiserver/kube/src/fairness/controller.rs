@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use futures_util::future::{Either, select};
+use futures_util::future::select;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 use mainstay_json::{Value, json};
@@ -23,7 +23,8 @@ use crate::authn::User;
 use crate::informer::read_all;
 use crate::registry::catalog::Entry;
 use crate::registry::context::WriteContext;
-use crate::registry::{Registry, Target, storage_error};
+use crate::registry::{Registry, Target};
+use crate::storage::informer::Informer;
 
 pub const GROUP: &str = "flowcontrol.apiserver.k8s.io";
 pub const SCHEMAS: &str = "flowschemas";
@@ -40,50 +41,39 @@ pub async fn run(
 ) {
     let entry = |plural| registry.catalog.entry(GROUP, "v1", plural).cloned();
     let (Some(schemas), Some(levels)) = (entry(SCHEMAS), entry(LEVELS)) else { return };
-    while !shutdown.is_requested() {
-        let result =
-            list_and_watch(registry, fairness, [&levels, &schemas], shutdown, updates_status).await;
-        if let Err(error) = result {
-            log::write(
-                LogLevel::Warn,
-                format_args!("relisting flow control objects after an error: {error}"),
-            );
+    let [mut of_levels, mut of_schemas] =
+        [&levels, &schemas].map(|entry| Informer::new(&registry.storage, &entry.directory("")));
+    let syncing = async {
+        loop {
+            select(pin!(of_levels.changed()), pin!(of_schemas.changed())).await;
+            while let Err(error) =
+                sync(registry, fairness, [&levels, &schemas], updates_status).await
+            {
+                log::write(
+                    LogLevel::Warn,
+                    format_args!("cannot apply the flow control objects, retrying: {error}"),
+                );
+                timer::sleep(RETRY_AFTER).await;
+            }
         }
-        if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
-            return;
-        }
-    }
+    };
+    select(pin!(syncing), pin!(shutdown.requested())).await;
 }
 
-async fn list_and_watch(
-    registry: &Rc<Registry>,
+/// Reads all objects of both kinds, of which there are few, and applies them.
+async fn sync(
+    registry: &Registry,
     fairness: &Fairness,
     [levels, schemas]: [&Rc<Entry>; 2],
-    shutdown: &Shutdown,
     updates_status: bool,
 ) -> Result<(), ApiError> {
-    // The watches start before the list, so a concurrent change triggers another read.
-    let storage = registry.storage.clone();
-    let (level_folder, schema_folder) = (levels.directory(""), schemas.directory(""));
-    let revision = storage.revision(level_folder.as_bytes()) + 1;
-    let watched = storage.watch(level_folder.as_bytes(), false, revision).await;
-    let mut level_changes = watched.map_err(storage_error)?;
-    let watched = storage.watch(schema_folder.as_bytes(), false, revision).await;
-    let mut schema_changes = watched.map_err(storage_error)?;
-    loop {
-        let level_objects = read_all(registry, levels).await?;
-        let schema_objects = read_all(registry, schemas).await?;
-        fairness.configure(configured(&level_objects), configured(&schema_objects));
-        if updates_status {
-            update_statuses(registry, schemas, &level_objects, &schema_objects).await?;
-        }
-        let changed = select(level_changes.next(), schema_changes.next());
-        let batch = match select(changed, pin!(shutdown.requested())).await {
-            Either::Left((Either::Left((batch, _)) | Either::Right((batch, _)), _)) => batch,
-            Either::Right(_) => return Ok(()),
-        };
-        batch.map_err(storage_error)?;
+    let level_objects = read_all(registry, levels).await?;
+    let schema_objects = read_all(registry, schemas).await?;
+    fairness.configure(configured(&level_objects), configured(&schema_objects));
+    if updates_status {
+        update_statuses(registry, schemas, &level_objects, &schema_objects).await?;
     }
+    Ok(())
 }
 
 /// Parses the objects' specs, skipping invalid ones with a warning.

@@ -1,5 +1,6 @@
 //! The ownership graph. It holds only objects with owner references, and their owners.
 
+use std::collections::HashSet;
 use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 
@@ -27,6 +28,8 @@ struct Owner {
     namespace: String,
     /// By key: whether the dependent blocks the owner's deletion.
     dependents: BTreeMap<Rc<str>, bool>,
+    /// How many of them block it.
+    blockers: usize,
 }
 
 /// All owners and dependents.
@@ -37,6 +40,7 @@ pub struct Graph {
     dependents: HashMap<Rc<str>, Vec<Rc<str>>>,
     /// The keys of owners that wait until their dependents are gone, by uid.
     waiting: HashMap<Rc<str>, Rc<str>>,
+    waiting_keys: HashSet<Rc<str>>,
 }
 
 impl Graph {
@@ -64,15 +68,20 @@ impl Graph {
                 reference: reference.clone(),
                 namespace: namespace.to_owned(),
                 dependents: BTreeMap::new(),
+                blockers: 0,
             });
             let blocks = reference.block_owner_deletion == Some(true);
             let before = owner.dependents.insert(key.clone(), blocks);
+            owner.blockers =
+                owner.blockers + usize::from(blocks) - usize::from(before == Some(true));
             let is_alike = owner.namespace == namespace
                 && owner.reference.name == reference.name
                 && owner.reference.kind == reference.kind
                 && owner.reference.api_version == reference.api_version;
             match before {
-                None if is_alike => checks.push(Check::Owner(uid.to_string())),
+                None if is_alike && !self.waiting.contains_key(&uid) => {
+                    checks.push(Check::Owner(uid.to_string()))
+                }
                 None => checks.push(Check::Dependent(key.to_string())),
                 Some(true) if !blocks => self.wake_waiting_owner(&uid, &mut checks),
                 Some(_) => {}
@@ -95,6 +104,7 @@ impl Graph {
         } else if metadata.has_finalizer(FOREGROUND_FINALIZER)
             && self.waiting.insert(self.owner_uid(uid), key.clone()).is_none()
         {
+            self.waiting_keys.insert(key.clone());
             checks.push(Check::Leaving(key.to_string()));
             checks.extend(self.dependents_of(uid).into_iter().map(Check::Dependent));
         }
@@ -107,6 +117,7 @@ impl Graph {
             self.unlink(&owner, key, &mut checks);
         }
         self.waiting.remove(uid);
+        self.waiting_keys.remove(key);
         checks.extend(self.dependents_of(uid).into_iter().map(Check::Dependent));
         checks
     }
@@ -114,15 +125,22 @@ impl Graph {
     /// Removes the edge between an owner and a dependent.
     fn unlink(&mut self, uid: &str, key: &str, checks: &mut Vec<Check>) {
         let Some(owner) = self.owners.get_mut(uid) else { return };
-        owner.dependents.remove(key);
+        owner.blockers -= usize::from(owner.dependents.remove(key) == Some(true));
         if owner.dependents.is_empty() {
             self.owners.remove(uid);
         }
         self.wake_waiting_owner(uid, checks);
     }
 
+    /// Checks a waiting owner again once nothing blocks it.
     fn wake_waiting_owner(&self, uid: &str, checks: &mut Vec<Check>) {
-        checks.extend(self.waiting.get(uid).map(|key| Check::Leaving(key.to_string())));
+        let key = self.waiting.get(uid).filter(|_| !self.is_blocked(uid));
+        checks.extend(key.map(|key| Check::Leaving(key.to_string())));
+    }
+
+    /// Whether any dependent blocks the owner's deletion.
+    pub(super) fn is_blocked(&self, uid: &str) -> bool {
+        self.owners.get(uid).is_some_and(|owner| owner.blockers > 0)
     }
 
     /// Interns a UID.
@@ -145,7 +163,7 @@ impl Graph {
 
     /// Whether one of these objects waits for dependents of its own.
     pub fn any_waits(&self, keys: &[String]) -> bool {
-        self.waiting.values().any(|waiting| keys.iter().any(|key| **key == **waiting))
+        keys.iter().any(|key| self.waiting_keys.contains(key.as_str()))
     }
 
     /// The keys of those dependents that an owner waits for.
@@ -234,5 +252,21 @@ mod tests {
         let leaving = json!({"uid": "o", "deletionTimestamp": "t", "finalizers": ["orphan"]});
         assert_eq!(put(&mut graph, "o", leaving), [Check::Leaving("o".into())]);
         assert_eq!(graph.dependents_of("o"), ["a"]);
+    }
+
+    #[test]
+    fn foreground_deletion_makes_a_constant_number_of_checks_per_dependent() {
+        let mut graph = Graph::default();
+        put(
+            &mut graph,
+            "o",
+            json!({"uid": "o", "deletionTimestamp": "t", "finalizers": ["foregroundDeletion"]}),
+        );
+        for key in ["a", "b", "c"] {
+            assert_eq!(put(&mut graph, key, owned_by("o", true)), [Check::Dependent(key.into())]);
+        }
+        assert!(graph.remove("a", "d").is_empty() && graph.remove("b", "d").is_empty());
+        assert!(graph.is_blocked("o"));
+        assert_eq!(graph.remove("c", "d"), [Check::Leaving("o".into())]);
     }
 }

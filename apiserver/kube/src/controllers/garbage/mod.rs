@@ -3,6 +3,7 @@
 
 pub mod graph;
 
+use futures_util::{StreamExt as _, stream};
 use mainstay_json::Value;
 use mainstay_machinery::metadata::{FOREGROUND_FINALIZER, ORPHAN_FINALIZER};
 use mainstay_machinery::object;
@@ -16,6 +17,7 @@ use super::manager::{ControllerManager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
+use crate::limits::DELETIONS_IN_FLIGHT;
 use crate::registry::{Registry, Target};
 
 /// Updates the graph and returns the resulting tasks.
@@ -183,22 +185,26 @@ async fn check_terminating(manager: &ControllerManager, key: &str) -> Result<Nex
     let uid = object::uid(&object).to_owned();
     if metadata.has_finalizer(ORPHAN_FINALIZER) {
         let dependents = manager.graph.borrow().dependents_of(&uid);
-        for key in dependents {
+        let (uid, dependents) = (uid.as_str(), stream::iter(dependents));
+        let orphan = async |key: String| {
             if let Some((target, dependent)) = load(registry, &key).await? {
-                save_owners(registry, &target, dependent, |owner| !names(owner, &[&uid])).await?;
+                save_owners(registry, &target, dependent, |owner| !names(owner, &[uid])).await?;
             }
-        }
+            Ok::<(), ApiError>(())
+        };
+        // One conflict does not stop the others, or a retry could make little progress.
+        let results = dependents.map(orphan).buffer_unordered(DELETIONS_IN_FLIGHT);
+        results.fold(Ok(()), async |all, one| all.and(one)).await?;
         return remove_finalizer(registry, &target, object, ORPHAN_FINALIZER).await;
     }
     if !metadata.has_finalizer(FOREGROUND_FINALIZER) {
         return Ok(Next::Done);
     }
-    let blocking = manager.graph.borrow().blocking(&uid);
-    if blocking.is_empty() {
-        return remove_finalizer(registry, &target, object, FOREGROUND_FINALIZER).await;
+    // The graph has queued the dependents, and queues this owner again after the last one that blocks it.
+    if manager.graph.borrow().is_blocked(&uid) {
+        return Ok(Next::Done);
     }
-    manager.add(blocking.into_iter().map(|key| task(Check::Dependent(key))));
-    Ok(Next::Done)
+    remove_finalizer(registry, &target, object, FOREGROUND_FINALIZER).await
 }
 
 async fn load(registry: &Registry, key: &str) -> Result<Option<(Target, Object)>, ApiError> {

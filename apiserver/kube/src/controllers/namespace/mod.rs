@@ -20,6 +20,7 @@ use crate::admission::Deletion;
 use crate::authn::User;
 use crate::registry::catalog::Entry;
 use crate::registry::context::Warnings;
+use crate::registry::list::ListReader;
 use crate::registry::{Registry, Target, storage_error};
 
 const FINALIZER: &str = "kubernetes";
@@ -101,8 +102,8 @@ async fn empty_of(
         DeleteOptions { propagation: Some(Propagation::Background), ..DeleteOptions::default() };
     let (user, notes) = (User::server(), Warnings::default());
     let deletion = Deletion { user: &user, notes: &notes, of_collection: true };
-    let (list, now) = (ListOptions::default(), write::now());
-    registry.delete_collection(&target, list, &options, deletion, now, &mut drop).await?;
+    let reader = ListReader::open(registry.clone(), target.clone(), ListOptions::default()).await?;
+    registry.delete_listed(&target, reader, &options, deletion, write::now()).await?;
     let page = range(SAMPLED_OBJECTS).await.map_err(storage_error)?;
     let count = page.items.len() + page.remaining;
     if count == 0 {
