@@ -6,6 +6,8 @@ use mainstay_tests::kubectl::{self, CommandOutput, Kubectl};
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
+use crate::support::{MERGE, Server, patch, until};
+
 /// Starts a server with all controllers and a kubectl client. Returns `None` if kubectl is missing.
 fn start(what: &str) -> Option<(Directory, Mainstay, Kubectl)> {
     if !kubectl::is_present() {
@@ -192,4 +194,37 @@ fn a_claim_stays_while_a_pod_uses_it() {
     // The pod's node does not exist, so no kubelet finishes the deletion.
     kubectl.ok(&["delete", "pod", "p", "--grace-period=1"]);
     kubectl.until(&["get", "pvc", "c"], is_gone);
+}
+
+#[test]
+fn lease_is_collected_with_its_node() {
+    let server = Server::start(&[]);
+    let mut client = server.api.connect();
+    let uid =
+        &client.create("/api/v1/nodes", &json!({"metadata": {"name": "n"}}))["metadata"]["uid"];
+    let owners = json!([{"apiVersion": "v1", "kind": "Node", "name": "n", "uid": uid}]);
+    let leases = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
+    client.create(leases, &json!({"metadata": {"name": "owned", "ownerReferences": owners}}));
+    client.create(leases, &json!({"metadata": {"name": "adopted"}}));
+    let adoption = json!({"metadata": {"ownerReferences": owners}});
+    assert_eq!(patch(&mut client, &format!("{leases}/adopted"), MERGE, &adoption).status, 200);
+    assert_eq!(client.ask("DELETE", "/api/v1/nodes/n", "", None).status, 200);
+    until("both leases are gone", || client.get(leases).json()["items"] == json!([]));
+}
+
+#[test]
+fn controllers_resume_after_a_dead_manager_whose_clock_was_ahead() {
+    let server = Server::start(&[]);
+    let mut client = server.api.connect();
+    let account =
+        |namespace: &str| format!("/api/v1/namespaces/{namespace}/serviceaccounts/default");
+    until("the controllers run", || client.get(&account("default")).status == 200);
+    let spec = json!({"holderIdentity": "dead", "leaseDurationSeconds": 1, "renewTime": "2999-01-01T00:00:00.000000Z"});
+    client.create(
+        "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases",
+        &json!({"metadata": {"name": "kube-controller-manager"}, "spec": spec}),
+    );
+    until("the controllers pause", || server.process.stderr().contains("controllers paused"));
+    client.create("/api/v1/namespaces", &json!({"metadata": {"name": "later"}}));
+    until("the controllers resume", || client.get(&account("later")).status == 200);
 }

@@ -4,9 +4,11 @@
 
 mod access;
 mod aggregation;
+mod allocations;
 mod audit;
 mod by_node;
 mod calls;
+mod concurrent_writes;
 mod configuration_files;
 mod controllers;
 mod conversion;
@@ -23,8 +25,11 @@ mod policies;
 mod programs;
 mod python;
 mod recorded;
+mod remote_faults;
 mod remote_storage;
 mod rules;
 mod stop;
+mod subresources;
+mod support;
 mod versions;
 mod webhooks;

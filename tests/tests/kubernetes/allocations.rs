@@ -1,0 +1,53 @@
+//! Service allocations survive interruptions and are repaired.
+
+use mainstay_tests::http;
+use mainstay_tests::webhook::base64;
+use serde_json::{Value, json};
+
+use crate::support::{Server, until};
+
+const SERVICES: &str = "/api/v1/namespaces/default/services";
+const ADDRESSES: &str = "/apis/networking.k8s.io/v1/ipaddresses";
+
+fn etcd(server: &Server, method: &str, key: &str) -> Value {
+    let request = json!({"key": base64(key)}).to_string();
+    serde_json::from_str(
+        &http::post(&server.process.etcd, &format!("/v3/kv/{method}"), &request).body,
+    )
+    .unwrap()
+}
+
+#[test]
+fn allocations_are_committed_with_their_service_and_repaired_at_startup() {
+    let server = Server::start(&[]);
+    let service = |name: &str, address: &str, port: u16| {
+        json!({"metadata": {"name": name}, "spec": {
+            "type": "NodePort", "clusterIP": address, "ports": [{"port": 80, "nodePort": port}],
+        }})
+    };
+    let created = server.api.connect().create(SERVICES, &service("first", "", 30_100));
+    let address = created["spec"]["clusterIP"].as_str().unwrap();
+    let keys = [
+        format!("/registry/ipaddresses/{address}"),
+        "/registry/ranges/servicenodeports".to_owned(),
+    ];
+    for key in &keys {
+        let revision = &etcd(&server, "range", key)["kvs"][0]["mod_revision"];
+        assert_eq!(*revision, created["metadata"]["resourceVersion"], "{key}");
+        etcd(&server, "deleterange", key);
+    }
+    // What an interrupted first start of an earlier version left: an address without its Service.
+    etcd(&server, "deleterange", "/registry/services/specs/default/kubernetes");
+
+    server.process.kill();
+    let server = Server::start_in(server.directory, &[]);
+    let mut client = server.api.connect();
+    assert_eq!(client.get("/readyz").status, 200);
+    assert_eq!(client.get(&format!("{SERVICES}/kubernetes")).status, 200);
+    until("the bitmap is restored", || etcd(&server, "range", &keys[1])["kvs"].is_array());
+    assert_eq!(client.get(&format!("{ADDRESSES}/{address}")).status, 200);
+    for second in [service("second", address, 0), service("second", "", 30_100)] {
+        let response = client.post(SERVICES, &second);
+        assert!(response.text().contains("already allocated"), "{}", response.text());
+    }
+}

@@ -1,0 +1,196 @@
+//! An API server keeps serving when its watchers stall or members of its store fail.
+
+use std::time::{Duration, Instant};
+
+use mainstay_tests::api::{ApiServer, Connection};
+use mainstay_tests::cluster::{Cluster, Kind, Options};
+use mainstay_tests::etcd::{self, Etcd};
+use mainstay_tests::http;
+use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::tls::{self, Authority};
+use serde_json::{Value, json};
+
+use crate::support::until;
+
+const MAPS: &str = "/api/v1/namespaces/default/configmaps";
+
+struct Frontend {
+    api: ApiServer,
+    _process: Mainstay,
+    _directory: Directory,
+}
+
+fn frontend(urls: &str, flags: &[&str]) -> Frontend {
+    let directory = Directory::new();
+    let process = Mainstay::apiserver(directory.path(), urls, flags);
+    Frontend {
+        api: ApiServer::of(&process, directory.path()),
+        _process: process,
+        _directory: directory,
+    }
+}
+
+fn creates(client: &mut Connection) -> bool {
+    client.post(MAPS, &json!({"metadata": {"generateName": "m-"}})).status == 201
+}
+
+/// Reads a chunked watch response from its first chunk on, until it has this many events.
+fn read_events(watch: &mut Connection, count: usize) -> Vec<Value> {
+    let line = |watch: &mut Connection| {
+        let mut bytes = Vec::new();
+        while !bytes.ends_with(b"\r\n") {
+            bytes.extend(watch.receive(1).unwrap());
+        }
+        String::from_utf8(bytes).unwrap().trim().to_owned()
+    };
+    while !line(watch).is_empty() {}
+    let (mut body, mut lines) = (Vec::new(), 0);
+    while lines < count {
+        let length = usize::from_str_radix(&line(watch), 16).unwrap();
+        assert!(length > 0, "the watch ended after {lines} events");
+        let chunk = watch.receive(length).unwrap();
+        lines += chunk.iter().filter(|byte| **byte == b'\n').count();
+        body.extend(chunk);
+        line(watch);
+    }
+    serde_json::Deserializer::from_slice(&body)
+        .into_iter()
+        .take(count)
+        .map(Result::unwrap)
+        .collect()
+}
+
+#[test]
+fn stalled_watchers_share_an_etcd_watch_block_nobody_and_miss_nothing() {
+    const WATCHERS: usize = 24;
+    const UPDATES: usize = 60;
+    if !etcd::is_present("stalled watchers of an external etcd") {
+        return;
+    }
+    let directory = Directory::new();
+    let etcd = Etcd::start(directory.path());
+    let server = frontend(&format!("http://{}", etcd.address), &["--cores=1", "--controllers=-*"]);
+    let etcd_watches = || {
+        let page = http::get(&etcd.address, "/metrics").body;
+        let count =
+            page.lines().find_map(|line| line.strip_prefix("etcd_debugging_mvcc_watcher_total "));
+        count.unwrap().parse::<usize>().unwrap()
+    };
+    let mut client = server.api.connect();
+    let created = client.create(MAPS, &json!({"metadata": {"name": "m"}}));
+    let version = created["metadata"]["resourceVersion"].as_str().unwrap();
+    let watch = || {
+        let mut watch = server.api.connect();
+        watch.begin("GET", &format!("{MAPS}?watch=1&resourceVersion={version}"), "", 0).unwrap();
+        watch.send("").unwrap();
+        assert_eq!(watch.receive(12).unwrap(), b"HTTP/1.1 200");
+        watch
+    };
+    let mut watchers: Vec<Connection> = (0..2 * WATCHERS).map(|_| watch()).collect();
+    // The server's own informers have about twenty.
+    assert!(etcd_watches() < 2 * WATCHERS, "{} watches at etcd", etcd_watches());
+    watchers.truncate(WATCHERS);
+
+    let filler = "x".repeat(200_000);
+    for turn in 0..UPDATES {
+        let map = json!({"metadata": {"name": "m"}, "data": {"turn": turn.to_string(), "filler": filler}});
+        assert_eq!(client.put(&format!("{MAPS}/m"), &map).status, 200, "update {turn}");
+    }
+    // One stalled watcher resumes, and a new one starts far behind the cache.
+    for mut watcher in [watchers.pop().unwrap(), watch()] {
+        let events = read_events(&mut watcher, UPDATES);
+        let turns = events.iter().map(|event| {
+            event["object"]["data"]["turn"].as_str().unwrap().parse::<usize>().unwrap()
+        });
+        assert_eq!(turns.collect::<Vec<_>>(), (0..UPDATES).collect::<Vec<_>>());
+    }
+}
+
+#[test]
+fn probes_do_not_wait_for_a_silent_store() {
+    let directory = Directory::new();
+    let store = Mainstay::store(directory.path(), &[]);
+    let server = frontend(&format!("http://{}", store.etcd), &[]);
+    let mut client = server.api.connect();
+    store.signal("STOP");
+    let started = Instant::now();
+    let codes =
+        ["/livez?exclude=etcd", "/livez/ping", "/readyz"].map(|path| client.get(path).status);
+    assert_eq!(codes, [200, 200, 500]);
+    assert!(started.elapsed() < Duration::from_secs(9), "less than one timeout of a store request");
+}
+
+#[test]
+fn silent_members_are_avoided_and_stale_reads_need_no_quorum() {
+    let mut cluster =
+        Cluster::start(Options { kubernetes: true, ..Options::three(Kind::Mainstay) });
+    let urls: Vec<String> =
+        cluster.clients().iter().map(|client| format!("http://{client}")).collect();
+    let server = frontend(&urls.join(","), &["--cores=1"]);
+    let mut client = server.api.connect();
+    client.create(MAPS, &json!({"metadata": {"name": "kept"}}));
+    // One watch per member, since each resource's etcd watch goes to the next one.
+    let resources = ["limitranges", "podtemplates", "endpoints"]
+        .map(|plural| format!("/api/v1/namespaces/kube-public/{plural}"));
+    let mut watches = resources.each_ref().map(|path| {
+        let mut watch = server.api.connect();
+        watch.begin("GET", &format!("{path}?watch=1"), "", 0).unwrap();
+        watch.send("").unwrap();
+        assert_eq!(watch.receive(12).unwrap(), b"HTTP/1.1 200");
+        watch
+    });
+
+    let (leader, followers) = cluster.roles();
+    cluster.pause(followers[0]);
+    until("six writes in a row succeed", || (0..6).all(|_| creates(&mut client)));
+    let template = json!({"spec": {"containers": [{"name": "c", "image": "i"}]}});
+    for (path, watch) in resources.iter().zip(&mut watches) {
+        client.create(path, &json!({"metadata": {"name": "new"}, "template": template}));
+        assert_eq!(read_events(watch, 1)[0]["object"]["metadata"]["name"], "new", "{path}");
+    }
+
+    cluster.kill(followers[0]);
+    cluster.kill(followers[1]);
+    let embedded = ApiServer::at(cluster.kubernetes(leader).unwrap(), cluster.data(leader));
+    for mut client in [client, embedded.connect()] {
+        until("the server has lost its quorum", || client.get("/readyz").status == 500);
+        for path in [MAPS.to_owned(), format!("{MAPS}/kept")] {
+            let response = client.get(&format!("{path}?resourceVersion=0"));
+            assert!(
+                response.status == 200 && response.text().contains("kept"),
+                "{}",
+                response.text()
+            );
+        }
+    }
+}
+
+#[test]
+fn renewed_client_certificate_is_used_for_the_next_connection() {
+    if !etcd::is_present("a renewed etcd client certificate") {
+        return;
+    }
+    let (etcd_directory, files) = (Directory::new(), Directory::new());
+    let authority = Authority::new("etcd-ca");
+    let identity = authority.sign("etcd", &["localhost", "127.0.0.1"], 1);
+    let etcd = Etcd::start_with_tls(etcd_directory.path(), &authority, &identity);
+    let install = |client: tls::Identity| {
+        [
+            ("etcd-cafile", &authority.pem),
+            ("etcd-certfile", &client.certificate),
+            ("etcd-keyfile", &client.key),
+        ]
+        .map(|(flag, content)| {
+            format!("--{flag}={}", tls::replace(&files.path().join(flag), content).display())
+        })
+    };
+    // The server starts with a certificate that etcd rejects, and is ready only once it uses the new one.
+    let flags = install(Authority::new("other-ca").sign("apiserver", &[], 2));
+    let url = format!("https://{}", etcd.address);
+    std::thread::scope(|threads| {
+        let starting = threads.spawn(|| frontend(&url, &flags.each_ref().map(String::as_str)));
+        until("etcd has rejected the certificate", || etcd.stderr().contains("unknown authority"));
+        install(authority.sign("apiserver", &[], 3));
+        assert!(creates(&mut starting.join().unwrap().api.connect()));
+    });
+}
