@@ -76,6 +76,8 @@ pub struct Scanner<S> {
     /// The current index into `segments`.
     current: usize,
     offset: u64,
+    /// The size that the current segment's first frame records.
+    recorded_bytes: u64,
     /// The position of the last frame.
     position: u64,
     crc: u32,
@@ -119,6 +121,7 @@ impl<S: SegmentBytes> Scanner<S> {
             damages_left: 0,
             current: 0,
             offset: 0,
+            recorded_bytes: 0,
             position: 0,
             crc: 0,
             index: 0,
@@ -224,7 +227,7 @@ impl<S: SegmentBytes> Scanner<S> {
     fn accept(&mut self, read: ReadHeader, payload: Vec<u8>) -> Result<ScannedFrame, LogError> {
         let header = read.header;
         if header.kind.begins_segment() {
-            self.check_start(header.kind, &payload)?;
+            self.recorded_bytes = self.check_start(header.kind, &payload)?.capacity;
         }
         let offset = self.pass(&read);
         Ok(ScannedFrame { header, payload, offset, is_damaged: false })
@@ -276,7 +279,7 @@ impl<S: SegmentBytes> Scanner<S> {
         }))
     }
 
-    fn check_start(&self, kind: FrameKind, payload: &[u8]) -> Result<(), LogError> {
+    fn check_start(&self, kind: FrameKind, payload: &[u8]) -> Result<SegmentStart, LogError> {
         let segment = &self.segments[self.current];
         let inconsistent =
             |reason: String| LogError::Inconsistent { file: segment.name(), offset: 0, reason };
@@ -292,7 +295,7 @@ impl<S: SegmentBytes> Scanner<S> {
         if kind == FrameKind::Restart && Restart::decode(payload).is_none() {
             return Err(inconsistent("a restart frame without members".to_owned()));
         }
-        Ok(())
+        Ok(start)
     }
 
     /// Decides whether a missing frame is the end of the log or damage.
@@ -318,6 +321,9 @@ impl<S: SegmentBytes> Scanner<S> {
                 return Err(self.corrupt(defect, evidence));
             }
         }
+        if let Some(evidence) = self.truncation() {
+            return Err(self.corrupt(defect, evidence));
+        }
         let frames = self.scan_tail(missing, &defect)?;
         if frames > 0 || defect == FrameDefect::PayloadChecksum.to_string() {
             self.cut = Some(CutTail {
@@ -328,6 +334,20 @@ impl<S: SegmentBytes> Scanner<S> {
             });
         }
         Ok(())
+    }
+
+    /// Describes a truncated segment at the end of the log. A segment has its full size before it
+    /// gets its name, so a crash cannot cause this, and the lost part may have been acknowledged.
+    fn truncation(&self) -> Option<String> {
+        let rest = &self.segments[self.current..];
+        // Later segments have no valid first frame that records their size.
+        let expected = std::iter::once(self.recorded_bytes).chain(std::iter::repeat(0));
+        let (segment, expected) = rest
+            .iter()
+            .zip(expected.map(|bytes| bytes.max(BLOCK_BYTES as u64)))
+            .find(|(segment, expected)| segment.length() < *expected)?;
+        let (name, length) = (segment.name(), segment.length());
+        Some(format!("{name} was truncated: it has {length} bytes and had at least {expected}"))
     }
 
     /// Scans for intact frames after the missing one and counts those that were in flight. Fails if

@@ -237,6 +237,21 @@ fn damage_in_the_middle_is_refused_and_an_unfinished_end_is_cut() {
 }
 
 #[test]
+fn truncated_newest_segment_is_damage() {
+    // Lost frames, a partial frame, only unused space, and a segment without its first frame.
+    for length in [3 * BLOCK_BYTES, 3 * BLOCK_BYTES + 50, 15 * BLOCK_BYTES, 50, 0] {
+        let directory = TestDirectory::new();
+        let (mut log, _) = directory.open();
+        append_all(&mut log, 1..=6, 100);
+        drop(log);
+        let segment = fs::OpenOptions::new().write(true).open(directory.segment(1)).unwrap();
+        segment.set_len(length as u64).unwrap();
+        let error = directory.try_open().err().expect("the log is refused").to_string();
+        assert!(error.contains(&format!("was truncated: it has {length} bytes")), "{error}");
+    }
+}
+
+#[test]
 fn an_orderly_stop_is_noted_until_the_next_start() {
     let directory = TestDirectory::new();
     let note = directory.0.join("member/wal/STOPPED");
