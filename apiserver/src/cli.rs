@@ -9,6 +9,7 @@ pub(crate) mod certificates;
 mod cluster;
 mod etcd;
 mod help;
+mod io;
 mod kubelet;
 mod kubernetes;
 mod providers;
@@ -32,6 +33,7 @@ pub use certificates::CertificateFlags;
 use clap::{Args, CommandFactory, Parser, Subcommand};
 pub use cluster::{ClusterFlags, ClusterState};
 pub use etcd::EtcdFlags;
+pub use io::IoFlags;
 pub use kubelet::KubeletFlags;
 pub use kubernetes::{KubernetesFlags, NamedCertificate};
 use mainstay_engine::durability::Classes;
@@ -162,9 +164,12 @@ pub struct StoreFlags {
     #[arg(long, value_name = "COST", default_value_t = 10,
           value_parser = clap::value_parser!(u32).range(4..=31))]
     pub bcrypt_cost: u32,
-    /// Number of cores to use; 0 for all available cores but one
+    /// Number of cores (executor threads), at most 64; 0 for half of the CPUs that the affinity
+    /// mask and the cgroup quota allow, between 1 and 8
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub cores: usize,
+    #[command(flatten)]
+    pub io: IoFlags,
     /// Durability class by key prefix, such as
     /// '/registry/leases/=memory,/registry/events/=replicated'. Classes: fsync (the default),
     /// replicated (written to the OS, possibly not yet on disk) and memory. See docs/durability.md

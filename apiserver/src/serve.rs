@@ -140,6 +140,7 @@ fn run(
     let kubernetes = kubernetes.as_ref();
     open_files::raise_limit();
     held::set_budget(flags.bounds.held_bytes());
+    flags.io.select()?;
     let flags = &StoreFlags {
         listen_client_urls: ports::reserve(&flags.listen_client_urls)?,
         listen_client_http_urls: ports::reserve(&flags.listen_client_http_urls)?,

@@ -106,6 +106,10 @@ pub const DEFERRED_REQUESTS: usize = 1024;
 /// Cores that one store may use. The mesh between them is quadratic.
 pub const CORES: usize = 64;
 
+/// The most cores that a store uses by default. Every write passes through core 0, so more cores
+/// mainly add wake-ups and memory.
+pub(crate) const DEFAULT_CORES_MAX: usize = 8;
+
 /// Bytes of a log segment. A few seconds of a busy store: small enough to free space soon after a
 /// snapshot, large enough that changing segments costs nothing.
 pub const LOG_SEGMENT_BYTES: u64 = 64 << 20;
@@ -128,6 +132,10 @@ pub const DISK_RESERVE_BYTES: u64 = 64 << 20;
 /// Recovery relies on it to distinguish a torn tail from damage.
 pub const LOG_FRAMES_IN_FLIGHT: usize = 64;
 
+/// The size of each registered io_uring buffer. These count against the locked memory limit, and
+/// larger frames are written from their own memory instead of being copied.
+pub(crate) const LOG_REGISTERED_BUFFER_BYTES: usize = 64 << 10;
+
 /// Changes per chunk of the newest segment's key index: small enough to copy for each reader, large
 /// enough that chunks are few.
 pub const LOG_KEYS_AT_ONCE: usize = 4096;
@@ -146,6 +154,14 @@ pub const LOOKUP_BUNCHES: usize = 2;
 
 /// Threads per core for blocking work: log lookups and reads, and that of the API layers.
 pub const BLOCKING_THREADS: usize = 4;
+
+/// Threads for DNS lookups, started on demand. This many different names can hang before a lookup
+/// of another name has to wait.
+pub(crate) const DNS_THREADS: usize = 64;
+
+/// Different names whose lookups may be running or queued. More than a server has webhooks, peers
+/// and nodes that it connects to at once.
+pub(crate) const DNS_NAMES: usize = 4096;
 
 /// Ready sockets that a core takes at once. Serving them takes a few milliseconds before it checks
 /// the log and its timers again, and their requests are still in the CPU cache by then.

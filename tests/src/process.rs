@@ -2,6 +2,7 @@
 //! of its own, killed at the end.
 
 use std::io::{BufRead, BufReader, Read};
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -140,6 +141,7 @@ impl Mainstay {
 
     /// Starts any server command line and waits until it is ready.
     pub fn spawn(mut command: Command) -> Mainstay {
+        add_runtime_flags(&mut command);
         let mut child = command
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
@@ -252,4 +254,43 @@ impl Drop for Mainstay {
             eprintln!("the server's standard error:\n{}", self.stderr());
         }
     }
+}
+
+/// Applies `MAINSTAY_TEST_CORES` and `MAINSTAY_TEST_IO_BACKEND`, unless the test sets the flag.
+pub fn add_runtime_flags(command: &mut Command) {
+    for (variable, flag) in
+        [("MAINSTAY_TEST_CORES", "--cores"), ("MAINSTAY_TEST_IO_BACKEND", "--io-backend")]
+    {
+        let is_set = command.get_args().any(|given| given.to_string_lossy().starts_with(flag));
+        if let Some(value) = std::env::var_os(variable).filter(|_| !is_set) {
+            command.arg(flag).arg(value);
+        }
+    }
+}
+
+/// Makes io_uring's system calls fail with EPERM in the command's process, as the default seccomp
+/// profiles of Docker and containerd do.
+#[allow(unsafe_code)] // seccomp has no safe wrapper among the dependencies
+pub fn deny_io_uring(command: &mut Command) {
+    use libc::{BPF_ABS, BPF_JGE, BPF_JGT, BPF_JMP, BPF_LD, BPF_RET, BPF_W};
+    let rule = |code: u32, jt, jf, k| libc::sock_filter { code: code as u16, jt, jf, k };
+    let mut rules = [
+        rule(BPF_LD | BPF_W | BPF_ABS, 0, 0, 0),
+        rule(BPF_JMP | BPF_JGE, 0, 2, libc::SYS_io_uring_setup as u32),
+        rule(BPF_JMP | BPF_JGT, 1, 0, libc::SYS_io_uring_register as u32),
+        rule(BPF_RET, 0, 0, libc::SECCOMP_RET_ERRNO | libc::EPERM as u32),
+        rule(BPF_RET, 0, 0, libc::SECCOMP_RET_ALLOW),
+    ];
+    let install = move || {
+        let program = libc::sock_fprog { len: rules.len() as u16, filter: rules.as_mut_ptr() };
+        let mode = libc::c_ulong::from(libc::SECCOMP_MODE_FILTER);
+        // SAFETY: the program and its rules outlive the call, which copies them.
+        let is_installed = unsafe {
+            libc::prctl(libc::PR_SET_NO_NEW_PRIVS, 1_u64, 0_u64, 0_u64, 0_u64) == 0
+                && libc::prctl(libc::PR_SET_SECCOMP, mode, &raw const program) == 0
+        };
+        if is_installed { Ok(()) } else { Err(std::io::Error::last_os_error()) }
+    };
+    // SAFETY: the closure only makes system calls, which is allowed between fork and exec.
+    unsafe { command.pre_exec(install) };
 }

@@ -55,6 +55,7 @@ pub(super) const SHARED_FLAGS: &[&str] = &[
     "feature-gates",
     "data-dir",
     "cores",
+    "io-backend",
     "log-level",
     "max-connections",
     "max-concurrent-streams",

@@ -1,4 +1,4 @@
-//! Registration for the process-wide memory barrier that an executor issues before it sleeps.
+//! Registration for the process-wide memory barrier that glommio sets up for its executors.
 
 use rustix::thread::{MembarrierCommand, membarrier};
 

@@ -17,7 +17,6 @@ use super::cluster_config::Connected;
 use super::disk::{HistoryError, HistoryReader};
 use super::local::{AbortOnPanic, Flag};
 use super::mesh::Mesh;
-use super::pacing::Pacing;
 use super::thread::on_a_thread;
 use super::timer::{monotonic_ms, sleep};
 use super::wal::{DEPTH, WalHandle};
@@ -360,9 +359,8 @@ impl CoreState {
     async fn resume_work(self: Rc<Self>) {
         loop {
             self.resume.lowered().await;
-            let mut pacing = Pacing::begin();
             loop {
-                pacing.pause().await;
+                yield_now().await;
                 self.drive(|replica, out| replica.resume(monotonic_ms(), out));
                 if !self.resume.lower() {
                     break;
@@ -374,9 +372,8 @@ impl CoreState {
     async fn work(self: Rc<Self>) {
         loop {
             self.work.lowered().await;
-            let mut pacing = Pacing::begin();
             while self.drive(|replica, out| replica.work_slice(monotonic_ms(), out)) {
-                pacing.pause().await;
+                yield_now().await;
             }
         }
     }
@@ -397,9 +394,8 @@ impl CoreState {
     async fn compact(self: Rc<Self>) {
         loop {
             self.compact.lowered().await;
-            let mut pacing = Pacing::begin();
             while self.drive(|replica, out| replica.compact_slice(monotonic_ms(), out)) {
-                pacing.pause().await;
+                yield_now().await;
             }
         }
     }

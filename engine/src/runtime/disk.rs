@@ -4,10 +4,8 @@
 //! ```no_run
 //! # use mainstay_engine::effect::Batch;
 //! # use mainstay_engine::log::{encode::encode, replay::Commitment};
-//! # use mainstay_engine::runtime::disk::{DataDirectory, LogOptions, check_io_uring, check_memlock};
+//! # use mainstay_engine::runtime::disk::{DataDirectory, LogOptions};
 //! # async fn example(batch: Batch) -> Result<(), Box<dyn std::error::Error>> {
-//! check_io_uring()?;
-//! check_memlock()?;
 //! let directory = DataDirectory::open("/var/lib/mainstay".as_ref())?;
 //!
 //! // Blocking, before the executors run (or on a thread): batches in order, bounded memory.
@@ -31,7 +29,7 @@
 //!     durable = writer.durable(durable).await?; // resolves when it is larger than `durable`
 //! }
 //!
-//! // On any core, in a glommio executor: clone one for each.
+//! // On any core, in an executor: clone one for each.
 //! let _batches = log.history.read_from(batch.revision_after, 1 << 20).await?;
 //!
 //! // Once a snapshot holds everything before this index:
@@ -70,6 +68,7 @@ mod prepare;
 mod priority;
 mod probe;
 mod recovery;
+mod ring;
 #[cfg(test)]
 mod skipped_segments_tests;
 mod snapshot;
@@ -92,6 +91,7 @@ pub use kernel::{check_io_uring, check_memlock};
 pub use lookup::Base;
 pub(super) use recovery::remove_unused_log;
 pub use recovery::{Log, Recovery};
+pub(super) use ring::{RingOptions, check_device_can_poll};
 pub use snapshot::{
     Draft, Incoming, IncomingEntries, Outgoing, Partial, SnapshotFile, SnapshotFolder, load,
 };

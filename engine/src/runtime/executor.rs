@@ -2,35 +2,21 @@
 
 use std::future::Future;
 use std::path::PathBuf;
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
-use std::time::Duration;
-
-use glommio::PoolPlacement;
+use std::sync::mpsc;
 
 use super::cluster_config::ClusterConfig;
-use super::disk::{self, DataDirectory, LogOptions};
+use super::cpus::CpuPlan;
+use super::disk::{self, DataDirectory, Durability, LogOptions};
+use super::io_backend::{self, IoBackend};
 use super::local::AbortOnPanic;
 use super::signal::{self, Shutdown};
 use super::start::{self, CoreSetup};
 use super::store::Store;
-use super::{affinity, poller};
+use super::{affinity, recycling, scheduler};
 #[doc(hidden)]
 pub use crate::compat::runtime_executor::*;
 use crate::durability::Classes;
-use crate::limits::BLOCKING_THREADS;
 use crate::snapshot::policy::Pace;
-
-/// Memory that glommio registers with io_uring per executor. Sockets and the WAL use their own
-/// buffers, so this is glommio's minimum instead of its 10 MiB default.
-const IO_MEMORY_BYTES: usize = 256 << 10;
-
-/// How long an idle core polls for messages from other cores before it sleeps. A wake-up costs
-/// about as much. A single core never spins.
-const SPIN_US: u64 = 20;
-
-/// Base timeout for an executor to start, doubled per attempt, and the maximum number of attempts.
-const BEGIN_TIMEOUT: Duration = Duration::from_millis(100);
-const BEGIN_ATTEMPTS: usize = 8;
 
 /// Options for starting a store.
 #[derive(Debug, Clone, Default)]
@@ -85,7 +71,7 @@ pub struct Core {
 pub enum StartError {
     #[error("{0}")]
     Disk(#[from] super::disk::DiskError),
-    #[error("--cores={asked}: this process may use {available} cores")]
+    #[error("--cores={asked}: a server can run at most {available} cores")]
     TooManyCores { asked: usize, available: usize },
     #[error("core {core}: cannot start its executor: {reason}")]
     Executor { core: usize, reason: String },
@@ -108,7 +94,7 @@ pub enum StartError {
 /// A locked data directory and the CPUs of its executors.
 pub struct Opened {
     directory: DataDirectory,
-    cpus: Vec<usize>,
+    cpus: CpuPlan,
     settings: Settings,
     tuning: Tuning,
     company: Option<ClusterConfig>,
@@ -116,9 +102,12 @@ pub struct Opened {
 
 /// Locks the data directory without modifying its data. Fails if another process holds it.
 pub fn open(options: &Options) -> Result<Opened, StartError> {
-    let cpus = usable_cpus(options.cores)?;
+    let cpus = CpuPlan::new(options.cores)?;
     signal::block_signals()?;
     let directory = start::open(&options.data_dir)?;
+    if io_backend::options().iopoll {
+        disk::check_device_can_poll(directory.wal())?;
+    }
     let (settings, tuning) = (options.settings.clone(), Tuning::default());
     Ok(Opened { directory, cpus, settings, tuning, company: None })
 }
@@ -156,10 +145,16 @@ impl Opened {
 
     /// Loads the newest snapshot and replays the WAL after it, or creates a new WAL.
     pub fn recover(self) -> Result<Recovered, StartError> {
-        let Opened { directory, cpus, settings, tuning, company } = self;
+        let Opened { directory, cpus, settings, mut tuning, company } = self;
+        if io_backend::current() == IoBackend::IoUring
+            && tuning.log.durability == Durability::Measured
+        {
+            // The ring chooses per write, which needs files that are not opened with O_DSYNC.
+            tuning.log.durability = Durability::DataSync;
+        }
         let is_new = company.is_none() && directory.is_fresh()?;
         let new_log = is_new.then(|| directory.wal().to_owned());
-        let mut setups = start::replay(directory, cpus.len(), &tuning, company)?;
+        let mut setups = start::replay(directory, cpus.cores, &tuning, company)?;
         setups.iter_mut().for_each(|setup| setup.configure(&settings));
         Ok(Recovered { cpus, setups, new_log })
     }
@@ -167,7 +162,7 @@ impl Opened {
 
 /// A recovered store whose executors have not started.
 pub struct Recovered {
-    cpus: Vec<usize>,
+    cpus: CpuPlan,
     setups: Vec<CoreSetup>,
     /// The WAL directory, if this single-node start created it.
     new_log: Option<PathBuf>,
@@ -196,7 +191,7 @@ impl Recovered {
         let shutdown = Shutdown::default();
         let removed = setups.first().map(CoreSetup::removed).unwrap_or_default();
         let cores = setups.len();
-        let result = run_executors(cpus, setups, move |number, setup| {
+        let result = run_executors(&cpus, setups, move |number, setup| {
             let (server, shutdown) = (server.clone(), shutdown.clone());
             async move {
                 let store = start::start_core(setup, &shutdown).await?;
@@ -226,10 +221,10 @@ where
     D: Fn(StorelessCore) -> F + Clone + Send + 'static,
     F: Future<Output = ()> + 'static,
 {
-    let cpus = usable_cpus(cores)?;
+    let cpus = CpuPlan::new(cores)?;
     signal::block_signals()?;
-    let (cores, shutdown) = (cpus.len(), Shutdown::default());
-    run_executors(cpus, vec![(); cores], move |number, ()| {
+    let (cores, shutdown) = (cpus.cores, Shutdown::default());
+    run_executors(&cpus, vec![(); cores], move |number, ()| {
         let (server, shutdown) = (server.clone(), shutdown.clone());
         async move {
             if number == 0 {
@@ -241,130 +236,37 @@ where
     })
 }
 
-/// Runs `body` with its setup on each of the CPUs and waits for all to finish.
-fn run_executors<T, B, F>(cpus: Vec<usize>, setups: Vec<T>, body: B) -> Result<(), StartError>
+/// Runs `body` with each setup on a core of its own. Returns when all have finished, or when one
+/// fails: the others may then be waiting for it, so they are left to the process's exit.
+fn run_executors<T, B, F>(cpus: &CpuPlan, setups: Vec<T>, body: B) -> Result<(), StartError>
 where
     T: Send + 'static,
     B: Fn(usize, T) -> F + Clone + Send + 'static,
     F: Future<Output = Result<(), StartError>> + 'static,
 {
-    let cores = setups.len();
-    let start = |number: usize, cpu: usize, begun: Arc<Begun<T>>, attempt: usize| {
-        let body = body.clone();
-        let descriptors = poller::Descriptors::open()?;
-        let builder = glommio::LocalExecutorBuilder::default()
-            .name(&format!("mainstay-{number}"))
-            .io_memory(IO_MEMORY_BYTES)
-            .blocking_thread_pool_placement(PoolPlacement::Unbound(BLOCKING_THREADS));
-        let first_task = move || async move {
-            // Another attempt started first.
-            let Some(setup) = begun.begin(attempt) else { return Ok(()) };
-            // A panicking task unwinds through its executor, and the other cores cannot continue
-            // without it.
+    let backend = io_backend::current();
+    let (sender, results) = mpsc::channel();
+    let mut threads = Vec::with_capacity(setups.len());
+    for (core, setup) in setups.into_iter().enumerate() {
+        let (body, sender, cpu) = (body.clone(), sender.clone(), cpus.cpu_of(core));
+        let failed =
+            move |error: std::io::Error| StartError::Executor { core, reason: error.to_string() };
+        let run = move || {
+            // The other cores cannot continue without this one.
             let _guard = AbortOnPanic;
-            super::recycling::begin_on_this_thread();
-            let spin_us = if cores > 1 { SPIN_US } else { 0 };
-            poller::run(descriptors, spin_us, async { body(number, setup).await }).await?
+            // The CPU may have left the process's cpuset. The core then runs unpinned.
+            let _pinned = cpu.map(affinity::pin);
+            recycling::begin_on_this_thread();
+            let result = scheduler::run(backend, Some(core), move || body(core, setup));
+            let _ = sender.send(result.unwrap_or_else(|error| Err(failed(error))));
         };
-        let failed = |reason: String| StartError::Executor { core: number, reason };
-        affinity::pinned(cpu, || {
-            builder.spawn(first_task).map_err(|error| failed(error.to_string()))
-        })
-        .map_err(|error| failed(format!("it can't be pinned to processor {cpu}: {error}")))?
-    };
-    let mut attempts = Vec::with_capacity(cores);
-    for (number, (setup, cpu)) in setups.into_iter().zip(cpus).enumerate() {
-        let begun = Arc::new(Begun::new(setup));
-        let first = start(number, cpu, Arc::clone(&begun), 0)?;
-        attempts.push((number, cpu, begun, vec![first]));
+        let builder = std::thread::Builder::new().name(format!("mainstay-{core}"));
+        threads.push(builder.spawn(run).map_err(failed)?);
     }
-    let mut executors = Vec::with_capacity(cores);
-    for (number, cpu, begun, mut started) in attempts {
-        let attempt = loop {
-            let timeout = BEGIN_TIMEOUT * (1 << started.len());
-            match begun.wait(timeout) {
-                Some(attempt) => break attempt,
-                None if started.len() < BEGIN_ATTEMPTS => {
-                    let again = start(number, cpu, Arc::clone(&begun), started.len())?;
-                    started.push(again);
-                }
-                None => {
-                    let reason = "it does not begin: the machine is too busy".to_owned();
-                    return Err(StartError::Executor { core: number, reason });
-                }
-            }
-        };
-        executors.push(started.swap_remove(attempt));
+    drop(sender);
+    results.into_iter().collect::<Result<(), StartError>>()?;
+    for thread in threads {
+        thread.join().expect("a panic on a core aborts the process");
     }
-    let mut result = Ok(());
-    for (core, executor) in executors.into_iter().enumerate() {
-        let ended = match executor.join() {
-            Ok(ended) => ended,
-            Err(error) => Err(StartError::Executor { core, reason: error.to_string() }),
-        };
-        result = result.and(ended);
-    }
-    result
-}
-
-/// Hands a core's setup to the first executor that starts.
-///
-/// If a glommio executor is descheduled before its first task for longer than its preemption timer,
-/// it concludes that it is idle and sleeps forever. Another one is then started.
-struct Begun<T> {
-    state: Mutex<(Option<T>, Option<usize>)>,
-    changed: Condvar,
-}
-
-impl<T> Begun<T> {
-    fn new(setup: T) -> Begun<T> {
-        Begun { state: Mutex::new((Some(setup), None)), changed: Condvar::new() }
-    }
-
-    /// Returns `None` if another attempt was first.
-    fn begin(&self, attempt: usize) -> Option<T> {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        let setup = state.0.take()?;
-        state.1 = Some(attempt);
-        self.changed.notify_all();
-        Some(setup)
-    }
-
-    /// Returns the attempt that started within `timeout`, if any.
-    fn wait(&self, timeout: Duration) -> Option<usize> {
-        let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        let not_started = |state: &mut (Option<T>, Option<usize>)| state.1.is_none();
-        let waited = self.changed.wait_timeout_while(state, timeout, not_started);
-        waited.unwrap_or_else(PoisonError::into_inner).0.1
-    }
-}
-
-/// Selects the CPUs to pin executors to.
-///
-/// By default one CPU is left for the WAL threads, the kernel and other processes: a pinned
-/// executor that shares its CPU waits out other time slices in the middle of a request. The first
-/// CPU is left because it usually handles interrupts too.
-fn usable_cpus(requested: usize) -> Result<Vec<usize>, StartError> {
-    let mut cpus = affinity::allowed_cpus()?;
-    let available = cpus.len();
-    if requested > available {
-        return Err(StartError::TooManyCores { asked: requested, available });
-    }
-    let count = if requested == 0 { (available - 1).max(1) } else { requested };
-    let count = count.min(crate::limits::CORES);
-    Ok(cpus.split_off(available - count))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn first_executor_to_start_gets_the_setup() {
-        let begun = Arc::new(Begun::new("seat"));
-        assert_eq!(begun.wait(Duration::from_millis(1)), None, "nobody begins");
-        assert_eq!(begun.begin(1), Some("seat"));
-        assert_eq!(begun.begin(0), None, "the first attempt wakes up late");
-        assert_eq!(begun.wait(Duration::ZERO), Some(1));
-    }
+    Ok(())
 }

@@ -1,23 +1,27 @@
 //! The only module that uses glommio, io_uring, files, sockets and clocks. `executor` starts the
 //! cores, `core` drives one replica, `disk` holds the WAL and snapshots, and the `poller` waits
-//! when none of a core's `tasks` is runnable.
+//! when none of a core's `tasks` is runnable. `io_backend` chooses between io_uring and threads.
 
 mod affinity;
 mod alarms;
 pub mod barriers;
+pub mod busy_time;
 mod cluster_config;
 mod core;
+mod cpus;
 pub mod disk;
 pub mod executor;
 pub mod huge_pages;
+pub mod io_backend;
 mod local;
 mod mesh;
 pub mod net;
-mod pacing;
 pub mod peers;
 mod poller;
 pub mod recycling;
 mod restore;
+mod run_queue;
+mod scheduler;
 pub mod signal;
 mod snapshots;
 mod start;
@@ -35,20 +39,10 @@ pub use executor::{
     run_without_store,
 };
 pub use tasks::{spawn_local, yield_now};
-pub use thread::run_blocking;
+pub use thread::{blocking, run_blocking};
 
 #[doc(hidden)]
 pub use crate::compat::runtime::*;
-
-/// Runs blocking or long work on the executor's low-priority thread pool.
-pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    let low_priority = move || {
-        affinity::unpin_and_lower_priority_once();
-        work()
-    };
-    let _due = poller::Due::after(std::time::Duration::ZERO);
-    glommio::executor().spawn_blocking(low_priority).await
-}
 
 /// Runs a future on a temporary executor and waits for it. For work that precedes the store's
 /// start.
@@ -60,13 +54,9 @@ where
     T: Send + 'static,
     F: Future<Output = T> + 'static,
 {
-    let failed = |error: glommio::GlommioError<()>| std::io::Error::other(error.to_string());
-    let descriptors = poller::Descriptors::open()?;
-    let executor = glommio::LocalExecutorBuilder::default()
-        .name("mainstay-alone")
-        .spawn(move || poller::run(descriptors, 0, async move { make().await }))
-        .map_err(failed)?;
-    executor.join().map_err(failed)?
+    let run = move || scheduler::run(io_backend::current(), None, make);
+    let thread = std::thread::Builder::new().name("mainstay-alone".to_owned()).spawn(run)?;
+    thread.join().map_err(|_| std::io::Error::other("the executor's task panicked"))?
 }
 
 /// A random number from the kernel.

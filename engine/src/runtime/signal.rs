@@ -1,8 +1,11 @@
 //! SIGINT, SIGTERM and graceful shutdown.
+#![allow(unsafe_code)] // signalfd has no safe wrapper among the dependencies.
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::io;
+use std::mem::MaybeUninit;
+use std::os::fd::{FromRawFd, OwnedFd};
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,6 +14,7 @@ use std::time::Duration;
 
 use futures_util::future::{Either, select};
 
+use super::net::readiness::Readable;
 use super::timer;
 
 /// The signals that request a graceful shutdown.
@@ -82,13 +86,14 @@ impl Shutdown {
             waiting.next_id
         };
         let waiter = Waiter { state: &self.0, id };
-        let mut known = Waker::noop().clone();
+        let mut known: Option<Waker> = None;
         poll_fn(|context| {
             // Streams poll this for every message, so avoid the process-wide lock.
-            if known.will_wake(context.waker()) && !self.is_requested() {
+            let is_known = known.as_ref().is_some_and(|known| known.will_wake(context.waker()));
+            if is_known && !self.is_requested() {
                 return Poll::Pending;
             }
-            known.clone_from(context.waker());
+            known = Some(context.waker().clone());
             let mut waiting = waiter.state.lock();
             if self.is_requested() {
                 return Poll::Ready(());
@@ -157,7 +162,45 @@ impl Shutdown {
 /// Blocks the stop signals for [`handle_signals`]. Call it before spawning threads, which inherit
 /// the mask.
 pub(super) fn block_signals() -> io::Result<()> {
-    glommio::signal::block(&STOP_SIGNALS).map_err(io::Error::from)
+    // SAFETY: the set outlives the call, and the old mask is not requested.
+    match unsafe { libc::pthread_sigmask(libc::SIG_BLOCK, &stop_set(), std::ptr::null_mut()) } {
+        0 => Ok(()),
+        errno => Err(io::Error::from_raw_os_error(errno)),
+    }
+}
+
+fn stop_set() -> libc::sigset_t {
+    let mut set = MaybeUninit::zeroed();
+    // SAFETY: the pointer is valid, and the set is initialised before it is used.
+    unsafe {
+        libc::sigemptyset(set.as_mut_ptr());
+        for signal in STOP_SIGNALS {
+            libc::sigaddset(set.as_mut_ptr(), signal);
+        }
+        set.assume_init()
+    }
+}
+
+/// Receives the blocked stop signals on this core.
+struct Signals(Readable);
+
+impl Signals {
+    fn new() -> io::Result<Signals> {
+        // SAFETY: the set outlives the call; -1 requests a new descriptor.
+        let descriptor = unsafe { libc::signalfd(-1, &stop_set(), libc::SFD_CLOEXEC) };
+        if descriptor < 0 {
+            return Err(io::Error::last_os_error());
+        }
+        // SAFETY: the descriptor is open, and nothing else owns it.
+        Readable::new(unsafe { OwnedFd::from_raw_fd(descriptor) }).map(Signals)
+    }
+
+    async fn recv(&self) -> io::Result<i32> {
+        let mut info = [0; size_of::<libc::signalfd_siginfo>()];
+        self.0.read(&mut info).await?;
+        // The first field is the signal number.
+        Ok(i32::from_ne_bytes([info[0], info[1], info[2], info[3]]))
+    }
 }
 
 /// Handles stop signals on this core. Only one core needs to.
@@ -173,8 +216,8 @@ pub(super) fn handle_signals(shutdown: &Shutdown) {
 
 /// The first stop signal requests shutdown; the second exits immediately.
 async fn watch_signals(shutdown: Shutdown) -> io::Result<()> {
-    let signals = glommio::signal::Signals::new(&STOP_SIGNALS).map_err(io::Error::from)?;
-    let first = signals.recv().await.map_err(io::Error::from)?;
+    let signals = Signals::new()?;
+    let first = signals.recv().await?;
     shutdown.0.announced.store(true, Ordering::Relaxed);
     let delay = Duration::from_millis(shutdown.0.delay_ms.load(Ordering::Relaxed));
     if delay.is_zero() {
@@ -182,14 +225,14 @@ async fn watch_signals(shutdown: Shutdown) -> io::Result<()> {
     } else {
         eprintln!("received signal {first}: stopping in {delay:?} (a second one stops at once)");
         if let Some(second) = timer::timeout(delay, signals.recv()).await {
-            std::process::exit(128 + second.map_err(io::Error::from)?);
+            std::process::exit(128 + second?);
         }
     }
     if let Either::Left((second, _)) = select(pin!(signals.recv()), pin!(shutdown.finish())).await {
-        std::process::exit(128 + second.map_err(io::Error::from)?);
+        std::process::exit(128 + second?);
     }
     shutdown.request();
-    let second = signals.recv().await.map_err(io::Error::from)?;
+    let second = signals.recv().await?;
     std::process::exit(128 + second);
 }
 

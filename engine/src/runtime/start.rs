@@ -14,7 +14,6 @@ use super::cluster_config::{ClusterConfig, Removed};
 use super::core::CoreState;
 use super::disk::{
     self, DataDirectory, HistoryReader, LogWriter, Partial, SnapshotFile, SnapshotFolder,
-    check_io_uring, check_memlock,
 };
 use super::executor::{Settings, StartError, Tuning};
 use super::mesh::{Mesh, mesh};
@@ -109,10 +108,8 @@ pub(super) struct Identity {
     pub(super) member_id: u64,
 }
 
-/// Checks kernel support and locks the data directory.
+/// Locks the data directory.
 pub(super) fn open(data_dir: &Path) -> Result<DataDirectory, StartError> {
-    check_io_uring()?;
-    check_memlock()?;
     Ok(DataDirectory::open(data_dir)?)
 }
 
@@ -292,6 +289,7 @@ pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<
             let (bytes, shared) = (snapshots.log_bytes, Arc::clone(&setup.shared));
             let log = (newest_index, hard_state, bytes);
             let wal = WalHandle::new(writer, log, setup.history.clone(), partial, shared);
+            wal.use_core_backend()?;
             (Some(leader), Some(wal), Some(snapshots), cluster_config)
         }
         None => (None, None, None, None),

@@ -1,29 +1,35 @@
 //! Per-core tasks and cross-thread wake-ups.
 //!
-//! glommio sees a wake-up from another thread only when it has control, which the
-//! [`poller`](super::poller) keeps while there is traffic. So tasks get wakers that, on another
-//! thread, go through the core's [`Inbox`].
+//! A task's waker is a [`Relay`]. On the core's thread it wakes the scheduler's own waker, and on
+//! any other thread it goes through the core's [`Inbox`], which the [`poller`](super::poller)
+//! drains. The scheduler therefore never sees another thread.
 
 use std::cell::{Cell, OnceCell};
 use std::future::poll_fn;
 use std::mem::{replace, take};
 use std::os::fd::OwnedFd;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::task::{Context, Poll, Wake, Waker};
 use std::{io, ptr};
 
 use rustix::event::{EventfdFlags, eventfd};
 
+use super::scheduler;
+
 thread_local! {
     static INBOX: OnceCell<Arc<Inbox>> = const { OnceCell::new() };
     /// The inbox's address, only for comparison. It stays readable during thread exit.
     static HOME: Cell<*const Inbox> = const { Cell::new(ptr::null()) };
-    static TURNS: Cell<u64> = const { Cell::new(0) };
+    static WAKE_UPS: Cell<u64> = const { Cell::new(0) };
+    static IS_STOPPED: Cell<bool> = const { Cell::new(false) };
 }
 
 /// A core's tasks that other threads have woken.
 pub(super) struct Inbox {
     state: Mutex<Woken>,
+    /// Lets a busy core skip the lock.
+    has_tasks: AtomicBool,
     /// An edge-triggered eventfd. It is never read: its counter has 64 bits.
     pub(super) wake_fd: OwnedFd,
 }
@@ -33,49 +39,81 @@ struct Woken {
     tasks: Vec<Waker>,
     /// Whether the core needs the eventfd signal to notice new tasks.
     is_sleeping: bool,
+    /// Whether the core has stopped.
+    is_closed: bool,
 }
 
 impl Inbox {
-    pub(super) fn new() -> io::Result<Arc<Inbox>> {
+    /// Creates the inbox of the calling thread.
+    pub(super) fn install() -> io::Result<Arc<Inbox>> {
         let wake_fd = eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?;
-        Ok(Arc::new(Inbox { state: Mutex::default(), wake_fd }))
-    }
-
-    /// Installs this inbox for the calling thread.
-    pub(super) fn adopt(self: &Arc<Self>) {
-        assert!(INBOX.with(|own| own.set(self.clone()).is_ok()), "a thread is one core");
-        HOME.set(Arc::as_ptr(self));
+        let (state, has_tasks) = Default::default();
+        let inbox = Arc::new(Inbox { state, has_tasks, wake_fd });
+        assert!(INBOX.with(|own| own.set(inbox.clone()).is_ok()), "a thread is one core");
+        HOME.set(Arc::as_ptr(&inbox));
+        Ok(inbox)
     }
 
     fn lock(&self) -> MutexGuard<'_, Woken> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    fn is_home(self: &Arc<Self>) -> bool {
+        HOME.get() == Arc::as_ptr(self)
+    }
+
+    /// Queues a waker. Only the first one after the core fell asleep makes a system call.
     fn put(&self, task: Waker) {
         let mut woken = self.lock();
-        let must_signal = woken.is_sleeping && woken.tasks.is_empty();
+        if woken.is_closed {
+            // Dropping `task` may come back here.
+            return drop(woken);
+        }
         woken.tasks.push(task);
+        self.has_tasks.store(true, Ordering::Relaxed);
+        let must_signal = take(&mut woken.is_sleeping);
         drop(woken);
         if must_signal {
             rustix::io::write(&self.wake_fd, &1u64.to_ne_bytes()).expect("an eventfd with room");
         }
     }
 
-    /// Sets whether wake-ups signal the eventfd. Tasks already queued do not, so call
-    /// [`deliver`](Inbox::deliver) before waiting and after each signal.
-    pub(super) fn set_sleeping(&self, is_sleeping: bool) {
-        self.lock().is_sleeping = is_sleeping;
+    /// Calls `wait`, which must return when the eventfd is signalled, unless tasks are queued.
+    pub(super) fn sleep(&self, wait: impl FnOnce()) {
+        {
+            let mut woken = self.lock();
+            if !woken.tasks.is_empty() {
+                return;
+            }
+            woken.is_sleeping = true;
+        }
+        wait();
+        self.lock().is_sleeping = false;
     }
 
-    /// Schedules the queued tasks and returns whether there were any.
-    pub(super) fn deliver(&self) -> bool {
-        let tasks = take(&mut self.lock().tasks);
-        tasks.iter().for_each(Waker::wake_by_ref);
-        !tasks.is_empty()
+    /// Schedules the queued tasks.
+    pub(super) fn deliver(&self) {
+        if self.has_tasks.load(Ordering::Relaxed) {
+            let mut woken = self.lock();
+            self.has_tasks.store(false, Ordering::Relaxed);
+            let tasks = take(&mut woken.tasks);
+            drop(woken);
+            count_wake_up();
+            tasks.into_iter().for_each(Waker::wake);
+        }
+    }
+
+    /// Drops the queued wakers and all later ones.
+    pub(super) fn close(&self) {
+        let mut woken = self.lock();
+        woken.is_closed = true;
+        let tasks = take(&mut woken.tasks);
+        drop(woken);
+        drop(tasks);
     }
 }
 
-/// Wraps glommio's waker of a task.
+/// Wraps the scheduler's waker of a task.
 struct Relay {
     task: Waker,
     inbox: Arc<Inbox>,
@@ -83,27 +121,54 @@ struct Relay {
 
 impl Wake for Relay {
     fn wake(self: Arc<Self>) {
-        self.wake_by_ref();
+        if self.inbox.is_home() {
+            self.wake_by_ref();
+        } else {
+            Arc::clone(&self.inbox).put(self.into());
+        }
     }
 
     fn wake_by_ref(self: &Arc<Self>) {
-        match HOME.get() == Arc::as_ptr(&self.inbox) {
-            true => self.task.wake_by_ref(),
-            false => self.inbox.put(self.task.clone()),
+        if self.inbox.is_home() {
+            count_wake_up();
+            self.task.wake_by_ref();
+        } else {
+            self.inbox.put(Arc::clone(self).into());
         }
     }
+}
+
+impl Drop for Relay {
+    fn drop(&mut self) {
+        if self.inbox.is_home() {
+            // Dropping a task's last waker schedules its cancellation.
+            count_wake_up();
+        } else {
+            // The task sees a spurious wake-up.
+            self.inbox.put(replace(&mut self.task, Waker::noop().clone()));
+        }
+    }
+}
+
+fn count_wake_up() {
+    WAKE_UPS.set(WAKE_UPS.get() + 1);
+}
+
+/// A counter that changes whenever a task on this core may have become runnable.
+pub(super) fn wake_ups() -> u64 {
+    WAKE_UPS.get()
 }
 
 /// Wraps `future` as the root future of a task on this core.
 pub(super) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
     let mut future = Box::pin(future);
-    let inbox = INBOX.with(|own| own.get().cloned());
-    // Weak, so that glommio can drop a task that has no wakers left.
+    let inbox = INBOX.with(|own| own.get().cloned()).expect("this thread is a core");
+    // Weak, so that the scheduler can drop a task that has no wakers left.
     let mut known = Weak::new();
     poll_fn(move |context| {
-        // Some tests run an executor without a poller.
-        let Some(inbox) = &inbox else { return future.as_mut().poll(context) };
-        TURNS.set(TURNS.get() + 1);
+        if is_stopped() {
+            return Poll::Pending;
+        }
         let relay = known.upgrade().unwrap_or_else(|| {
             let relay = Arc::new(Relay { task: context.waker().clone(), inbox: inbox.clone() });
             known = Arc::downgrade(&relay);
@@ -113,14 +178,20 @@ pub(super) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
     })
 }
 
-/// The number of task polls on this core.
-pub(super) fn turns() -> u64 {
-    TURNS.get()
+/// Stops polling this core's tasks, so that its scheduler runs out of work.
+pub(super) fn stop() {
+    IS_STOPPED.set(true);
 }
 
-/// Spawns `future` on this core.
+pub(super) fn is_stopped() -> bool {
+    IS_STOPPED.get()
+}
+
+/// Spawns `future` on this core and polls it once before returning.
 pub fn spawn_local<F: Future<Output = ()> + 'static>(future: F) {
-    glommio::spawn_local(task(future)).detach();
+    if !is_stopped() {
+        scheduler::spawn(task(future));
+    }
 }
 
 /// Lets every runnable task on this core run once.

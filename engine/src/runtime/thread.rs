@@ -1,20 +1,110 @@
-//! Runs long jobs on dedicated threads.
+//! Runs blocking or long work off the executors, on unpinned low-priority threads.
 
-use std::future::poll_fn;
+use std::collections::VecDeque;
+use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::task::{Poll, Waker};
-use std::{io, thread};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::thread;
+use std::time::Duration;
+
+use futures_channel::oneshot;
 
 use super::affinity::unpin_and_lower_priority;
 use super::local::AbortOnPanic;
+use crate::limits::BLOCKING_THREADS;
 
-struct Slot<T> {
-    result: Option<thread::Result<T>>,
-    waker: Option<Waker>,
+/// How long an idle pool thread waits for a job before it exits.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
+
+type Job = Box<dyn FnOnce() + Send>;
+
+/// Splits `work` into a job and the future of its result, which propagates a panic.
+fn job<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> (Job, impl Future<Output = T>) {
+    let (sender, receiver) = oneshot::channel();
+    let job = Box::new(move || drop(sender.send(catch_unwind(AssertUnwindSafe(work)))));
+    let result = async {
+        let result = receiver.await.expect("an accepted job is run");
+        result.unwrap_or_else(|panic| resume_unwind(panic))
+    };
+    (job, result)
 }
 
-/// Runs the store's `work` on a new low-priority thread.
+/// Up to a fixed number of threads, started on demand. Callers bound the number of jobs.
+pub(super) struct Pool {
+    name: &'static str,
+    max_threads: usize,
+    state: Mutex<PoolState>,
+    has_jobs: Condvar,
+}
+
+#[derive(Default)]
+struct PoolState {
+    jobs: VecDeque<Job>,
+    threads: usize,
+    idle_threads: usize,
+}
+
+impl Pool {
+    pub(super) fn new(name: &'static str, max_threads: usize) -> Arc<Pool> {
+        Arc::new(Pool { name, max_threads, state: Mutex::default(), has_jobs: Condvar::new() })
+    }
+
+    fn lock(&self) -> MutexGuard<'_, PoolState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Queues a job. If the pool has no thread and cannot start one, the caller runs it.
+    pub(super) fn submit(self: &Arc<Self>, job: Job) {
+        let mut state = self.lock();
+        if state.jobs.len() >= state.idle_threads && state.threads < self.max_threads {
+            let pool = Arc::clone(self);
+            match thread::Builder::new().name(self.name.to_owned()).spawn(move || pool.work()) {
+                Ok(_) => state.threads += 1,
+                Err(_) if state.threads > 0 => {}
+                Err(_) => {
+                    drop(state);
+                    return job();
+                }
+            }
+        }
+        state.jobs.push_back(job);
+        drop(state);
+        self.has_jobs.notify_one();
+    }
+
+    fn work(&self) {
+        unpin_and_lower_priority();
+        loop {
+            let mut state = self.lock();
+            state.idle_threads += 1;
+            let is_idle = |state: &mut PoolState| state.jobs.is_empty();
+            let waited = self.has_jobs.wait_timeout_while(state, IDLE_TIMEOUT, is_idle);
+            let (mut state, _) = waited.unwrap_or_else(PoisonError::into_inner);
+            state.idle_threads -= 1;
+            let Some(job) = state.jobs.pop_front() else {
+                state.threads -= 1;
+                return;
+            };
+            drop(state);
+            job();
+        }
+    }
+}
+
+/// Runs blocking or long work on the calling core's thread pool. The work continues if the future
+/// is dropped. A panic is propagated.
+pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    thread_local! {
+        static POOL: Arc<Pool> = Pool::new("blocking", BLOCKING_THREADS);
+    }
+    let (job, result) = job(work);
+    POOL.with(|pool| pool.submit(job));
+    result.await
+}
+
+/// Runs the store's `work` on a new thread.
 pub(super) async fn on_a_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     let guarded = move || {
         // A panic could leave the store's state half updated.
@@ -22,57 +112,68 @@ pub(super) async fn on_a_thread<T: Send + 'static>(work: impl FnOnce() -> T + Se
         work()
     };
     let result = run_blocking(guarded).await;
-    result.expect("a machine that can't start a thread can't run the store")
+    result.expect("the store cannot run if no thread can be started")
 }
 
-/// Runs `work` on a new, unpinned, low-priority thread. The caller bounds their number. The work
-/// continues if the future is dropped. A panic is propagated.
+/// Runs `work` on a new thread. The caller bounds their number. The work continues if the future
+/// is dropped. A panic is propagated.
 ///
 /// # Errors
 /// The thread cannot be spawned.
 pub async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<T> {
-    let slot = Arc::new(Mutex::new(Slot { result: None, waker: None }));
-    let theirs = Arc::clone(&slot);
+    let (job, result) = job(work);
     thread::Builder::new().name("heavy".to_owned()).spawn(move || {
         unpin_and_lower_priority();
-        let result = catch_unwind(AssertUnwindSafe(work));
-        let waker = {
-            let mut slot = theirs.lock().unwrap_or_else(PoisonError::into_inner);
-            slot.result = Some(result);
-            slot.waker.take()
-        };
-        if let Some(waker) = waker {
-            waker.wake();
-        }
+        job();
     })?;
-    let result = poll_fn(|context| {
-        let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
-        match slot.result.take() {
-            Some(result) => Poll::Ready(result),
-            None => {
-                slot.waker = Some(context.waker().clone());
-                Poll::Pending
-            }
-        }
-    })
-    .await;
-    Ok(result.unwrap_or_else(|panic| resume_unwind(panic)))
+    Ok(result.await)
 }
 
 #[cfg(test)]
 mod tests {
+    use futures_util::FutureExt as _;
+    use futures_util::future::{join, join_all};
+
     use super::*;
+    use crate::runtime::affinity::{allowed_cpus, pin};
+    use crate::runtime::scheduler::on_each_backend;
 
     #[test]
-    fn work_is_done_elsewhere_and_its_result_comes_back() {
-        let caller = thread::current().id();
-        let executor = glommio::LocalExecutorBuilder::default();
-        let worker = executor
-            .make()
-            .expect("an executor")
-            .run(async { run_blocking(|| thread::current().id()).await.expect("a thread") });
-        assert_ne!(worker, caller);
+    fn work_runs_unpinned_on_another_thread() {
+        on_each_backend(|| async {
+            let all = allowed_cpus().unwrap();
+            pin(all[0]).unwrap();
+            let describe = || (thread::current().id(), allowed_cpus().unwrap());
+            for (id, cpus) in [blocking(describe).await, run_blocking(describe).await.unwrap()] {
+                assert_ne!(id, thread::current().id());
+                assert_eq!(cpus, all);
+            }
+        });
+    }
+
+    #[test]
+    fn slow_job_does_not_block_others_and_threads_are_bounded() {
+        on_each_backend(|| async {
+            let (sender, receiver) = std::sync::mpsc::channel();
+            let (received, _) =
+                join(blocking(move || receiver.recv()), blocking(move || sender.send(7))).await;
+            assert_eq!(received, Ok(7));
+            let ids = join_all((0..100).map(|_| blocking(|| thread::current().id()))).await;
+            let ids: std::collections::HashSet<_> = ids.into_iter().collect();
+            assert!(ids.len() <= BLOCKING_THREADS);
+        });
+    }
+
+    #[test]
+    fn panic_reaches_the_caller_and_spares_the_pool() {
+        on_each_backend(|| async {
+            for _ in 0..=BLOCKING_THREADS {
+                let failing = AssertUnwindSafe(blocking(|| resume_unwind(Box::new("failure"))));
+                assert!(failing.catch_unwind().await.is_err());
+            }
+            assert_eq!(blocking(|| 7).await, 7);
+        });
     }
 }

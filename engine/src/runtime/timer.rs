@@ -8,7 +8,6 @@ use std::time::{Duration, Instant, SystemTime};
 use futures_util::future::{Either, select};
 
 use super::alarms::Alarm;
-use super::poller::Due;
 
 /// Monotonic milliseconds since the first call.
 pub fn monotonic_ms() -> u64 {
@@ -30,21 +29,9 @@ pub fn wall_clock() -> SystemTime {
     SystemTime::now()
 }
 
-/// Sleeps of at least this length are numerous and rarely complete: see [`alarms`](super::alarms).
-const LONG: Duration = Duration::from_millis(250);
-
 /// Resolves when `duration` has passed.
 pub async fn sleep(duration: Duration) {
-    match duration < LONG {
-        true => executor_sleep(duration).await,
-        false => Alarm::after(duration).await,
-    }
-}
-
-/// Sleeps on a glommio timer.
-pub(super) async fn executor_sleep(duration: Duration) {
-    let _due = Due::after(duration);
-    glommio::timer::sleep(duration).await;
+    Alarm::after(duration).await;
 }
 
 /// Runs `future` for at most `duration`. On timeout, drops it and returns `None`.

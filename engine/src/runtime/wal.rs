@@ -12,10 +12,11 @@ use std::sync::Arc;
 use futures_util::future::{Either, select};
 use mainstay_raft::SnapshotPart;
 
-use super::disk::{HistoryReader, LogFailure, LogWriter, Partial, Stager};
+use super::disk::{HistoryReader, LogFailure, LogWriter, Partial, RingOptions, Stager};
+use super::io_backend::{self, IoBackend};
 use super::local::Flag;
 use super::timer::{monotonic_us, sleep};
-use super::{blocking, spawn_local};
+use super::{blocking, scheduler, spawn_local};
 use crate::limits;
 use crate::log::frame::frame_bytes;
 use crate::log::replay::Reached;
@@ -116,6 +117,21 @@ impl WalHandle {
             durable_write: Cell::new(0),
             begun_number: Cell::new(0),
         }
+    }
+
+    /// Moves the writing from threads to io_uring, if that is the calling core's back end.
+    pub(super) fn use_core_backend(&self) -> std::io::Result<()> {
+        let mut writer = self.writer.borrow_mut();
+        let Some(writer) = writer.as_mut().filter(|_| scheduler::backend() == IoBackend::IoUring)
+        else {
+            return Ok(());
+        };
+        let options = io_backend::options();
+        let ring = RingOptions { sqpoll: options.sqpoll, iopoll: options.iopoll, sync: None };
+        writer.switch_to_ring(ring).or_else(|error| {
+            let text = format!("cannot set up io_uring for the WAL: {error}");
+            io_backend::fall_back(std::io::Error::new(error.kind(), text))
+        })
     }
 
     /// Whether the disk is too full for the WAL to grow. Also retries the allocation.

@@ -119,8 +119,12 @@ impl Member {
         }
         words.extend(launch.flags.iter().cloned());
         let log = OpenOptions::new().create(true).append(true).open(&self.log).expect("a log");
-        let child = Command::new(&words[0])
-            .args(&words[1..])
+        let mut command = Command::new(&words[0]);
+        command.args(&words[1..]);
+        if matches!(launch.kind, Kind::Mainstay) {
+            crate::process::add_runtime_flags(&mut command);
+        }
+        let child = command
             .stdin(Stdio::null())
             .stdout(log.try_clone().expect("a file"))
             .stderr(log)

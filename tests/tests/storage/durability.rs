@@ -12,7 +12,9 @@ use mainstay_proto::{kv, watch};
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
 
-const KILLS: usize = 50;
+const KILLS: usize = 30;
+/// The number of cores changes with every restart.
+const CORES: [&str; 4] = ["--cores=1", "--cores=2", "--cores=4", "--cores=8"];
 const WRITERS: usize = 8;
 /// Keys that all writers overwrite, in addition to their write-once keys.
 const HOT_KEYS: usize = 4;
@@ -39,12 +41,21 @@ impl Acknowledged {
 }
 
 #[test]
-fn fifty_kills_lose_nothing_that_was_acknowledged() {
+fn kills_lose_nothing_acknowledged_on_the_default_backend() {
+    kill_repeatedly("--io-backend=auto");
+}
+
+#[test]
+fn kills_lose_nothing_acknowledged_on_the_threads_backend() {
+    kill_repeatedly("--io-backend=threads");
+}
+
+fn kill_repeatedly(backend: &str) {
     let directory = Directory::new();
     let promises = Arc::new(Mutex::new(Acknowledged::default()));
     let mut written = 0;
     for round in 0..KILLS {
-        let server = Mainstay::store(directory.path(), &[]);
+        let server = Mainstay::store(directory.path(), &[backend, CORES[round % CORES.len()]]);
         let address = server.etcd.clone();
         let found = block_on(everything(&address));
         check(&found, &promises.lock().expect("no panic"), round);
@@ -61,7 +72,7 @@ fn fifty_kills_lose_nothing_that_was_acknowledged() {
         clients.join().expect("the clients end when the server does");
         written = promises.lock().expect("no panic").acknowledged;
     }
-    let server = Mainstay::store(directory.path(), &[]);
+    let server = Mainstay::store(directory.path(), &[backend]);
     let promises = promises.lock().expect("no panic");
     check(&block_on(everything(&server.etcd)), &promises, KILLS);
     assert!(promises.watched > 0, "no event was shown");

@@ -5,6 +5,7 @@
 mod data_directory;
 mod durability;
 mod etcd_migration;
+mod io_backends;
 mod migration_sources;
 mod relaxed_durability;
 mod snapshots;

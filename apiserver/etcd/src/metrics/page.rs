@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use mainstay_engine::durations::{BUCKETS_US, DurationCounts};
 use mainstay_engine::runtime::store::StoreStatus;
+use mainstay_engine::runtime::{busy_time, io_backend};
 use mainstay_net::grpc::Code;
 
 use super::registry::{CoreMetrics, handling, sum};
@@ -79,6 +80,7 @@ pub fn render(status: &StoreStatus, disk_bytes: u64) -> String {
     log(&mut page, status);
     cluster(&mut page, status);
     peers::write(&mut page, status.member_id, &server().peer_counts());
+    cores(&mut page);
     calls(&mut page);
     call_times(&mut page);
     for (name, kind, value) in process::figures() {
@@ -161,6 +163,18 @@ fn store(page: &mut Page, status: &StoreStatus, disk_bytes: u64) {
     ] {
         page.head(name, "gauge", help);
         page.line(name, &format!("{{{label}=\"{version}\"}}"), 1.0);
+    }
+}
+
+/// The I/O back end and the load of each core.
+fn cores(page: &mut Page) {
+    let name = "mainstay_io_backend";
+    page.head(name, "gauge", "The I/O back end in use: io_uring or threads.");
+    page.line(name, &format!("{{backend=\"{}\"}}", io_backend::current().name()), 1.0);
+    let name = "mainstay_core_busy_seconds_total";
+    page.head(name, "counter", "Time that each core has spent working instead of waiting.");
+    for (core, busy) in busy_time::per_core().into_iter().enumerate() {
+        page.line(name, &format!("{{core=\"{core}\"}}"), busy.as_secs_f64());
     }
 }
 

@@ -3,6 +3,7 @@
 use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::num::NonZeroU64;
+use std::os::fd::{AsRawFd, RawFd};
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
@@ -69,6 +70,11 @@ impl SegmentFile {
             self.file.sync_data()?;
         }
         Ok(())
+    }
+
+    /// The descriptor, for io_uring.
+    pub(super) fn raw_fd(&self) -> io::Result<RawFd> {
+        Ok(self.file.as_raw_fd())
     }
 
     /// Syncs the file, including writes by other processes.

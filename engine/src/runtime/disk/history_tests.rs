@@ -38,13 +38,12 @@ fn history_is_read_in_an_executor() {
     let (mut log, _) = directory.open();
     append_all(&mut log, 1..=3, 3000);
     let history = log.history.clone();
-    let executor = glommio::LocalExecutorBuilder::default().make().unwrap();
-    let found = executor.run(async move {
+    let found = crate::runtime::run_standalone(move || async move {
         let number = log.writer.append(encode(&batch(4, 10))).unwrap();
         assert_eq!(log.writer.durable(number - 1).await, Ok(number));
         history.read_from(4, 1 << 20).await
     });
-    assert_eq!(found.unwrap().len(), 2);
+    assert_eq!(found.unwrap().unwrap().len(), 2);
 }
 
 #[test]

@@ -7,15 +7,31 @@ use super::error::DiskError;
 /// Locked memory that one executor's rings need, in bytes.
 const MEMLOCK_BYTES: u64 = 512 << 10;
 
-/// Checks that an io_uring instance can be created.
+/// Checks that io_uring can be set up, entered and configured. A seccomp profile may forbid each
+/// separately.
 pub fn check_io_uring() -> Result<(), DiskError> {
-    match io_uring::IoUring::new(8) {
-        Ok(_) => Ok(()),
+    match try_io_uring() {
+        Ok(()) => Ok(()),
         Err(error) => {
             let setting = fs::read_to_string("/proc/sys/kernel/io_uring_disabled").ok();
             Err(DiskError::Kernel(io_uring_text(&error, setting.as_deref().map(str::trim))))
         }
     }
+}
+
+fn try_io_uring() -> io::Result<()> {
+    use io_uring::opcode::{Fsync, Recv, Send, Statx, Write, WriteFixed};
+    let ring = io_uring::IoUring::new(8)?;
+    ring.submit()?;
+    let mut probe = io_uring::Probe::new();
+    ring.submitter().register_probe(&mut probe)?;
+    let needed = [Fsync::CODE, Recv::CODE, Send::CODE, Statx::CODE, Write::CODE, WriteFixed::CODE];
+    // The extended argument stands for Linux 5.11.
+    if ring.params().is_feature_ext_arg() && needed.into_iter().all(|code| probe.is_supported(code))
+    {
+        return Ok(());
+    }
+    Err(io::Error::from_raw_os_error(libc::ENOSYS))
 }
 
 fn io_uring_text(error: &io::Error, setting: Option<&str>) -> String {

@@ -193,6 +193,9 @@ impl Recovery {
         let writer = LogWriter {
             shared,
             threads,
+            ring: None,
+            depth: options.depth,
+            realtime: preferred,
             preparer,
             stager,
             directory,

@@ -1,7 +1,8 @@
 //! State shared by the WAL writer, its I/O back end and waiting tasks.
 
 use std::collections::VecDeque;
-use std::sync::atomic::AtomicU64;
+use std::io;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
@@ -162,6 +163,10 @@ pub(super) struct State {
     pool: Vec<AlignedBuffer>,
     /// Parked writer threads.
     idle: Vec<Thread>,
+    /// The writer threads must exit, because io_uring takes over.
+    pub(super) threads_retired: bool,
+    /// The io_uring task, while it waits for a frame to write.
+    pub(super) ring_task: Option<Waker>,
 }
 
 pub(super) struct Shared {
@@ -189,7 +194,11 @@ impl Shared {
     }
 
     /// Records the completion of a write and wakes its waiters.
-    pub(super) fn complete(&self, write: Write, result: Result<(), LogFailure>) {
+    pub(super) fn complete(&self, write: Write, elapsed_us: u64, result: io::Result<()>) {
+        self.write_us.store(elapsed_us, Ordering::Relaxed);
+        let result = result.map_err(|error| {
+            LogFailure::new(&write.file.path, write.place.offset, "a durable write", &error)
+        });
         // Index the keys outside the lock, while the payload is available.
         let keys = write.changed_keys();
         self.update(|state| match result {
@@ -198,10 +207,10 @@ impl Shared {
         });
     }
 
-    /// Applies a state change and wakes all waiting tasks and threads.
+    /// Applies a state change and wakes all waiting tasks and writers.
     pub(super) fn change(&self, change: impl FnOnce(&mut State)) {
         self.update(change);
-        self.wake_threads();
+        self.wake_writers();
     }
 
     /// Parks the calling thread. Wake-ups may be spurious.
@@ -215,17 +224,24 @@ impl Shared {
         state
     }
 
-    pub(super) fn wake_threads(&self) {
-        let idle = std::mem::take(&mut self.lock().idle);
+    pub(super) fn wake_writers(&self) {
+        let mut state = self.lock();
+        let (idle, task) = (std::mem::take(&mut state.idle), state.ring_task.take());
+        drop(state);
         idle.iter().for_each(Thread::unpark);
+        task.into_iter().for_each(Waker::wake);
     }
 
-    /// Releases the lock and, if a frame is waiting, wakes the most recently active thread, whose
-    /// stack is still cached.
+    /// Releases the lock and, if a frame is waiting, wakes the io_uring task or the most recently
+    /// active thread, whose stack is still cached.
     pub(super) fn unlock_and_wake_writer(mut state: MutexGuard<'_, State>) {
-        let thread = if state.waiting.is_empty() { None } else { state.idle.pop() };
+        if state.waiting.is_empty() {
+            return;
+        }
+        let (thread, task) = (state.idle.pop(), state.ring_task.take());
         drop(state);
         thread.iter().for_each(Thread::unpark);
+        task.into_iter().for_each(Waker::wake);
     }
 
     /// Changes the state, then wakes waiting tasks outside the lock.
@@ -280,6 +296,8 @@ impl State {
             stopping: false,
             pool: Vec::new(),
             idle: Vec::new(),
+            threads_retired: false,
+            ring_task: None,
         }
     }
 
@@ -459,6 +477,11 @@ impl State {
 
     pub(super) fn fail(&mut self, failure: LogFailure) {
         self.failure.get_or_insert(failure);
+    }
+
+    /// Whether frames remain that can be written once their segment is prepared.
+    pub(super) fn awaits_segment(&self) -> bool {
+        self.failure.is_none() && !self.waiting.is_empty()
     }
 
     /// The end of the WAL, if every append is durable.

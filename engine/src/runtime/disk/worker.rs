@@ -1,12 +1,10 @@
-//! The writer threads. Each blocks on one frame at a time, so the thread count is the I/O depth.
-//! Positions are assigned and writes are acknowledged in order.
+//! The writer of the threads back end. Each thread blocks on one frame at a time, so the thread
+//! count is the I/O depth. Positions are assigned and writes are acknowledged in order.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::task::Waker;
 use std::thread::{Builder, JoinHandle};
 
-use super::error::LogFailure;
 use super::priority::set_realtime_priority;
 use super::state::{Shared, Write};
 use crate::runtime::local::AbortOnPanic;
@@ -37,20 +35,19 @@ fn run(shared: &Shared) {
     while let Some(write) = next_write(shared) {
         let begun_us = monotonic_us();
         let result = write.file.write_durably(write.place.offset, write.buffer.bytes());
-        shared.write_us.store(monotonic_us() - begun_us, Ordering::Relaxed);
-        let result = result.map_err(|error| {
-            LogFailure::new(&write.file.path, write.place.offset, "a durable write", &error)
-        });
-        shared.complete(write, result);
+        shared.complete(write, monotonic_us() - begun_us, result);
     }
     // Let the other threads see the shutdown.
-    shared.wake_threads();
+    shared.wake_writers();
 }
 
 /// Waits for the next write; `None` on shutdown or failure.
 fn next_write(shared: &Shared) -> Option<Write> {
     let mut state = shared.lock();
     loop {
+        if state.threads_retired {
+            return None;
+        }
         if let Some(write) = state.next_write() {
             let wakers = std::mem::take(&mut state.placed_wakers);
             Shared::unlock_and_wake_writer(state);

@@ -16,6 +16,7 @@ use super::error::{DiskError, LogFailure};
 use super::history_index::Cut;
 use super::identity::Identity;
 use super::prepare::Preparer;
+use super::ring::{RingOptions, RingWriter};
 use super::staged::Stager;
 use super::state::{Shared, State, Waiting};
 use super::stopped;
@@ -81,7 +82,12 @@ pub struct StagedEntry {
 /// Appends to the WAL. Dropping it waits until all appends are written.
 pub struct LogWriter {
     pub(super) shared: Arc<Shared>,
+    /// Either these threads write, or the ring does.
     pub(super) threads: Vec<JoinHandle<()>>,
+    pub(super) ring: Option<RingWriter>,
+    pub(super) depth: usize,
+    /// Whether the process may use real-time priority.
+    pub(super) realtime: bool,
     pub(super) preparer: Preparer,
     pub(super) stager: Stager,
     /// Stays locked until all writes have finished.
@@ -175,6 +181,25 @@ impl LogWriter {
         self.push(Waiting::staged(number, entry.payload, meta))
     }
 
+    /// Replaces the writer threads by an io_uring that the calling core drives. After an error the
+    /// threads continue. From now on, [`wait_blocking`](Self::wait_blocking) would block this core
+    /// forever.
+    pub(in crate::runtime) fn switch_to_ring(&mut self, options: RingOptions) -> io::Result<()> {
+        let ring = RingWriter::open(Arc::clone(&self.shared), self.depth, self.realtime, options)?;
+        self.shared.lock().threads_retired = true;
+        self.join_threads();
+        self.ring.insert(ring).start();
+        Ok(())
+    }
+
+    fn join_threads(&mut self) {
+        self.shared.wake_writers();
+        for thread in self.threads.drain(..) {
+            // The thread reports its own panic.
+            let _ = thread.join();
+        }
+    }
+
     /// Returns a handle for staging large payloads.
     pub fn stager(&self) -> Stager {
         self.stager.clone()
@@ -265,7 +290,7 @@ impl LogWriter {
 
     /// The maximum number of writes in flight. Further appends queue in memory.
     pub fn depth(&self) -> usize {
-        self.threads.len()
+        self.depth
     }
 
     /// The latency of the most recent durable write, excluding queueing; 0 before the first.
@@ -350,10 +375,7 @@ impl LogWriter {
 impl Drop for LogWriter {
     fn drop(&mut self) {
         self.shared.lock().stopping = true;
-        self.shared.wake_threads();
-        for thread in self.threads.drain(..) {
-            // The thread reports its own panic.
-            let _ = thread.join();
-        }
+        self.join_threads();
+        self.ring = None;
     }
 }

@@ -7,6 +7,7 @@ mod batches;
 mod listeners;
 mod ports;
 pub(super) mod readiness;
+mod resolver;
 pub(super) mod ring;
 #[cfg(test)]
 mod tests;
@@ -15,7 +16,7 @@ mod unix;
 use std::cell::Cell;
 use std::future::poll_fn;
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, Shutdown, SocketAddr, ToSocketAddrs};
+use std::net::{Shutdown, SocketAddr};
 use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -25,6 +26,7 @@ use std::time::Duration;
 use futures_util::io::{AsyncRead, AsyncWrite};
 pub use ports::check_free;
 use readiness::{Direction, Watched};
+pub use resolver::look_up;
 use socket2::{Domain, Protocol, Socket, Type};
 pub use unix::{UnixSocket, check_free as check_path_free};
 
@@ -38,21 +40,22 @@ pub struct Listener {
     socket: Watched,
     /// Removes the socket file when the last core drops it. `None` for TCP.
     unix: Option<Arc<UnixSocket>>,
+    /// Lets this process's other cores listen on the TCP port. `None` for a Unix socket.
+    _port: Option<Arc<ports::OwnPort>>,
 }
 
 impl Listener {
     /// Listens on a TCP port. Every core binds the same address with SO_REUSEPORT, and the kernel
-    /// distributes connections.
+    /// distributes connections. Fails if another process listens there.
     pub fn tcp(address: SocketAddr) -> io::Result<Listener> {
-        let socket = shared_socket(address)?;
-        socket.listen(BACKLOG)?;
-        Ok(Listener { socket: Watched::new(socket)?, unix: None })
+        let (socket, port) = ports::listen(address, BACKLOG)?;
+        Ok(Listener { socket: Watched::new(socket)?, unix: None, _port: Some(port) })
     }
 
     /// Accepts from a Unix socket that all cores share.
     pub fn unix(socket: &Arc<UnixSocket>) -> io::Result<Listener> {
         let unix = Some(socket.clone());
-        Ok(Listener { socket: Watched::new(socket.duplicate()?)?, unix })
+        Ok(Listener { socket: Watched::new(socket.duplicate()?)?, unix, _port: None })
     }
 
     /// Accepts the next connection. Only one task may wait at a time.
@@ -60,35 +63,6 @@ impl Listener {
         let next = poll_fn(|context| self.socket.attempt(Direction::Read, context, Socket::accept));
         Stream::new(next.await?.0, self.unix.is_some())
     }
-}
-
-/// Binds a TCP socket to an address that other cores may bind too. As in Go, either wildcard means
-/// both IPv4 and IPv6 if the machine has both.
-fn shared_socket(address: SocketAddr) -> io::Result<Socket> {
-    if !address.ip().is_unspecified() {
-        return bind_shared(address);
-    }
-    bind_shared((Ipv6Addr::UNSPECIFIED, address.port()).into()).or_else(|error| {
-        match error.raw_os_error() {
-            Some(libc::EAFNOSUPPORT | libc::EADDRNOTAVAIL) => {
-                bind_shared((Ipv4Addr::UNSPECIFIED, address.port()).into())
-            }
-            _ => Err(error),
-        }
-    })
-}
-
-fn bind_shared(address: SocketAddr) -> io::Result<Socket> {
-    let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
-    if address.is_ipv6() {
-        socket.set_only_v6(false)?;
-    }
-    // Otherwise TIME_WAIT connections of a previous process, such as a stopped etcd, block the port
-    // for a minute.
-    socket.set_reuse_address(true)?;
-    socket.set_reuse_port(true)?;
-    socket.bind(&address.into())?;
-    Ok(socket)
 }
 
 /// A connection owned by this core.
@@ -164,16 +138,6 @@ impl Stream {
     pub fn batching(&self) -> Batching {
         self.batching.clone()
     }
-}
-
-/// Resolves a host name with the system resolver, on another thread.
-pub async fn look_up(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
-    if let Ok(address) = host.parse::<IpAddr>() {
-        return Ok(vec![SocketAddr::new(address, port)]);
-    }
-    let host = host.to_owned();
-    let resolve = move || (host.as_str(), port).to_socket_addrs().map(Iterator::collect);
-    super::blocking(resolve).await
 }
 
 impl AsyncRead for Stream {

@@ -1,15 +1,66 @@
-//! Checks whether a TCP port is free.
+//! Shares a TCP port among the cores of this process, and with no other process.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-use super::{listeners, shared_socket};
+use socket2::{Domain, Protocol, Socket, Type};
+
+use super::listeners;
+
+/// An address that this process listens on, for as long as a listener holds it.
+pub(super) struct OwnPort(SocketAddr);
+
+/// Listens on `address` together with this process's other listeners.
+///
+/// SO_REUSEPORT lets any process of the same user join. So the first listener sets it only once it
+/// listens, and the kernel refuses that listener if another process came first.
+pub(super) fn listen(address: SocketAddr, backlog: i32) -> io::Result<(Socket, Arc<OwnPort>)> {
+    static OWN_PORTS: Mutex<Vec<Weak<OwnPort>>> = Mutex::new(Vec::new());
+    let mut own_ports = OWN_PORTS.lock().unwrap_or_else(PoisonError::into_inner);
+    own_ports.retain(|port| port.strong_count() > 0);
+    let own: Vec<Arc<OwnPort>> = own_ports.iter().filter_map(Weak::upgrade).collect();
+    let socket = bind(address, own.iter().any(|port| overlap(port.0, address)))?;
+    socket.listen(backlog)?;
+    socket.set_reuse_port(true)?;
+    let port = Arc::new(OwnPort(socket.local_addr()?.as_socket().expect("an internet address")));
+    own_ports.push(Arc::downgrade(&port));
+    Ok((socket, port))
+}
+
+/// Binds a TCP socket. As in Go, either wildcard means both IPv4 and IPv6 if the machine has both.
+fn bind(address: SocketAddr, is_shared: bool) -> io::Result<Socket> {
+    if !address.ip().is_unspecified() {
+        return bind_exactly(address, is_shared);
+    }
+    bind_exactly((Ipv6Addr::UNSPECIFIED, address.port()).into(), is_shared).or_else(|error| {
+        match error.raw_os_error() {
+            Some(libc::EAFNOSUPPORT | libc::EADDRNOTAVAIL) => {
+                bind_exactly((Ipv4Addr::UNSPECIFIED, address.port()).into(), is_shared)
+            }
+            _ => Err(error),
+        }
+    })
+}
+
+fn bind_exactly(address: SocketAddr, is_shared: bool) -> io::Result<Socket> {
+    let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
+    if address.is_ipv6() {
+        socket.set_only_v6(false)?;
+    }
+    // Otherwise TIME_WAIT connections of a previous process, such as a stopped etcd, block the port
+    // for a minute.
+    socket.set_reuse_address(true)?;
+    socket.set_reuse_port(is_shared)?;
+    socket.bind(&address.into())?;
+    Ok(socket)
+}
 
 /// Fails if another socket listens on `address`. Returns the address, with a free port in place of
 /// port 0.
 ///
-/// The cores share their port with SO_REUSEPORT, which would let another process of the same user
-/// join unnoticed, so this checks the kernel's list of listeners.
+/// This reports a conflict before recovery starts, without occupying the port.
+/// [`Listener::tcp`](super::Listener::tcp) detects a process that starts listening later.
 pub fn check_free(address: SocketAddr) -> io::Result<SocketAddr> {
     if address.port() == 0 {
         return reserve(address);
@@ -25,7 +76,7 @@ pub fn check_free(address: SocketAddr) -> io::Result<SocketAddr> {
 /// Binds a kernel-chosen port for the life of the process, so that another process cannot get it
 /// before the cores listen.
 fn reserve(address: SocketAddr) -> io::Result<SocketAddr> {
-    let socket = shared_socket(address)?;
+    let socket = bind(address, true)?;
     let chosen = socket.local_addr()?.as_socket().expect("an internet address");
     std::mem::forget(socket);
     Ok(SocketAddr::new(address.ip(), chosen.port()))
@@ -80,7 +131,17 @@ mod tests {
         let other =
             socket2::Socket::new(socket2::Domain::IPV4, socket2::Type::STREAM, None).unwrap();
         assert_eq!(other.bind(&chosen.into()).unwrap_err().kind(), io::ErrorKind::AddrInUse);
-        shared_socket(chosen).unwrap().listen(1).unwrap();
+        listen(chosen, 1).unwrap();
+    }
+
+    #[test]
+    fn port_is_shared_with_own_listeners_only() {
+        let address = check_free(SocketAddr::from(([127, 0, 0, 1], 0))).unwrap();
+        drop((listen(address, 1).unwrap(), listen(address, 1).unwrap()));
+        // This is what another server's listener looks like.
+        let foreign = bind(address, true).unwrap();
+        foreign.listen(1).unwrap();
+        assert_eq!(listen(address, 1).err().unwrap().kind(), io::ErrorKind::AddrInUse);
     }
 
     #[test]

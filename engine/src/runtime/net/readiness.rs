@@ -6,14 +6,14 @@
 use std::cell::{Cell, RefCell};
 use std::io;
 use std::mem::MaybeUninit;
-use std::os::fd::{AsRawFd, OwnedFd, RawFd};
+use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd, RawFd};
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
+use std::time::Duration;
 
 use bytes::BytesMut;
-use glommio::io::PollableFd;
-use rustix::event::Timespec;
 use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
+use rustix::event::{PollFd, PollFlags, Timespec};
 use slab::Slab;
 use socket2::Socket;
 
@@ -21,12 +21,15 @@ use super::ring::Ring;
 use crate::limits::SOCKETS_AT_ONCE;
 use crate::runtime::poller;
 
-/// The epoll token of the wake-up eventfd.
+/// The epoll token of descriptors that only end the wait.
 const WAKE_TOKEN: u64 = u64::MAX;
+
+/// Longer waits are cut short, because epoll's timeout has 31 bits of milliseconds.
+const WAIT_MAX: Duration = Duration::from_secs(3600);
 
 /// All connections of a core.
 pub(in crate::runtime) struct Sockets {
-    epoll: PollableFd<OwnedFd>,
+    epoll: OwnedFd,
     pub(super) all: RefCell<Slab<State>>,
     pub(super) ring: RefCell<Ring>,
     /// The sockets with bytes staged for the next batch.
@@ -76,22 +79,15 @@ impl Side {
     }
 }
 
-/// Creates the epoll for [`Sockets`], with an eventfd that signals on every write.
-pub(in crate::runtime) fn epoll_with(wake_fd: &OwnedFd) -> io::Result<OwnedFd> {
-    let epoll = epoll::create(CreateFlags::CLOEXEC)?;
-    epoll::add(&epoll, wake_fd, EventData::new_u64(WAKE_TOKEN), EventFlags::IN | EventFlags::ET)?;
-    Ok(epoll)
-}
-
 /// Any error but EINTR is fatal: the core could no longer serve sockets.
 fn ignore_interruption(error: &io::Error) {
     assert!(error.kind() == io::ErrorKind::Interrupted, "waiting for sockets: {error}");
 }
 
 impl Sockets {
-    pub(in crate::runtime) fn new(epoll: OwnedFd, ring: Ring) -> io::Result<Sockets> {
+    pub(in crate::runtime) fn new(ring: Ring) -> io::Result<Sockets> {
         Ok(Sockets {
-            epoll: PollableFd::new(epoll)?,
+            epoll: epoll::create(CreateFlags::CLOEXEC)?,
             all: RefCell::default(),
             ring: RefCell::new(ring),
             staged: RefCell::default(),
@@ -99,22 +95,36 @@ impl Sockets {
         })
     }
 
-    /// Waits in the executor's io_uring until [`wait`](Sockets::wait) has events.
-    pub(in crate::runtime) async fn any_ready(&self) {
-        if let Err(error) = self.epoll.readable().await {
-            ignore_interruption(&error.into());
-        }
+    /// Makes each new event on `descriptor` end a [`wait`](Sockets::wait).
+    pub(in crate::runtime) fn wake_on(&self, descriptor: BorrowedFd<'_>) -> io::Result<()> {
+        let interest = EventFlags::IN | EventFlags::ET;
+        Ok(epoll::add(&self.epoll, descriptor, EventData::new_u64(WAKE_TOKEN), interest)?)
     }
 
-    /// Wakes the tasks of ready sockets and returns whether there was any event. Blocks the core
-    /// for up to `timeout_ms`, which must be below one second.
-    pub(in crate::runtime) fn wait(&self, timeout_ms: u64) -> bool {
+    /// Returns the timeout for epoll, which counts whole milliseconds. A longer one is rounded down,
+    /// and a shorter one is waited for here.
+    fn epoll_timeout(&self, timeout: Duration) -> Timespec {
+        let timespec = |duration: Duration| Timespec {
+            tv_sec: duration.as_secs() as i64,
+            tv_nsec: duration.subsec_nanos().into(),
+        };
+        let whole = Duration::from_millis(timeout.min(WAIT_MAX).as_millis() as u64);
+        if whole.is_zero() && !timeout.is_zero() {
+            let mut epoll = [PollFd::new(&self.epoll, PollFlags::IN)];
+            if let Err(error) = rustix::event::poll(&mut epoll, Some(&timespec(timeout))) {
+                ignore_interruption(&error.into());
+            }
+        }
+        timespec(whole)
+    }
+
+    /// Wakes the tasks of ready sockets. Blocks until the first event, for at most `timeout`.
+    pub(in crate::runtime) fn wait(&self, timeout: Option<Duration>) {
         let mut room = [MaybeUninit::uninit(); SOCKETS_AT_ONCE];
-        let timeout = Timespec { tv_sec: 0, tv_nsec: timeout_ms as i64 * 1_000_000 };
-        let waited = epoll::wait(self.epoll.get_ref(), &mut room, Some(&timeout));
-        let Ok((events, _)) = waited.inspect_err(|&error| ignore_interruption(&error.into()))
-        else {
-            return false;
+        let timeout = timeout.map(|timeout| self.epoll_timeout(timeout));
+        let events = match epoll::wait(&self.epoll, &mut room, timeout.as_ref()) {
+            Ok((events, _)) => events,
+            Err(error) => return ignore_interruption(&error.into()),
         };
         let (mut readers, mut resumes) = (Vec::with_capacity(events.len()), false);
         for &epoll::Event { flags, data, .. } in &*events {
@@ -141,7 +151,6 @@ impl Sockets {
         if resumes {
             self.send_staged();
         }
-        !events.is_empty()
     }
 
     /// `inspect` sees the side before the update.
@@ -179,7 +188,7 @@ impl Watched {
         let watched = Watched { socket, sockets, number };
         let interest = EventFlags::IN | EventFlags::OUT | EventFlags::RDHUP | EventFlags::ET;
         let name = EventData::new_u64(number as u64);
-        epoll::add(watched.sockets.epoll.get_ref(), &watched.socket, name, interest)?;
+        epoll::add(&watched.sockets.epoll, &watched.socket, name, interest)?;
         Ok(watched)
     }
 
@@ -218,7 +227,23 @@ impl Drop for Watched {
     fn drop(&mut self) {
         let _no_room_or_nobody = self.send_own();
         // Closing does not deregister the socket while a child process has a copy.
-        let _never_added = epoll::delete(self.sockets.epoll.get_ref(), &self.socket);
+        let _never_added = epoll::delete(&self.sockets.epoll, &self.socket);
         let _wakers = self.sockets.all.borrow_mut().remove(self.number);
+    }
+}
+
+/// A descriptor other than a socket that this core reads from.
+pub(in crate::runtime) struct Readable(Watched);
+
+impl Readable {
+    pub(in crate::runtime) fn new(descriptor: OwnedFd) -> io::Result<Readable> {
+        Watched::new(descriptor.into()).map(Readable)
+    }
+
+    pub(in crate::runtime) async fn read(&self, buffer: &mut [u8]) -> io::Result<usize> {
+        std::future::poll_fn(|context| {
+            self.0.attempt(Direction::Read, context, |own| Ok(rustix::io::read(own, &mut *buffer)?))
+        })
+        .await
     }
 }

@@ -1,4 +1,4 @@
-//! Receives from or sends to many sockets with one system call.
+//! Receives from or sends to many sockets with one system call, or one each without io_uring.
 //!
 //! Transfers never block, so all are complete when [`Ring::transfer`] returns. The kernel holds no
 //! buffer afterwards and nothing needs cancelling.
@@ -47,6 +47,29 @@ impl Transfer {
         }
     }
 
+    /// Makes the system call. Returns what io_uring would: a length or a negated errno.
+    fn perform(&mut self, direction: Direction) -> i32 {
+        let result = match direction {
+            Direction::Read => {
+                let room = self.bytes.spare_capacity_mut();
+                let (start, length) = (room.as_mut_ptr().cast(), room.len());
+                // SAFETY: the buffer is writable for its whole length during the call.
+                unsafe { libc::recv(self.socket, start, length, libc::MSG_DONTWAIT) }
+            }
+            Direction::Write => {
+                let flags = libc::MSG_DONTWAIT | libc::MSG_NOSIGNAL;
+                // SAFETY: the buffer is readable for its whole length during the call.
+                unsafe {
+                    libc::send(self.socket, self.bytes.as_ptr().cast(), self.bytes.len(), flags)
+                }
+            }
+        };
+        match result {
+            0.. => i32::try_from(result).expect("what is batched is small"),
+            _ => -io::Error::last_os_error().raw_os_error().unwrap_or(libc::EIO),
+        }
+    }
+
     fn complete(&mut self, direction: Direction, result: i32) {
         match (usize::try_from(result), direction) {
             (Err(_), _) => self.error = Some(-result),
@@ -62,19 +85,30 @@ impl Transfer {
     }
 }
 
-/// A core's io_uring, empty between calls.
-pub(in crate::runtime) struct Ring(IoUring);
+/// A core's io_uring, empty between calls. The threads back end has none.
+pub(in crate::runtime) struct Ring(Option<IoUring>);
 
 impl Ring {
-    pub(in crate::runtime) fn new() -> io::Result<Ring> {
-        IoUring::new(SOCKETS_AT_ONCE as u32).map(Ring)
+    pub(in crate::runtime) fn io_uring() -> io::Result<Ring> {
+        Ok(Ring(Some(IoUring::new(SOCKETS_AT_ONCE as u32)?)))
+    }
+
+    pub(in crate::runtime) fn plain() -> Ring {
+        Ring(None)
     }
 
     /// Performs up to [`SOCKETS_AT_ONCE`] transfers.
     pub(super) fn transfer(&mut self, direction: Direction, transfers: &mut [Transfer]) {
+        let Some(ring) = &mut self.0 else {
+            for transfer in transfers {
+                let result = transfer.perform(direction);
+                transfer.complete(direction, result);
+            }
+            return;
+        };
         // Unwinding would free buffers that the ring refers to.
         let _guard = AbortOnPanic;
-        let mut queue = self.0.submission();
+        let mut queue = ring.submission();
         for (index, transfer) in transfers.iter_mut().enumerate() {
             let entry = transfer.entry(direction).user_data(index as u64);
             // SAFETY: the buffer stays borrowed and untouched until the loop below has seen its
@@ -84,12 +118,12 @@ impl Ring {
         drop(queue);
         let (mut left, mut failures) = (transfers.len(), 0);
         while left > 0 {
-            if let Err(error) = self.0.submit_and_wait(left) {
+            if let Err(error) = ring.submit_and_wait(left) {
                 failures += 1;
                 assert!(failures < ATTEMPTS, "io_uring takes no transfers of sockets: {error}");
                 std::thread::yield_now();
             }
-            for done in self.0.completion() {
+            for done in ring.completion() {
                 transfers[done.user_data() as usize].complete(direction, done.result());
                 left -= 1;
             }

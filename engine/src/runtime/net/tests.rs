@@ -9,18 +9,11 @@ use futures_util::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::*;
 use crate::limits::{BATCHED_BYTES, SENDS_AT_ONCE, SOCKETS_AT_ONCE};
-use crate::runtime::run_standalone;
+use crate::runtime::scheduler::on_each_backend;
 
 const TIMEOUT: Duration = Duration::from_secs(20);
 /// Long enough for the core to process pending events.
 const SETTLE_TIME: Duration = Duration::from_millis(20);
-
-fn on_a_core<F: Future<Output = ()> + 'static>(test: fn() -> F) {
-    // The timer's wake-up must not mask a lost one.
-    let begun = std::time::Instant::now();
-    run_standalone(move || timer::timeout(TIMEOUT, test())).unwrap();
-    assert!(begun.elapsed() < TIMEOUT, "a wake-up was lost");
-}
 
 async fn pair() -> (Stream, TcpStream) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -31,7 +24,7 @@ async fn pair() -> (Stream, TcpStream) {
 
 #[test]
 fn an_end_that_came_with_the_last_bytes_is_read() {
-    on_a_core(|| async {
+    on_each_backend(|| async {
         let (mut ours, mut theirs) = pair().await;
         theirs.write_all(b"last words").unwrap();
         drop(theirs);
@@ -43,7 +36,7 @@ fn an_end_that_came_with_the_last_bytes_is_read() {
 
 #[test]
 fn a_full_socket_is_written_to_again() {
-    on_a_core(|| async {
+    on_each_backend(|| async {
         let (mut ours, theirs) = pair().await;
         let mut theirs = Stream::new(theirs.into(), false).unwrap();
         let (sent, mut received) = (b"0123456".repeat(4 << 20), Vec::new());
@@ -55,7 +48,7 @@ fn a_full_socket_is_written_to_again() {
 
 #[test]
 fn blocked_writer_sees_peer_close() {
-    on_a_core(|| async {
+    on_each_backend(|| async {
         let (mut ours, theirs) = pair().await;
         let leaving = async {
             timer::sleep(SETTLE_TIME).await;
@@ -67,7 +60,7 @@ fn blocked_writer_sees_peer_close() {
 
 #[test]
 fn more_ready_sockets_than_one_poll_returns_are_all_served() {
-    on_a_core(|| async {
+    on_each_backend(|| async {
         let pairs = join_all((0..SOCKETS_AT_ONCE + 10).map(|_| pair())).await;
         let (mut ours, theirs): (Vec<_>, Vec<_>) = pairs.into_iter().unzip();
         let read = async |stream: &mut Stream| stream.read_exact(&mut [0]).await.unwrap();
@@ -81,7 +74,7 @@ fn more_ready_sockets_than_one_poll_returns_are_all_served() {
 
 #[test]
 fn a_port_that_is_closed_refuses() {
-    on_a_core(|| async {
+    on_each_backend(|| async {
         let bound = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
         bound.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();
         let port = bound.local_addr().unwrap().as_socket().unwrap().port();
@@ -112,7 +105,7 @@ fn reset(theirs: TcpStream) {
 
 #[test]
 fn reads_are_batched_and_staged_writes_need_no_flush() {
-    on_a_core(|| async {
+    on_each_backend(|| async {
         let pairs = join_all((0..SENDS_AT_ONCE + 10).map(|_| batching_pair())).await;
         let (mut ours, theirs): (Vec<_>, Vec<_>) = pairs.into_iter().unzip();
         let echo = async |stream: &mut Stream| {
@@ -140,7 +133,7 @@ fn reads_are_batched_and_staged_writes_need_no_flush() {
 #[test]
 fn writes_of_all_sizes_arrive_in_order() {
     const SIZES: [usize; 7] = [1, 900, BATCHED_BYTES, 30, BATCHED_BYTES + 1, 5000, 5000];
-    on_a_core(|| async {
+    on_each_backend(|| async {
         let sent: Vec<u8> = (0..8 << 20).map(|number| (number % 251) as u8).collect();
         let copy = async |first: usize| {
             let (mut ours, theirs) = batching_pair().await;
@@ -163,7 +156,7 @@ fn writes_of_all_sizes_arrive_in_order() {
 
 #[test]
 fn what_a_full_socket_left_is_sent_when_it_has_room_and_before_its_end() {
-    on_a_core(|| async {
+    on_each_backend(|| async {
         for closes in [false, true] {
             let (mut ours, theirs) = batching_pair().await;
             let mut count = 0;
@@ -187,7 +180,7 @@ fn what_a_full_socket_left_is_sent_when_it_has_room_and_before_its_end() {
 
 #[test]
 fn what_is_staged_leaves_with_a_stream_that_is_dropped_and_never_on_the_next_one() {
-    on_a_core(|| async {
+    on_each_backend(|| async {
         let ((mut ours, mut theirs), (spare, mut others)) = (batching_pair().await, pair().await);
         assert!(stage(&mut ours, b"last words") && held(&ours, Direction::Write) > 0);
         let number = ours.socket.number;
@@ -203,7 +196,7 @@ fn what_is_staged_leaves_with_a_stream_that_is_dropped_and_never_on_the_next_one
 
 #[test]
 fn reset_in_a_batch_is_an_error() {
-    on_a_core(|| async {
+    on_each_backend(|| async {
         let (mut ours, theirs): (Vec<_>, Vec<_>) = [pair().await, pair().await].into_iter().unzip();
         let read = async |stream: &mut Stream| stream.read(&mut [0]).await.unwrap_err().kind();
         let resetting = async {

@@ -17,7 +17,6 @@ use super::network::{BoxedStream, Incoming, PeerListener};
 use crate::error::StoreError;
 use crate::peer::session::removed;
 use crate::peer::{Event, PeerFacts, PeerMessage, RefusalReason, Session, limits, wire};
-use crate::runtime::pacing::Pacing;
 use crate::runtime::spawn_local;
 use crate::runtime::timer::{monotonic_ms, sleep, timeout};
 
@@ -132,7 +131,6 @@ impl Inner {
         });
         let from = peer.identity.member_id;
         let receive_messages = pin!(async {
-            let mut pacing = Pacing::begin();
             loop {
                 let messages = match self.events(link, session) {
                     Ok(messages) => messages,
@@ -149,14 +147,10 @@ impl Inner {
                     match poll!(&mut receiving) {
                         // Yield while data keeps arriving.
                         Poll::Ready(received) => {
-                            pacing.pause().await;
+                            crate::runtime::yield_now().await;
                             received
                         }
-                        Poll::Pending => {
-                            let received = receiving.await;
-                            pacing = Pacing::begin();
-                            received
-                        }
+                        Poll::Pending => receiving.await,
                     }
                 };
                 match received {

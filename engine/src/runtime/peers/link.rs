@@ -21,7 +21,6 @@ use crate::peer::{
     Event, Outbox, PeerMessage, PeerUrl, Refusal, RefusalReason, Roster, Session, limits, wire,
 };
 use crate::runtime::local::Flag;
-use crate::runtime::pacing::Pacing;
 use crate::runtime::timer::{monotonic_ms, monotonic_us, sleep, timeout};
 use crate::runtime::{random, yield_now};
 
@@ -239,7 +238,6 @@ impl Inner {
 /// Writes queued messages in batches.
 async fn write(link: &Link, writer: &mut (impl AsyncWrite + Unpin), progress: &Progress) -> Ended {
     let mut batch = Vec::with_capacity(limits::BATCH_BYTES);
-    let mut pacing = Pacing::begin();
     loop {
         link.outbox.borrow_mut().fill(&mut batch);
         if batch.is_empty() {
@@ -247,7 +245,6 @@ async fn write(link: &Link, writer: &mut (impl AsyncWrite + Unpin), progress: &P
                 return Ended::Over;
             }
             link.wake.lowered().await;
-            pacing = Pacing::begin();
             continue;
         }
         progress.writing_ms.set(Some(monotonic_ms()));
@@ -263,7 +260,7 @@ async fn write(link: &Link, writer: &mut (impl AsyncWrite + Unpin), progress: &P
         batch.clear();
         // Yield while the socket keeps accepting data.
         if !link.outbox.borrow().is_empty() {
-            pacing.pause().await;
+            crate::runtime::yield_now().await;
         }
     }
 }

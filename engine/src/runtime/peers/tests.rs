@@ -362,7 +362,7 @@ fn malformed_input_only_closes_its_connection() {
             (hello(2, 3), Some("at the peer URL of member 3")),
             (after(&flipped), Some("damaged frame")),
             (after(&long), Some("a frame of 1073741824 bytes")),
-            (after(&single(Kind::Append, 1, &[0; 100])), Some("makes no sense")),
+            (after(&single(Kind::Append, 1, &[0; 100])), Some("malformed Append message")),
             (after(&half), None),
             (hello(2, 1)[..20].to_vec(), None),
             (Vec::new(), None),

@@ -1,106 +1,93 @@
-//! The poller, where a core waits for sockets and other threads.
+//! The poller: the one place where a core waits, for sockets, the disk, timers and other threads.
 //!
-//! One glommio sleep costs about seven `io_uring_enter` calls, three timers and a process-wide
-//! barrier, and a durable write needs two sleeps. So while there is traffic, the poller task waits
-//! in the core's epoll whenever no other task is runnable. It returns control to glommio when the
-//! core is idle, and for events that only glommio sees: see [`Due`].
+//! It is a task that runs once per round of the scheduler. If no other task is runnable it blocks
+//! in the core's epoll, which holds the sockets, the inbox's eventfd and, on core 0, the WAL's
+//! io_uring. The next timer sets the timeout.
 
 #[cfg(test)]
 mod tests;
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
 use std::io;
-use std::os::fd::OwnedFd;
+use std::os::fd::BorrowedFd;
 use std::rc::{Rc, Weak};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::net::readiness::{self, Sockets};
+use super::net::readiness::Sockets;
 use super::net::ring::Ring;
-use super::tasks::{self, Inbox, spawn_local, yield_now};
-use super::timer::{monotonic_us, sleep};
+use super::tasks::{self, Inbox, yield_now};
+use super::timer::monotonic_us;
+use super::{alarms, busy_time};
 
-/// Maximum time that the poller keeps the core, and maximum length of one wait, so glommio sees a
-/// stop signal within twice this. Longer than a kernel tick, so a wait need not reprogram the
-/// hardware timer.
-const STAY_US: u64 = 10_000;
-
-/// How long an overdue [`Due`] is honoured. It may belong to a future that is not polled, such as
-/// that of a client that does not read.
-const DUE_EXPIRY_US: u64 = 1_000_000;
-
-/// Maximum sleep of an idle core.
-const BEAT: Duration = Duration::from_millis(50);
+/// How often a core with runnable tasks polls its sockets. This bounds the delay that a long job
+/// adds to other requests, as long as the job yields.
+const BUSY_POLL_INTERVAL_US: u64 = 500;
 
 thread_local! {
     static CURRENT: RefCell<Weak<Poller>> = const { RefCell::new(Weak::new()) };
-    static DUE: RefCell<BTreeSet<(u64, u64)>> = const { RefCell::new(BTreeSet::new()) };
-    static NEXT_NUMBER: Cell<u64> = const { Cell::new(0) };
 }
 
-/// Held while waiting for a glommio timer or blocking thread. From its deadline on, the poller
-/// returns control to glommio.
-pub(super) struct Due((u64, u64));
-
-impl Due {
-    pub(super) fn after(duration: Duration) -> Due {
-        let duration_us = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX);
-        let number = NEXT_NUMBER.replace(NEXT_NUMBER.get() + 1);
-        let key = (monotonic_us().saturating_add(duration_us), number);
-        DUE.with_borrow_mut(|all| all.insert(key));
-        Due(key)
-    }
-
-    fn first_us(now_us: u64) -> u64 {
-        let current = (now_us.saturating_sub(DUE_EXPIRY_US), 0)..;
-        DUE.with_borrow(|all| all.range(current).next().map_or(u64::MAX, |(due_us, _)| *due_us))
-    }
-}
-
-impl Drop for Due {
-    fn drop(&mut self) {
-        // The thread-local may already be destroyed at thread exit.
-        let _gone = DUE.try_with(|all| all.borrow_mut().remove(&self.0));
-    }
-}
-
-/// The poller's file descriptors, opened before its executor starts.
-pub(super) struct Descriptors {
-    epoll: OwnedFd,
-    ring: Ring,
+pub(super) struct Poller {
+    sockets: Rc<Sockets>,
     inbox: Arc<Inbox>,
+    /// See [`watch_ring`].
+    check_ring: RefCell<Option<Box<dyn Fn()>>>,
+    /// When the sockets were last polled.
+    polled_us: Cell<u64>,
+    /// The index under which the busy time is reported.
+    core: Option<usize>,
 }
 
-impl Descriptors {
-    pub(super) fn open() -> io::Result<Descriptors> {
-        let inbox = Inbox::new()?;
-        Ok(Descriptors { epoll: readiness::epoll_with(&inbox.wake_fd)?, ring: Ring::new()?, inbox })
+impl Poller {
+    /// Creates the poller of the calling thread.
+    pub(super) fn install(ring: Ring, core: Option<usize>) -> io::Result<Rc<Poller>> {
+        let inbox = Inbox::install()?;
+        let sockets = Rc::new(Sockets::new(ring)?);
+        sockets.wake_on(std::os::fd::AsFd::as_fd(&inbox.wake_fd))?;
+        let (check_ring, polled_us) = Default::default();
+        let poller = Rc::new(Poller { sockets, inbox, check_ring, polled_us, core });
+        CURRENT.set(Rc::downgrade(&poller));
+        Ok(poller)
     }
-}
 
-/// Runs the executor's `first` task together with a poller that spins for `spin_us` before each
-/// wait.
-pub(super) async fn run<F: Future>(
-    Descriptors { epoll, ring, inbox }: Descriptors,
-    spin_us: u64,
-    first: F,
-) -> io::Result<F::Output> {
-    inbox.adopt();
-    let sockets = Rc::new(Sockets::new(epoll, ring)?);
-    let poller = Rc::new(Poller { sockets, inbox, spin_us });
-    CURRENT.set(Rc::downgrade(&poller));
-    // Spawned directly, so that its polls are not counted as task activity.
-    glommio::spawn_local(poller.run_loop()).detach();
-    spawn_local(beat());
-    Ok(tasks::task(first).await)
-}
+    /// Runs until the core stops.
+    pub(super) async fn run(self: Rc<Self>) {
+        self.sockets.begin_staging();
+        let mut counted_us = monotonic_us();
+        while !tasks::is_stopped() {
+            // Tasks that are woken from here on are queued behind this one.
+            let wake_ups = tasks::wake_ups();
+            yield_now().await;
+            self.sockets.send_staged();
+            let now_us = monotonic_us();
+            busy_time::add(self.core, now_us - counted_us);
+            counted_us = now_us;
+            self.wake_ready_tasks(now_us);
+            if tasks::wake_ups() == wake_ups && !tasks::is_stopped() {
+                let timeout = alarms::next_due_us().map(|due_us| due_us.saturating_sub(now_us));
+                self.inbox.sleep(|| self.sockets.wait(timeout.map(Duration::from_micros)));
+                counted_us = monotonic_us();
+                self.polled_us.set(counted_us);
+                self.wake_ready_tasks(counted_us);
+            } else if now_us - self.polled_us.get() >= BUSY_POLL_INTERVAL_US {
+                self.poll_sockets(now_us);
+            }
+        }
+        self.sockets.end_staging();
+        self.inbox.close();
+    }
 
-/// Wakes the core periodically. A descheduled glommio executor can mistake its expired preemption
-/// timer for idleness and sleep until the next event.
-async fn beat() {
-    loop {
-        sleep(BEAT).await;
+    /// Handles the events that need no system call.
+    fn wake_ready_tasks(&self, now_us: u64) {
+        self.check_ring.borrow().iter().for_each(|check| check());
+        self.inbox.deliver();
+        alarms::wake_due(now_us);
+    }
+
+    fn poll_sockets(&self, now_us: u64) {
+        self.polled_us.set(now_us);
+        self.sockets.wait(Some(Duration::ZERO));
     }
 }
 
@@ -113,79 +100,33 @@ pub(super) fn sockets() -> Rc<Sockets> {
     current().sockets.clone()
 }
 
+/// Makes completions on `ring` end this core's wait, and calls `check` once per round and after
+/// each wait. `check` must wake the task that reaps the ring if there are completions. A core
+/// watches one ring; a new one replaces it.
+pub(super) fn watch_ring(ring: BorrowedFd<'_>, check: impl Fn() + 'static) -> io::Result<()> {
+    let poller = current();
+    poller.sockets.wake_on(ring)?;
+    poller.check_ring.replace(Some(Box::new(check)));
+    Ok(())
+}
+
 /// Serves ready sockets and wake-ups in rounds while they advance `progress`. Never blocks, and
 /// starts no round after `limit_us`.
 pub(super) async fn gather(limit_us: u64, progress: impl Fn() -> i64) {
-    let until_us = monotonic_us() + limit_us;
-    while monotonic_us() < until_us && current().poll_once() {
+    let mut now_us = monotonic_us();
+    let until_us = now_us + limit_us;
+    while now_us < until_us {
+        let (poller, wake_ups) = (current(), tasks::wake_ups());
+        poller.poll_sockets(now_us);
+        poller.inbox.deliver();
+        if tasks::wake_ups() == wake_ups {
+            return;
+        }
         let before = progress();
         yield_now().await;
         if progress() == before {
             return;
         }
-    }
-}
-
-struct Poller {
-    sockets: Rc<Sockets>,
-    inbox: Arc<Inbox>,
-    spin_us: u64,
-}
-
-impl Poller {
-    /// Runs for the lifetime of the executor.
-    async fn run_loop(self: Rc<Self>) {
-        loop {
-            self.inbox.set_sleeping(true);
-            self.inbox.deliver();
-            self.sockets.any_ready().await;
-            self.inbox.set_sleeping(false);
-            self.poll_once();
-            self.sockets.begin_staging();
-            self.stay().await;
-            self.sockets.end_staging();
-        }
-    }
-
-    async fn stay(&self) {
-        let until_us = monotonic_us() + STAY_US;
-        loop {
-            let turns = tasks::turns();
-            yield_now().await;
-            self.sockets.send_staged();
-            let now_us = monotonic_us();
-            let timeout_ms = Due::first_us(now_us).saturating_sub(now_us).min(STAY_US) / 1000;
-            if now_us >= until_us || timeout_ms == 0 {
-                return;
-            }
-            let is_idle = tasks::turns() == turns;
-            if is_idle && !self.spin(now_us) && !self.wait(timeout_ms) {
-                return;
-            }
-        }
-    }
-
-    /// Wakes the tasks whose events are ready, and returns whether there were any.
-    fn poll_once(&self) -> bool {
-        self.sockets.wait(0) | self.inbox.deliver()
-    }
-
-    fn spin(&self, mut now_us: u64) -> bool {
-        let until_us = now_us + self.spin_us;
-        while now_us < until_us {
-            if self.poll_once() {
-                return true;
-            }
-            now_us = monotonic_us();
-        }
-        false
-    }
-
-    fn wait(&self, timeout_ms: u64) -> bool {
-        self.inbox.set_sleeping(true);
-        let was_woken = self.inbox.deliver();
-        let is_ready = self.sockets.wait(if was_woken { 0 } else { timeout_ms });
-        self.inbox.set_sleeping(false);
-        self.inbox.deliver() || was_woken || is_ready
+        now_us = monotonic_us();
     }
 }

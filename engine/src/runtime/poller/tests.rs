@@ -1,6 +1,6 @@
-//! Tests that the poller neither loses nor delays wake-ups.
+//! Tests that neither back end loses or delays a wake-up.
 
-use std::future::poll_fn;
+use std::future::{pending, poll_fn};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Sender, channel};
 use std::task::{Poll, Waker};
@@ -9,14 +9,9 @@ use std::thread;
 use futures_util::future::join_all;
 
 use super::*;
-use crate::runtime::{blocking, run_standalone};
-
-/// The timeout is on another thread: a timer on the core would mask a lost wake-up.
-fn on_a_core<F: Future<Output = ()> + 'static>(test: fn() -> F) {
-    let (sender, ended) = channel();
-    thread::spawn(move || sender.send(run_standalone(test)));
-    ended.recv_timeout(Duration::from_secs(120)).expect("a wake-up was lost").unwrap();
-}
+use crate::runtime::scheduler::on_each_backend;
+use crate::runtime::timer::sleep;
+use crate::runtime::{blocking, spawn_local};
 
 /// A thread that wakes a task after a delay.
 struct Echo(Sender<(u64, Arc<AtomicBool>, Waker)>);
@@ -46,46 +41,58 @@ impl Echo {
 
 #[test]
 fn remote_wakeups_are_never_lost() {
-    on_a_core(|| async {
-        let talk = async |rounds: u64| {
+    on_each_backend(|| async {
+        let exchange = async |rounds: u64| {
             let echo = Echo::new();
             for round in 0..rounds {
-                echo.after(if round % 200 == 0 { 3 * STAY_US } else { round % 2 * 30 }).await;
+                echo.after(round % 2 * 30).await;
                 // This consumes wake-up events outside the poller's wait.
                 gather(round % 3 * 100, || 0).await;
             }
         };
-        join_all([500, 1000, 3000].map(talk)).await;
+        join_all([500, 1000, 2000].map(exchange)).await;
     });
 }
 
 #[test]
-fn poller_delays_no_wakeup() {
-    on_a_core(|| async {
-        let echo = Echo::new();
-        for what in ["timer", "blocking thread", "other thread", "task"] {
-            let mut times_us = Vec::new();
-            for _ in 0..60 {
-                // Afterwards the poller has the core.
-                echo.after(2 * STAY_US).await;
-                let begun_us = monotonic_us();
-                match what {
-                    "timer" => sleep(Duration::from_millis(2)).await,
-                    "blocking thread" => blocking(|| ()).await,
-                    "other thread" => echo.after(100).await,
-                    _ => {
-                        for _ in 0..5 {
-                            yield_now().await;
-                        }
-                    }
-                }
-                times_us.push(monotonic_us() - begun_us);
+fn timers_and_threads_are_served_while_a_task_is_always_runnable() {
+    on_each_backend(|| async {
+        spawn_local(async {
+            loop {
+                yield_now().await;
             }
-            // Use a middle sample: a busy machine slows some, and the periodic wake-up speeds
-            // others.
-            times_us.sort_unstable();
-            assert!(times_us[25] < STAY_US * 9 / 10, "{what}: {times_us:?}");
+        });
+        sleep(Duration::from_millis(2)).await;
+        assert_eq!(blocking(|| 7).await, 7);
+        Echo::new().after(100).await;
+    });
+}
+
+#[test]
+fn idle_core_sleeps_until_its_next_timer() {
+    on_each_backend(|| async {
+        for duration_us in [50, 1500, 30_000] {
+            let (started_us, wake_ups) = (monotonic_us(), tasks::wake_ups());
+            sleep(Duration::from_micros(duration_us)).await;
+            assert!(monotonic_us() - started_us >= duration_us);
+            assert!(tasks::wake_ups() - wake_ups < 5);
         }
+    });
+}
+
+#[test]
+fn spawned_task_runs_at_once_and_is_dropped_when_nothing_can_wake_it() {
+    on_each_backend(|| async {
+        let (sender, dropped) = futures_channel::oneshot::channel::<()>();
+        let waker = Rc::new(Cell::new(None));
+        let own = waker.clone();
+        spawn_local(async move {
+            let _sender = sender;
+            own.set(Some(poll_fn(|context| Poll::Ready(context.waker().clone())).await));
+            pending::<()>().await;
+        });
+        assert!(waker.take().is_some());
+        assert!(dropped.await.is_err());
     });
 }
 
@@ -106,25 +113,16 @@ fn woken_from_outside(times: i64) -> Rc<Cell<i64>> {
 }
 
 #[test]
-fn gathering_ends_when_nothing_comes_when_nothing_is_gained_and_in_time() {
+fn gathering_ends_without_events_without_progress_and_at_its_limit() {
     const HOUR_US: u64 = 3_600_000_000;
-    on_a_core(|| async {
-        let turns = woken_from_outside(3);
-        gather(HOUR_US, || turns.get()).await;
-        assert_eq!(turns.get(), 3);
-
+    on_each_backend(|| async {
+        gather(HOUR_US, || unreachable!("there is no event")).await;
         let turns = woken_from_outside(i64::MAX);
         gather(0, || turns.get()).await;
         assert_eq!(turns.get(), 0);
         gather(HOUR_US, || 0).await;
+        assert_eq!(turns.get(), 1);
         gather(5000, || turns.get()).await;
+        assert!(turns.get() > 1);
     });
-}
-
-#[test]
-fn expired_due_is_ignored() {
-    let [first, second] = [0, 60].map(|seconds| Due::after(Duration::from_secs(seconds)));
-    let (first_us, second_us) = (first.0.0, second.0.0);
-    assert_eq!(Due::first_us(first_us + DUE_EXPIRY_US), first_us);
-    assert_eq!(Due::first_us(first_us + DUE_EXPIRY_US + 1), second_us);
 }

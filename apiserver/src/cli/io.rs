@@ -1,0 +1,34 @@
+//! Flags that select the I/O back end.
+
+use clap::Args;
+use mainstay_engine::runtime::io_backend::{self, IoOptions, IoRequest};
+
+use crate::serve::ServeError;
+
+/// How the server performs disk and socket I/O.
+#[derive(Debug, Clone, Args)]
+pub struct IoFlags {
+    /// I/O back end: io_uring, threads (which needs no io_uring at all), or auto, which uses
+    /// io_uring if the kernel allows it and threads otherwise
+    #[arg(long, value_name = "BACKEND", default_value = "auto")]
+    pub io_backend: IoRequest,
+    /// Let a kernel thread poll for WAL writes (SQPOLL). Saves a system call per write and keeps a
+    /// CPU busy while there are writes
+    #[arg(long)]
+    pub io_uring_sqpoll: bool,
+    /// Poll the device for completed WAL writes (IOPOLL). Needs a device with poll queues, and
+    /// keeps core 0 busy while a write is in flight
+    #[arg(long)]
+    pub io_uring_iopoll: bool,
+}
+
+impl IoFlags {
+    /// Selects the back end of this process.
+    pub(crate) fn select(&self) -> Result<(), ServeError> {
+        let mut options = IoOptions::default();
+        options.backend = self.io_backend;
+        options.sqpoll = self.io_uring_sqpoll;
+        options.iopoll = self.io_uring_iopoll;
+        io_backend::select(options).map(drop).map_err(|error| ServeError::Flag(error.to_string()))
+    }
+}

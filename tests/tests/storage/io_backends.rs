@@ -1,0 +1,40 @@
+//! The choice of the I/O back end, and cores beyond the number of CPUs.
+
+use std::process::Command;
+
+use mainstay_proto::kv;
+use mainstay_tests::grpc::{Client, block_on};
+use mainstay_tests::http;
+use mainstay_tests::process::{Directory, Mainstay, binary, deny_io_uring};
+
+fn store_without_io_uring(directory: &Directory, backend: &str) -> Command {
+    let mut command = Command::new(binary());
+    command.arg("store").arg("--data-dir").arg(directory.path());
+    command.args(["--listen-client-urls=http://127.0.0.1:0", "--cores=8", "--io-backend", backend]);
+    deny_io_uring(&mut command);
+    command
+}
+
+#[test]
+fn server_falls_back_to_threads_where_io_uring_is_refused() {
+    let directory = Directory::new();
+    let server = Mainstay::spawn(store_without_io_uring(&directory, "auto"));
+    block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        let request = kv::PutRequest { key: "key".into(), ..kv::PutRequest::default() };
+        let _: kv::PutResponse = client.unary("/etcdserverpb.KV/Put", &request).await.unwrap();
+    });
+    let metrics = http::get(&server.etcd, "/metrics").body;
+    assert!(metrics.contains("mainstay_io_backend{backend=\"threads\"} 1\n"), "{metrics}");
+    assert_eq!(metrics.matches("mainstay_core_busy_seconds_total{core=").count(), 8, "{metrics}");
+    assert_eq!(server.stderr().matches("threads I/O back end").count(), 1, "{}", server.stderr());
+    assert!(server.stop().success());
+}
+
+#[test]
+fn requested_io_uring_is_not_replaced() {
+    let directory = Directory::new();
+    let output = store_without_io_uring(&directory, "io_uring").output().unwrap();
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && stderr.contains("io_uring is not available"), "{stderr}");
+}
