@@ -1,10 +1,9 @@
 //! Handles messages from other cores.
 
 use super::collect::Collecting;
-use super::merging::SLICE_STEPS;
 use super::{Outbox, Output, Replica, Ticket};
 use crate::error::StoreError;
-use crate::message::{Message, Response, Slice};
+use crate::message::{Message, Response};
 
 impl Replica {
     pub(super) fn handle(&mut self, from: usize, message: Message, now_ms: u64, out: &mut Output) {
@@ -30,27 +29,11 @@ impl Replica {
             Message::Confirmed { number, result } => self.confirmed(number, result, out),
             Message::Replace(replacement) => self.replace(*replacement, out),
             Message::Committed(batch) => self.committed(&batch, out),
-            Message::ReadSlice { token, slice } => {
-                let Slice { range, revision, after, max_keys } = slice;
-                let mvcc = self.shard.mvcc();
-                let result = self.readable(revision).map(|()| {
-                    let mut chunk = mvcc.range_chunk(&range, revision, after.as_deref(), max_keys);
-                    if self.shard.is_ending() {
-                        chunk.retain(|record| self.shard.lives(record, revision));
-                    }
-                    chunk
-                });
-                self.send(from, Message::SliceRead { token, result }, out);
+            Message::ReadSlice { .. } | Message::Count { .. } => {
+                self.send(from, self.read_shard(&message), out);
             }
             Message::SliceRead { token, result } => {
                 self.advance_read(token, out, |read| Ok(read.slice_read(from, result?)));
-            }
-            Message::Count { token, range, revision, resume_from } => {
-                let result = self.readable(revision).map(|()| {
-                    let from = resume_from.as_deref();
-                    self.shard.count_chunk(&range, revision, from, SLICE_STEPS)
-                });
-                self.send(from, Message::Counted { token, result }, out);
             }
             Message::Counted { token, result } => {
                 self.advance_read(token, out, |read| Ok(read.slice_counted(from, result?)));

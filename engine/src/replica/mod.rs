@@ -10,6 +10,7 @@ mod cluster_tests;
 mod collect;
 mod committing;
 mod coordinator;
+mod direct_reads;
 mod dispatch;
 mod forwarding;
 mod handling;

@@ -136,7 +136,9 @@ impl Replica {
             return None;
         }
         let committed = self.shared.committed_revision();
-        self.readable(committed).ok()?;
+        if !self.is_up_to_date() || self.readable(committed).is_err() {
+            return None;
+        }
         Some((self.live_at(key, committed)?, committed))
     }
 
@@ -152,7 +154,7 @@ impl Replica {
     }
 
     /// Reads a key of this shard; `None` if only the log has it.
-    fn point_read(
+    pub(super) fn point_read(
         &self,
         request: &RangeRequest,
         key: &Bytes,

@@ -17,6 +17,7 @@ use super::cluster_config::Connected;
 use super::disk::{HistoryError, HistoryReader};
 use super::local::{AbortOnPanic, Flag};
 use super::mesh::Mesh;
+use super::replicas::Replicas;
 use super::thread::on_a_thread;
 use super::timer::{monotonic_ms, sleep};
 use super::wal::{DEPTH, WalHandle};
@@ -29,6 +30,7 @@ use crate::mvcc::Lookup;
 use crate::peer::PeerMessage;
 use crate::record::{Record, Revision};
 use crate::replica::{Heavy, Member, Output, Replica};
+use crate::request::{KeyRange, RangeRequest, RangeResponse};
 use crate::shared::Shared;
 use crate::watch::{WatchHub, WatcherId};
 
@@ -70,11 +72,17 @@ struct Slot {
 /// One core's replica and the runtime state around it.
 pub(super) struct CoreState {
     number: usize,
-    replica: RefCell<Replica>,
+    replica: Replicas,
     /// An empty `Output`, reused to avoid allocations.
     spare_output: Cell<Option<Box<Output>>>,
     shared: Arc<Shared>,
     mesh: Mesh<Message>,
+    /// A bit for each core that has messages and has not been woken for them yet.
+    cores_to_wake: Cell<u64>,
+    has_cores_to_wake: Flag,
+    /// Slices to read from other cores' shards. The limit on reads in progress bounds them.
+    shard_reads: RefCell<VecDeque<(usize, Message)>>,
+    has_shard_reads: Flag,
     /// The WAL. Only core 0 has it.
     wal: Option<WalHandle>,
     /// Set when snapshotting must stop; `snapshots_stopped` is raised once it has.
@@ -104,17 +112,22 @@ pub(super) struct CoreState {
 impl CoreState {
     pub(super) fn new(
         number: usize,
-        replica: Replica,
+        replica: Replicas,
         mesh: Mesh<Message>,
         wal: Option<WalHandle>,
         history: HistoryReader,
     ) -> Rc<CoreState> {
+        let shared = Arc::clone(replica.borrow().shared());
         Rc::new(CoreState {
             number,
-            shared: Arc::clone(replica.shared()),
-            replica: RefCell::new(replica),
+            shared,
+            replica,
             spare_output: Cell::default(),
             mesh,
+            cores_to_wake: Cell::new(0),
+            has_cores_to_wake: Flag::default(),
+            shard_reads: RefCell::default(),
+            has_shard_reads: Flag::default(),
             snapshots_stop: Cell::new(false),
             snapshots_stopped: Flag::default(),
             wal,
@@ -181,6 +194,8 @@ impl CoreState {
     /// Spawns this core's background tasks.
     pub(super) fn start(self: &Rc<Self>) {
         spawn_local(Rc::clone(self).exchange_messages());
+        spawn_local(Rc::clone(self).wake_cores());
+        spawn_local(Rc::clone(self).read_other_shards());
         spawn_local(Rc::clone(self).resume_work());
         spawn_local(Rc::clone(self).compact());
         spawn_local(Rc::clone(self).work());
@@ -223,13 +238,17 @@ impl CoreState {
                 self.mesh.send_quietly(core, Message::Committed(Arc::clone(&batch)));
                 let wanted = self.shared.is_interested(core) || batch.compacts();
                 if wanted || self.mesh.is_crowded(core) {
-                    self.mesh.wake(core);
+                    self.wake_soon(core);
                 }
             }
         }
         for (core, message) in out.messages.drain(..) {
-            self.mesh.send_quietly(core, message);
-            self.mesh.wake(core);
+            if Replica::is_shard_read(&message) {
+                self.shard_reads.borrow_mut().push_back((core, message));
+                self.has_shard_reads.raise();
+            } else {
+                self.send(core, message);
+            }
         }
         for write in out.writes.drain(..) {
             self.wal.as_ref().expect("only core 0 has the log").write(write);
@@ -282,6 +301,61 @@ impl CoreState {
         }
     }
 
+    fn send(&self, core: usize, message: Message) {
+        self.mesh.send_quietly(core, message);
+        self.wake_soon(core);
+    }
+
+    /// Wakes `core` once the tasks that are runnable now have sent their messages too.
+    fn wake_soon(&self, core: usize) {
+        const _: () = assert!(crate::limits::CORES <= u64::BITS as usize);
+        self.cores_to_wake.set(self.cores_to_wake.get() | 1 << core);
+        self.has_cores_to_wake.raise();
+    }
+
+    async fn wake_cores(self: Rc<Self>) {
+        loop {
+            self.has_cores_to_wake.lowered().await;
+            let bits = self.cores_to_wake.take();
+            let cores = (0..self.shared.cores()).filter(|core| bits >> core & 1 == 1);
+            cores.for_each(|core| self.mesh.wake(core));
+        }
+    }
+
+    /// Reads slices of other cores' shards on this core, so that their owners need not wake up.
+    async fn read_other_shards(self: Rc<Self>) {
+        loop {
+            self.has_shard_reads.lowered().await;
+            // The next slices of these reads wait for the next round.
+            let count = self.shard_reads.borrow().len().min(MESSAGES_AT_ONCE);
+            for _ in 0..count {
+                let (core, read) = self.shard_reads.borrow_mut().pop_front().expect("counted");
+                match self.with_replica_of(core, |owner| owner.read_shard_directly(&read)) {
+                    Some(slice) => {
+                        self.drive(|replica, out| {
+                            replica.receive(core, slice, monotonic_ms(), out)
+                        });
+                    }
+                    None => self.send(core, read),
+                }
+            }
+            if !self.shard_reads.borrow().is_empty() {
+                self.has_shard_reads.raise();
+                yield_now().await;
+            }
+        }
+    }
+
+    /// Reads from the replica of any core; `None` if that core is changing it.
+    fn with_replica_of<R>(
+        &self,
+        core: usize,
+        read: impl FnOnce(&Replica) -> Option<R>,
+    ) -> Option<R> {
+        let _guard = AbortOnPanic;
+        read(&*self.replica.try_borrow(core)?)
+    }
+
     /// Drops the messages if there is no peer transport.
     fn send_to_peers(&self, messages: Vec<(u64, PeerMessage)>, members: Option<&[MemberInfo]>) {
         let peers = self.peers.borrow();
@@ -301,8 +375,18 @@ impl CoreState {
         key: &[u8],
         serializable: bool,
     ) -> Option<(Option<Record>, Revision)> {
-        let _guard = AbortOnPanic;
-        self.replica.borrow().at_hand(key, serializable)
+        let owner = Replica::owner_of(key, self.shared.cores());
+        self.with_replica_of(owner, |owner| owner.at_hand(key, serializable))
+    }
+
+    /// See [`Replica::range_at_hand`].
+    pub(super) fn range_at_hand(
+        &self,
+        request: &RangeRequest,
+    ) -> Option<Result<RangeResponse, StoreError>> {
+        let KeyRange::Single(key) = &request.range else { return None };
+        let owner = Replica::owner_of(key, self.shared.cores());
+        self.with_replica_of(owner, |owner| owner.range_at_hand(request))
     }
 
     /// Submits a request to the replica and waits for the response.

@@ -19,6 +19,7 @@ pub mod net;
 pub mod peers;
 mod poller;
 pub mod recycling;
+mod replicas;
 mod restore;
 mod run_queue;
 mod scheduler;

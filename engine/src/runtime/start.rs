@@ -17,6 +17,7 @@ use super::disk::{
 };
 use super::executor::{Settings, StartError, Tuning};
 use super::mesh::{Mesh, mesh};
+use super::replicas::Replicas;
 use super::restore::{Restored, force_single_node};
 use super::signal::{Shutdown, handle_signals};
 use super::snapshots::SnapshotManager;
@@ -48,6 +49,7 @@ pub(super) struct CoreSetup {
     /// The recovered position. Other cores may already be ahead when this one starts.
     reached: Reached,
     mesh: Mesh<Message>,
+    replicas: Replicas,
     history: HistoryReader,
     shared: Arc<Shared>,
     running_servers: Arc<AtomicUsize>,
@@ -261,11 +263,12 @@ fn core_setups(
     let running_servers = Arc::new(AtomicUsize::new(cores));
     let removed = Removed::default();
     let mut leader = Some(leader);
-    let setup = |(number, (shard, mesh))| CoreSetup {
+    let setup = |(number, ((shard, mesh), replicas))| CoreSetup {
         number,
         shard,
         reached,
         mesh,
+        replicas,
         history: history.clone(),
         shared: Arc::clone(&shared),
         running_servers: Arc::clone(&running_servers),
@@ -274,7 +277,13 @@ fn core_setups(
         resume_revision: shared.taken_revision(),
         leader: leader.take(),
     };
-    shards.into_iter().zip(mesh(cores)).enumerate().map(setup).collect()
+    shards
+        .into_iter()
+        .zip(mesh(cores))
+        .zip(Replicas::for_cores(cores))
+        .enumerate()
+        .map(setup)
+        .collect()
 }
 
 /// Starts this core's tasks. Runs on its executor.
@@ -299,7 +308,13 @@ pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<
     let hub = WatchHub::new(setup.reached.revision, compacted);
     let cores = setup.shared.cores();
     let replica = Replica::new(setup.number, cores, setup.shared, setup.shard, hub, leader, index);
-    let core = CoreState::new(setup.number, replica, setup.mesh, wal, setup.history);
+    let core = CoreState::new(
+        setup.number,
+        setup.replicas.with_own(replica),
+        setup.mesh,
+        wal,
+        setup.history,
+    );
     if let Some(cluster_config) = &cluster_config {
         core.set_heartbeat(cluster_config.heartbeat());
     }

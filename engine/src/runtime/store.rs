@@ -101,6 +101,9 @@ impl Store {
 
     /// Reads keys at one revision.
     pub async fn range(&self, request: RangeRequest) -> Result<RangeResponse, StoreError> {
+        if let Some(outcome) = self.core().range_at_hand(&request) {
+            return outcome;
+        }
         expect_response!(self.core().submit(Request::Range(request)).await, Response::Range(response) => response)
     }
 
