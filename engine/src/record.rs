@@ -1,7 +1,13 @@
-//! One version of one key: immutable, shared, one allocation.
+//! One version of one key: immutable and shared.
+
+pub(crate) mod chunk;
+mod row;
+
+use std::fmt;
 
 use bytes::Bytes;
-use triomphe::ThinArc;
+use chunk::Chunk;
+use row::{Metadata, RowRef};
 
 /// The store's revision: a counter over all changes. A fresh store is at revision 1, as etcd's is.
 pub type Revision = i64;
@@ -9,22 +15,28 @@ pub type Revision = i64;
 /// A lease's identity; 0 means "no lease".
 pub type LeaseId = i64;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Header {
-    create_revision: Revision,
-    mod_revision: Revision,
-    /// Changes since the key was created; 0 marks a tombstone, as in etcd.
-    version: i64,
-    lease: LeaseId,
-    key_length: u32,
-}
-
 /// One version of one key, or the tombstone that ended it.
 ///
-/// A record is immutable and reference counted across cores. Header, key and value are a single
-/// allocation, so a million small keys cost a million allocations and not three.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Record(ThinArc<Header, u8>);
+/// A record is immutable and reference counted across cores. Metadata, key and value are a single
+/// allocation, or stay in the snapshot data that they were loaded with.
+#[derive(Clone)]
+pub struct Record(RowRef);
+
+impl PartialEq for Record {
+    fn eq(&self, other: &Record) -> bool {
+        (self.0.metadata(), self.key(), self.value())
+            == (other.0.metadata(), other.key(), other.value())
+    }
+}
+
+impl Eq for Record {}
+
+impl fmt::Debug for Record {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (key, value) = (self.key().escape_ascii(), self.value().escape_ascii());
+        write!(formatter, "Record(\"{key}\" = \"{value}\", {:?})", self.0.metadata())
+    }
+}
 
 impl Record {
     /// A live version. `version` counts from 1.
@@ -38,29 +50,16 @@ impl Record {
     ) -> Record {
         assert!(version > 0, "a live version counts from 1");
         assert!(create_revision <= mod_revision);
-        Record::build(
-            Header { create_revision, mod_revision, version, lease, key_length: key.len() as u32 },
-            key,
-            value,
-        )
+        Record(RowRef::new(Metadata { create_revision, mod_revision, version, lease }, key, value))
     }
 
     /// A tombstone: `key` was deleted at `mod_revision`.
     pub fn tombstone(key: &[u8], mod_revision: Revision) -> Record {
-        Record::build(
-            Header {
-                create_revision: 0,
-                mod_revision,
-                version: 0,
-                lease: 0,
-                key_length: key.len() as u32,
-            },
-            key,
-            &[],
-        )
+        let metadata = Metadata { create_revision: 0, mod_revision, version: 0, lease: 0 };
+        Record(RowRef::new(metadata, key, &[]))
     }
 
-    /// Like [`new`](Record::new), from key and value already concatenated, which saves a copy.
+    /// Like [`new`](Record::new), from key and value already concatenated.
     pub(crate) fn from_joined(
         joined: &[u8],
         key_length: usize,
@@ -69,45 +68,62 @@ impl Record {
         version: i64,
         lease: LeaseId,
     ) -> Record {
-        assert!(version > 0, "a live version counts from 1");
-        assert!(create_revision <= mod_revision && key_length <= joined.len());
-        let key_length = u32::try_from(key_length).expect("keys are shorter than 4 GiB");
-        let header = Header { create_revision, mod_revision, version, lease, key_length };
-        Record(ThinArc::from_header_and_slice(header, joined))
+        let (key, value) = joined.split_at(key_length);
+        Record::new(key, value, create_revision, mod_revision, version, lease)
+    }
+
+    /// Uses an archived snapshot row inside `chunk` without copying it. `None` unless the row lies
+    /// in the chunk and, read as a record, has the data `key_and_value`.
+    pub(crate) fn in_place<R>(chunk: &Chunk, row: &R, key_and_value: &[u8]) -> Option<Record> {
+        let offset = std::ptr::from_ref(row).addr().checked_sub(chunk.bytes().as_ptr().addr())?;
+        // Archives are little endian.
+        let row = RowRef::in_place(chunk, offset).filter(|_| cfg!(target_endian = "little"))?;
+        std::ptr::eq(row.data(), key_and_value).then_some(Record(row))
+    }
+
+    /// Whether this record keeps a snapshot chunk in memory.
+    pub(crate) fn is_in_place(&self) -> bool {
+        self.0.is_in_place()
+    }
+
+    /// Whether this record keeps a chunk in memory that has lost a fifth of its records.
+    pub(crate) fn is_in_sparse_chunk(&self) -> bool {
+        self.0.is_in_sparse_chunk()
+    }
+
+    /// Copies this record to the heap if it is in a snapshot chunk.
+    pub(crate) fn detach(&mut self) {
+        if self.is_in_place() {
+            self.0 = RowRef::new(*self.0.metadata(), self.key(), self.value());
+        }
     }
 
     /// The key followed by the value.
     pub(crate) fn key_and_value(&self) -> &[u8] {
-        &self.0.slice
+        self.0.data()
     }
 
-    fn build(header: Header, key: &[u8], value: &[u8]) -> Record {
-        assert!(u32::try_from(key.len()).is_ok());
-        let mut joined = Vec::with_capacity(key.len() + value.len());
-        joined.extend_from_slice(key);
-        joined.extend_from_slice(value);
-        Record(ThinArc::from_header_and_slice(header, &joined))
-    }
-
-    /// Prefetches the header and a key of typical length.
+    /// Prefetches the metadata and, on the heap, a key of typical length.
     pub(crate) fn prefetch(&self) {
-        crate::prefetch::from(self.0.heap_ptr().cast(), 192);
+        crate::prefetch::from(self.0.start().cast_const().cast(), 192);
     }
 
     /// Whether both share one allocation. Separately created records do not, even if they are
     /// equal.
     pub fn is(&self, other: &Record) -> bool {
-        self.0.heap_ptr() == other.0.heap_ptr()
+        self.0.start() == other.0.start()
     }
 
     /// The key.
+    #[inline]
     pub fn key(&self) -> &[u8] {
-        &self.0.slice[..self.0.header.header.key_length as usize]
+        &self.0.data()[..self.0.key_length()]
     }
 
     /// The value; empty for a tombstone.
+    #[inline]
     pub fn value(&self) -> &[u8] {
-        &self.0.slice[self.0.header.header.key_length as usize..]
+        &self.0.data()[self.0.key_length()..]
     }
 
     /// The value as shared bytes that keep this record alive: nothing is copied.
@@ -123,27 +139,27 @@ impl Record {
 
     /// The revision at which the key was last created; 0 for a tombstone.
     pub fn create_revision(&self) -> Revision {
-        self.0.header.header.create_revision
+        self.0.metadata().create_revision
     }
 
     /// The revision of this version.
     pub fn mod_revision(&self) -> Revision {
-        self.0.header.header.mod_revision
+        self.0.metadata().mod_revision
     }
 
     /// How often the key was written since it was created; 0 for a tombstone.
     pub fn version(&self) -> i64 {
-        self.0.header.header.version
+        self.0.metadata().version
     }
 
     /// The lease that this version is attached to; 0 for none.
     pub fn lease(&self) -> LeaseId {
-        self.0.header.header.lease
+        self.0.metadata().lease
     }
 
     /// Whether this record marks a deletion.
     pub fn is_tombstone(&self) -> bool {
-        self.0.header.header.version == 0
+        self.0.metadata().version == 0
     }
 }
 

@@ -117,13 +117,15 @@ impl Shard {
         committed: Revision,
         take: TakeRevision<'_>,
     ) -> Outcome {
-        let Evaluation { result, changes, visible_at } =
+        let Evaluation { result, mut changes, visible_at } =
             evaluate(&*self, committed, take, &transaction);
         if let Err(StoreError::LeaseNotFound(lease)) = result {
             return Outcome::UnknownLease { lease, transaction, visible_at };
         }
-        for change in &changes {
+        for change in &mut changes {
             self.install(change.record.clone());
+            // Watch history must not keep whole snapshot chunks in memory.
+            change.previous.iter_mut().for_each(Record::detach);
         }
         let effect = (!changes.is_empty()).then_some(Effect { revision: visible_at, changes });
         Outcome::Done(Done { result, effect, visible_at })
@@ -201,6 +203,12 @@ impl Shard {
     /// Compacts up to `max_keys` keys. Returns whether it is done.
     pub fn compact_slice(&mut self, max_keys: usize) -> bool {
         self.mvcc.compact_slice(max_keys)
+    }
+
+    /// Copies some records out of sparse snapshot chunks. Returns whether it is done.
+    pub(crate) fn relocate_slice(&mut self) -> bool {
+        const KEYS: u32 = 512;
+        self.mvcc.relocate_slice(KEYS)
     }
 
     /// Freezes `ranges` for a cross-shard transaction that accesses only them and attaches keys

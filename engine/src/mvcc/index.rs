@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use super::compaction_queue::CompactionQueue;
 use super::order::Order;
+use super::relocation::Relocation;
 use super::version::{Entries, Handle, Left, Superseded, Versions, Visible};
 use crate::error::StoreError;
 use crate::hash_index::HashIndex;
@@ -43,6 +44,7 @@ pub struct Mvcc {
     /// Keys changed by revisions that could still be rolled back, by revision.
     unsettled: VecDeque<(Revision, Handle)>,
     pub(super) settled: Revision,
+    pub(super) relocation: Relocation,
 }
 
 impl Usage {
@@ -157,7 +159,11 @@ impl Mvcc {
 
     /// Adds a key to the slab and the hash index. The caller adds it to the ordered index.
     pub(super) fn add_key(&mut self, hash: u64, record: Record, previous: Revision) -> Handle {
+        let is_in_place = record.is_in_place();
         let handle = self.entries.insert(Versions::new(record, previous));
+        if is_in_place {
+            self.relocation.note_in_place(handle);
+        }
         self.hashes.insert(hash, handle);
         handle
     }

@@ -8,6 +8,7 @@ mod compaction_queue;
 mod index;
 mod order;
 pub mod range;
+mod relocation;
 mod restoring;
 mod sorting;
 pub mod transaction;

@@ -139,12 +139,23 @@ impl Versions {
             record.mod_revision(),
         );
         let same_revision = self.newest.mod_revision() == record.mod_revision();
-        let before = std::mem::replace(&mut self.newest, record);
+        let mut before = std::mem::replace(&mut self.newest, record);
+        // An old version must not keep a whole snapshot chunk in memory.
+        before.detach();
         if same_revision {
             return Superseded::Replaced(before);
         }
         self.older.get_or_insert_default().0.push_back(before.clone());
         Superseded::Kept(before)
+    }
+
+    /// Copies the newest version out of a sparse snapshot chunk. Returns whether it is still in a
+    /// chunk.
+    pub(super) fn relocate(&mut self) -> bool {
+        if self.newest.is_in_sparse_chunk() {
+            self.newest.detach();
+        }
+        self.newest.is_in_place()
     }
 
     /// Makes `record`, which must not be older, the only version and returns the previous one.

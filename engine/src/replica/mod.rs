@@ -361,6 +361,11 @@ impl Replica {
         !done
     }
 
+    /// See [`Shard::relocate_slice`].
+    pub(crate) fn relocate_slice(&mut self) -> bool {
+        self.shard.relocate_slice()
+    }
+
     fn send(&mut self, to: usize, message: Message, out: &mut Output) {
         if to == self.core {
             self.own.push_back(message);

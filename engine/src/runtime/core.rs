@@ -97,6 +97,7 @@ pub(super) struct CoreState {
     pump: Flag,
     resume: Flag,
     compact: Flag,
+    relocate: Flag,
     work: Flag,
     look_up: Flag,
     /// Number of lookup batches in progress.
@@ -138,6 +139,7 @@ impl CoreState {
             pump: Flag::default(),
             resume: Flag::default(),
             compact: Flag::default(),
+            relocate: Flag::default(),
             work: Flag::default(),
             lookups: RefCell::default(),
             look_up: Flag::default(),
@@ -198,6 +200,7 @@ impl CoreState {
         spawn_local(Rc::clone(self).read_other_shards());
         spawn_local(Rc::clone(self).resume_work());
         spawn_local(Rc::clone(self).compact());
+        spawn_local(Rc::clone(self).relocate());
         spawn_local(Rc::clone(self).work());
         spawn_local(Rc::clone(self).serve_lookups());
         // WAL replay may have restored versions that were already compacted.
@@ -484,6 +487,16 @@ impl CoreState {
         }
     }
 
+    /// Frees the snapshot chunks whose records have partly been overwritten or deleted.
+    async fn relocate(self: Rc<Self>) {
+        loop {
+            self.relocate.lowered().await;
+            while !self.drive(|replica, _| replica.relocate_slice()) {
+                yield_now().await;
+            }
+        }
+    }
+
     /// Looks up old versions in the WAL. Several batches run concurrently, so one that waits for a
     /// key index rebuild does not block the others.
     async fn serve_lookups(self: Rc<Self>) {
@@ -599,6 +612,7 @@ impl CoreState {
             self.drive(|replica, out| replica.tick(monotonic_ms(), out));
             self.refresh_facts();
             self.check_space();
+            self.relocate.raise();
             // Drain commit messages, which arrive without a wake-up when this core has no waiter.
             self.mesh.wake_self();
         }

@@ -18,6 +18,7 @@ use super::rows::{
 };
 use crate::mvcc::Settled;
 use crate::placement;
+use crate::record::chunk::Chunk;
 
 /// Read access to a snapshot.
 pub trait SnapshotBytes {
@@ -312,6 +313,17 @@ impl Layout {
         &self,
         number: usize,
         bytes: &[u8],
+        visit: impl FnMut(Settled),
+    ) -> Result<(), SnapshotError> {
+        self.entries_in(None, number, bytes, visit)
+    }
+
+    /// Like [`entries`](Layout::entries), but without copying records if `bytes` lie in `chunk`.
+    pub(crate) fn entries_in(
+        &self,
+        chunk: Option<&Chunk>,
+        number: usize,
+        bytes: &[u8],
         mut visit: impl FnMut(Settled),
     ) -> Result<(), SnapshotError> {
         let block = &self.blocks[number];
@@ -328,7 +340,7 @@ impl Layout {
                 return Err(wrong("the keys of a block do not ascend"));
             }
             last = Some(key);
-            let entry = row.entry().ok_or_else(|| wrong("a record that can't have been"))?;
+            let entry = row.entry(chunk).ok_or_else(|| wrong("a record that can't have been"))?;
             if entry.record.mod_revision() > self.footer.end.revision {
                 return Err(wrong("a record is newer than the snapshot"));
             }
@@ -387,7 +399,7 @@ impl Layout {
         let Some(row) = rows.rows.get(slot).filter(|row| row.key() == Some(key)) else {
             return Ok(None);
         };
-        let entry = row.entry();
+        let entry = row.entry(None);
         entry.map(Some).ok_or_else(|| self.damaged(block.offset, "a record that can't have been"))
     }
 

@@ -7,6 +7,7 @@ use rkyv::with::InlineAsBox;
 use rkyv::{Archive, Serialize};
 
 use crate::mvcc::Settled;
+use crate::record::chunk::Chunk;
 use crate::record::{LeaseId, Record};
 
 /// A named document of server state.
@@ -26,6 +27,7 @@ pub struct LeaseRow {
     pub remaining: i64,
 }
 
+/// The archived form is also the memory layout of a [`Record`].
 #[derive(Archive, Serialize)]
 pub(super) struct RecordRow<'a> {
     pub(super) create_revision: i64,
@@ -105,8 +107,8 @@ impl ArchivedRecordRow<'_> {
         self.joined.get().get(..self.key_length.to_native() as usize)
     }
 
-    /// The entry, if the row is valid.
-    pub(super) fn entry(&self) -> Option<Settled> {
+    /// The entry, if the row is valid. A live record stays in `chunk` if the row is there.
+    pub(super) fn entry(&self, chunk: Option<&Chunk>) -> Option<Settled> {
         let key_length = self.key_length.to_native() as usize;
         let (create, modified) = (self.create_revision.to_native(), self.mod_revision.to_native());
         let (version, lease) = (self.version.to_native(), self.lease.to_native());
@@ -120,7 +122,10 @@ impl ArchivedRecordRow<'_> {
                 Record::tombstone(&self.joined, modified)
             }
             1.. if (1..=modified).contains(&create) => {
-                Record::from_joined(&self.joined, key_length, create, modified, version, lease)
+                let in_place = chunk.and_then(|chunk| Record::in_place(chunk, self, &self.joined));
+                in_place.unwrap_or_else(|| {
+                    Record::from_joined(&self.joined, key_length, create, modified, version, lease)
+                })
             }
             _ => return None,
         };

@@ -100,14 +100,21 @@ impl SnapshotFile {
         extent: &Extent,
         buffer: &mut AlignedBuffer,
     ) -> Result<(), SnapshotError> {
-        buffer.resize((extent.end - extent.start) as usize);
+        buffer.resize(extent.bytes());
+        self.read_extent_into(extent, buffer.bytes_mut())
+    }
+
+    /// `bytes` must be page-aligned and have the extent's length.
+    pub(super) fn read_extent_into(
+        &self,
+        extent: &Extent,
+        bytes: &mut [u8],
+    ) -> Result<(), SnapshotError> {
         let file = self.direct.as_ref().unwrap_or(&self.file);
-        file.read_exact_at(buffer.bytes_mut(), extent.start).map_err(|error| {
-            SnapshotError::Unreadable {
-                file: self.name(),
-                offset: extent.start,
-                reason: error.to_string(),
-            }
+        file.read_exact_at(bytes, extent.start).map_err(|error| SnapshotError::Unreadable {
+            file: self.name(),
+            offset: extent.start,
+            reason: error.to_string(),
         })
     }
 
@@ -159,4 +166,10 @@ pub(super) struct Extent {
     pub(super) start: u64,
     pub(super) end: u64,
     pub(super) blocks: std::ops::Range<usize>,
+}
+
+impl Extent {
+    pub(super) fn bytes(&self) -> usize {
+        (self.end - self.start) as usize
+    }
 }

@@ -3,20 +3,27 @@
 //! One thread per shard inserts keys in order. Reader threads, several per run if there are enough
 //! CPUs, read, verify and decode extents round-robin, so the shard's thread receives them in order.
 //! Each reader buffers at most two extents.
+//!
+//! Records are not copied: an extent is read into a [chunk](crate::record::chunk), verified, and
+//! its rows are used where they are. Only the indexes are built.
 
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread;
 
 use super::file::{Extent, SnapshotFile};
 use crate::mvcc::Settled;
 use crate::placement;
+use crate::record::chunk::{self, Chunk, ChunkMut};
 use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::shard::Shard;
 use crate::snapshot::SnapshotError;
 
 /// Read size.
-const EXTENT_BYTES: u64 = 1 << 20;
+const EXTENT_BYTES: u64 = chunk::CAPACITY as u64;
+
+/// The sizes of extents that are kept as chunks. A smaller one would waste too much of its chunk.
+const IN_PLACE_BYTES: RangeInclusive<usize> = chunk::CAPACITY / 5 * 4..=chunk::CAPACITY;
 
 /// Decoded extents that a reader thread may buffer.
 const PIECES_READY: usize = 2;
@@ -32,6 +39,13 @@ pub(super) type Hashed = (u64, Settled);
 
 type Piece = Result<Vec<Hashed>, SnapshotError>;
 
+/// The keys of one shard.
+#[derive(Clone, Copy)]
+struct Share {
+    number: usize,
+    count: usize,
+}
+
 /// Loads a snapshot into empty shards, using about `processors` CPUs.
 pub fn load(
     file: &SnapshotFile,
@@ -46,9 +60,9 @@ pub fn load(
             .enumerate()
             .map(|(number, shard)| {
                 let runs = file.layout().runs_of_shard(number, count);
-                // With a different shard count, runs also contain keys of other shards.
-                let all = file.layout().header.runs as usize == count;
-                let mine = move |hash| all || placement::shard_of(hash, count) == number;
+                // A run may also contain the keys of other shards.
+                let has_whole_runs = (file.layout().header.runs as usize).is_multiple_of(count);
+                let mine = (!has_whole_runs).then_some(Share { number, count });
                 shard.reserve(file.layout().footer.records as usize / count);
                 scope.spawn(move || build(file, runs, mine, shard, readers))
             })
@@ -63,7 +77,7 @@ pub fn load(
 fn build(
     file: &SnapshotFile,
     runs: Range<u32>,
-    mine: impl Fn(u64) -> bool + Copy + Send,
+    mine: Option<Share>,
     shard: &mut Shard,
     readers: usize,
 ) -> Result<(), SnapshotError> {
@@ -102,15 +116,10 @@ fn restore(shard: &mut Shard, batch: &mut Vec<Hashed>) {
 }
 
 /// Reads extents and sends their entries until the receiver is dropped.
-fn read(
-    file: &SnapshotFile,
-    extents: &[Extent],
-    mine: impl Fn(u64) -> bool,
-    sender: &SyncSender<Piece>,
-) {
+fn read(file: &SnapshotFile, extents: &[Extent], mine: Option<Share>, sender: &SyncSender<Piece>) {
     let mut buffer = AlignedBuffer::default();
     for extent in extents {
-        let piece = read_extent(file, extent, &mine, &mut buffer);
+        let piece = read_extent(file, extent, mine, &mut buffer);
         let failed = piece.is_err();
         if sender.send(piece).is_err() || failed {
             return;
@@ -121,20 +130,38 @@ fn read(
 fn read_extent(
     file: &SnapshotFile,
     extent: &Extent,
-    mine: &impl Fn(u64) -> bool,
+    mine: Option<Share>,
     buffer: &mut AlignedBuffer,
 ) -> Piece {
-    file.read_extent(extent, buffer)?;
+    let is_in_place = mine.is_none() && IN_PLACE_BYTES.contains(&extent.bytes());
+    let Some(mut chunk) = is_in_place.then(ChunkMut::new).flatten() else {
+        file.read_extent(extent, buffer)?;
+        return decode_extent(file, extent, mine, buffer.bytes(), None);
+    };
+    file.read_extent_into(extent, &mut chunk.bytes_mut()[..extent.bytes()])?;
+    let chunk = chunk.freeze();
+    let entries = decode_extent(file, extent, mine, chunk.bytes(), Some(&chunk));
+    chunk.finish();
+    entries
+}
+
+/// Verifies the blocks in `bytes` and returns their entries, or only those of `mine`.
+fn decode_extent(
+    file: &SnapshotFile,
+    extent: &Extent,
+    mine: Option<Share>,
+    bytes: &[u8],
+    chunk: Option<&Chunk>,
+) -> Piece {
     let layout = file.layout();
     let rows = extent.blocks.clone().map(|number| layout.blocks()[number].rows as usize).sum();
     let mut entries = Vec::with_capacity(rows);
     for number in extent.blocks.clone() {
         let block = &layout.blocks()[number];
         let start = (block.offset - extent.start) as usize;
-        let bytes = &buffer.bytes()[start..start + block.bytes()];
-        layout.entries(number, bytes, |entry| {
+        layout.entries_in(chunk, number, &bytes[start..start + block.bytes()], |entry| {
             let hash = placement::hash(entry.record.key());
-            if mine(hash) {
+            if mine.is_none_or(|mine| placement::shard_of(hash, mine.count) == mine.number) {
                 entries.push((hash, entry));
             }
         })?;

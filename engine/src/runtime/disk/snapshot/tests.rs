@@ -98,6 +98,47 @@ fn any_number_of_shards_loads_a_snapshot() {
 }
 
 #[test]
+fn large_snapshot_is_used_in_place_until_its_chunks_are_sparse() {
+    let directory = TestDirectory::new();
+    let folder = folder(&directory);
+    let mut entries: Vec<Settled> = (1..4900).map(entry).collect();
+    for Settled { record, .. } in entries.iter_mut().filter(|entry| !entry.record.is_tombstone()) {
+        let (value, revision) = (record.value().repeat(3), record.mod_revision());
+        *record = Record::new(record.key(), &value, 100, revision, 2, record.lease());
+    }
+    entries.sort_by(|left, right| left.record.key().cmp(right.record.key()));
+    let file = write(&folder, 9, &entries);
+    let contents = |shard: &Shard| shard.settled_chunk(None, i64::MAX, usize::MAX).entries;
+    let in_place =
+        |shard: &Shard| contents(shard).iter().filter(|entry| entry.record.is_in_place()).count();
+
+    // Chunks would hold the records of other shards too.
+    let mut shards = [Shard::default(), Shard::default()];
+    load(&file, &mut shards, 2).unwrap();
+    assert_eq!(shards.each_ref().map(in_place), [0, 0]);
+
+    let mut shards = [Shard::default()];
+    load(&file, &mut shards, 2).unwrap();
+    let [shard] = &mut shards;
+    while !shard.relocate_slice() {}
+    assert!(in_place(shard) > entries.len() / 2, "{}", in_place(shard));
+    assert!(contents(shard) == entries);
+
+    let borrowed = contents(shard).into_iter().find(|entry| entry.record.is_in_place()).unwrap();
+    let (borrowed, expected) = (borrowed.record.value_bytes(), borrowed.record.value().to_vec());
+    for (revision, entry) in (6000..).zip(entries.iter_mut().step_by(2)) {
+        entry.previous = entry.record.mod_revision();
+        entry.record = Record::new(entry.record.key(), b"new", revision, revision, 1, 0);
+        shard.install(entry.record.clone());
+    }
+    while !shard.relocate_slice() {}
+    assert_eq!(in_place(shard), 0);
+    assert!(contents(shard) == entries);
+    drop(shards);
+    assert_eq!(borrowed, expected);
+}
+
+#[test]
 fn every_reader_reports_damage_with_its_offset() {
     let directory = TestDirectory::new();
     let folder = folder(&directory);

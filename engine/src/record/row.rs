@@ -1,0 +1,204 @@
+//! The storage of a record: one pointer, to a heap allocation or to a row of a loaded snapshot.
+//!
+//! Both have the layout of an archived snapshot row, so reading a record does not depend on where
+//! it is. Only cloning and dropping do.
+#![allow(unsafe_code)] // a tagged, reference-counted pointer
+
+use std::alloc::{self, Layout};
+use std::mem::{ManuallyDrop, forget, offset_of};
+use std::ptr::NonNull;
+use std::sync::atomic::{AtomicU64, Ordering, fence};
+
+use super::chunk::{self, Chunk};
+
+/// The pointer tag of a row inside a [`Chunk`].
+const IN_PLACE: usize = 1;
+
+/// The metadata of a record.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[repr(C)]
+pub(super) struct Metadata {
+    pub(super) create_revision: i64,
+    pub(super) mod_revision: i64,
+    /// Changes since the key was created; 0 marks a tombstone, as in etcd.
+    pub(super) version: i64,
+    pub(super) lease: i64,
+}
+
+/// Every bit pattern is a valid value.
+#[repr(C)]
+struct Row {
+    metadata: Metadata,
+    /// The reference count of a heap row. A snapshot row has unrelated data here.
+    references: AtomicU64,
+    key_length: u32,
+    /// The distance from this field to the key, which the value follows.
+    data_offset: i32,
+    data_length: u32,
+}
+
+/// A shared reference to an immutable row. `key_length <= data_length`, and the data lies in the
+/// same allocation or chunk.
+pub(super) struct RowRef(NonNull<u8>);
+
+// SAFETY: a row is immutable apart from its atomic reference count, and so is a chunk.
+unsafe impl Send for RowRef {}
+// SAFETY: as for `Send`.
+unsafe impl Sync for RowRef {}
+
+fn heap_layout(data_length: u32) -> Layout {
+    let size = size_of::<Row>() + data_length as usize;
+    Layout::from_size_align(size, align_of::<Row>()).expect("4 GiB fit the address space")
+}
+
+impl RowRef {
+    /// Copies a key and a value to the heap.
+    pub(super) fn new(metadata: Metadata, key: &[u8], value: &[u8]) -> RowRef {
+        let data_length = u32::try_from(key.len() + value.len()).expect("a record is below 4 GiB");
+        let row = Row {
+            metadata,
+            references: AtomicU64::new(1),
+            key_length: key.len() as u32,
+            data_offset: (size_of::<Row>() - offset_of!(Row, data_offset)) as i32,
+            data_length,
+        };
+        let layout = heap_layout(data_length);
+        // SAFETY: the layout is not empty.
+        let start = NonNull::new(unsafe { alloc::alloc(layout) });
+        let start = start.unwrap_or_else(|| alloc::handle_alloc_error(layout));
+        // SAFETY: the new allocation is aligned for the row and holds it, the key and the value.
+        unsafe {
+            start.cast().write(row);
+            let data = start.add(size_of::<Row>()).as_ptr();
+            data.copy_from_nonoverlapping(key.as_ptr(), key.len());
+            data.add(key.len()).copy_from_nonoverlapping(value.as_ptr(), value.len());
+        }
+        RowRef(start)
+    }
+
+    /// Refers to the row at `offset` of a chunk's data. `None` unless it and its data lie within.
+    pub(super) fn in_place(chunk: &Chunk, offset: usize) -> Option<RowRef> {
+        if !offset.is_multiple_of(align_of::<Row>()) || offset > chunk::CAPACITY - size_of::<Row>()
+        {
+            return None;
+        }
+        // SAFETY: the row is aligned and within the chunk's initialized, immutable data.
+        let (start, row) = unsafe {
+            let start = chunk.data().add(offset);
+            (start, start.cast::<Row>().as_ref())
+        };
+        let field = offset + offset_of!(Row, data_offset);
+        let data_end =
+            field.checked_add_signed(row.data_offset as isize)? + row.data_length as usize;
+        if data_end > chunk::CAPACITY || row.key_length > row.data_length {
+            return None;
+        }
+        forget(chunk.clone());
+        Some(RowRef(start.map_addr(|address| address | IN_PLACE)))
+    }
+
+    #[inline]
+    pub(super) fn is_in_place(&self) -> bool {
+        self.0.addr().get() & IN_PLACE != 0
+    }
+
+    /// The address of the row.
+    #[inline]
+    pub(super) fn start(&self) -> *mut u8 {
+        self.0.as_ptr().map_addr(|address| address & !IN_PLACE)
+    }
+
+    #[inline]
+    fn row(&self) -> &Row {
+        // SAFETY: this reference keeps the row alive, and both constructors align it.
+        unsafe { &*self.start().cast() }
+    }
+
+    /// This reference's chunk, which must only be dropped together with the reference.
+    #[inline]
+    fn chunk(&self) -> Option<ManuallyDrop<Chunk>> {
+        // SAFETY: a tagged pointer is from `in_place` or `clone`, which leaked a chunk reference.
+        self.is_in_place().then(|| ManuallyDrop::new(unsafe { Chunk::containing(self.0) }))
+    }
+
+    pub(super) fn is_in_sparse_chunk(&self) -> bool {
+        self.chunk().is_some_and(|chunk| chunk.is_sparse())
+    }
+
+    #[inline]
+    pub(super) fn metadata(&self) -> &Metadata {
+        &self.row().metadata
+    }
+
+    /// The key followed by the value.
+    #[inline]
+    pub(super) fn data(&self) -> &[u8] {
+        let row = self.row();
+        let offset = offset_of!(Row, data_offset) as isize + row.data_offset as isize;
+        // SAFETY: the data is immutable and lies in the memory that this reference keeps alive.
+        unsafe { std::slice::from_raw_parts(self.start().offset(offset), row.data_length as usize) }
+    }
+
+    #[inline]
+    pub(super) fn key_length(&self) -> usize {
+        self.row().key_length as usize
+    }
+}
+
+impl Clone for RowRef {
+    #[inline]
+    fn clone(&self) -> RowRef {
+        match self.chunk() {
+            Some(chunk) => forget(Chunk::clone(&chunk)),
+            // A 64-bit count cannot overflow within the life of a process.
+            None => drop(self.row().references.fetch_add(1, Ordering::Relaxed)),
+        }
+        RowRef(self.0)
+    }
+}
+
+impl Drop for RowRef {
+    fn drop(&mut self) {
+        if let Some(chunk) = self.chunk() {
+            drop(ManuallyDrop::into_inner(chunk));
+        } else if self.row().references.fetch_sub(1, Ordering::Release) == 1 {
+            fence(Ordering::Acquire);
+            let layout = heap_layout(self.row().data_length);
+            // SAFETY: this was the last reference, and `new` allocated the row with this layout.
+            unsafe { alloc::dealloc(self.start(), layout) };
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::chunk::ChunkMut;
+    use super::*;
+
+    #[test]
+    fn rows_that_reach_outside_their_chunk_are_rejected() {
+        let (end, field) = (chunk::CAPACITY as i32, offset_of!(Row, data_offset) as i32);
+        for (offset, key_length, data_start, data_length, is_valid) in [
+            (64, 2, 0, 8, true),
+            (64, 8, end - 8, 8, true),
+            (64, 0, end, 0, true),
+            (64, 9, 0, 8, false),
+            (64, 2, -1, 8, false),
+            (64, 2, end - 7, 8, false),
+            (64, 2, 0, -1, false),
+            (68, 2, 0, 8, false),
+        ] {
+            let mut chunk = ChunkMut::new().unwrap();
+            let fields =
+                [key_length, data_start - offset - field, data_length].map(i32::to_ne_bytes);
+            let at = offset as usize + offset_of!(Row, key_length);
+            chunk.bytes_mut()[at..][..12].copy_from_slice(fields.as_flattened());
+            let chunk = chunk.freeze();
+            assert!(RowRef::in_place(&chunk, chunk::CAPACITY - 8).is_none());
+            let row = RowRef::in_place(&chunk, offset as usize);
+            drop(chunk);
+            let data = row.as_ref().map(|row| row.clone().data().to_vec());
+            assert_eq!(data, is_valid.then(|| vec![0; data_length as usize]), "{data_start}");
+        }
+    }
+}
