@@ -53,6 +53,7 @@ mod entries;
 mod error;
 mod file;
 mod frames;
+mod fs;
 mod history;
 mod history_index;
 #[cfg(test)]
@@ -69,6 +70,8 @@ mod priority;
 mod probe;
 mod recovery;
 mod ring;
+#[cfg(test)]
+mod simulation_tests;
 #[cfg(test)]
 mod skipped_segments_tests;
 mod snapshot;

@@ -3,12 +3,11 @@
 //! `FORMAT` holds the format number and the checksum salt. `LOCK` is flocked by the process that
 //! uses the directory and holds its pid. The WAL is in `member/wal`.
 
-use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
-use std::io::{self, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use super::error::DiskError;
+use super::fs::{self, Access, File};
 use super::identity::{self, Identity};
 use super::recovery::Recovery;
 use super::snapshot::SnapshotFolder;
@@ -43,7 +42,7 @@ impl DataDirectory {
     /// Opens `path`, creating it if necessary.
     pub fn open(path: &Path) -> Result<DataDirectory, DiskError> {
         let wal = path.join("member").join("wal");
-        if path.join("member").join("snap").join("db").exists() {
+        if fs::exists(&path.join("member").join("snap").join("db")) {
             return Err(DiskError::ForeignDirectory { path: path.to_owned() });
         }
         create_directories(&wal).map_err(DiskError::directory(path, "creating directories"))?;
@@ -106,8 +105,8 @@ impl DataDirectory {
     /// Whether the directory has never held data.
     pub fn is_fresh(&self) -> Result<bool, DiskError> {
         let failed = DiskError::directory(&self.path, "looking whether there is a log");
-        let mut files = fs::read_dir(&self.wal).map_err(&failed)?;
-        Ok(files.next().is_none() && self.version < FORMAT_SNAPSHOTS && self.identity()?.is_none())
+        let files = fs::list(&self.wal).map_err(&failed)?;
+        Ok(files.is_empty() && self.version < FORMAT_SNAPSHOTS && self.identity()?.is_none())
     }
 
     /// Reads the member identity, if one was written.
@@ -121,56 +120,33 @@ impl DataDirectory {
     }
 }
 
-/// Creates `path` and its missing parents, then syncs them. Syncing last lets one file system
-/// journal commit cover all of them.
-fn create_directories(path: &Path) -> io::Result<()> {
-    let missing: Vec<&Path> = path.ancestors().take_while(|path| !path.is_dir()).collect();
-    let missing = missing.into_iter().filter(|path| !path.as_os_str().is_empty());
-    let missing: Vec<&Path> = missing.collect();
+/// Creates the WAL directory and its missing parents, then syncs them. Syncing last lets one file
+/// system journal commit cover all of them.
+fn create_directories(wal: &Path) -> io::Result<()> {
+    let is_missing = |path: &&Path| !path.as_os_str().is_empty() && !fs::is_directory(path);
+    let missing: Vec<&Path> = wal.ancestors().take_while(is_missing).collect();
     for path in missing.iter().rev() {
-        match DirBuilder::new().mode(0o700).create(path) {
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists && path.is_dir() => {}
+        match fs::create_directory(path) {
+            Err(error)
+                if error.kind() == io::ErrorKind::AlreadyExists && fs::is_directory(path) => {}
             result => result?,
         }
     }
-    for path in missing.iter().rev() {
-        sync_directory(path.parent().unwrap_or(Path::new(".")))?;
-    }
-    Ok(())
-}
-
-/// Makes the directory entries of `path` durable.
-pub(super) fn sync_directory(path: &Path) -> io::Result<()> {
-    let path = if path.as_os_str().is_empty() { Path::new(".") } else { path };
-    File::open(path)?.sync_all()
+    // `wal`, `member` and the data directory are synced even if they existed: a process that was
+    // killed may have left names in them that are not durable, and this one will rely on them.
+    wal.ancestors().take((missing.len() + 1).max(3)).try_for_each(fs::sync_directory)
 }
 
 fn lock(path: &Path) -> Result<File, DiskError> {
     let failed = DiskError::directory(path, "opening the file LOCK in it");
-    let mut file = OpenOptions::new()
-        .read(true)
-        .write(true)
-        .create(true)
-        .truncate(false)
-        .mode(0o600)
-        .open(path.join("LOCK"))
-        .map_err(&failed)?;
-    match file.try_lock() {
-        Ok(()) => {}
-        Err(TryLockError::WouldBlock) => {
-            let mut holder = String::new();
-            // Best effort: the pid is only for the error message.
-            let _ = (&mut file).take(32).read_to_string(&mut holder);
-            return Err(DiskError::Locked {
-                path: path.to_owned(),
-                pid: holder.trim().parse().ok(),
-            });
-        }
-        Err(TryLockError::Error(error)) => {
-            return Err(DiskError::directory(path, "locking the file LOCK in it")(error));
-        }
+    let name = path.join("LOCK");
+    let file = fs::open(&name, Access { create: true, ..Access::WRITE }).map_err(&failed)?;
+    if !file.try_lock(false).map_err(DiskError::directory(path, "locking the file LOCK in it"))? {
+        // Best effort: the pid is only for the error message.
+        let pid = fs::read_to_string(&name).ok().and_then(|holder| holder.trim().parse().ok());
+        return Err(DiskError::Locked { path: path.to_owned(), pid });
     }
-    file.set_len(0).map_err(&failed)?;
+    file.set_length(0).map_err(&failed)?;
     file.write_all_at(format!("{}\n", std::process::id()).as_bytes(), 0).map_err(&failed)?;
     Ok(file)
 }
@@ -189,7 +165,7 @@ fn read_or_create_format(path: &Path, wal: &Path) -> Result<(u32, u64), DiskErro
         Ok(text) => parse_format(&file, &text),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             let failed = DiskError::directory(path, "creating the file FORMAT in it");
-            if fs::read_dir(wal).map_err(&failed)?.next().is_some() {
+            if !fs::list(wal).map_err(&failed)?.is_empty() {
                 return Err(DiskError::BadFormat {
                     path: file,
                     reason: "the file is missing while there is a log".to_owned(),
@@ -202,20 +178,11 @@ fn read_or_create_format(path: &Path, wal: &Path) -> Result<(u32, u64), DiskErro
 }
 
 fn create_format(path: &Path, file: &Path) -> io::Result<u64> {
-    let mut salt = [0; 8];
-    File::open("/dev/urandom")?.read_exact(&mut salt)?;
-    let salt = u64::from_le_bytes(salt);
-    write_format(path, file, FORMAT_LOG, salt)?;
+    // A killed process may have created the directory. The parent need not be readable.
+    let _ = path.parent().map(fs::sync_directory);
+    let salt = crate::runtime::random()?;
+    fs::replace(file, format_text(FORMAT_LOG, salt).as_bytes())?;
     Ok(salt)
-}
-
-fn write_format(path: &Path, file: &Path, version: u32, salt: u64) -> io::Result<()> {
-    let draft = path.join("FORMAT.tmp");
-    let mut output = File::create(&draft)?;
-    output.write_all(format_text(version, salt).as_bytes())?;
-    output.sync_all()?;
-    fs::rename(&draft, file)?;
-    sync_directory(path)
 }
 
 /// Durably raises the format to `version`, unless it is already at least that.
@@ -225,12 +192,12 @@ pub(super) fn raise_format(path: &Path, salt: u64, version: u32) -> io::Result<(
     if (version..=FORMAT_NEWEST).any(|version| text == format_text(version, salt)) {
         return Ok(());
     }
-    write_format(path, &file, version, salt)
+    fs::replace(&file, format_text(version, salt).as_bytes())
 }
 
 /// Whether the directory has the cluster member format. False if `FORMAT` is unreadable.
 pub(super) fn has_members(path: &Path, salt: u64) -> bool {
-    let text = fs::read_to_string(path.join("FORMAT")).unwrap_or_default();
+    let text = fs::read_to_string(&path.join("FORMAT")).unwrap_or_default();
     (FORMAT_MEMBERS..=FORMAT_NEWEST).any(|version| text == format_text(version, salt))
 }
 

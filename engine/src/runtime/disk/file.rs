@@ -1,17 +1,12 @@
 //! Creates, opens, reads and writes segment files in whole blocks, with direct or buffered I/O.
 
-use std::fs::{self, File, OpenOptions};
 use std::io;
-use std::num::NonZeroU64;
-use std::os::fd::{AsRawFd, RawFd};
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::os::fd::RawFd;
 use std::path::{Path, PathBuf};
 
-use rustix::fs::{Advice, fadvise};
-
 use super::buffer::AlignedBuffer;
-use super::directory::sync_directory;
 use super::error::DiskError;
+use super::fs::{self, Access, File};
 use crate::log::frame::BLOCK_BYTES;
 use crate::log::segment::{SegmentBytes, file_name, parse_file_name};
 
@@ -35,13 +30,6 @@ pub(super) struct OpenMode {
     pub(super) synced: bool,
 }
 
-impl OpenMode {
-    fn flags(self) -> i32 {
-        (if self.direct { libc::O_DIRECT } else { 0 })
-            | (if self.synced { libc::O_DSYNC } else { 0 })
-    }
-}
-
 /// A segment file, usable from several threads at once.
 #[derive(Debug)]
 pub(super) struct SegmentFile {
@@ -57,7 +45,7 @@ impl SegmentFile {
     pub(super) fn open(wal: &Path, sequence: u64, mode: OpenMode) -> io::Result<SegmentFile> {
         let path = wal.join(file_name(sequence));
         let file = open(&path, mode)?;
-        let capacity = file.metadata()?.len();
+        let capacity = file.length()?;
         Ok(SegmentFile { sequence, path, capacity, mode, file })
     }
 
@@ -74,7 +62,7 @@ impl SegmentFile {
 
     /// The descriptor, for io_uring.
     pub(super) fn raw_fd(&self) -> io::Result<RawFd> {
-        Ok(self.file.as_raw_fd())
+        self.file.raw_fd().ok_or_else(|| io::ErrorKind::Unsupported.into())
     }
 
     /// Syncs the file, including writes by other processes.
@@ -115,13 +103,13 @@ impl SegmentBytes for SegmentFile {
 }
 
 pub(super) fn open(path: &Path, mode: OpenMode) -> io::Result<File> {
-    OpenOptions::new().read(true).write(true).custom_flags(mode.flags()).open(path)
+    fs::open(path, Access { direct: mode.direct, synced: mode.synced, ..Access::WRITE })
 }
 
 /// Whether the file system of `directory` supports direct I/O.
 pub(super) fn supports_direct(directory: &Path) -> io::Result<bool> {
     let path = directory.join("direct.tmp");
-    File::create(&path)?;
+    fs::open(&path, Access::CREATE)?;
     let direct = open(&path, OpenMode { direct: true, synced: false });
     fs::remove_file(&path)?;
     match direct {
@@ -129,12 +117,6 @@ pub(super) fn supports_direct(directory: &Path) -> io::Result<bool> {
         Err(error) if error.raw_os_error() == Some(libc::EINVAL) => Ok(false),
         Err(error) => Err(error),
     }
-}
-
-/// Bytes available to an unprivileged user on the file system of `directory`.
-pub(super) fn free_bytes(directory: &Path) -> io::Result<u64> {
-    let facts = rustix::fs::statvfs(directory)?;
-    Ok(facts.f_bavail.saturating_mul(facts.f_frsize))
 }
 
 /// Creates a zero-filled file. The zeros are really written: overwriting allocated blocks needs no
@@ -147,8 +129,7 @@ pub(super) fn create_zeroed(
     is_urgent: impl Fn(f64) -> bool,
 ) -> io::Result<()> {
     assert!(capacity.is_multiple_of(BLOCK_BYTES as u64));
-    drop(File::create(path)?);
-    let file = open(path, OpenMode { direct, synced: false })?;
+    let file = fs::open(path, Access { direct, ..Access::CREATE })?;
     let zeros = AlignedBuffer::zeroed(FILL_BYTES);
     let mut offset = 0;
     while offset < capacity {
@@ -163,8 +144,8 @@ pub(super) fn create_zeroed(
 
 /// Durably renames a prepared file to its segment name.
 pub(super) fn install(draft: &Path, wal: &Path, sequence: u64) -> io::Result<()> {
-    fs::rename(draft, wal.join(file_name(sequence)))?;
-    sync_directory(wal)
+    fs::rename(draft, &wal.join(file_name(sequence)))?;
+    fs::sync_directory(wal)
 }
 
 /// A segment opened for recovery: sequential reads through the page cache.
@@ -179,8 +160,8 @@ pub(super) struct SegmentReader {
 impl SegmentReader {
     pub(super) fn open(wal: &Path, sequence: u64) -> io::Result<SegmentReader> {
         let path = wal.join(file_name(sequence));
-        let file = File::open(&path)?;
-        let length = file.metadata()?.len();
+        let file = fs::open(&path, Access::READ)?;
+        let length = file.length()?;
         Ok(SegmentReader { sequence, path, length, file })
     }
 }
@@ -188,12 +169,7 @@ impl SegmentReader {
 /// Opens all segments for reading, in order, and returns their sequence numbers.
 pub(super) fn open_segments(wal: &Path) -> Result<(Vec<u64>, Vec<SegmentReader>), DiskError> {
     let failed = DiskError::directory(wal, "listing its files");
-    let mut sequences = Vec::new();
-    for entry in fs::read_dir(wal).map_err(&failed)? {
-        let name = entry.map_err(&failed)?.file_name();
-        sequences.extend(name.to_str().and_then(parse_file_name));
-    }
-    sequences.sort_unstable();
+    let sequences = fs::list_numbered(wal, parse_file_name).map_err(failed)?;
     let open = |&sequence: &u64| SegmentReader::open(wal, sequence);
     let segments: io::Result<Vec<SegmentReader>> = sequences.iter().map(open).collect();
     Ok((sequences, segments.map_err(DiskError::directory(wal, "opening its files"))?))
@@ -215,9 +191,8 @@ impl SegmentBytes for SegmentReader {
     fn read(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
         self.file.read_exact_at(buffer, offset)?;
         if buffer.len() >= AHEAD_FROM_BYTES {
-            // Read ahead while the caller decodes. Best effort.
-            let ahead = offset + buffer.len() as u64;
-            let _ = fadvise(&self.file, ahead, NonZeroU64::new(AHEAD_BYTES), Advice::WillNeed);
+            // Read ahead while the caller decodes.
+            self.file.read_ahead(offset + buffer.len() as u64, AHEAD_BYTES);
         }
         Ok(())
     }

@@ -3,12 +3,12 @@
 //! An in-memory index holds, per segment, the revision at about every 256 KiB and the location of
 //! its key index. It covers only durable frames, so a reader never sees a partial write.
 
-use std::fs;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use super::file::SegmentFile;
 use super::frames::Frames;
+use super::fs;
 use super::history_index::{Extent, HistoryIndex};
 use crate::effect::{Batch, SharedBatch};
 use crate::log::decode::decode;
@@ -35,9 +35,9 @@ pub enum HistoryError {
 
 /// Total size of the files in a directory. Files removed during the scan count as empty.
 fn folder_bytes(folder: &Path) -> u64 {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    let files = entries.filter_map(|entry| entry.metadata().ok()).filter(fs::Metadata::is_file);
-    files.map(|file| file.len()).sum()
+    let entries =
+        fs::list(folder).into_iter().flatten().filter_map(|path| fs::metadata(&path).ok());
+    entries.filter(|entry| !entry.is_directory).map(|file| file.length).sum()
 }
 
 /// Reads from the WAL without involving the writer. Each core can hold a clone.

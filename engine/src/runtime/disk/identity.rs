@@ -6,8 +6,8 @@ use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use super::directory::sync_directory;
 use super::error::DiskError;
+use super::fs::sync_directory;
 use crate::cluster::MemberInfo;
 
 /// The only supported file version.

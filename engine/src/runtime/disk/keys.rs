@@ -1,14 +1,13 @@
 //! Per-segment key index: where each key was changed. It is in memory while the segment is written
 //! and in a file next to it afterwards. A missing or damaged file is rebuilt from the segment.
 
-use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::file::SegmentFile;
 use super::frames::visit_frames;
+use super::fs::{self, Access, File};
 use super::history::HistoryError;
 use super::history_index::Extent;
 use crate::limits::LOG_KEYS_AT_ONCE;
@@ -118,8 +117,9 @@ pub(super) fn write(
 ) -> io::Result<()> {
     let path = key_file(segment);
     let draft = path.with_extension("keys.tmp");
-    let written =
-        fs::write(&draft, encode(header, positions, salt)).and_then(|()| fs::rename(&draft, &path));
+    let written = fs::open(&draft, Access::CREATE)
+        .and_then(|file| file.write_all_at(&encode(header, positions, salt), 0))
+        .and_then(|()| fs::rename(&draft, &path));
     if written.is_err() {
         let _ = fs::remove_file(&draft);
     }
@@ -204,13 +204,13 @@ impl KeyFile {
         after: Revision,
         salt: u64,
     ) -> Result<KeyFile, Unusable> {
-        let file = File::open(key_file(&segment.path))?;
+        let file = fs::open(&key_file(&segment.path), Access::READ)?;
         let mut block = [0; INDEX_BLOCK_BYTES];
         file.read_exact_at(&mut block, 0)?;
         let header = Header::decode(&block, salt, segment.sequence)?;
         if header.base != base
             || header.revision_after != after
-            || header.file_bytes() != file.metadata()?.len()
+            || header.file_bytes() != file.length()?
         {
             return Err(Unusable);
         }

@@ -6,8 +6,6 @@
 
 use std::collections::HashMap;
 use std::fmt::Debug;
-use std::fs;
-use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -15,6 +13,7 @@ use super::buffer::AlignedBuffer;
 use super::deleted_keys::{DeletedKeys, LARGE_BYTES};
 use super::file::SegmentFile;
 use super::frames::read_frame;
+use super::fs;
 use super::history::{HistoryError, HistoryReader};
 use super::history_index::{Extent, HistoryIndex, Keys, SegmentIndex};
 use super::keys::{KeyFile, KeySource, Unusable, key_file, scan, write};
@@ -62,7 +61,7 @@ struct Opened {
 
 /// The inode, which distinguishes a rebuilt file from its predecessor.
 fn inode_of(path: &Path) -> Option<u64> {
-    fs::metadata(path).ok().map(|metadata| metadata.ino())
+    fs::metadata(path).ok().map(|metadata| metadata.inode)
 }
 
 enum ViewOfKeys {
@@ -302,7 +301,7 @@ impl HistoryReader {
         // leave this file behind.
         let index = self.lock_index();
         if !index.files.contains_key(&view.file.sequence) {
-            let _ = fs::remove_file(key_file(&view.file.path));
+            let _ = fs::remove_file(&key_file(&view.file.path));
         }
     }
 

@@ -5,17 +5,17 @@
 //! Its blocks are already allocated, and its old frames are invalid under the new sequence number.
 
 use std::collections::VecDeque;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, TryRecvError};
 use std::thread::{Builder, JoinHandle};
 use std::time::Duration;
-use std::{fs, io};
 
-use super::directory::sync_directory;
 use super::error::LogFailure;
-use super::file::{OpenMode, SegmentFile, create_zeroed, free_bytes, install};
+use super::file::{OpenMode, SegmentFile, create_zeroed, install};
+use super::fs::{self, free_bytes, sync_directory};
 use super::history::HistoryReader;
 use super::keys::key_file;
 use super::state::Shared;
@@ -39,6 +39,9 @@ pub(super) enum Command {
     },
     /// Recycle or delete a segment that left the WAL.
     Release(Arc<SegmentFile>),
+    /// Release what can be released, then drop the sender.
+    #[cfg(test)]
+    Flush(Sender<()>),
     Stop,
 }
 
@@ -68,6 +71,10 @@ impl Preparer {
                     }
                     Command::IndexKeys { sequence } => history.write_keys(sequence),
                     Command::Release(segment) => files.released.push_back(segment),
+                    #[cfg(test)]
+                    Command::Flush(_done) => {
+                        while !files.released.is_empty() && files.release_next() {}
+                    }
                     Command::Stop => {
                         while !files.released.is_empty() && files.release_next() {}
                         return;
@@ -76,6 +83,14 @@ impl Preparer {
             }
         })?;
         Ok(Preparer { commands: sender, thread: Some(thread) })
+    }
+
+    /// Waits until all earlier commands have been carried out.
+    #[cfg(test)]
+    pub(super) fn wait_until_idle(&self) {
+        let (sender, done) = std::sync::mpsc::channel();
+        let _ = self.commands.send(Command::Flush(sender));
+        let _ = done.recv();
     }
 
     pub(super) fn release(&self, segments: Vec<Arc<SegmentFile>>) {
@@ -183,13 +198,12 @@ impl Files {
             released: VecDeque::new(),
             release_failed: false,
         };
-        for entry in fs::read_dir(wal)? {
-            let path = entry?.path();
+        for path in fs::list(wal)? {
             let is = |extension| path.extension().is_some_and(|found| found == extension);
             if is("spare") {
                 files.keep_or_delete(path)?;
-            } else if is("tmp") || (is("keys") && !path.with_extension("log").exists()) {
-                fs::remove_file(path)?;
+            } else if is("tmp") || (is("keys") && !fs::exists(&path.with_extension("log"))) {
+                fs::remove_file(&path)?;
             }
         }
         Ok(files)
@@ -233,12 +247,12 @@ impl Files {
 
     fn release(&mut self, segment: &Arc<SegmentFile>) -> io::Result<()> {
         // The key index may not exist.
-        let _ = fs::remove_file(key_file(&segment.path));
+        let _ = fs::remove_file(&key_file(&segment.path));
         // The history index dropped its reference, so no new reader can appear.
         if Arc::strong_count(segment) == 1 {
             let spare = segment.path.with_extension("spare");
             ignore_not_found(fs::rename(&segment.path, &spare))?;
-            if spare.exists() {
+            if fs::exists(&spare) {
                 self.keep_or_delete(spare)?;
             }
         } else {
@@ -249,7 +263,7 @@ impl Files {
     }
 
     fn keep_or_delete(&mut self, spare: PathBuf) -> io::Result<()> {
-        let standard = fs::metadata(&spare)?.len() == self.segment_bytes;
+        let standard = fs::metadata(&spare)?.length == self.segment_bytes;
         if standard && self.spares.contains(&spare) {
             return Ok(());
         }
@@ -257,7 +271,7 @@ impl Files {
             self.spares.push(spare);
             return Ok(());
         }
-        fs::remove_file(spare)
+        fs::remove_file(&spare)
     }
 }
 

@@ -1,15 +1,16 @@
 //! Recovers the WAL and opens it for writing.
 
+use std::io;
 use std::path::Path;
 use std::sync::{Arc, Mutex, mpsc};
-use std::{fs, io};
 
 use super::buffer::AlignedBuffer;
-use super::directory::{DataDirectory, sync_directory};
+use super::directory::DataDirectory;
 use super::error::{DiskError, LogFailure};
 use super::file::{
     OpenMode, SegmentFile, SegmentReader, create_zeroed, install, open_segments, supports_direct,
 };
+use super::fs::{self, sync_directory};
 use super::history::HistoryReader;
 use super::history_index::HistoryIndex;
 use super::prepare::{Files, Preparer};
@@ -270,7 +271,7 @@ fn use_direct_io(wal: &Path, options: &LogOptions, warnings: &mut Vec<String>) -
 /// Creates the first segment of an empty WAL, removing any existing segments.
 fn begin(wal: &Path, sequences: &[u64], bytes: u64, direct: bool) -> io::Result<()> {
     for &sequence in sequences {
-        fs::remove_file(wal.join(file_name(sequence)))?;
+        fs::remove_file(&wal.join(file_name(sequence)))?;
     }
     let draft = wal.join("first.tmp");
     create_zeroed(&draft, bytes, direct, |_| true)?;
@@ -279,7 +280,7 @@ fn begin(wal: &Path, sequences: &[u64], bytes: u64, direct: bool) -> io::Result<
 
 /// Removes the only segment of a WAL that was created but never written.
 pub(crate) fn remove_unused_log(wal: &Path) -> Result<(), DiskError> {
-    fs::remove_file(wal.join(file_name(1)))
+    fs::remove_file(&wal.join(file_name(1)))
         .and_then(|()| sync_directory(wal))
         .map_err(DiskError::directory(wal, "removing a log that was not used"))
 }

@@ -5,16 +5,15 @@
 //! header. Until then the segment holds no valid frame, so a crash leaves the whole frame or none
 //! of it.
 
-use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use std::{fs, io, thread};
+use std::{io, thread};
 
 use super::buffer::AlignedBuffer;
-use super::directory::sync_directory;
 use super::error::LogFailure;
-use super::file::{OpenMode, SegmentFile, free_bytes, open};
+use super::file::{OpenMode, SegmentFile};
+use super::fs::{self, Access, free_bytes, sync_directory};
 use super::state::Shared;
 use crate::limits;
 use crate::log::frame::{BLOCK_BYTES, HEADER_BYTES, frame_bytes, payload_crc};
@@ -79,8 +78,7 @@ impl Stager {
         if free_bytes(&self.wal)? < capacity + limits::DISK_RESERVE_BYTES {
             return Err(io::ErrorKind::StorageFull.into());
         }
-        drop(fs::File::create(draft)?);
-        let file = open(draft, OpenMode { synced: false, ..self.mode })?;
+        let file = fs::open(draft, Access { direct: self.mode.direct, ..Access::CREATE })?;
         // The segment start and the frame header are written on append.
         file.write_all_at(AlignedBuffer::zeroed(BLOCK_BYTES).bytes(), 0)?;
         let mut first_block = AlignedBuffer::zeroed(BLOCK_BYTES);
@@ -149,7 +147,7 @@ impl Stager {
         let aside = ready.path.with_extension("tmp");
         fs::rename(&ready.path, &aside)?;
         fs::rename(draft, &ready.path)?;
-        fs::rename(&aside, self.wal.join(file_name(next)))?;
+        fs::rename(&aside, &self.wal.join(file_name(next)))?;
         sync_directory(&self.wal)?;
         let open = |sequence| SegmentFile::open(&self.wal, sequence, self.mode).map(Arc::new);
         Ok([open(ready.sequence)?, open(next)?])

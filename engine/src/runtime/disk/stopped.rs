@@ -4,26 +4,20 @@
 //! damage to the last frames. It is durably removed before any new write. If it is missing or
 //! unreadable, recovery only loses those two benefits.
 
-use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io;
 use std::path::Path;
 
-use super::directory::sync_directory;
+use super::fs::{self, sync_directory};
 use crate::log::scan::KnownEnd;
 
 const NAME: &str = "STOPPED";
 
 pub(super) fn write(wal: &Path, salt: u64, end: KnownEnd) -> io::Result<()> {
-    let draft = wal.join("STOPPED.tmp");
-    let mut file = File::create(&draft)?;
-    file.write_all(text(salt, end).as_bytes())?;
-    file.sync_all()?;
-    fs::rename(&draft, wal.join(NAME))?;
-    sync_directory(wal)
+    fs::replace(&wal.join(NAME), text(salt, end).as_bytes())
 }
 
 pub(super) fn read(wal: &Path, salt: u64) -> Option<KnownEnd> {
-    let found = fs::read_to_string(wal.join(NAME)).ok()?;
+    let found = fs::read_to_string(&wal.join(NAME)).ok()?;
     let mut lines = found.lines();
     let position = lines.next()?.strip_prefix("position ")?.parse().ok()?;
     let crc = u32::from_str_radix(lines.next()?.strip_prefix("crc ")?, 16).ok()?;
@@ -32,7 +26,7 @@ pub(super) fn read(wal: &Path, salt: u64) -> Option<KnownEnd> {
 }
 
 pub(super) fn remove(wal: &Path) -> io::Result<()> {
-    match fs::remove_file(wal.join(NAME)) {
+    match fs::remove_file(&wal.join(NAME)) {
         Ok(()) => sync_directory(wal),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(error),

@@ -186,10 +186,15 @@ impl LogWriter {
     /// forever.
     pub(in crate::runtime) fn switch_to_ring(&mut self, options: RingOptions) -> io::Result<()> {
         let ring = RingWriter::open(Arc::clone(&self.shared), self.depth, self.realtime, options)?;
-        self.shared.lock().threads_retired = true;
-        self.join_threads();
+        self.stop_threads();
         self.ring.insert(ring).start();
         Ok(())
+    }
+
+    /// Lets the writer threads finish their current writes and exit.
+    pub(super) fn stop_threads(&mut self) {
+        self.shared.lock().threads_retired = true;
+        self.join_threads();
     }
 
     fn join_threads(&mut self) {

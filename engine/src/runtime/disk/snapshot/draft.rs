@@ -1,8 +1,6 @@
 //! Writes a snapshot under a temporary name and renames it when complete.
 
-use std::fs::{self, File, OpenOptions};
 use std::io;
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -11,6 +9,7 @@ use mainstay_raft::Membership;
 use super::file::{Extent, SnapshotFile};
 use super::folder::SnapshotFolder;
 use crate::runtime::disk::buffer::AlignedBuffer;
+use crate::runtime::disk::fs::{self, Access, File};
 use crate::snapshot::{Encoder, End, Header, Slice, SnapshotError};
 
 /// Size of each write and verification read.
@@ -32,10 +31,7 @@ impl Draft {
     pub(super) fn create(folder: SnapshotFolder, header: &Header) -> io::Result<Draft> {
         let index = header.index;
         let path = folder.file(index).with_extension("tmp");
-        let flags = if folder.direct() { libc::O_DIRECT } else { 0 };
-        let mut options = OpenOptions::new();
-        options.write(true).create(true).truncate(true).mode(0o600).custom_flags(flags);
-        let file = options.open(&path)?;
+        let file = fs::open(&path, Access { direct: folder.direct(), ..Access::CREATE })?;
         let encoder = Some(Encoder::new(folder.salt(), header));
         Ok(Draft {
             folder,
@@ -99,7 +95,7 @@ impl Draft {
             self.written += piece.len() as u64;
         }
         self.file.sync_all()?;
-        fs::rename(&self.path, self.folder.file(self.index))?;
+        fs::rename(&self.path, &self.folder.file(self.index))?;
         self.folder.sync()?;
         self.folder.read(self.index).map_err(io::Error::other)
     }

@@ -1,12 +1,11 @@
 //! A complete snapshot file.
 
-use std::fs::{File, OpenOptions};
 use std::io;
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::PathBuf;
 
 use crate::record::{Record, Revision};
 use crate::runtime::disk::buffer::AlignedBuffer;
+use crate::runtime::disk::fs::{self, Access, File};
 use crate::runtime::disk::history::HistoryError;
 use crate::runtime::disk::lookup::Base;
 use crate::snapshot::policy::RetainedSnapshot;
@@ -71,16 +70,10 @@ impl SnapshotFile {
             offset: 0,
             reason: error.to_string(),
         };
-        let file = File::open(&path).map_err(unreadable)?;
-        let length = file.metadata().map_err(unreadable)?.len();
-        let open_direct = |_| {
-            OpenOptions::new()
-                .read(true)
-                .custom_flags(libc::O_DIRECT)
-                .open(&path)
-                .map_err(unreadable)
-        };
-        let direct = direct.then_some(()).map(open_direct).transpose()?;
+        let file = fs::open(&path, Access::READ).map_err(unreadable)?;
+        let length = file.length().map_err(unreadable)?;
+        let direct = direct.then(|| fs::open(&path, Access { direct, ..Access::READ }));
+        let direct = direct.transpose().map_err(unreadable)?;
         let unread = Unread { path: &path, length, file: &file };
         let layout = Layout::read(&unread, owner, index)?;
         Ok(SnapshotFile { path, length, file, direct, layout })

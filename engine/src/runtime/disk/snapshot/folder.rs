@@ -1,16 +1,16 @@
 //! The snapshot directory, `member/snap`.
 
-use std::fs::{self, File};
-use std::io::{self, Read};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use super::draft::Draft;
 use super::file::SnapshotFile;
 use crate::runtime::disk::directory::{
-    FORMAT_MEMBERS, FORMAT_SNAPSHOTS, has_members, raise_format, sync_directory,
+    FORMAT_MEMBERS, FORMAT_SNAPSHOTS, has_members, raise_format,
 };
 use crate::runtime::disk::error::DiskError;
 use crate::runtime::disk::file::supports_direct;
+use crate::runtime::disk::fs::{self, Access, sync_directory};
 use crate::snapshot::format::{HEADER_BYTES, file_name, parse_file_name};
 use crate::snapshot::{Header, Owner, SnapshotError};
 
@@ -36,14 +36,16 @@ impl SnapshotFolder {
     ) -> Result<SnapshotFolder, DiskError> {
         let path = root.join("member").join("snap");
         let failed = DiskError::directory(&path, "opening the folder of snapshots");
-        if !path.is_dir() {
-            fs::create_dir(&path).map_err(&failed)?;
+        // A killed process may have left a snapshot whose name is not durable.
+        if fs::is_directory(&path) {
+            sync_directory(&path).map_err(&failed)?;
+        } else {
+            fs::create_directory(&path).map_err(&failed)?;
             sync_directory(path.parent().unwrap_or(root)).map_err(&failed)?;
         }
-        for entry in fs::read_dir(&path).map_err(&failed)? {
-            let path = entry.map_err(&failed)?.path();
+        for path in fs::list(&path).map_err(&failed)? {
             if path.extension().is_some_and(|extension| extension == "tmp") {
-                fs::remove_file(path).map_err(&failed)?;
+                fs::remove_file(&path).map_err(&failed)?;
             }
         }
         let direct = supports_direct(&path).map_err(&failed)?;
@@ -53,12 +55,8 @@ impl SnapshotFolder {
     /// The indexes of all snapshots, newest first.
     pub fn newest_first(&self) -> Result<Vec<u64>, DiskError> {
         let failed = DiskError::directory(&self.path, "listing its files");
-        let mut indexes = Vec::new();
-        for entry in fs::read_dir(&self.path).map_err(&failed)? {
-            let name = entry.map_err(&failed)?.file_name();
-            indexes.extend(name.to_str().and_then(parse_file_name));
-        }
-        indexes.sort_unstable_by_key(|&index| std::cmp::Reverse(index));
+        let mut indexes = fs::list_numbered(&self.path, parse_file_name).map_err(failed)?;
+        indexes.reverse();
         Ok(indexes)
     }
 
@@ -78,7 +76,7 @@ impl SnapshotFolder {
     /// Reads the index from the header of a snapshot that has a temporary name.
     pub(super) fn index_of(&self, path: &Path) -> io::Result<u64> {
         let mut header = [0; HEADER_BYTES];
-        File::open(path)?.read_exact(&mut header)?;
+        fs::open(path, Access::READ)?.read_exact_at(&mut header, 0)?;
         Header::claimed_index(&header).ok_or_else(|| io::Error::other("it is no snapshot"))
     }
 
@@ -89,7 +87,7 @@ impl SnapshotFolder {
 
     /// Deletes a snapshot, durably.
     pub fn delete(&self, index: u64) -> io::Result<()> {
-        fs::remove_file(self.file(index))?;
+        fs::remove_file(&self.file(index))?;
         self.sync()
     }
 
