@@ -40,9 +40,8 @@
 //!   [`Type::Bool`]. Messages of [`CompileErrors`] and [`EvaluationError`] are cel-go's, to be put
 //!   behind the caller's own words.
 //!
-//! The road of an expression: `parse` makes the tree (`ast`) and expands macros, `check` finds types
-//! and mistakes, `cost` estimates, `evaluate` walks the tree with the functions of `library` on
-//! `value`s.
+//! The stages: `parse` builds the tree (`ast`) and expands macros, `check` infers types and reports
+//! errors, `cost` estimates, and `evaluate` walks the tree with the functions of `library`.
 
 mod ast;
 mod check;
@@ -60,6 +59,7 @@ mod parse;
 pub mod pattern;
 mod program;
 pub mod quantity;
+pub mod string_format;
 pub mod types;
 pub mod value;
 

@@ -31,5 +31,8 @@ pub(crate) const TEXT_BYTES: usize = 16 * 1024 * 1024;
 pub(crate) const LIST_ELEMENTS: usize = 1_000_000;
 /// Memory of one compiled pattern.
 pub(crate) const PATTERN_BYTES: usize = 1024 * 1024;
+/// Memory of a pattern that is compiled once, for a schema or a rule. Go accepts patterns such as
+/// `^\p{L}{1,1000}$`, which need tens of megabytes here.
+pub(crate) const STORED_PATTERN_BYTES: usize = 64 * 1024 * 1024;
 /// The nesting depth of values that are compared, copied or formatted.
 pub(crate) const VALUE_NESTING: u32 = 200;

@@ -57,7 +57,7 @@ impl Program {
     /// Evaluates the expression. Its cost is limited to [`limits::COST_PER_CALL`] and deducted from
     /// the budget.
     pub fn evaluate<'a>(&'a self, variables: &Variables<'a>, budget: &mut Budget) -> Outcome<'a> {
-        let tools = Tools::new(limits::COST_PER_CALL, &self.patterns);
+        let tools = Tools::new(limits::COST_PER_CALL.min(budget.left()), &self.patterns);
         let mut evaluation = Evaluation::new(variables, tools);
         let outcome = evaluation.value(&self.tree);
         let is_enough = budget.spend(evaluation.tools.meter.cost);

@@ -109,7 +109,8 @@ impl<'p> Tools<'p> {
             return Ok(found.clone());
         }
         self.meter.work(PATTERN_WORK + 100 * text.len() as u64)?;
-        let made = pattern::compile(text).map_err(EvaluationError::new)?;
+        let made =
+            pattern::compile_within(text, limits::PATTERN_BYTES).map_err(EvaluationError::new)?;
         if self.own.len() == OWN_PATTERNS {
             self.own.remove(0);
         }

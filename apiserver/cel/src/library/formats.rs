@@ -1,12 +1,12 @@
 //! The `format` library: named string formats such as DNS labels and qualified names.
 
+use crate::string_format::{is_base64, is_date, is_date_time, is_uuid};
 use std::sync::OnceLock;
 
-use base64::Engine as _;
 use regex::Regex;
 
 use super::url::Url;
-use super::{Function, text, time, wrong};
+use super::{Function, text, wrong};
 use crate::value::{Outcome, Value};
 
 #[derive(Debug)]
@@ -33,22 +33,10 @@ static FORMATS: [Format; 13] = [
     format("dns1035LabelPrefix", 30, |text| old_label(text, true)),
     format("labelValue", 40, |text| limited(text, 63, is_match(text, VALUE), VALUE_PROBLEM)),
     format("uri", 1103, |text| Url::parse(text).err().into_iter().collect()),
-    format("uuid", 69, |text| {
-        let hex = text.replace('-', "");
-        let is_fine = hex.len() == 32 && hex.bytes().all(|byte| byte.is_ascii_hexdigit());
-        unless(is_fine, "does not match the UUID format")
-    }),
-    format("byte", 84, |text| {
-        let decoded = base64::engine::general_purpose::STANDARD.decode(text);
-        unless(decoded.is_ok(), "invalid base64")
-    }),
-    format("date", 72, |text| {
-        let at = time::parse_timestamp(&format!("{text}T00:00:00Z"));
-        unless(text.len() == 10 && at.is_some(), "invalid date")
-    }),
-    format("datetime", 72, |text| {
-        unless(time::parse_timestamp(text).is_some(), "invalid datetime")
-    }),
+    format("uuid", 69, |text| unless(is_uuid(text), "does not match the UUID format")),
+    format("byte", 84, |text| unless(is_base64(text), "invalid base64")),
+    format("date", 72, |text| unless(is_date(text), "invalid date")),
+    format("datetime", 72, |text| unless(is_date_time(text), "invalid datetime")),
 ];
 
 const LABEL: &str = "[a-z0-9]([-a-z0-9]*[a-z0-9])?";

@@ -1,5 +1,6 @@
 //! Arithmetic, comparisons and membership.
 
+use crate::value::Index;
 use std::cmp::Ordering;
 
 use super::{Function, failed, time, wrong};
@@ -89,21 +90,18 @@ fn join<'a>(tools: &mut Tools<'_>, one: &List<'a>, two: &List<'a>) -> Outcome<'a
                 elements.push(element?);
             }
         }
-        ListKind::Set => {
+        kind => {
+            tools.meter.work((one.len() + two.len()) as u64)?;
+            let mut index = Index::new(kind, &elements)?;
             for element in two.iter() {
                 let element = element?;
-                if position(tools, &elements, |_| Ok(None), &element)?.is_none() {
-                    elements.push(element);
-                }
-            }
-        }
-        ListKind::Map(keys) => {
-            let key = |element: &Value<'a>| key_of(element, keys);
-            for element in two.iter() {
-                let element = element?;
-                match position(tools, &elements, key, &element)? {
-                    Some(index) => elements[index] = element,
-                    None => elements.push(element),
+                match position(tools, kind, &elements, &index, &element)? {
+                    Some(_) if *kind == ListKind::Set => {}
+                    Some(position) => elements[position] = element,
+                    None => {
+                        index.insert(&element, elements.len())?;
+                        elements.push(element);
+                    }
                 }
             }
         }
@@ -111,18 +109,24 @@ fn join<'a>(tools: &mut Tools<'_>, one: &List<'a>, two: &List<'a>) -> Outcome<'a
     Ok(Value::List(one.with(elements)))
 }
 
-/// The index of the item with the same key, or of an equal item if there are no keys.
+/// The position of the item with the same key, or of an equal item if there are no keys.
 fn position<'a>(
     tools: &mut Tools<'_>,
+    kind: &ListKind,
     elements: &[Value<'a>],
-    key: impl Fn(&Value<'a>) -> Result<Option<Value<'a>>, EvaluationError>,
+    index: &Index<'_>,
     target: &Value<'a>,
 ) -> Result<Option<usize>, EvaluationError> {
-    let target = key(target)?.unwrap_or_else(|| target.clone());
-    for (index, element) in elements.iter().enumerate() {
-        let own = key(element)?.unwrap_or_else(|| element.clone());
-        if equal(&own, &target, &mut tools.meter)? {
-            return Ok(Some(index));
+    let identity = |element: &Value<'a>| match kind {
+        ListKind::Map(keys) => {
+            key_of(element, keys).map(|key| key.unwrap_or_else(|| element.clone()))
+        }
+        _ => Ok(element.clone()),
+    };
+    let wanted = identity(target)?;
+    for position in index.candidates(target)? {
+        if equal(&identity(&elements[*position])?, &wanted, &mut tools.meter)? {
+            return Ok(Some(*position));
         }
     }
     Ok(None)

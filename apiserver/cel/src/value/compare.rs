@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use super::{List, Map, Value};
+use super::{Index, List, Map, Value};
 use crate::declared::ListKind;
 use crate::error::EvaluationError;
 use crate::evaluate::Meter;
@@ -91,11 +91,12 @@ impl Comparison<'_> {
             // Order does not matter in sets and map lists.
             ListKind::Set | ListKind::Map(_) => {
                 let others = two.values()?;
+                let index = Index::new(one.kind(), &others)?;
                 for element in one.iter() {
                     let element = element?;
                     let mut is_there = false;
-                    for other in &others {
-                        if self.equal(&element, other)? {
+                    for position in index.candidates(&element)? {
+                        if self.equal(&element, &others[*position])? {
                             is_there = true;
                             break;
                         }

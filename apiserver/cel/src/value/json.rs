@@ -68,7 +68,7 @@ fn formatted(text: &str, format: TextFormat) -> Outcome<'_> {
             Ok(bytes) => Ok(Value::Bytes(bytes.into())),
             Err(_) => invalid("byte formatted string"),
         },
-        TextFormat::Duration => match times::parse_duration(text) {
+        TextFormat::Duration => match crate::string_format::duration(text) {
             Some(duration) => Ok(Value::Duration(duration)),
             None => invalid("duration"),
         },

@@ -2,6 +2,7 @@
 //! expression accesses.
 
 mod compare;
+mod index;
 mod json;
 mod list;
 mod map;
@@ -14,6 +15,7 @@ use mainstay_json::Value as Json;
 use time::OffsetDateTime;
 
 pub(crate) use self::compare::{compare, equal};
+pub(crate) use self::index::Index;
 pub use self::json::{from_json, typed};
 pub use self::list::List;
 pub use self::map::{Fields, Key, Map};
