@@ -185,3 +185,17 @@ const _: () = assert!(FEED_SLICE < FEED_CHANGES, "watches have their turn before
 /// How long a health check waits for the bootstrap objects before it fails. They take about 20 ms,
 /// a failed probe is repeated much later, and a kubelet's probe times out after a second.
 pub const HEALTH_BOOTSTRAP_WAIT: Duration = Duration::from_millis(250);
+
+/// The warnings kept for one request. It bounds the check for duplicates, and is more than fits in
+/// the response headers.
+pub const WARNINGS_PER_REQUEST: usize = 1000;
+
+/// The size up to which a write is processed on the executor, in JSON values, with 256 bytes of
+/// text counting as one. It takes about two milliseconds; a Node has about a thousand values.
+pub const INLINE_VALUES: usize = 8192;
+/// The same for a body that is not yet parsed. A value takes at least two bytes, and usually 20.
+pub const INLINE_BODY_BYTES: usize = 128 * 1024;
+/// The compressed size up to which a CRD schema is compiled on the executor.
+pub const INLINE_SCHEMA_BYTES: usize = 2048;
+/// The CEL cost that the rules of one object may use on the executor: about two milliseconds.
+pub const INLINE_CEL_COST: u64 = 20_000;

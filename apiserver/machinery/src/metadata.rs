@@ -1,6 +1,7 @@
 //! Server-set fields of `metadata`, and the validation common to all objects.
 
 use mainstay_json::Value;
+use std::collections::HashSet;
 
 use super::names::{self, NameRule};
 use crate::limits::ANNOTATION_BYTES;
@@ -39,7 +40,7 @@ pub fn known_finalizers(object: &Object) -> Vec<FieldError> {
 
 /// Warnings about finalizers newly added to a custom object.
 pub fn finalizer_warnings(object: &Object, old: Option<&Object>) -> Vec<String> {
-    let before = old.map(object::finalizers).unwrap_or_default();
+    let before: HashSet<String> = old.into_iter().flat_map(object::finalizers).collect();
     let mut added = object::finalizers(object);
     added.retain(|name| !before.contains(name));
     added.sort_unstable();
@@ -215,16 +216,16 @@ pub fn dedup_owner_references(object: &mut Object) -> Vec<String> {
         return Vec::new();
     };
     let mut repeated = Vec::new();
-    let mut unique: Vec<Value> = Vec::with_capacity(references.len());
-    for reference in references.drain(..) {
-        if unique.contains(&reference) {
-            let uid = reference.get("uid").and_then(Value::as_str).unwrap_or("").to_owned();
-            repeated.push(uid);
-        } else {
-            unique.push(reference);
-        }
+    if references.len() > 1 {
+        let mut seen = HashSet::new();
+        references.retain(|reference| {
+            let is_new = seen.insert(reference.clone());
+            if !is_new {
+                repeated.push(reference["uid"].as_str().unwrap_or("").to_owned());
+            }
+            is_new
+        });
     }
-    *references = unique;
     repeated
 }
 
@@ -253,8 +254,8 @@ pub fn validate_update(new: &Object, old: &Object) -> Vec<FieldError> {
     let empty = Object::new();
     let new = object::metadata(new).unwrap_or(&empty);
     let old = object::metadata(old).unwrap_or(&empty);
-    let old_finalizers = object::list(old, "finalizers");
     if old.get("deletionTimestamp").is_some_and(|time| !time.is_null()) {
+        let old_finalizers: HashSet<&Value> = object::list(old, "finalizers").iter().collect();
         let added: Vec<String> = object::list(new, "finalizers")
             .iter()
             .filter(|name| !old_finalizers.contains(name))

@@ -1,6 +1,7 @@
 //! API errors: the `Status` object and its messages.
 
 use std::borrow::Cow;
+use std::collections::HashSet;
 
 use http::StatusCode;
 use mainstay_json::{Map, Value, json};
@@ -250,13 +251,9 @@ impl ApiError {
     /// A 422 for an invalid object or options. `errors` must not be empty.
     pub fn invalid(kind: Named<'_>, name: &str, errors: &[FieldError]) -> ApiError {
         assert!(!errors.is_empty(), "an invalid object has a reason");
-        let mut texts: Vec<String> = Vec::new();
-        for error in errors {
-            let text = format!("{}: {}", error.field, error.message());
-            if !texts.contains(&text) {
-                texts.push(text);
-            }
-        }
+        let mut seen = HashSet::new();
+        let texts = errors.iter().map(|error| format!("{}: {}", error.field, error.message()));
+        let texts: Vec<String> = texts.filter(|text| seen.insert(text.clone())).collect();
         let joined =
             if texts.len() == 1 { texts.concat() } else { format!("[{}]", texts.join(", ")) };
         let message = format!("{} \"{name}\" is invalid: {joined}", kind.qualified());
@@ -439,7 +436,8 @@ impl FieldError {
     }
 
     pub fn too_long(field: impl Into<String>, limit_bytes: usize) -> FieldError {
-        let detail = format!("may not be more than {limit_bytes} bytes");
+        let unit = if limit_bytes == 1 { "byte" } else { "bytes" };
+        let detail = format!("may not be more than {limit_bytes} {unit}");
         FieldError::build(FieldErrorKind::TooLong, field, detail)
     }
 
@@ -512,6 +510,10 @@ pub fn quoted(text: &str) -> String {
             '\t' => result.push_str("\\t"),
             control if control.is_control() && (control as u32) < 0x100 => {
                 result.push_str(&format!("\\x{:02x}", control as u32));
+            }
+            // Go prints no space but the ASCII one.
+            space if space != ' ' && space.is_whitespace() => {
+                result.push_str(&format!("\\u{:04x}", space as u32))
             }
             other => result.push(other),
         }

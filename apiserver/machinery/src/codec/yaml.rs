@@ -1,16 +1,18 @@
 //! Reads YAML into a [`Node`] as sigs.k8s.io/yaml does: the first document, YAML 1.1's booleans
 //! and octal numbers, scalar keys as text, merge keys, and a bound on what aliases may add.
 
+use crate::patch::limits::MAX_DUPLICATE_FIELDS;
+use crate::patch::repeated_keys;
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
-use granit_parser::{ErrorKind, Event, Parser, ScalarStyle, ScanError, Span, Tag};
+use granit_parser::{ErrorKind, Event, Parser, ScalarStyle, ScanError, Span};
 use mainstay_json::node::Node;
 use mainstay_json::{DecodeError, Value, parser};
 use memchr::memmem;
 
 use super::limits::{DEPTH, YAML_COPIED_BYTES, YAML_NODES};
-use super::yaml_scalar::plain;
+use super::yaml_scalar::scalar;
 
 /// A document and its strict-decoding errors.
 #[derive(Debug, Clone, PartialEq)]
@@ -35,15 +37,39 @@ pub(super) const STRICT_PREFIX: &str = "yaml: unmarshal errors:\n  ";
 
 /// Reads the first document; no document at all is null.
 pub fn parse(bytes: &[u8]) -> Result<Document, DecodeError> {
-    read(bytes, false)
+    let text = decode_text(bytes)?;
+    let options = granit_parser::options! { block_scalar_eof_without_line_feed: true };
+    let mut reader = Reader {
+        text: &text,
+        parser: Parser::new_from_str_with_options(&text, options),
+        anchors: HashMap::new(),
+        duplicates: Vec::new(),
+        nodes: 0,
+        bytes: 0,
+        copied_bytes: 0,
+        depth: 0,
+    };
+    let node = reader.document()?;
+    Ok(Document { node, duplicates: reader.duplicates })
 }
 
-/// Like [`parse`], for what go-yaml reads without knowing a type: `y` and `n` are booleans, too.
+/// Like [`parse`], for the value alone.
 pub fn parse_untyped(bytes: &[u8]) -> Result<Value, DecodeError> {
-    match as_json(bytes) {
-        Some(node) => Ok(node.into_value()),
-        None => Ok(read(bytes, true)?.node.into_value()),
+    Ok(parse_patch(bytes)?.0)
+}
+
+/// Parses an apply patch. Returns its value and its [strict error](Document::strict_error).
+pub fn parse_patch(bytes: &[u8]) -> Result<(Value, Option<String>), DecodeError> {
+    if let Some(node) = as_json(bytes) {
+        let mut duplicates = Vec::new();
+        repeated_keys(&node, "", &mut duplicates);
+        if duplicates.is_empty() {
+            return Ok((node.into_value(), None));
+        }
     }
+    let document = parse(bytes)?;
+    let strict_error = document.strict_error();
+    Ok((document.node.into_value(), strict_error))
 }
 
 /// Fast path for JSON that means the same as YAML, which is what client-go sends for apply. The two
@@ -62,22 +88,21 @@ fn as_json(bytes: &[u8]) -> Option<Node<'_>> {
     is_plain.then(|| parser::parse(bytes).ok())?.filter(has_whole_numbers)
 }
 
-fn read(bytes: &[u8], is_untyped: bool) -> Result<Document, DecodeError> {
-    let text = std::str::from_utf8(bytes)
-        .map_err(|_| DecodeError::new("yaml: invalid leading UTF-8 octet"))?;
-    let mut reader = Reader {
-        text,
-        parser: Parser::new_from_str(text),
-        anchors: HashMap::new(),
-        duplicates: Vec::new(),
-        nodes: 0,
-        bytes: 0,
-        copied_bytes: 0,
-        depth: 0,
-        is_untyped,
+/// Decodes UTF-8, or UTF-16 with a byte order mark, which PowerShell writes.
+fn decode_text(bytes: &[u8]) -> Result<Cow<'_, str>, DecodeError> {
+    let (rest, unit): (_, fn([u8; 2]) -> u16) = match bytes {
+        [0xff, 0xfe, rest @ ..] => (rest, u16::from_le_bytes),
+        [0xfe, 0xff, rest @ ..] => (rest, u16::from_be_bytes),
+        _ => {
+            let text = std::str::from_utf8(bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes));
+            return text
+                .map(Cow::Borrowed)
+                .map_err(|_| DecodeError::new("yaml: invalid leading UTF-8 octet"));
+        }
     };
-    let node = reader.document()?;
-    Ok(Document { node, duplicates: reader.duplicates })
+    let units: Vec<u16> = rest.chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect();
+    let text = String::from_utf16(&units).ok().filter(|_| rest.len() % 2 == 0);
+    text.map(Cow::Owned).ok_or_else(|| DecodeError::new("yaml: incomplete UTF-16 character"))
 }
 
 struct Reader<'t> {
@@ -91,7 +116,6 @@ struct Reader<'t> {
     /// Of these, what was copied for anchors and by aliases.
     copied_bytes: usize,
     depth: usize,
-    is_untyped: bool,
 }
 
 /// The node of an anchor, and its size.
@@ -132,7 +156,7 @@ impl<'t> Reader<'t> {
             Event::MappingStart(_, anchor, _) => (anchor, self.nested(Reader::mapping)?),
             Event::Scalar(text, style, anchor, tag) => {
                 self.bytes += text.len();
-                (anchor, scalar(text, style, tag.as_deref(), self.is_untyped)?)
+                (anchor, scalar(text, style, tag.as_deref())?)
             }
             Event::Alias(id) => return self.alias(id),
             _ => return Err(problem_at(span.start.line(), "unexpected content")),
@@ -202,20 +226,22 @@ impl<'t> Reader<'t> {
     }
 
     fn mapping(&mut self) -> Result<Node<'static>, DecodeError> {
-        let mut mapping = Mapping::default();
+        // Sorted, because kube-apiserver converts to JSON through a Go map.
+        let mut members = BTreeMap::new();
         while let Some((key, line)) = self.key()? {
             let value = self.next_node()?;
-            match key {
-                Key::Text(key) => {
-                    if let Some(key) = mapping.put(key, value) {
-                        let problem = format!("line {line}: key {key:?} already set in map");
-                        self.duplicates.push(problem);
-                    }
+            let entries = match key {
+                Key::Text(key) => vec![(key, value)],
+                Key::Merge => merged(value)?,
+            };
+            for (key, value) in entries {
+                if members.contains_key(&key) && self.duplicates.len() < MAX_DUPLICATE_FIELDS {
+                    self.duplicates.push(format!("line {line}: key {key:?} already set in map"));
                 }
-                Key::Merge => mapping.merged.push(value),
+                members.insert(key, value);
             }
         }
-        mapping.finish()
+        Ok(Node::Object(members.into_iter().collect()))
     }
 
     /// The next key and its line, or that the mapping ends.
@@ -239,54 +265,22 @@ enum Key {
     Merge,
 }
 
-/// A mapping that is being read.
-#[derive(Default)]
-struct Mapping {
-    members: Vec<(Cow<'static, str>, Node<'static>)>,
-    positions: HashMap<Cow<'static, str>, usize>,
-    /// Values of merge keys.
-    merged: Vec<Node<'static>>,
-}
-
-impl Mapping {
-    /// Adds a member, or gives back a key that is there already; the last value stays, as in JSON.
-    fn put(&mut self, key: Cow<'static, str>, value: Node<'static>) -> Option<Cow<'static, str>> {
-        if let Some(position) = self.positions.get(&key) {
-            self.members[*position].1 = value;
-            return Some(key);
-        }
-        self.positions.insert(key.clone(), self.members.len());
-        self.members.push((key, value));
-        None
-    }
-
-    fn finish(mut self) -> Result<Node<'static>, DecodeError> {
-        for node in std::mem::take(&mut self.merged) {
-            self.merge(node)?;
-        }
-        Ok(Node::Object(self.members))
-    }
-
-    /// Adds the members of a merge key's value that are not there yet.
-    fn merge(&mut self, node: Node<'static>) -> Result<(), DecodeError> {
-        let is_object = |node: &Node<'_>| matches!(node, Node::Object(_));
-        match node {
-            Node::Object(others) => {
-                for (key, value) in others {
-                    if !self.positions.contains_key(&key) {
-                        self.put(key, value);
-                    }
-                }
-                Ok(())
-            }
-            Node::List(list) if list.iter().all(is_object) => {
-                list.into_iter().try_for_each(|node| self.merge(node))
-            }
-            _ => Err(DecodeError::new(
+/// The members that a merge key contributes, weakest first: an earlier mapping in a list wins.
+fn merged(value: Node<'static>) -> Result<Vec<(Cow<'static, str>, Node<'static>)>, DecodeError> {
+    let mappings = match value {
+        Node::List(list) => list,
+        other => vec![other],
+    };
+    let mut entries = Vec::new();
+    for mapping in mappings.into_iter().rev() {
+        let Node::Object(members) = mapping else {
+            return Err(DecodeError::new(
                 "yaml: map merge requires map or sequence of maps as the value",
-            )),
-        }
+            ));
+        };
+        entries.extend(members);
     }
+    Ok(entries)
 }
 
 fn excessive_aliasing() -> DecodeError {
@@ -303,24 +297,6 @@ fn key_text(key: Node<'static>) -> Result<Cow<'static, str>, DecodeError> {
             other.word()
         ))),
     }
-}
-
-fn scalar(
-    text: Cow<'_, str>,
-    style: ScalarStyle,
-    tag: Option<&Tag>,
-    is_untyped: bool,
-) -> Result<Node<'static>, DecodeError> {
-    let is_text = tag.is_some_and(|tag| tag.is_yaml_core_schema() && tag.suffix() == "str");
-    if style != ScalarStyle::Plain || is_text {
-        return Ok(Node::String(Cow::Owned(text.into_owned())));
-    }
-    Ok(match plain(&text) {
-        _ if is_untyped && ["y", "Y"].contains(&&*text) => Node::Boolean(true),
-        _ if is_untyped && ["n", "N"].contains(&&*text) => Node::Boolean(false),
-        Some(node) => node,
-        None => Node::String(Cow::Owned(text.into_owned())),
-    })
 }
 
 /// Words a syntax error as go-yaml does: without context, and with lines counted from zero by its
@@ -381,7 +357,13 @@ mod tests {
         for (text, expected) in [
             ("yes", json!(true)),
             ("Off", json!(false)),
-            ("y", json!("y")),
+            ("y", json!(true)),
+            ("!!binary aGk=", json!("hi")),
+            ("!!int '7'", json!(7)),
+            ("!!float 1", json!(1)),
+            ("!custom 7", json!("7")),
+            ("a: |\n  b", json!({"a": "b"})),
+            ("{a: 1, <<: [{a: 2}, {a: 3}]}", json!({"a": 2})),
             ("'yes'", json!("yes")),
             ("!!str yes", json!("yes")),
             ("~", json!(null)),
@@ -444,6 +426,9 @@ mod tests {
                 "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: x\ndata: {a: [",
                 "yaml: line 5: did not find expected node content",
             ),
+            ("!!int a", "yaml: cannot decode !!str `a` as a !!int"),
+            ("!!binary '*'", "yaml: !!binary value contains invalid base64 data"),
+            ("a: .inf", "json: unsupported value: +Inf"),
             ("? [a]\n: b\n", "error converting YAML to JSON: unsupported map key of type array"),
         ] {
             assert_eq!(parse(text.as_bytes()).unwrap_err().to_string(), message, "{text:?}");
@@ -503,7 +488,7 @@ mod tests {
     proptest::proptest! {
         #[test]
         fn json_fast_path_agrees_with_yaml(text in json_texts()) {
-            let as_yaml = read(text.as_bytes(), true).map(|document| document.node.into_value());
+            let as_yaml = parse(text.as_bytes()).map(|document| document.node.into_value());
             proptest::prop_assert_eq!(as_json(text.as_bytes()).map(Node::into_value), as_yaml.ok());
         }
 
@@ -516,6 +501,18 @@ mod tests {
         fn reads_json(numbers in proptest::collection::btree_map("[a-z]{1,5}!", -1000i64..1000, 0..5)) {
             let json = mainstay_json::to_value(&numbers).unwrap();
             proptest::prop_assert_eq!(value(&json.to_string()), json);
+        }
+    }
+
+    #[test]
+    fn utf_16_needs_a_byte_order_mark() {
+        let units = || "\u{feff}a: é".encode_utf16();
+        for bytes in [
+            units().flat_map(u16::to_le_bytes).collect::<Vec<u8>>(),
+            units().flat_map(u16::to_be_bytes).collect(),
+        ] {
+            assert_eq!(parse_untyped(&bytes).unwrap(), json!({"a": "é"}));
+            assert!(parse(&bytes[2..]).is_err());
         }
     }
 }

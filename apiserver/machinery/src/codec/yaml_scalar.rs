@@ -1,18 +1,74 @@
-//! What a plain YAML scalar is: null, a boolean, a number or text, by the rules of go-yaml, which
-//! are those of YAML 1.1 but for the one-letter booleans.
+//! Resolves YAML scalars to null, booleans, numbers or strings by the YAML 1.1 rules of go-yaml.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use granit_parser::{ScalarStyle, Tag};
+use mainstay_json::DecodeError;
 use std::borrow::Cow;
 
 use mainstay_json::node::{Node, number as node_number};
+
+/// Resolves a scalar by its style and tag.
+pub(super) fn scalar(
+    text: Cow<'_, str>,
+    style: ScalarStyle,
+    tag: Option<&Tag>,
+) -> Result<Node<'static>, DecodeError> {
+    let string = |text: Cow<'_, str>| Node::String(Cow::Owned(text.into_owned()));
+    let expected = match tag.map(tag_name) {
+        None if style == ScalarStyle::Plain => None,
+        Some(name @ ("null" | "bool" | "int" | "float")) => Some(name),
+        Some("binary") => {
+            let bytes = STANDARD.decode(text.replace(['\r', '\n'], ""));
+            let bytes = bytes.map_err(|_| {
+                DecodeError::new("yaml: !!binary value contains invalid base64 data")
+            })?;
+            return Ok(string(String::from_utf8_lossy(&bytes)));
+        }
+        _ => return Ok(string(text)),
+    };
+    if let Some(name) = non_finite(&text) {
+        return Err(DecodeError::new(format!("json: unsupported value: {name}")));
+    }
+    let node = plain(&text);
+    let found = match &node {
+        None => "str",
+        Some(Node::Null) => "null",
+        Some(Node::Boolean(_)) => "bool",
+        Some(_) if text.contains('.') => "float",
+        Some(_) => "int",
+    };
+    match expected {
+        Some(expected) if expected != found && (expected, found) != ("float", "int") => Err(
+            DecodeError::new(format!("yaml: cannot decode !!{found} `{text}` as a !!{expected}")),
+        ),
+        _ => Ok(node.unwrap_or_else(|| string(text))),
+    }
+}
+
+/// The name of a tag of the `!!` handle, or else the empty string.
+fn tag_name(tag: &Tag) -> &str {
+    if tag.handle() == "tag:yaml.org,2002:" { tag.suffix() } else { "" }
+}
+
+/// Go's name for a float that JSON cannot represent.
+fn non_finite(text: &str) -> Option<&'static str> {
+    match text {
+        ".inf" | ".Inf" | ".INF" | "+.inf" | "+.Inf" | "+.INF" => Some("+Inf"),
+        "-.inf" | "-.Inf" | "-.INF" => Some("-Inf"),
+        ".nan" | ".NaN" | ".NAN" => Some("NaN"),
+        _ => None,
+    }
+}
 
 /// A plain scalar that is not text.
 pub(super) fn plain(text: &str) -> Option<Node<'static>> {
     match text {
         "" | "~" | "null" | "Null" | "NULL" => Some(Node::Null),
-        "yes" | "Yes" | "YES" | "true" | "True" | "TRUE" | "on" | "On" | "ON" => {
+        "y" | "Y" | "yes" | "Yes" | "YES" | "true" | "True" | "TRUE" | "on" | "On" | "ON" => {
             Some(Node::Boolean(true))
         }
-        "no" | "No" | "NO" | "false" | "False" | "FALSE" | "off" | "Off" | "OFF" => {
+        "n" | "N" | "no" | "No" | "NO" | "false" | "False" | "FALSE" | "off" | "Off" | "OFF" => {
             Some(Node::Boolean(false))
         }
         _ if text.starts_with(['-', '+', '.'])
@@ -27,12 +83,9 @@ pub(super) fn plain(text: &str) -> Option<Node<'static>> {
 /// Whether a plain scalar is read as text by everyone: not as another kind, nor as a timestamp or
 /// YAML 1.1's base 60 number.
 pub(super) fn is_plain_text(text: &str) -> bool {
-    let one_letter_booleans = ["y", "Y", "n", "N"];
-    let others =
-        [".inf", ".Inf", ".INF", "+.inf", "-.inf", "-.Inf", "-.INF", ".nan", ".NaN", ".NAN", "<<"];
     plain(text).is_none()
-        && !one_letter_booleans.contains(&text)
-        && !others.contains(&text)
+        && non_finite(text).is_none()
+        && text != "<<"
         && !is_base_60(text)
         && !is_timestamp(text)
 }

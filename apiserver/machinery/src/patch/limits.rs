@@ -37,3 +37,6 @@ pub const MAX_MANAGER_BYTES: usize = 128;
 /// Bytes of all annotations of an object, as the API validates it. The last-applied annotation
 /// is dropped rather than making an object invalid.
 pub const MAX_ANNOTATION_BYTES: usize = 256 * 1024;
+
+/// The duplicate fields reported for one document, as in kube-apiserver's JSON decoder.
+pub const MAX_DUPLICATE_FIELDS: usize = 100;

@@ -3,6 +3,7 @@
 //! It drives decoding, defaulting, pruning, patches, OpenAPI, discovery and tables. Each custom
 //! resource gets a table of its own at run time and uses the same code.
 
+use mainstay_json::Value;
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
@@ -11,6 +12,7 @@ pub(crate) mod golden;
 mod names;
 mod runtime_config;
 pub use mainstay_cel::quantity;
+pub mod published;
 mod resources;
 #[cfg(test)]
 mod tests;
@@ -28,6 +30,8 @@ pub struct Schema {
     resources: Vec<Arc<Resource>>,
     by_name: HashMap<String, TypeId>,
     by_kind: HashMap<GroupVersionKind, TypeId>,
+    /// The defaults of list keys in a CRD schema: the item type, the field and its default.
+    key_defaults: Vec<(TypeId, String, Value)>,
 }
 
 /// The index of a [`TypeDef`] in its [`Schema`].
@@ -238,6 +242,16 @@ const RESOURCES: &str = include_str!("resources.txt");
 static CHOICE: OnceLock<RuntimeConfig> = OnceLock::new();
 
 impl Schema {
+    /// Sets the defaults that server-side apply assumes for omitted keys of list items.
+    pub fn with_key_defaults(self, key_defaults: Vec<(TypeId, String, Value)>) -> Schema {
+        Schema { key_defaults, ..self }
+    }
+
+    pub(crate) fn key_default(&self, item: TypeId, key: &str) -> Option<&Value> {
+        let found = self.key_defaults.iter().find(|(id, name, _)| *id == item && name == key);
+        found.map(|(.., value)| value)
+    }
+
     /// The table of the built-in types, parsed on first use (a few milliseconds).
     pub fn builtin() -> &'static Schema {
         static BUILTIN: OnceLock<Schema> = OnceLock::new();
@@ -270,7 +284,7 @@ impl Schema {
         let ids = || types.iter().enumerate().map(|(index, row)| (row, TypeId(index as u32)));
         let by_name = ids().map(|(row, id)| (row.name.clone(), id)).collect();
         let by_kind = ids().filter_map(|(row, id)| Some((row.gvk.clone()?, id))).collect();
-        Schema { types, resources, by_name, by_kind }
+        Schema { types, resources, by_name, by_kind, key_defaults: Vec::new() }
     }
 
     /// The type with this OpenAPI name.

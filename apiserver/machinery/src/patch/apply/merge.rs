@@ -162,7 +162,7 @@ pub(super) fn remove(
                     None => item.clone(),
                 });
             }
-            if remaining.is_empty() { Value::Null } else { Value::Array(remaining) }
+            if value.is_array() { Value::Array(remaining) } else { Value::Null }
         }
         Shape::Map { members, .. } => {
             let mut remaining = Map::new();
@@ -177,7 +177,7 @@ pub(super) fn remove(
                 };
                 remaining.insert(name.clone(), field);
             }
-            if remaining.is_empty() { Value::Null } else { Value::Object(remaining) }
+            if value.is_object() { Value::Object(remaining) } else { Value::Null }
         }
     }
 }

@@ -2,7 +2,9 @@
 //! value decides: lists are atomic; maps are atomic in built-in types and granular in custom
 //! resources.
 
+use crate::schema::published;
 use mainstay_json::{Map, Text, Value};
+use std::sync::LazyLock;
 
 use super::path::PathElement;
 use crate::patch::limits::MAX_OWNED_DEPTH;
@@ -30,6 +32,10 @@ impl<'a> Types<'a> {
 pub(super) static ANY: FieldKind = FieldKind::Any;
 
 static ATOMIC: ListKind = ListKind::Atomic;
+const VOLUME_SPEC: &str = "io.k8s.api.core.v1.PersistentVolumeSpec";
+/// An ObjectReference is atomic, except as the `claimRef` of a PersistentVolume.
+static CLAIM_REF: LazyLock<FieldKind> =
+    LazyLock::new(|| FieldKind::Map { atomic: false, value: Box::new(FieldKind::String) });
 
 /// A kind, resolved.
 #[derive(Clone, Copy)]
@@ -62,6 +68,7 @@ impl<'a> Members<'a> {
     pub(super) fn kind(self, name: &str) -> (&'a FieldKind, bool) {
         match self {
             Members::Fields(type_def) => match type_def.field(name) {
+                Some(_) if name == "claimRef" && type_def.name == VOLUME_SPEC => (&CLAIM_REF, true),
                 Some(field) => (&field.kind, true),
                 None => (&ANY, false),
             },
@@ -168,18 +175,14 @@ fn keyed_element(
     Ok(PathElement::Key(key))
 }
 
-/// The default of a key that an element leaves out. Among the built-in types only the protocol
-/// of ports and the name of a secret have one; the table does not carry defaults.
+/// The value that an item has for a key that it omits: the schema's default, or Go's zero value.
 fn default_of_key(schema: &Schema, element: &FieldKind, key: &str) -> Option<Value> {
     let FieldKind::Struct(type_id) = element else {
         return None;
     };
-    let has_protocol = ["io.k8s.api.core.v1.ContainerPort", "io.k8s.api.core.v1.ServicePort"]
-        .contains(&schema.type_def(*type_id).name.as_str());
-    let is_reference = schema.type_def(*type_id).name == "io.k8s.api.core.v1.LocalObjectReference";
-    match key {
-        "protocol" if has_protocol => Some("TCP".into()),
-        "name" if is_reference => Some("".into()),
-        _ => None,
+    let type_def = schema.type_def(*type_id);
+    match schema.key_default(*type_id, key) {
+        Some(default) => Some(default.clone()),
+        None => published::default_of(type_def, type_def.field(key)?),
     }
 }

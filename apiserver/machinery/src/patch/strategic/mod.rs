@@ -103,6 +103,13 @@ impl<'a> Merger<'a> {
         Ok(original)
     }
 
+    /// Whether a field has the patch strategy `replace`, which only one has.
+    fn is_replaced(&self, kind: &FieldKind, name: &str) -> bool {
+        let is_budget =
+            |id| self.schema.type_def(id).name == "io.k8s.api.policy.v1.PodDisruptionBudgetSpec";
+        name == "selector" && matches!(kind, FieldKind::Struct(id) if is_budget(*id))
+    }
+
     fn merge_field(
         &self,
         original: &mut Map,
@@ -125,7 +132,9 @@ impl<'a> Merger<'a> {
             return Ok(());
         }
         let merged = match (original.get_mut(&name).map(Value::take), value) {
-            (Some(Value::Object(before)), Value::Object(change)) => {
+            (Some(Value::Object(before)), Value::Object(change))
+                if !self.is_replaced(kind, &name) =>
+            {
                 let field = self.field(kind, &name)?;
                 Value::Object(self.merge_map(before, change, &field.kind)?)
             }
@@ -196,7 +205,7 @@ impl<'a> Merger<'a> {
 
     fn field(&self, kind: &'a FieldKind, name: &str) -> Result<&'a Field, StrategicError> {
         let FieldKind::Struct(type_id) = kind else {
-            return Err(StrategicError::Internal(format!(
+            return Err(StrategicError::BadRequest(format!(
                 "merging an object in json but data type is not struct, instead is: {}",
                 go_kind(kind)
             )));
@@ -205,7 +214,7 @@ impl<'a> Merger<'a> {
         let type_def = schema.type_def(*type_id);
         type_def.field(name).ok_or_else(|| {
             let struct_name = type_def.name.rsplit('.').next().unwrap_or_default();
-            StrategicError::Internal(format!(
+            StrategicError::BadRequest(format!(
                 "unable to find api field in struct {struct_name} for the json field {name:?}"
             ))
         })
@@ -215,14 +224,14 @@ impl<'a> Merger<'a> {
         let field = self.field(kind, name)?;
         match &field.kind {
             FieldKind::List(_, element) if matches!(**element, FieldKind::List(..)) => {
-                Err(StrategicError::Internal("unexpected slice of slice".to_string()))
+                Err(StrategicError::BadRequest("unexpected slice of slice".to_string()))
             }
             FieldKind::List(_, element) => Ok(ListRule {
                 element,
                 merges: field.patch_merge,
                 merge_key: field.patch_merge_key.as_deref(),
             }),
-            _ => Err(StrategicError::Internal(format!(
+            _ => Err(StrategicError::BadRequest(format!(
                 "expected slice or array type, but got: {}",
                 go_kind(kind)
             ))),
@@ -289,11 +298,11 @@ fn take_list(fields: &mut Map, name: &str) -> Result<Option<Vec<Value>>, Strateg
 }
 
 fn wrong_type(expected: &str, actual: &Value) -> StrategicError {
-    StrategicError::Internal(format!("expected a {expected}, but received a {}", go_type(actual)))
+    StrategicError::BadRequest(format!("expected a {expected}, but received a {}", go_type(actual)))
 }
 
 fn unknown_patch_type(directive: &Value, patch: &Map) -> StrategicError {
-    StrategicError::Internal(format!(
+    StrategicError::BadRequest(format!(
         "unknown patch type: {} in map: {}",
         go_string_verb(directive),
         go_value(&Value::Object(patch.clone()))

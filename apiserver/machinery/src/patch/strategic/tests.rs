@@ -192,7 +192,7 @@ fn refuses_with_the_texts_of_kube_apiserver() {
         ),
         (
             json!({"$patch": "sideways"}),
-            Internal("unknown patch type: sideways in map: map[$patch:sideways]".into()),
+            BadRequest("unknown patch type: sideways in map: map[$patch:sideways]".into()),
         ),
         (
             json!({"spec": {"items": [{"image": "x"}]}}),
@@ -204,7 +204,7 @@ fn refuses_with_the_texts_of_kube_apiserver() {
         ),
         (
             json!({"spec": {"items": [{"$patch": "merge", "name": "a"}]}}),
-            Internal("merging lists cannot yet be specified in the patch".into()),
+            BadRequest("merging lists cannot yet be specified in the patch".into()),
         ),
         (
             json!({"spec": {"$setElementOrder/items": [{"name": "a"}], "items": [{"name": "zz", "image": "z"}]}}),
@@ -215,7 +215,7 @@ fn refuses_with_the_texts_of_kube_apiserver() {
         ),
         (
             json!({"spec": {"$setElementOrder/items": {}}}),
-            Internal("expected a []interface {}, but received a map[string]interface {}".into()),
+            BadRequest("expected a []interface {}, but received a map[string]interface {}".into()),
         ),
         (
             json!({"spec": {"$setElementOrder": []}}),
@@ -235,19 +235,19 @@ fn refuses_with_the_texts_of_kube_apiserver() {
         ),
         (
             json!({"spec": {"items": ["a"]}}),
-            Internal("list element types are not identical: [[map[name:a]] [a]]".into()),
+            BadRequest("list element types are not identical: [[map[name:a]] [a]]".into()),
         ),
         (
             json!({"keyless": [{"name": "b"}]}),
-            Internal("cannot merge lists without merge key for struct".into()),
+            BadRequest("cannot merge lists without merge key for struct".into()),
         ),
         (
             json!({"metadata": {"nested": {"a": {"b": 2}}}}),
-            Internal("merging an object in json but data type is not struct, instead is: map".into()),
+            BadRequest("merging an object in json but data type is not struct, instead is: map".into()),
         ),
         (
             json!({"spec": {"$setElementOrder/nope": []}}),
-            Internal("unable to find api field in struct Spec for the json field \"nope\"".into()),
+            BadRequest("unable to find api field in struct Spec for the json field \"nope\"".into()),
         ),
     ] {
         let patch_text = patch.to_string();
